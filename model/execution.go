@@ -178,6 +178,8 @@ type Quality struct {
 	Cut bool
 	// Compacted reports that a history server dropped finished jobs and executors from the log.
 	Compacted bool
+	// Truncated reports that the source has more stages or executors than are stored.
+	Truncated bool
 	// Notes say what else is not as it should be, for people; at most [MaxNotes].
 	Notes []string
 }

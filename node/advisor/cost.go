@@ -1,8 +1,6 @@
 package advisor
 
 import (
-	"cmp"
-
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -11,7 +9,7 @@ import (
 // billed returns the task's candidate at the infrastructure's billing rate instead of the
 // list price.
 func (a *Advisor) billed(t *task, choice catalog.Choice) search.Candidate {
-	c, r := t.candidate(choice), a.Catalog.LoggedRate(t.workload.Infrastructure, choice.Machine, t.job.Billing())
+	c, r := t.candidate(choice), a.Catalog.LoggedRate(t.workload.Infrastructure, choice.Machine, t.billing())
 	c.USDPerHour, c.DriverUSDPerHour, c.MinimumSeconds = r.WorkerUSDPerHour, r.DriverUSDPerHour, r.MinimumSeconds
 	return c
 }
@@ -27,7 +25,15 @@ func (a *Advisor) costBasis(t *task, infrastructure, machineType string) string 
 	if err != nil {
 		return ""
 	}
-	return a.Catalog.LoggedCostBasis(infrastructure, m, cmp.Or(t, &task{}).job.Billing())
+	return a.Catalog.LoggedCostBasis(infrastructure, m, t.billing())
+}
+
+// billing returns what the logs of the task's job state about the price. t may be nil.
+func (t *task) billing() model.Billing {
+	if t == nil || t.job == nil {
+		return model.Billing{}
+	}
+	return t.job.Billing()
 }
 
 // objectiveValue returns nil if the objective is unknown on the candidate.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	predict "github.com/karasu-project/karasu/model/runtime"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 )
 
 // unknownArgumentSD is the uncertainty of log runtime under an untried argument value.
@@ -18,12 +18,12 @@ const unknownArgumentSD = 0.3
 
 // argumentEffect is the effect on runtime of changing arguments that a job never varied.
 type argumentEffect struct {
-	logFactor, sd float64
-	notes         []string
+	facts.ArgumentEffect
+	notes []string
 }
 
 // argumentEffect estimates the effect from other jobs of the same algorithm.
-func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *sizing.Run) (argumentEffect, error) {
+func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *history.Run) (argumentEffect, error) {
 	var e argumentEffect
 	if !latest.Completed() {
 		return e, nil
@@ -54,12 +54,12 @@ func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *sizing.Ru
 	effect := "the effect is unknown"
 	switch err := errors.Join(fromErr, toErr); {
 	case err == nil:
-		e.logFactor = to - from
-		effect = fmt.Sprintf("other jobs of its algorithm suggest %.2f times the runtime", math.Exp(e.logFactor))
+		e.LogFactor = to - from
+		effect = fmt.Sprintf("other jobs of its algorithm suggest %.2f times the runtime", math.Exp(e.LogFactor))
 	case !errors.Is(err, ErrNoModel) && !errors.Is(err, model.ErrInvalid):
 		return e, err
 	}
-	e.sd, e.notes = unknownArgumentSD, append(e.notes, fmt.Sprintf("this job never ran with %s; %s", strings.Join(changed, ", "), effect))
+	e.SD, e.notes = unknownArgumentSD, append(e.notes, fmt.Sprintf("this job never ran with %s; %s", strings.Join(changed, ", "), effect))
 	return e, nil
 }
 
@@ -76,54 +76,4 @@ func (a *Advisor) generalLogRuntime(ctx context.Context, t *task, w model.Worklo
 	}
 	d, err := p.Predict(c.ScaleOut)
 	return d.LogMedian, err
-}
-
-// parametricModel returns the general model fitted to the job's own runs, if the job is
-// run with several settings of a numeric argument: it learns how arguments, input and
-// memory interact. It has no notion of time, so it is nil for a job that changed.
-func (a *Advisor) parametricModel(ctx context.Context, t *task) func(model.Configuration) (predict.Distribution, error) {
-	if !t.job.Recurring || t.effect.sd > 0 || len(t.job.Changes()) > 0 || !variesNumericArgument(t.runs) {
-		return nil
-	}
-	w := t.workload
-	w.InputBytes, w.Arguments = t.job.Input(), t.job.Model.Arguments()
-	accelerated := a.Catalog.Accelerated(w.Infrastructure, t.job.Current().MachineType)
-	own, err := a.ownFit(ctx, algorithm{framework: w.Framework, name: w.Algorithm, job: w.Job, accelerated: accelerated})
-	if err != nil {
-		return nil // the job model is the fallback
-	}
-	o, err := a.outlookWith(ctx, w, true, own)
-	if err != nil {
-		return nil
-	}
-	predictors := map[string]predict.Predictor{}
-	return func(c model.Configuration) (d predict.Distribution, err error) {
-		if predictors[c.MachineType] == nil {
-			resources, _, _ := a.Lookup(w.Infrastructure, c.MachineType)
-			if resources.Accelerated != accelerated {
-				return d, errKinds
-			}
-			if predictors[c.MachineType], err = o.predictor(c.MachineType, resources); err != nil {
-				return d, err
-			}
-		}
-		return predictors[c.MachineType].Predict(c.ScaleOut)
-	}
-}
-
-// variesNumericArgument reports whether an argument has two numeric values that both repeat.
-func variesNumericArgument(runs []model.Run) bool {
-	const minUses = 3
-	uses, repeated := map[model.Argument]int{}, map[string]int{}
-	for i := range runs {
-		for _, x := range runs[i].Workload.Arguments {
-			if uses[x]++; x.Text != "" || uses[x] != minUses {
-				continue
-			}
-			if repeated[x.Name]++; repeated[x.Name] > 1 {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -31,20 +32,20 @@ func (a *Advisor) fitJob(ctx context.Context, t *task) error {
 	if t.effect, err = a.argumentEffect(ctx, t, h.Latest()); err != nil {
 		return err
 	}
-	known := sizing.Knowledge{Machine: jobs.Machines(a.Catalog, w.Infrastructure), ArgumentEffect: t.effect.logFactor, ArgumentSD: t.effect.sd}
+	t.models = &jobModels{Advisor: a, ctx: ctx, workload: w, solo: s.GetSolo()}
+	request := sizing.Request{
+		History: h, Machines: jobs.Machines(a.Catalog, w.Infrastructure), Effect: t.effect.ArgumentEffect, Models: t.models,
+		Goal: facts.Goal{
+			InputBytes: w.InputBytes, Arguments: w.Arguments, Deadline: s.GetTargetSeconds(),
+			BudgetUSD: s.GetBudgetUsd(), Confidence: s.GetConfidence(), Stance: t.stance,
+		},
+	}
 	if !s.GetSolo() && len(t.runs) > 0 {
-		if known.Related, err = a.Related(ctx, w.Topic()); err != nil {
+		if request.Related, err = a.Related(ctx, w.Topic()); err != nil {
 			return err
 		}
 	}
-	goal := sizing.Goal{
-		InputBytes: w.InputBytes, Arguments: w.Arguments, Deadline: s.GetTargetSeconds(),
-		BudgetUSD: s.GetBudgetUsd(), Confidence: s.GetConfidence(), Speculative: t.speculative,
-	}
-	t.job = sizing.New(h, goal, known)
-	if known.Parametric = a.parametricModel(ctx, t); known.Parametric != nil {
-		t.job = sizing.New(h, goal, known)
-	}
+	t.job = sizing.Assess(request)
 	return nil
 }
 
@@ -53,7 +54,7 @@ func (t *task) heldShare(c model.Configuration) float64 {
 	if t.job == nil {
 		return 1
 	}
-	return t.job.Held(c) / float64(c.ScaleOut)
+	return t.job.Option(c).Workers / float64(c.ScaleOut)
 }
 
 // confidence is the probability with which an answer must satisfy the limits; 0 means
@@ -69,7 +70,7 @@ func (t *task) confidence() float64 {
 
 // applyJob replaces the default method's predictions by the engine's forecasts, chooses the
 // incumbent by typical runs, and keeps the search from vetoed candidates.
-func (a *Advisor) applyJob(ctx context.Context, t *task, p *search.Problem, e *search.Evaluation) {
+func (t *task) applyJob(p *search.Problem, e *search.Evaluation) {
 	if t.anchored { // the level is the job's own
 		e.OthersLevel = 0
 		for i := range e.Weights {
@@ -80,8 +81,6 @@ func (a *Advisor) applyJob(ctx context.Context, t *task, p *search.Problem, e *s
 	}
 	modelled := t.job.Runs() > 0 && t.settings.GetMethod() == DefaultMethod
 	if modelled {
-		t.job.Learn(p, e)
-		a.sharpen(ctx, t, p)
 		t.job.Describe(p, e)
 	}
 	answers, best := t.answers(p, e), math.Inf(1)
@@ -102,9 +101,12 @@ func (t *task) answers(p *search.Problem, e *search.Evaluation) map[model.Config
 	out := map[model.Configuration]float64{}
 	for i := range p.Candidates {
 		c := &p.Candidates[i]
-		seconds, valid := t.job.Typical(c.Configuration)
-		switch {
-		case !valid || !t.computable(c) || t.job.InProduction() && t.job.Veto(c.Configuration) != nil:
+		if !t.job.Reliable(c.Configuration) || !t.computable(c) {
+			continue
+		}
+		option := t.job.Option(c.Configuration)
+		switch seconds := option.Seconds; {
+		case t.job.InProduction() && option.Vetoed():
 		case p.Confidence > 0 && e.Predictions[i].MeetsTarget >= p.Confidence,
 			p.Confidence == 0 && seconds <= limitSeconds(t.settings, c):
 			out[c.Configuration] = seconds

@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -26,7 +27,7 @@ func (t *task) notes() []string {
 	if n := t.job.InitialFailures; n > 0 {
 		out = append(out, fmt.Sprintf("ignoring %s before the job's first success on the same configuration", english.Plural(n, "failed run", "")))
 	}
-	if t.job.MemoryBound() {
+	if t.job.Memory().Bound() {
 		out = append(out, fmt.Sprintf("the job caches or spills data; with less memory than %s it may be much slower than predicted", t.job.Current()))
 	}
 	return out
@@ -65,7 +66,7 @@ func (t *task) jobModel() *karasuv1.JobModel {
 }
 
 func (t *task) backtestNote(c model.Configuration) []string {
-	if b := advice.Backtest(t.job, advice.Choice(c)); b != nil {
+	if b := advice.Backtest(t.job, policy.Choice(c)); b != nil {
 		return []string{"backtest: " + strings.TrimSuffix(b.GetText(), ".")}
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	spell "github.com/karasu-project/karasu/model/spelling"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -28,7 +28,7 @@ func (a *Advisor) identify(ctx context.Context, m *karasuv1.Workload) ([]model.R
 	if err != nil {
 		return nil, err
 	}
-	latest, found := sizing.Identify(w, runs)
+	latest, found := history.Identify(w, runs)
 	if !found {
 		if w.Job != "" && (w.Infrastructure == "" || w.Framework == "" || w.Algorithm == "") {
 			return nil, a.unknownJob(ctx, w.Job, runs)
@@ -36,7 +36,7 @@ func (a *Advisor) identify(ctx context.Context, m *karasuv1.Workload) ([]model.R
 		return nil, nil
 	}
 	m.Infrastructure, m.Framework, m.Algorithm, m.Dataset = latest.Infrastructure, latest.Framework, latest.Algorithm, latest.Dataset
-	return sizing.Select(latest, runs), nil
+	return history.Select(latest, runs), nil
 }
 
 // recall gives a task the stored runs of its workload.
@@ -49,8 +49,8 @@ func (a *Advisor) recall(ctx context.Context, t *task, runs []model.Run) (err er
 // MergePeaks applies [job.MergePeaks] to stored runs of one job.
 func (a *Advisor) MergePeaks(ctx context.Context, runs []model.Run) error {
 	logged, err := a.jobs.WithLogs(ctx, runs)
-	sizing.MergePeaks(logged)
-	copy(runs, sizing.Plain(logged))
+	history.MergePeaks(logged)
+	copy(runs, history.Plain(logged))
 	return err
 }
 

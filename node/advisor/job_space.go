@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 // latestRun returns the run that defines the job's current configuration, or nil.
-func (t *task) latestRun() *sizing.Run {
+func (t *task) latestRun() *history.Run {
 	if len(t.history) == 0 {
 		return nil
 	}

@@ -49,8 +49,8 @@ func (a *Advisor) Predict(ctx context.Context, req *karasuv1.PredictRequest) (*k
 	return &karasuv1.PredictResponse{Target: f.target, Prediction: f.predictions[0], Basis: f.basis}, nil
 }
 
-// forecast holds predictions for machine types by scale-outs, machine types outermost.
-type forecast struct {
+// predictions holds predictions for machine types by scale-outs, machine types outermost.
+type predictions struct {
 	// task is nil for a job without runs.
 	task        *task
 	target      *karasuv1.PredictionTarget
@@ -60,7 +60,7 @@ type forecast struct {
 }
 
 // forecast uses defaults for empty types and nodes. limit is the deadline in seconds, or 0.
-func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarget, types []string, nodes []int, limit float64) (*forecast, error) {
+func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarget, types []string, nodes []int, limit float64) (*predictions, error) {
 	t, err := a.knownJob(ctx, target, types)
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 	if n := len(machines) * len(nodes); n > search.MaxCandidates {
 		return nil, badInput("configurations", fmt.Sprintf("exceed the limit of %d: %d machine types at %d node counts", search.MaxCandidates, len(machines), len(nodes)))
 	}
-	var f *forecast
+	var f *predictions
 	if t != nil {
 		f, err = a.forecastJob(ctx, t, machines, nodes, limit)
 	} else {
@@ -95,7 +95,7 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 }
 
 // forecastAlgorithm predicts a job without runs from the general models of its algorithm.
-func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo bool, machines []catalog.MachineType, nodes []int, limit float64) (*forecast, error) {
+func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo bool, machines []catalog.MachineType, nodes []int, limit float64) (*predictions, error) {
 	o, err := a.outlook(ctx, w, solo, "", machines[0].Accelerated)
 	if err != nil {
 		return nil, a.suggestAlgorithm(ctx, w, err)
@@ -104,7 +104,7 @@ func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo 
 	if err != nil {
 		return nil, err
 	}
-	f := &forecast{basis: o.basis(a.Organisation)}
+	f := &predictions{basis: o.basis(a.Organisation)}
 	for _, option := range options {
 		low, high := option.Runtime.Interval(interval)
 		f.add(option, low, high, limit)
@@ -252,7 +252,7 @@ func (o *outlook) options(ctx context.Context, prices *catalog.Catalog, machines
 }
 
 // add appends an option with its 80% interval; seconds is the deadline, or 0.
-func (f *forecast) add(o deadline.Option, low, high, seconds float64) {
+func (f *predictions) add(o deadline.Option, low, high, seconds float64) {
 	out := &karasuv1.RuntimePrediction{
 		MachineType: o.Configuration.MachineType, Nodes: uint32(o.Configuration.ScaleOut),
 		RuntimeSeconds: o.Runtime.Median(), RuntimeLowSeconds: low, RuntimeHighSeconds: high,

@@ -11,7 +11,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/deadline"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -58,7 +59,7 @@ func (a *Advisor) ownTypes(t *task) []string {
 
 // forecastJob predicts a known job by evaluating the same problem as a search or a
 // recommendation would, so that all three give one answer.
-func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.MachineType, nodes []int, limit float64) (*forecast, error) {
+func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.MachineType, nodes []int, limit float64) (*predictions, error) {
 	var asked []model.Configuration
 	for _, m := range machines {
 		for _, n := range nodes {
@@ -76,7 +77,7 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 	if err != nil {
 		return nil, err
 	}
-	f := &forecast{task: t, basis: a.jobBasis(t, p, e, asked)}
+	f := &predictions{task: t, basis: a.jobBasis(t, p, e, asked)}
 	for i := range asked {
 		c, q := &p.Candidates[i], &e.Predictions[i]
 		d, err := predict.NewDistribution(math.Log(q.RuntimeSeconds), q.LogSD, predict.MaxFreedom)
@@ -87,7 +88,7 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 			Configuration: c.Configuration, Runtime: d, MeetsDeadline: &q.MeetsTarget,
 			USDPerHour: c.USDPerHour, DriverUSDPerHour: c.DriverUSDPerHour, MinimumSeconds: c.MinimumSeconds,
 		}, q.LowSeconds, q.HighSeconds, limit)
-		if v := t.job.Veto(c.Configuration); v != nil {
+		if v := t.job.Option(c.Configuration).Objection(rules.Veto); v != nil {
 			if f.predictions[i].Veto = v.Reason; len(asked) == 1 {
 				f.basis.Notes = append(f.basis.Notes, "not advised: "+v.Reason)
 			}
@@ -132,15 +133,18 @@ func (a *Advisor) jobBasis(t *task, p *search.Problem, e *search.Evaluation, ask
 	if len(asked) == 1 {
 		b.Notes = append(b.Notes, fmt.Sprintf("the job has no completed run on %s; confirm with a trial run", asked[0]))
 	}
-	if t.job.Basis() == sizing.FromStages {
+	if t.job.Basis() == forecast.FromStages {
 		b.Summary += ", a replay of its stages"
 	} else if t.job.Tried(t.job.Current()) == t.job.Runs() {
 		b.Summary += ", a generic scaling prior"
 	}
-	if !slices.ContainsFunc(asked, func(c model.Configuration) bool { return t.job.Tried(c) == 0 && t.job.Borrows(c) }) {
+	if !slices.ContainsFunc(asked, func(c model.Configuration) bool { return t.job.Tried(c) == 0 && t.job.Option(c).Borrows() }) {
 		return b
 	}
-	general, others := cmp.Or(t.refinedBy, t.foreseen), 0
+	general, others := t.foreseen, 0
+	if t.models.general != nil {
+		general = t.models.general.basis(a.Organisation).GetSummary()
+	}
 	if general != "" {
 		b.Summary += ", " + general
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/runtime"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -60,16 +60,16 @@ func (a *Advisor) foresee(ctx context.Context, t *task, p *search.Problem, obser
 }
 
 // otherJobsFit returns the general model of the organisation's other jobs. It is empty if
-// they add nothing to the job's own baseline and to their summaries: if the job has a
-// scaling curve, or if it has a run and most of them never changed their configuration.
-func (a *Advisor) otherJobsFit(ctx context.Context, t *task, of algorithm) (*ownFit, error) {
-	if t.job.Basis() == sizing.FromStages {
+// they add nothing to the job's own baseline and to their summaries: if the job has stages,
+// or if it has a run and most of them never changed their configuration.
+func (a *Advisor) otherJobsFit(ctx context.Context, w model.Workload, j *facts.Job, of algorithm) (*ownFit, error) {
+	if j.Latest.Profiled() {
 		return &ownFit{algorithm: of}, nil
 	}
-	if t.job.Runs() > 0 {
+	if j.Runs() > 0 {
 		others, err := a.workloads(ctx, private.Filter{Framework: of.framework, Algorithm: of.name})
-		others = slices.DeleteFunc(others, func(w private.WorkloadCount) bool {
-			return w.Workload.Job == t.workload.Job && w.Workload.Identity() == of.without
+		others = slices.DeleteFunc(others, func(other private.WorkloadCount) bool {
+			return other.Workload.Job == w.Job && other.Workload.Identity() == of.without
 		})
 		all := len(others)
 		scaled := slices.DeleteFunc(others, func(w private.WorkloadCount) bool { return w.Configurations < 2 })
@@ -82,7 +82,11 @@ func (a *Advisor) otherJobsFit(ctx context.Context, t *task, of algorithm) (*own
 
 // predictCandidates returns one distribution a candidate and what they rest on.
 func (a *Advisor) predictCandidates(ctx context.Context, t *task, p *search.Problem) (string, []predict.Distribution, error) {
-	o, err := a.taskOutlook(ctx, t, p)
+	of := kindsOf(p.Candidates)
+	if of.with && of.without {
+		return "", nil, errKinds
+	}
+	o, err := a.jobOutlook(ctx, t.workload, t.job.Job, t.settings.GetSolo(), of.with)
 	if err != nil {
 		return "", nil, err
 	}
@@ -90,28 +94,24 @@ func (a *Advisor) predictCandidates(ctx context.Context, t *task, p *search.Prob
 	return o.basis(a.Organisation).GetSummary(), out, err
 }
 
-// taskOutlook gathers the general models of a task's algorithm, without the job's own runs.
-func (a *Advisor) taskOutlook(ctx context.Context, t *task, p *search.Problem) (*outlook, error) {
-	w, without := t.workload, ""
+// jobOutlook gathers the general models of a job's algorithm, without the job's own runs.
+func (a *Advisor) jobOutlook(ctx context.Context, w model.Workload, j *facts.Job, solo, accelerated bool) (*outlook, error) {
+	without := ""
 	if w.Job != "" {
 		without = w.Identity()
-		w.InputBytes = t.job.Input()
+		w.InputBytes = j.Input()
 	}
-	if len(t.runs) > 0 {
+	if len(j.All) > 0 {
 		// What the description of the search leaves open may be known of its runs.
 		if full, err := a.completed(ctx, w); err == nil {
 			w = full
 		}
 	}
-	of := kindsOf(p.Candidates)
-	if of.with && of.without {
-		return nil, errKinds
-	}
-	own, err := a.otherJobsFit(ctx, t, algorithm{framework: w.Framework, name: w.Algorithm, without: without, accelerated: of.with})
+	own, err := a.otherJobsFit(ctx, w, j, algorithm{framework: w.Framework, name: w.Algorithm, without: without, accelerated: accelerated})
 	if err != nil {
 		return nil, err
 	}
-	o, err := a.outlookWith(ctx, w, t.settings.GetSolo(), own)
+	o, err := a.outlookWith(ctx, w, solo, own)
 	switch {
 	case err != nil && !errors.Is(err, model.ErrInvalid):
 		return nil, err

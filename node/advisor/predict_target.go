@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -90,7 +90,7 @@ func (a *Advisor) completed(ctx context.Context, w model.Workload) (model.Worklo
 	if err != nil {
 		return w, err
 	}
-	l, found := sizing.Identify(w, runs)
+	l, found := history.Identify(w, runs)
 	if !found {
 		return w, a.unknownJob(ctx, w.Job, runs)
 	}

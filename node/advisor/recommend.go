@@ -81,7 +81,7 @@ func (a *Advisor) Recommend(ctx context.Context, settings *karasuv1.SearchSettin
 	for k, i := range order {
 		listed[k] = p.Candidates[i].Configuration
 	}
-	order = slices.DeleteFunc(order, func(i int) bool { return t.job.Veto(p.Candidates[i].Configuration) != nil })
+	order = slices.DeleteFunc(order, func(i int) bool { return t.job.Option(p.Candidates[i].Configuration).Vetoed() })
 	if blind {
 		startModestly(p, e, order)
 		out.Basis += fmt.Sprintf(". Sizes follow a rule of thumb: one vCPU per %.0f GB of input, from %d to %d vCPUs", startBytesPerVCPU/1e9, minStartVCPUs, maxStartVCPUs)

@@ -12,8 +12,11 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
-	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -26,8 +29,11 @@ func (t *task) aimAtAdvice(asked *karasuv1.SearchSettings) {
 	t.settings.TargetSeconds = cmp.Or(t.settings.GetTargetSeconds(), t.past.Deadline)
 	current := t.past.Latest().Configuration.MachineType
 	other := func(name string) bool { return !strings.EqualFold(name, current) }
-	t.speculative = !slices.ContainsFunc(t.past.Runs, func(r *sizing.Run) bool { return r.Log != nil }) || slices.ContainsFunc(asked.GetMachineTypes(), other) ||
+	otherTypes := slices.ContainsFunc(asked.GetMachineTypes(), other) ||
 		slices.ContainsFunc(asked.GetConfigurations(), func(c *karasuv1.Configuration) bool { return other(c.GetMachineType()) })
+	if slices.ContainsFunc(t.past.Runs, (*history.Run).Logged) && !otherTypes {
+		t.stance = facts.Conservative
+	}
 }
 
 // adviceCandidates gives the job's own machine type the engine's sizes, unless the user listed sizes.
@@ -38,7 +44,7 @@ func (t *task) adviceCandidates(asked *karasuv1.SearchSettings, listed []model.C
 	own := slices.DeleteFunc(t.job.Candidates(), func(c model.Configuration) bool {
 		return len(asked.GetMachineTypes()) > 0 && !slices.ContainsFunc(listed, func(l model.Configuration) bool { return l.MachineType == c.MachineType })
 	})
-	if !t.speculative { // the same candidates as in analyze
+	if t.stance == facts.Conservative { // the same candidates as in analyze
 		return own
 	}
 	return append(own, slices.DeleteFunc(listed, func(c model.Configuration) bool { return c.MachineType == t.job.Current().MachineType })...)
@@ -47,8 +53,8 @@ func (t *task) adviceCandidates(asked *karasuv1.SearchSettings, listed []model.C
 // leadWithAdvice puts the engine's choice first if the job is in production and the objective is cost.
 func (a *Advisor) leadWithAdvice(ctx context.Context, t *task, candidates []model.Configuration, out *karasuv1.RecommendResponse) (err error) {
 	j := t.job
-	if len(out.GetPredictions()) == 0 && len(candidates) > 0 && j.Veto(candidates[0]) != nil {
-		out.Notes = append(out.Notes, fmt.Sprintf("%s is ruled out: %s", candidates[0], j.Veto(candidates[0]).Reason))
+	if len(out.GetPredictions()) == 0 && len(candidates) > 0 && j.Option(candidates[0]).Vetoed() {
+		out.Notes = append(out.Notes, fmt.Sprintf("%s is ruled out: %s", candidates[0], j.Option(candidates[0]).Objection(rules.Veto).Reason))
 	}
 	if !j.InProduction() && !j.Logged() {
 		return nil
@@ -57,7 +63,7 @@ func (a *Advisor) leadWithAdvice(ctx context.Context, t *task, candidates []mode
 		chosen := j.Advise(candidates)
 		analysis := advice.Analysis(j, chosen, t.history)
 		// If no candidate meets the goal, the ranking has the most likely ones.
-		offered := chosen.Reason.Kind != string(report.FindingDeadlineUnmet) && (slices.Contains(candidates, chosen.Size) || j.Runs() == 0)
+		offered := chosen.Reason.Kind != finding.DeadlineUnmet && (slices.Contains(candidates, chosen.Size) || j.Runs() == 0)
 		if offered || len(out.GetPredictions()) == 0 {
 			first := a.advised(t, chosen.Size, analysis.GetAdvice().GetProposed())
 			others := slices.DeleteFunc(out.GetPredictions(), func(q *karasuv1.Prediction) bool { return proto.Equal(q.GetConfiguration(), first.GetConfiguration()) })
@@ -67,7 +73,7 @@ func (a *Advisor) leadWithAdvice(ctx context.Context, t *task, candidates []mode
 		if j.Runs() > 0 {
 			out.RuledOut = advice.RuledOut(j, j.Explain(candidates, chosen.Size))
 		}
-		if j.Memory() != nil && (t.compared.ScaleOut == 0 || t.compared == j.Current()) && (out.GetBacktest() != nil || slices.Contains(candidates, chosen.Size)) {
+		if j.Memory().Latest != nil && (t.compared.ScaleOut == 0 || t.compared == j.Current()) && (out.GetBacktest() != nil || slices.Contains(candidates, chosen.Size)) {
 			analysis.CostBasis, analysis.Advice.RuledOut = a.costBasis(t, t.workload.Infrastructure, analysis.GetMachineType()), out.GetRuledOut()
 			analysis.Realised = a.jobs.Summary(t.workload.Job).GetStatus().GetSavings()
 			if out.Analysis = analysis; a.Analyze != nil {
@@ -77,7 +83,7 @@ func (a *Advisor) leadWithAdvice(ctx context.Context, t *task, candidates []mode
 	}
 	if best := out.GetPredictions(); len(best) > 0 && out.GetBacktest() == nil {
 		c := jobs.Configuration(best[0].GetConfiguration())
-		out.Backtest = advice.Backtest(j, advice.Choice(c))
+		out.Backtest = advice.Backtest(j, policy.Choice(c))
 	}
 	return err
 }
@@ -92,8 +98,8 @@ func (a *Advisor) comparePeers(ctx context.Context, t *task, asked *karasuv1.Sea
 	solo.Solo = true
 	alone, err := a.Recommend(ctx, solo, current)
 	if len(alone.GetPredictions()) > 0 && len(out.GetPredictions()) > 0 {
-		first := func(r *karasuv1.RecommendResponse) sizing.Advice {
-			return advice.Choice(jobs.Configuration(r.GetPredictions()[0].GetConfiguration()))
+		first := func(r *karasuv1.RecommendResponse) policy.Advice {
+			return policy.Choice(jobs.Configuration(r.GetPredictions()[0].GetConfiguration()))
 		}
 		out.Peers = advice.PeerEffect(t.job, t.job.Current(), first(alone), first(out))
 	}

@@ -90,7 +90,7 @@ func (a *Advisor) PeerScaling(ctx context.Context, w model.Workload, on []model.
 		return nil, nil, err
 	}
 	for _, c := range on {
-		out = append(out, t.job.Forecast(c).Estimate)
+		out = append(out, t.job.Option(c).Estimate)
 	}
 	return out, t.job.PeerWeights(), nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -36,7 +36,7 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*task, error)
 			reports = append(reports, r) // older than the runs that were read
 		}
 	}
-	imported := slices.DeleteFunc(sizing.Select(t.workload, stored), func(r model.Run) bool { return reported[r.ID()] })
+	imported := slices.DeleteFunc(history.Select(t.workload, stored), func(r model.Run) bool { return reported[r.ID()] })
 	t.older = imported[:max(len(imported)-maxSteps, 0)]
 	t.reports, t.runs = reports, slices.Concat(imported[len(t.older):], reports)
 	slices.SortStableFunc(t.runs, func(x, y model.Run) int { return x.Start.Compare(y.Start) })

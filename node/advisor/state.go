@@ -10,7 +10,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -96,7 +96,7 @@ func runnerUp(t *task, p *search.Problem, e *search.Evaluation) int {
 	best := -1
 	for i := range p.Candidates {
 		c := p.Candidates[i].Configuration
-		if i == e.Next || t.has(c) || t.job.Veto(c) != nil || slices.Contains(t.claims, c) {
+		if i == e.Next || t.has(c) || t.job.Option(c).Vetoed() || slices.Contains(t.claims, c) {
 			continue
 		}
 		if best < 0 || e.Predictions[i].Acquisition > e.Predictions[best].Acquisition {
@@ -123,7 +123,7 @@ func (a *Advisor) evaluate(ctx context.Context, t *task) (*search.Problem, *sear
 	if err != nil {
 		return nil, nil, err
 	}
-	a.applyJob(ctx, t, p, e)
+	t.applyJob(p, e)
 	return p, e, ctx.Err()
 }
 
@@ -231,7 +231,9 @@ func (a *Advisor) suggestion(t *task, p *search.Problem, e *search.Evaluation) *
 			all, has, is = "the only candidate", "has", "is"
 		}
 		out.Reason = fmt.Sprintf("%s %s been tried", all, has)
-		if slices.ContainsFunc(p.Candidates, func(c search.Candidate) bool { return !t.has(c.Configuration) && t.job.Veto(c.Configuration) != nil }) {
+		if slices.ContainsFunc(p.Candidates, func(c search.Candidate) bool {
+			return !t.has(c.Configuration) && t.job.Option(c.Configuration).Vetoed()
+		}) {
 			out.Reason += " or ruled out by the job's history"
 		}
 		if n := len(t.claims); n > 0 {
@@ -316,4 +318,4 @@ func levelKnown(t *task, p *search.Problem) bool {
 	return t.measured
 }
 
-func seconds(s float64) string { return sizing.Seconds(s) }
+func seconds(s float64) string { return finding.Seconds(s) }

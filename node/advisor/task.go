@@ -6,6 +6,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -20,21 +22,21 @@ type task struct {
 	runs     []model.Run
 	// history holds the workload's stored runs when a request begins.
 	history []model.Run
-	past    sizing.History
+	past    history.History
 	// older are the runs before those of the search, which only the engine sees.
 	older []model.Run
-	// speculative is that of the engine's goal, and effect that of untried arguments.
-	speculative bool
-	effect      argumentEffect
+	// stance is that of the engine's goal, and effect that of untried arguments.
+	stance facts.Stance
+	effect argumentEffect
 	// reports are the runs reported to a search, in order; importedRuns are the IDs of those
 	// that were also imported.
 	reports      []model.Run
 	importedRuns []string
 	// job is set by fitJob; anchored is true if the problem's level is taken from it.
-	job      *sizing.Job
+	job      *sizing.Assessment
 	anchored bool
-	// refinedBy describes the general model if it replaced some of the predictions.
-	refinedBy string
+	// models are those that the engine could use for the job.
+	models *jobModels
 	// remarks are notes on the request itself.
 	remarks []string
 	// objectives are those of the settings, one to three.
@@ -70,7 +72,7 @@ func newTask(s *karasuv1.SearchSettings) (*task, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &task{settings: s, workload: w}
+	t := &task{settings: s, workload: w, stance: facts.Speculative}
 	if t.objectives, err = search.ParseObjectives(s.GetObjective()); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,10 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -61,13 +65,15 @@ func (a *Advisor) Tune(ctx context.Context, r TuneRequest) (*TuneResult, error) 
 	if err := cmp.Or(w.Validate(), r.Baseline.Validate(), unknown, unread, err); err != nil {
 		return nil, err
 	}
-	g := sizing.Guard{Tuning: r.Tuning, Standing: sizing.Judge(r.attempts(runs), nil)}
+	g := policy.Guard{Tuning: r.Tuning, Standing: harm.Judge(r.attempts(runs), nil)}
 	if r.VaryMachineType {
 		g.Machines = a.Alternatives(w.Infrastructure, r.Baseline)
 	}
-	j := sizing.New(sizing.History{Runs: runs, Baseline: r.Baseline, Since: r.Since},
-		sizing.Goal{InputBytes: w.InputBytes, Deadline: r.TargetSeconds, Confidence: r.Confidence, Speculative: true},
-		sizing.Knowledge{Machine: jobs.Machines(a.Catalog, w.Infrastructure), Related: related})
+	j := sizing.Assess(sizing.Request{
+		History:  history.History{Runs: runs, Baseline: r.Baseline, Since: r.Since},
+		Goal:     facts.Goal{InputBytes: w.InputBytes, Deadline: r.TargetSeconds, Confidence: r.Confidence, Stance: facts.Experimental},
+		Machines: jobs.Machines(a.Catalog, w.Infrastructure), Related: related,
+	})
 	d := j.Tune(g)
 	out := &TuneResult{Decision: d.Decision, TargetSeconds: d.Deadline, PeerWeight: d.PeerWeight, BaselineSeconds: map[string]float64{}}
 	if j.Changed().After(r.Since) {
@@ -80,21 +86,21 @@ func (a *Advisor) Tune(ctx context.Context, r TuneRequest) (*TuneResult, error) 
 }
 
 // attempts marks the runs on configurations that began as trials, and adds the pending ones.
-func (r *TuneRequest) attempts(runs []*sizing.Run) (out []*sizing.Attempt) {
+func (r *TuneRequest) attempts(runs []*history.Run) (out []*harm.Attempt) {
 	chosen := map[model.Configuration]bool{}
-	results := map[model.Outcome]sizing.Result{model.OK: sizing.Succeeded, model.Failed: sizing.Failed, model.Timeout: sizing.Stopped}
+	results := map[model.Outcome]harm.Result{model.OK: harm.Succeeded, model.Failed: harm.Failed, model.Timeout: harm.Stopped}
 	for _, run := range runs {
 		c, trial := run.Configuration, r.Trials[run.ID()]
 		chosen[c] = chosen[c] || trial
-		run.Tuning = sizing.Tuning{
+		run.Tuning = history.Tuning{
 			Chosen: chosen[c], Forgiven: run.Start.Before(r.Since), Reported: true,
 			Deadline: r.TargetSeconds, Late: r.TargetSeconds > 0 && run.RuntimeSeconds > r.TargetSeconds,
 		}
-		out = append(out, &sizing.Attempt{Tuning: run.Tuning, Start: run.Start, Result: results[run.Outcome], Baseline: c == r.Baseline, Trial: trial})
+		out = append(out, &harm.Attempt{Tuning: run.Tuning, Start: run.Start, Result: results[run.Outcome], Baseline: c == r.Baseline, Trial: trial})
 	}
 	for _, c := range r.Pending {
 		_, tried := chosen[c]
-		out = append(out, &sizing.Attempt{Tuning: sizing.Tuning{Chosen: c != r.Baseline}, Trial: !tried})
+		out = append(out, &harm.Attempt{Tuning: history.Tuning{Chosen: c != r.Baseline}, Trial: !tried})
 	}
 	return out
 }

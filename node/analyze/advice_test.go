@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -70,16 +71,16 @@ func peak(size float64) edit      { return func(e *model.Execution) { e.PeakMemo
 func manager(name string) edit    { return func(e *model.Execution) { e.Cluster.Manager = name } }
 func conf(key, value string) edit { return func(e *model.Execution) { e.Properties[key] = value } }
 
-func analyzeRuns(t *testing.T, request *karasuv1.AnalyzeJobRequest, history ...synthetic) *karasuv1.JobAnalysis {
+func analyzeRuns(t *testing.T, request *karasuv1.AnalyzeJobRequest, past ...synthetic) *karasuv1.JobAnalysis {
 	t.Helper()
 	o, runs := LogOptions{Rules: naming.Automatic(), Catalog: catalog.Builtin()}, inMemory{}
-	for i, s := range history {
+	for i, s := range past {
 		e := s.execution(i)
 		r, err := o.name(e)
 		if err != nil {
 			t.Fatal(err)
 		}
-		runs["orders"] = append(runs["orders"], &sizing.Run{Run: r, Log: sizing.Examine(e)})
+		runs["orders"] = append(runs["orders"], &history.Run{Run: r, Log: sparklog.Examine(e)})
 	}
 	request = cmp.Or(request, &karasuv1.AnalyzeJobRequest{})
 	request.Job = "orders"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -137,11 +137,11 @@ func Totals(jobs ...*karasuv1.JobAnalysis) *karasuv1.FleetTotals {
 		if j.GetMemory().GetOutOfMemory() > 0 {
 			t.JobsOutOfMemory++
 		}
-		switch saving := max(0, j.GetAdvice().GetMonthlySavingUsd()); cmp.Or(j.GetKind(), sizing.KindBatch) {
-		case sizing.KindSession:
+		switch saving := max(0, j.GetAdvice().GetMonthlySavingUsd()); cmp.Or(j.GetKind(), sparklog.KindBatch) {
+		case sparklog.KindSession:
 			t.SessionMonthlyCostUsd += j.GetMonthlyCostUsd()
 			t.SessionMonthlySavingUsd += saving
-		case sizing.KindBatch:
+		case sparklog.KindBatch:
 			t.CostUsd += j.GetCostUsd()
 			t.SavingUsd += max(0, j.GetAdvice().GetSavingUsd())
 			if j.MonthlyCostUsd != nil {

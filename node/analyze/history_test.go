@@ -6,16 +6,16 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 func TestUndatedRunsGiveOneAssumedSize(t *testing.T) {
 	for want, sizes := range map[uint32][]int{8: {4, 8, 8, 16}, 4: {4, 8, 16}} {
-		var runs []*sizing.Run
+		var runs []*history.Run
 		for i, n := range sizes {
-			runs = append(runs, &sizing.Run{Run: model.Run{
+			runs = append(runs, &history.Run{Run: model.Run{
 				Workload:      model.Workload{Job: "orders", Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "join"},
 				Configuration: model.Configuration{MachineType: "m5.xlarge", ScaleOut: n},
 				Outcome:       model.OK, RuntimeSeconds: float64(600 + 800/n + i),

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -29,7 +29,7 @@ type activity struct {
 
 func activityOf(j *karasuv1.JobAnalysis, runs []model.Run) (a activity) {
 	latest, dated := runs[len(runs)-1], 1
-	for i := len(runs) - 1; i > 0 && !runs[i-1].Start.IsZero() && latest.Start.Sub(runs[i].Start) < sizing.Window; i-- {
+	for i := len(runs) - 1; i > 0 && !runs[i-1].Start.IsZero() && latest.Start.Sub(runs[i].Start) < params.Window; i-- {
 		a.pause, dated = max(a.pause, 2*runs[i].Start.Sub(runs[i-1].Start)+grace), dated+1
 	}
 	if a.last = latest.Start.Add(latest.Runtime()); dated < minRuns && j.RunsPerMonth == nil {

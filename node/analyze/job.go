@@ -10,6 +10,10 @@ import (
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -19,7 +23,7 @@ type source interface {
 	jobs(ctx context.Context) ([]private.Job, error)
 	// runs returns all of a job's runs, oldest first.
 	runs(ctx context.Context, job string) ([]model.Run, error)
-	History(ctx context.Context, runs []model.Run) (sizing.History, error)
+	History(ctx context.Context, runs []model.Run) (history.History, error)
 	// Summary returns nil if the job is not tuned.
 	Summary(job string) *karasuv1.StoredTuning
 }
@@ -39,25 +43,29 @@ func (s stored) runs(ctx context.Context, job string) ([]model.Run, error) {
 // analysis is the engine's result for one job.
 type analysis struct {
 	*karasuv1.JobAnalysis
-	job    *sizing.Job
-	advice sizing.Advice
+	job    *sizing.Assessment
+	advice policy.Advice
 }
 
 // analyze takes at least one run.
 func (s *Service) analyze(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related) (*analysis, error) {
-	w, _ := sizing.Identify(model.Workload{}, runs)
-	h, err := s.source.History(ctx, sizing.Select(w, runs))
+	w, _ := history.Identify(model.Workload{}, runs)
+	h, err := s.source.History(ctx, history.Select(w, runs))
 	if err != nil {
 		return nil, err
 	}
 	h.Killed = others.killed[w.Job]
-	known := sizing.Knowledge{Machine: func(name string) sizing.Machine { return s.prices.machine(w.Infrastructure, name) }}
-	if w.InputBytes = r.GetInputBytes(); !r.GetSolo() {
-		if known.Related, err = others.supports(ctx, w, h, known.Machine); err != nil {
+	w.InputBytes = r.GetInputBytes()
+	request := sizing.Request{
+		History: h, Goal: facts.Goal{InputBytes: w.InputBytes, Deadline: cmp.Or(r.GetDeadlineSeconds(), s.Deadline(w.Job))},
+		Machines: func(name string) cluster.Machine { return s.prices.machine(w.Infrastructure, name) },
+	}
+	if !r.GetSolo() {
+		if request.Related, err = others.supports(ctx, w, h, request.Machines); err != nil {
 			return nil, fmt.Errorf("analyze job %q: %w", w.Job, err)
 		}
 	}
-	j := sizing.New(h, sizing.Goal{InputBytes: w.InputBytes, Deadline: cmp.Or(r.GetDeadlineSeconds(), s.Deadline(w.Job))}, known)
+	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
 	a.JobAnalysis = advice.Analysis(j, a.advice, runs)
 	a.Advice.Peers = advice.PeersInAdvice(j, a.advice)
@@ -73,7 +81,7 @@ func (s *Service) addDetails(a *analysis, runs []model.Run) {
 	if b := a.GetAdvice().GetBacktest(); b != nil {
 		b.Sample = advice.Sample(a.job, a.advice.Size)
 	}
-	for _, r := range sizing.Chronological(sizing.Wrap(runs[max(0, len(runs)-job.MaxRuns):])) {
+	for _, r := range history.Chronological(history.Wrap(runs[max(0, len(runs)-job.MaxRuns):])) {
 		c := r.Configuration
 		a.History = append(a.History, &karasuv1.AnalyzedRun{
 			Id: r.ID(), Start: advice.Timestamp(r.Start), Outcome: r.Outcome.String(), MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut),

@@ -14,7 +14,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest"
@@ -128,7 +128,7 @@ func (o LogOptions) read(ctx context.Context, l formats.Log) (*application, erro
 		}
 	}
 	if err == nil {
-		app.run, app.notes = &sizing.Run{Run: r, Log: jobs.Examine(e)}, o.Rules.Warnings(*e, r)
+		app.run, app.notes = &history.Run{Run: r, Log: jobs.Examine(e)}, o.Rules.Warnings(*e, r)
 		if app.series = r.Workload.Job; r.AutoNamed {
 			app.sighting, app.series = naming.Sight(e, r.Workload.Job), app.series+job.TraceOf(e).Key()
 		}

@@ -9,7 +9,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -25,7 +26,7 @@ type application struct {
 	// reason says why it belongs to no job. If run is set too, the run counts only if a
 	// later attempt shows that this one failed.
 	reason string
-	run    *sizing.Run
+	run    *history.Run
 	// sighting is nil unless the run is named automatically. series is equal for runs that will
 	// most likely be in one job.
 	sighting *naming.Sighting
@@ -53,12 +54,12 @@ type logSet struct {
 	copies      []*application
 	lastAttempt map[string]int
 	// recent holds the runs that still have their logs, by series.
-	recent  map[string][]*sizing.Run
+	recent  map[string][]*history.Run
 	skipped []*karasuv1.SkippedApplication
 }
 
 func newLogSet() *logSet {
-	return &logSet{byOrigin: map[string]*application{}, lastAttempt: map[string]int{}, recent: map[string][]*sizing.Run{}}
+	return &logSet{byOrigin: map[string]*application{}, lastAttempt: map[string]int{}, recent: map[string][]*history.Run{}}
 }
 
 func (s *logSet) add(app *application) {
@@ -83,7 +84,7 @@ func (s *logSet) add(app *application) {
 
 func (s *logSet) discard(app *application) {
 	if r := app.run; r != nil {
-		s.recent[app.series] = slices.DeleteFunc(s.recent[app.series], func(other *sizing.Run) bool { return other == r })
+		s.recent[app.series] = slices.DeleteFunc(s.recent[app.series], func(other *history.Run) bool { return other == r })
 	}
 	app.run = nil
 	s.copies = append(s.copies, app)
@@ -93,8 +94,8 @@ func (s *logSet) discard(app *application) {
 const maxKeptLogs = 400
 
 // keepSample frees the logs of all but the sampled runs and returns those.
-func keepSample(runs []*sizing.Run) []*sizing.Run {
-	sample := sizing.Sample(sizing.Chronological(runs))
+func keepSample(runs []*history.Run) []*history.Run {
+	sample := history.Sample(history.Chronological(runs))
 	for _, r := range runs {
 		if r.Log != nil && !slices.Contains(sample, r) {
 			r.Log = nil
@@ -159,23 +160,23 @@ func skip(file, name, reason string) *karasuv1.SkippedApplication {
 }
 
 // inMemory is the source over logs: runs by job.
-type inMemory map[string][]*sizing.Run
+type inMemory map[string][]*history.Run
 
 func (m inMemory) jobs(ctx context.Context) ([]private.Job, error) {
 	jobs := make([]private.Job, 0, len(m))
 	for _, name := range slices.Sorted(maps.Keys(m)) {
-		last := slices.MaxFunc(m[name], func(a, b *sizing.Run) int { return a.Start.Compare(b.Start) })
+		last := slices.MaxFunc(m[name], func(a, b *history.Run) int { return a.Start.Compare(b.Start) })
 		jobs = append(jobs, private.Job{Name: name, Runs: len(m[name]), Last: last.Start})
 	}
 	return jobs, ctx.Err()
 }
 
 func (m inMemory) runs(ctx context.Context, job string) ([]model.Run, error) {
-	return sizing.Plain(sizing.Chronological(m[job])), ctx.Err()
+	return history.Plain(history.Chronological(m[job])), ctx.Err()
 }
 
-func (m inMemory) History(ctx context.Context, runs []model.Run) (sizing.History, error) {
-	logs, out := map[string]*sizing.Log{}, sizing.Wrap(runs)
+func (m inMemory) History(ctx context.Context, runs []model.Run) (history.History, error) {
+	logs, out := map[string]*sparklog.Log{}, history.Wrap(runs)
 	for _, r := range m[runs[0].Workload.Job] {
 		logs[r.Origin] = r.Log
 	}

@@ -67,7 +67,7 @@ func TestAdviceFitsThePlatform(t *testing.T) {
 		"merged executors": {oversized(service("emr"), conf("spark.executor.cores", "2"), func(e *model.Execution) { e.Executors[0].Cores = 2 }),
 			"executor.instances=8 yarn.heterogeneousExecutors.enabled=false"},
 		"resource profiles": {oversized(func(e *model.Execution) { e.Executors[0].Cores = 2 }), ""},
-		"too many stages":   {oversized(func(e *model.Execution) { e.Quality.Notes = []string{"too many stages; some are not stored (9 times)"} }), ""},
+		"too many stages":   {oversized(func(e *model.Execution) { e.Quality.Truncated = true }), ""},
 	} {
 		if a := analyzeRuns(t, nil, c.job).GetAdvice(); steps(a) != c.want {
 			t.Errorf("%s: got %q (%s), want %q", name, steps(a), brief(a), c.want)

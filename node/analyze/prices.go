@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
@@ -47,10 +47,10 @@ func (p *prices) lookup(key priceKey) price {
 	return price{m.Resources, p.catalog.LoggedRate(key.infrastructure, m, key.billing), p.catalog.LoggedCostBasis(key.infrastructure, m, key.billing)}
 }
 
-func (p *prices) machine(infrastructure, name string) sizing.Machine {
+func (p *prices) machine(infrastructure, name string) cluster.Machine {
 	plain := p.get(priceKey{infrastructure: infrastructure, machineType: name})
 	logged := func(b model.Billing) catalog.Rate { return p.get(priceKey{infrastructure, name, b}).rate }
-	return sizing.Machine{Resources: plain.Resources, Rate: plain.rate, Logged: logged}
+	return cluster.Machine{Resources: plain.Resources, Rate: plain.rate, Logged: logged}
 }
 
 // spent returns the cost of a run in USD; nil is unknown.

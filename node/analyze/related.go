@@ -10,7 +10,8 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -62,7 +63,7 @@ func (r *related) topic(ctx context.Context, topic model.Topic) (t relatedTopic,
 
 // supports returns the jobs related to a workload. Any [Peers] other than the advisor provide a
 // scaling curve, which stands for one job of each organisation.
-func (r *related) supports(ctx context.Context, w model.Workload, h sizing.History, machine func(string) sizing.Machine) ([]search.Support, error) {
+func (r *related) supports(ctx context.Context, w model.Workload, h history.History, machine func(string) cluster.Machine) ([]search.Support, error) {
 	t, err := r.topic(ctx, w.Topic())
 	if err != nil || t.supports != nil || t.revision == 0 {
 		return t.supports, err

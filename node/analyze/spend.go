@@ -13,7 +13,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/internal/advice"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -96,7 +96,7 @@ func (p period) complete(lists [][]charge) period {
 		return period{}
 	}
 	midnight := (last/dayMillis + 1) * dayMillis
-	since := cmp.Or(p.until, midnight) - sizing.SpendDays*dayMillis
+	since := cmp.Or(p.until, midnight) - params.SpendDays*dayMillis
 	if first < cmp.Or(p.until, midnight) {
 		since = max(since, first/dayMillis*dayMillis)
 	}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -65,7 +65,7 @@ func serviceOf(executions ...[]*model.Execution) *Service {
 		if r, err := o.name(e); err != nil {
 			usages[e.Origin] = unfinishedUsage(*e, o.name)
 		} else {
-			usages[e.Origin], runs[r.Workload.Job] = usageOf(e), append(runs[r.Workload.Job], &sizing.Run{Run: r, Log: jobs.Examine(e)})
+			usages[e.Origin], runs[r.Workload.Job] = usageOf(e), append(runs[r.Workload.Job], &history.Run{Run: r, Log: jobs.Examine(e)})
 		}
 	}
 	s := newService(runs, o.Catalog, nil)

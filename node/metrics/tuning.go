@@ -3,7 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -24,7 +24,7 @@ func (r tuningReader) Collect(out chan<- prometheus.Metric) {
 	var suspended, harmed float64
 	for _, t := range r.source.Tuning() {
 		stopped := 0.0
-		if t.GetState() == string(sizing.Suspended) {
+		if t.GetState() == string(policy.Suspended) {
 			stopped = 1
 		}
 		suspended, harmed = suspended+stopped, harmed+float64(t.GetHarmedRuns())

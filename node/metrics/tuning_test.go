@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -25,7 +25,7 @@ func TestSavingsNameJobsOnlyOnRequest(t *testing.T) {
 
 func TestSuspendedJobsAreCounted(t *testing.T) {
 	tuned := func() []*karasuv1.TuningStatus {
-		return []*karasuv1.TuningStatus{{Job: "orders", State: string(sizing.Suspended)}, {Job: "users", State: "settled"}}
+		return []*karasuv1.TuningStatus{{Job: "orders", State: string(policy.Suspended)}, {Job: "users", State: "settled"}}
 	}
 	if _, body := serve(t, newMetrics(t, Source{Tuning: tuned}), Health{})("/metrics"); !strings.Contains(body, "\nkarasu_tuning_suspended_jobs 1\n") {
 		t.Error(body)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -14,54 +15,54 @@ type FindingKind string
 
 // What limits a job.
 const (
-	FindingDriverTime FindingKind = "driver-time" // share, seconds
-	FindingIdleSlots  FindingKind = "idle-slots"  // share, slots
-	FindingFewTasks   FindingKind = "few-tasks"   // tasks, slots, seconds
-	FindingSkew       FindingKind = "skew"        // seconds of the longest task, mean of the others
-	FindingSpill      FindingKind = "spill"       // bytes, tasks
-	FindingGC         FindingKind = "gc"          // share
-	FindingNoAQE      FindingKind = "no-aqe"
-	FindingLongStage  FindingKind = "long-stage" // seconds, share of the runtime, tasks
-	FindingFailure    FindingKind = "failure"    // runs, start of the latest in Unix seconds
+	FindingDriverTime = FindingKind(finding.DriverTime) // share, seconds
+	FindingIdleSlots  = FindingKind(finding.IdleSlots)  // share, slots
+	FindingFewTasks   = FindingKind(finding.FewTasks)   // tasks, slots, seconds
+	FindingSkew       = FindingKind(finding.Skew)       // seconds of the longest task, mean of the others
+	FindingSpill      = FindingKind(finding.Spill)      // bytes, tasks
+	FindingGC         = FindingKind(finding.GC)         // share
+	FindingNoAQE      = FindingKind(finding.NoAQE)
+	FindingLongStage  = FindingKind(finding.LongStage) // seconds, share of the runtime, tasks
+	FindingFailure    = FindingKind(finding.Failure)   // runs, start of the latest in Unix seconds
 )
 
 // Reasons for advice on size.
 const (
-	FindingCheapest        FindingKind = "cheapest"       // runtime limit
-	FindingDeadline        FindingKind = "deadline"       // deadline, upper bound now
-	FindingDeadlineUnmet   FindingKind = "deadline-unmet" // deadline, best scale-out, its upper bound
-	FindingNoSaving        FindingKind = "no-saving"      // minimum saving, runtime limit
-	FindingSmallest        FindingKind = "smallest"
-	FindingMemoryBound     FindingKind = "memory-bound"
-	FindingPeakBound       FindingKind = "peak-bound"
-	FindingFailureBound    FindingKind = "failure-bound" // share, seconds
-	FindingBarrier         FindingKind = "barrier"
-	FindingUnsafeNow       FindingKind = "unsafe-now"
-	FindingNoStages        FindingKind = "no-stages"
-	FindingNoSuccess       FindingKind = "no-success"
-	FindingLocal           FindingKind = "local-mode"
-	FindingStreaming       FindingKind = "streaming"
-	FindingMixedJob        FindingKind = "mixed-job"
-	FindingMixedExecutors  FindingKind = "mixed-executors"
-	FindingDiskBound       FindingKind = "disk-bound"
-	FindingUnfinishedBound FindingKind = "unfinished-bound"
-	FindingLogTruncated    FindingKind = "log-truncated"
-	FindingAutoscale       FindingKind = "autoscale"    // share of the executor time released, added seconds
-	FindingIdleTimeout     FindingKind = "idle-timeout" // share of the runtime, timeout
+	FindingCheapest        = FindingKind(finding.Cheapest)      // runtime limit
+	FindingDeadline        = FindingKind(finding.Deadline)      // deadline, upper bound now
+	FindingDeadlineUnmet   = FindingKind(finding.DeadlineUnmet) // deadline, best scale-out, its upper bound
+	FindingNoSaving        = FindingKind(finding.NoSaving)      // minimum saving, runtime limit
+	FindingSmallest        = FindingKind(finding.Smallest)
+	FindingMemoryBound     = FindingKind(finding.MemoryBound)
+	FindingPeakBound       = FindingKind(finding.PeakBound)
+	FindingFailureBound    = FindingKind(finding.FailureBound) // share, seconds
+	FindingBarrier         = FindingKind(finding.Barrier)
+	FindingUnsafeNow       = FindingKind(finding.UnsafeNow)
+	FindingNoStages        = FindingKind(finding.NoStages)
+	FindingNoSuccess       = FindingKind(finding.NoSuccess)
+	FindingLocal           = FindingKind(finding.Local)
+	FindingStreaming       = FindingKind(finding.Streaming)
+	FindingMixedJob        = FindingKind(finding.MixedJob)
+	FindingMixedExecutors  = FindingKind(finding.MixedExecutors)
+	FindingDiskBound       = FindingKind(finding.DiskBound)
+	FindingUnfinishedBound = FindingKind(finding.UnfinishedBound)
+	FindingLogTruncated    = FindingKind(finding.LogTruncated)
+	FindingAutoscale       = FindingKind(finding.Autoscale)   // share of the executor time released, added seconds
+	FindingIdleTimeout     = FindingKind(finding.IdleTimeout) // share of the runtime, timeout
 )
 
 // Reasons for advice on memory.
 const (
-	FindingHeapOOM            FindingKind = "heap-oom"      // affected runs, runs
-	FindingContainerOOM       FindingKind = "container-oom" // affected runs, runs
-	FindingGPUOOM             FindingKind = "gpu-oom"       // affected runs, runs
-	FindingMemorySpill        FindingKind = "memory-spill"  // bytes
-	FindingMemoryUnknown      FindingKind = "memory-unknown"
-	FindingMemoryUnsampled    FindingKind = "memory-unsampled"
-	FindingMemoryFits         FindingKind = "memory-fits"           // peak heap, heap
-	FindingMemorySpare        FindingKind = "memory-spare"          // peak heap, heap
-	FindingMemorySpareOnNodes FindingKind = "memory-spare-on-nodes" // peak heap, heap
-	FindingMemoryPython       FindingKind = "memory-python"         // peak heap, heap
+	FindingHeapOOM            = FindingKind(finding.HeapOOM)      // affected runs, runs
+	FindingContainerOOM       = FindingKind(finding.ContainerOOM) // affected runs, runs
+	FindingGPUOOM             = FindingKind(finding.GPUOOM)       // affected runs, runs
+	FindingMemorySpill        = FindingKind(finding.MemorySpill)  // bytes
+	FindingMemoryUnknown      = FindingKind(finding.MemoryUnknown)
+	FindingMemoryUnsampled    = FindingKind(finding.MemoryUnsampled)
+	FindingMemoryFits         = FindingKind(finding.MemoryFits)         // peak heap, heap
+	FindingMemorySpare        = FindingKind(finding.MemorySpare)        // peak heap, heap
+	FindingMemorySpareOnNodes = FindingKind(finding.MemorySpareOnNodes) // peak heap, heap
+	FindingMemoryPython       = FindingKind(finding.MemoryPython)       // peak heap, heap
 )
 
 // Changes outside Spark.
@@ -82,14 +83,14 @@ const (
 	FindingExecutorsMustFit  FindingKind = "executors-must-fit"
 	FindingPeerCliff         FindingKind = "peer-cliff"
 	FindingMustFit           FindingKind = "must-fit"
-	FindingLatestFailed      FindingKind = "latest-failed"
-	FindingLostWork          FindingKind = "lost-work" // runs, USD
-	FindingFailing           FindingKind = "failing"   // runs
-	FindingKilled            FindingKind = "killed"    // runs
-	FindingGPUUnpriced       FindingKind = "gpu-unpriced"
-	FindingGrantedLess       FindingKind = "granted-less" // runs, executors requested, minimum granted
-	FindingInputGrowth       FindingKind = "input-growth" // earlier bytes, latest bytes, days
-	FindingShuffleDisk       FindingKind = "shuffle-disk" // bytes per worker
+	FindingLatestFailed                  = FindingKind(finding.LatestFailed)
+	FindingLostWork          FindingKind = "lost-work"                  // runs, USD
+	FindingFailing                       = FindingKind(finding.Failing) // runs
+	FindingKilled                        = FindingKind(finding.Killed)  // runs
+	FindingGPUUnpriced                   = FindingKind(finding.GPUUnpriced)
+	FindingGrantedLess                   = FindingKind(finding.GrantedLess) // runs, executors requested, minimum granted
+	FindingInputGrowth                   = FindingKind(finding.InputGrowth) // earlier bytes, latest bytes, days
+	FindingShuffleDisk       FindingKind = "shuffle-disk"                   // bytes per worker
 	FindingMustShrink        FindingKind = "must-shrink"
 	FindingAssumedSize       FindingKind = "assumed-size"
 	FindingOtherRuns         FindingKind = "other-runs" // runs

@@ -7,7 +7,9 @@ import (
 	"math"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -74,7 +76,7 @@ func RunResult(r *karasuv1.TunedRun) string {
 	if r.GetMissedDeadline() {
 		text += " late"
 	}
-	if r.GetResult() == karasuv1.RunResult_RUN_RESULT_EXCUSED && r.GetVerdict() == string(sizing.Lost) {
+	if r.GetResult() == karasuv1.RunResult_RUN_RESULT_EXCUSED && r.GetVerdict() == string(harm.Lost) {
 		return "failed (too many excuses)"
 	}
 	return text
@@ -101,7 +103,7 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 	}
 	fmt.Fprintf(w, "%s\n\n%s", SavingsHeadline(list.GetTotal()), table)
 	for _, t := range list.GetTunings() {
-		if t.GetState() == string(sizing.Suspended) {
+		if t.GetState() == string(policy.Suspended) {
 			fmt.Fprintf(w, "\n%s: %s.\n", Clean(t.GetJob()), Clean(t.GetReason()))
 		}
 	}
@@ -122,7 +124,7 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 	line(t.GetTargetSeconds() > 0, "Deadline", "%s", Seconds(t.GetTargetSeconds()))
 	line(t.GetBudgetRuns() > 0, "Trial budget", "%.2f of %.2f baseline runs used", max(t.GetSpentRuns(), 0), t.GetBudgetRuns())
 	line(t.GetHarmedRuns()+t.GetExcusedRuns() > 0, "Lost or late", "%d of the latest %d runs, and %d excused; tuning is suspended at %d, or %d in all",
-		t.GetHarmedRuns(), sizing.HarmWindow, t.GetExcusedRuns(), sizing.MaxHarmed, sizing.MaxWithExcused)
+		t.GetHarmedRuns(), params.HarmWindow, t.GetExcusedRuns(), params.MaxHarmed, params.MaxWithExcused)
 	line(t.GetState() == "trial" && t.GetBacktest() != nil, "Backtest", "%s", Clean(t.GetBacktest().GetText()))
 	line(b.GetMinNodes() > 0, "Minimum size", "%d", b.GetMinNodes())
 	line(b.GetMaxNodes() > 0, "Maximum size", "%d", b.GetMaxNodes())

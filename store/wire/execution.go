@@ -3,6 +3,8 @@ package wire
 import (
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -99,7 +101,7 @@ func fromExecution(e model.Execution) *karasuv1.Execution {
 	q := e.Quality
 	m.Quality = &karasuv1.ExecutionQuality{
 		Bytes: q.Bytes, Events: q.Events, BadLines: uint64(q.BadLines), UnknownEvents: uint64(q.UnknownEvents), Cut: q.Cut, Notes: q.Notes,
-		Compacted: q.Compacted,
+		Compacted: q.Compacted, Truncated: q.Truncated,
 	}
 	m.Graph = fromGraph(e.Graph)
 	return m
@@ -159,6 +161,7 @@ func ToExecution(m *karasuv1.Execution) (model.Execution, error) {
 
 func toQuality(q *karasuv1.ExecutionQuality) (model.Quality, error) {
 	out := model.Quality{Bytes: q.GetBytes(), Events: q.GetEvents(), Cut: q.GetCut(), Compacted: q.GetCompacted(), Notes: q.GetNotes()}
+	out.Truncated = q.GetTruncated() || slices.ContainsFunc(out.Notes, legacyTruncation)
 	err := counts(map[string]uint64{"bad lines": q.GetBadLines(), "unknown events": q.GetUnknownEvents()})
 	out.BadLines, out.UnknownEvents = int(q.GetBadLines()), int(q.GetUnknownEvents())
 	for _, n := range out.Notes {
@@ -217,4 +220,9 @@ func parseOutcome(s string) (model.Outcome, error) {
 		return 0, nil
 	}
 	return model.ParseOutcome(s)
+}
+
+// legacyTruncation recognises the notes by which releases up to 0.3.0 marked a truncated log.
+func legacyTruncation(note string) bool {
+	return strings.HasPrefix(note, "too many stages") || strings.HasPrefix(note, "too many executors")
 }

@@ -10,6 +10,12 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/memory"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -17,13 +23,13 @@ import (
 
 // Analysis describes a job and the advice for it. stored are all of its runs, at least one,
 // oldest first.
-func Analysis(j *sizing.Job, a sizing.Advice, stored []model.Run) *karasuv1.JobAnalysis {
+func Analysis(j *sizing.Assessment, a policy.Advice, stored []model.Run) *karasuv1.JobAnalysis {
 	w, current := j.Latest.Workload, j.Current()
 	out := &karasuv1.JobAnalysis{
 		Job: w.Job, Infrastructure: w.Infrastructure, Framework: w.Framework, Algorithm: w.Algorithm,
 		Runs: uint32(len(stored)), LastRun: Timestamp(stored[len(stored)-1].Start), RunsPerMonth: runsPerMonth(j),
 		MachineType: current.MachineType, ScaleOut: uint32(current.ScaleOut), DynamicAllocation: j.Latest.Autoscaled(),
-		InputBytes: j.Input(), RuntimeSeconds: j.Latest.RuntimeSeconds, Memory: memory(j.Memory()),
+		InputBytes: j.Input(), RuntimeSeconds: j.Latest.RuntimeSeconds, Memory: memoryAdvice(j.Memory()),
 	}
 	for i := range stored {
 		if stored[i].Outcome != model.OK {
@@ -40,7 +46,8 @@ func Analysis(j *sizing.Job, a sizing.Advice, stored []model.Run) *karasuv1.JobA
 	out.Failures = findings(j.Failures())
 	held := j.Latest.MeanScaleOut()
 	if j.Runs() > 0 {
-		out.RuntimeSeconds, held = j.Forecast(current).Seconds, j.Held(current)
+		now := j.Option(current)
+		out.RuntimeSeconds, held = now.Seconds, now.Workers
 		addScaling(j, out)
 	}
 	hours, machine := held*out.GetRuntimeSeconds()/3600, j.Machine(current)
@@ -55,7 +62,7 @@ func Analysis(j *sizing.Job, a sizing.Advice, stored []model.Run) *karasuv1.JobA
 	return out
 }
 
-func finding(f sizing.Finding) *karasuv1.AnalysisFinding {
+func message(f finding.Finding) *karasuv1.AnalysisFinding {
 	out := report.Finding(report.FindingKind(f.Kind), f.Figures...)
 	if f.Stage != nil {
 		out = report.StageFinding(report.FindingKind(f.Kind), uint32(*f.Stage), f.Site, f.Figures...)
@@ -67,25 +74,25 @@ func finding(f sizing.Finding) *karasuv1.AnalysisFinding {
 	return out
 }
 
-func findings(all []sizing.Finding) (out []*karasuv1.AnalysisFinding) {
+func findings(all []finding.Finding) (out []*karasuv1.AnalysisFinding) {
 	for _, f := range all {
-		out = append(out, finding(f))
+		out = append(out, message(f))
 	}
 	return out
 }
 
-func memory(m *sizing.Memory) *karasuv1.MemoryAdvice {
-	if m == nil {
+func memoryAdvice(m memory.Assessment) *karasuv1.MemoryAdvice {
+	if m.Latest == nil {
 		return nil
 	}
-	now := m.Log.Cluster.ExecutorMemory
+	now := m.Latest.Cluster.ExecutorMemory
 	return &karasuv1.MemoryAdvice{
-		HeapBytes: now.HeapBytes, OverheadBytes: now.OverheadBytes, PeakHeapBytes: m.PeakHeapBytes, OutOfMemory: uint32(m.OutOfMemory),
-		Reason: finding(m.Reason), Settings: memorySettings(m.Log, m.Next),
+		HeapBytes: now.HeapBytes, OverheadBytes: now.OverheadBytes, PeakHeapBytes: m.Peak.HeapBytes, OutOfMemory: uint32(m.OOM.Total()),
+		Reason: message(m.Reason), Settings: memorySettings(m.Latest, m.Next),
 	}
 }
 
-func point(j *sizing.Job, c model.Configuration) *karasuv1.ScalingPoint {
+func point(j *sizing.Assessment, c model.Configuration) *karasuv1.ScalingPoint {
 	executors := c.ScaleOut
 	if v := j.Busiest(); v != nil && j.OnNodes() {
 		executors = max(executors, c.ScaleOut*v.Cluster.MaxExecutors/j.Current().ScaleOut)
@@ -93,17 +100,16 @@ func point(j *sizing.Job, c model.Configuration) *karasuv1.ScalingPoint {
 	if v := j.Latest.Log; v != nil && v.UnitExecutors > 0 && c.MachineType == j.Current().MachineType {
 		executors = int(math.Ceil(v.UnitExecutors * float64(c.ScaleOut) / float64(j.Current().ScaleOut)))
 	}
-	p := &karasuv1.ScalingPoint{MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), Executors: uint32(executors), Runs: uint32(j.Tried(c))}
-	if j.Runs() > 0 {
-		f := j.Forecast(c)
-		p.RuntimeSeconds, p.RuntimeLowSeconds, p.RuntimeHighSeconds, p.CostUsd = f.Seconds, f.Low, f.High, j.Cost(c)
+	o := j.Option(c)
+	return &karasuv1.ScalingPoint{
+		MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), Executors: uint32(executors), Runs: uint32(j.Tried(c)),
+		RuntimeSeconds: o.Seconds, RuntimeLowSeconds: o.Low, RuntimeHighSeconds: o.High, CostUsd: o.CostUSD,
 	}
-	return p
 }
 
 // addScaling adds the scaling curve, the other tried configurations and their Pareto front.
-func addScaling(j *sizing.Job, out *karasuv1.JobAnalysis) {
-	if out.ScalingBasis = string(j.Basis()); j.Basis() == sizing.FromPeers {
+func addScaling(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
+	if out.ScalingBasis = string(j.Basis()); j.Basis() == forecast.FromPeers {
 		out.PeerWeights = j.PeerWeights()
 	}
 	var priced []*karasuv1.ScalingPoint
@@ -127,30 +133,30 @@ func addScaling(j *sizing.Job, out *karasuv1.JobAnalysis) {
 	}
 }
 
-func proposal(j *sizing.Job, a sizing.Advice, memory *karasuv1.MemoryAdvice) *karasuv1.SizingAdvice {
+func proposal(j *sizing.Assessment, a policy.Advice, executors *karasuv1.MemoryAdvice) *karasuv1.SizingAdvice {
 	p := point(j, a.Size)
-	out := &karasuv1.SizingAdvice{Action: a.Action, Proposed: p, Reason: finding(a.Reason), Backtest: Backtest(j, a)}
+	out := &karasuv1.SizingAdvice{Action: string(a.Action), Proposed: p, Reason: message(a.Reason), Backtest: Backtest(j, a)}
 	switch a.Action {
-	case report.ActionKeep, report.ActionNone:
-	case report.ActionAddMemory, report.ActionReduceMemory:
-		if out.Trial, out.Settings = true, memory.GetSettings(); len(out.GetSettings()) == 0 {
+	case policy.Keep, policy.None:
+	case policy.AddMemory, policy.ReduceMemory:
+		if out.Trial, out.Settings = true, executors.GetSettings(); len(out.GetSettings()) == 0 {
 			out.ClusterChange = report.Finding(report.FindingLargerWorkers)
 			out.ClusterChange.Text = cmp.Or(j.Platform().MoreMemory, out.GetClusterChange().GetText())
 		}
 		if c := a.Configuration; c != a.Size {
-			p.MachineType, p.Runs, p.CostUsd = c.MachineType, uint32(j.Tried(c)), j.Price(c, j.Held(a.Size), p.GetRuntimeSeconds())
+			p.MachineType, p.Runs, p.CostUsd = c.MachineType, uint32(j.Tried(c)), j.Price(c, j.Option(a.Size).Workers, p.GetRuntimeSeconds())
 			out.Trial = p.GetRuns() == 0
 		}
-	case report.ActionAutoscale, report.ActionIdleTimeout:
-		workers, seconds := a.Release.Typical.Apply(j.Held(a.Size), p.GetRuntimeSeconds())
+	case policy.Autoscale, policy.IdleTimeout:
+		workers, seconds := a.Release.Typical.Apply(j.Option(a.Size).Workers, p.GetRuntimeSeconds())
 		factor := seconds / p.GetRuntimeSeconds()
 		p.RuntimeSeconds, p.RuntimeLowSeconds, p.RuntimeHighSeconds = seconds, factor*p.GetRuntimeLowSeconds(), factor*p.GetRuntimeHighSeconds()
 		p.CostUsd, p.Runs, out.Trial, out.Settings = j.Price(a.Size, workers, seconds), 0, true, settings(a.Release.Settings)
 		if a.Release.Change != "" {
-			out.ClusterChange = &karasuv1.AnalysisFinding{Kind: a.Action, Text: a.Release.Change}
+			out.ClusterChange = &karasuv1.AnalysisFinding{Kind: string(a.Action), Text: a.Release.Change}
 		}
 		if a.Alternative != nil {
-			out.Alternative = proposal(j, *a.Alternative, memory)
+			out.Alternative = proposal(j, *a.Alternative, executors)
 			addSwitch(j, *a.Alternative, out.GetAlternative())
 		}
 	default:
@@ -167,19 +173,19 @@ const minLostUSD = 1
 // notableShuffle is the size of shuffle files per worker, in bytes, that a default disk may not hold.
 const notableShuffle = 50e9
 
-func warnings(j *sizing.Job, advice *karasuv1.SizingAdvice, stored int) (out []*karasuv1.AnalysisFinding) {
+func warnings(j *sizing.Assessment, advice *karasuv1.SizingAdvice, stored int) (out []*karasuv1.AnalysisFinding) {
 	warn := func(applies bool, kind report.FindingKind, figures ...float64) {
 		if applies {
 			out = append(out, report.Finding(kind, figures...))
 		}
 	}
-	use, v, runs := cmp.Or(j.Memory(), &sizing.Memory{}), j.Latest.Log, sizing.Chronological(j.History.Runs)
+	use, v, runs := j.Memory(), j.Latest.Log, history.Chronological(j.History.Runs)
 	shrinks := advice.GetAction() == report.ActionShrink && advice.GetTrial()
 	warn(shrinks && use.Caches, report.FindingCacheRisk)
 	warn(shrinks && use.SpillBytes > 0, report.FindingSpillRisk, use.SpillBytes)
 	warn(shrinks && v != nil && v.Interactive, report.FindingInteractive)
 	warn(advice.GetAction() == report.ActionAddMemory && len(advice.GetSettings()) > 0 && !v.Local(), report.FindingMustFit)
-	shuffle := j.ShufflePerWorker(model.Configuration{ScaleOut: int(advice.GetProposed().GetScaleOut())})
+	shuffle := j.ShufflePerWorker(int(advice.GetProposed().GetScaleOut()))
 	warn(shrinks && shuffle > notableShuffle, report.FindingShuffleDisk, shuffle)
 	warn(advice.GetAction() == report.ActionAutoscale && j.OnNodes() && j.Platform().Workers == "", report.FindingMustShrink)
 	out = append(out, findings(j.Warnings())...)
@@ -189,14 +195,14 @@ func warnings(j *sizing.Job, advice *karasuv1.SizingAdvice, stored int) (out []*
 	warn(len(runs) < stored, report.FindingOtherRuns, float64(stored-len(runs)))
 	warn(!j.Machine(j.Current()).Rate.Known(), report.FindingNoPrice)
 	warn(j.Latest.Chosen && j.Calendar() != nil, report.FindingSizedPerRun)
-	if short := slices.DeleteFunc(runs, func(r *sizing.Run) bool { return !r.Incomplete }); len(short) > 0 {
+	if short := slices.DeleteFunc(runs, func(r *history.Run) bool { return !r.Incomplete }); len(short) > 0 {
 		warn(true, report.FindingIncomplete, float64(len(short)), float64(short[len(short)-1].Start.Unix()))
 	}
 	if input := j.InputBytes; input > 0 {
 		_, high := j.InputRange()
 		warn(high == 0, report.FindingInputIgnored)
-		warn(high > 0 && !slices.ContainsFunc(j.History.Runs, func(r *sizing.Run) bool {
-			return input <= r.Workload.InputBytes*sizing.MaxInputGrowth && input >= r.Workload.InputBytes/sizing.MaxInputGrowth
+		warn(high > 0 && !slices.ContainsFunc(j.History.Runs, func(r *history.Run) bool {
+			return input <= r.Workload.InputBytes*params.MaxInputGrowth && input >= r.Workload.InputBytes/params.MaxInputGrowth
 		}), report.FindingInputExtrapolated, input, j.TypicalInput())
 	}
 	return out

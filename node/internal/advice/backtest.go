@@ -8,13 +8,18 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // Backtest replays a job's runs under a piece of advice. It returns nil unless the job is in production.
-func Backtest(j *sizing.Job, a sizing.Advice) *karasuv1.Backtest {
-	b := j.BacktestOf(a)
+func Backtest(j *sizing.Assessment, a policy.Advice) *karasuv1.Backtest {
+	b := j.Backtest(a)
 	if b == nil {
 		return nil
 	}
@@ -27,7 +32,7 @@ func Backtest(j *sizing.Job, a sizing.Advice) *karasuv1.Backtest {
 			out.LateAnyway++
 		}
 	}
-	slowest := slices.MaxFunc(b.Runs, func(x, y sizing.Replayed) int { return cmp.Compare(x.Seconds, y.Seconds) })
+	slowest := slices.MaxFunc(b.Runs, func(x, y backtest.Replayed) int { return cmp.Compare(x.Seconds, y.Seconds) })
 	if out.Slowest = replayed(j, slowest); b.Priced > 0 {
 		out.SpentUsd, out.ProjectedUsd = &b.Spent, &b.Projected
 	}
@@ -35,10 +40,10 @@ func Backtest(j *sizing.Job, a sizing.Advice) *karasuv1.Backtest {
 	return out
 }
 
-func describe(j *sizing.Job, b *sizing.Backtest, m *karasuv1.Backtest, a sizing.Advice) (text string) {
+func describe(j *sizing.Assessment, b *backtest.Result, m *karasuv1.Backtest, a policy.Advice) (text string) {
 	c := a.Configuration
 	on := report.ClusterSize(c.MachineType, uint32(c.ScaleOut), j.Latest.Autoscaled())
-	if sizing.InExecutors(c) && c.MachineType == j.Current().MachineType {
+	if cluster.InExecutors(c) && c.MachineType == j.Current().MachineType {
 		if on = report.Counted(c.ScaleOut, "executor"); j.Latest.Autoscaled() {
 			on = "up to " + on
 		}
@@ -47,7 +52,7 @@ func describe(j *sizing.Job, b *sizing.Backtest, m *karasuv1.Backtest, a sizing.
 		text = "With this change: "
 	}
 	if b.Priced > 0 && j.InputBytes == 0 {
-		period := "In the last " + report.Counted(min(b.Days, sizing.SpendDays), "day")
+		period := "In the last " + report.Counted(min(b.Days, params.SpendDays), "day")
 		if b.Days <= 1 {
 			period = "On " + report.Counted(b.Priced, "run")
 		}
@@ -70,7 +75,7 @@ func describe(j *sizing.Job, b *sizing.Backtest, m *karasuv1.Backtest, a sizing.
 	text += fmt.Sprintf("%d of %s %s", m.GetLateRuns(), report.Counted(m.GetRuns(), runs), late)
 	if j.InputBytes > 0 {
 		text += " with " + report.Size(j.InputBytes) + " of input"
-	} else if b.Days > sizing.SpendDays {
+	} else if b.Days > params.SpendDays {
 		text += fmt.Sprintf(" in %d days", b.Days)
 	}
 	if m.GetLateAnyway() > 0 && c != j.Own() {
@@ -79,7 +84,7 @@ func describe(j *sizing.Job, b *sizing.Backtest, m *karasuv1.Backtest, a sizing.
 	return text + "."
 }
 
-func describeSlowest(j *sizing.Job, r *sizing.Run, m *karasuv1.Backtest) string {
+func describeSlowest(j *sizing.Assessment, r *history.Run, m *karasuv1.Backtest) string {
 	text := " The slowest"
 	if !r.Start.IsZero() {
 		text += r.When().Format(", on 2 January,")
@@ -93,24 +98,24 @@ func describeSlowest(j *sizing.Job, r *sizing.Run, m *karasuv1.Backtest) string 
 	return text + "."
 }
 
-func replayed(j *sizing.Job, r sizing.Replayed) *karasuv1.BacktestRun {
+func replayed(j *sizing.Assessment, r backtest.Replayed) *karasuv1.BacktestRun {
 	overhead := j.History.Overhead
 	return &karasuv1.BacktestRun{Start: Timestamp(r.Run.When()), RuntimeSeconds: r.Run.RuntimeSeconds + overhead, ReplayedSeconds: r.Seconds + overhead, Late: r.Late()}
 }
 
-// Sample returns the runs of a backtest, for its chart.
-func Sample(j *sizing.Job, size model.Configuration) (out []*karasuv1.BacktestRun) {
-	for _, r := range j.Replay(size) {
+// Sample returns the runs of a backtest, for its chart. The job must have one.
+func Sample(j *sizing.Assessment, size model.Configuration) (out []*karasuv1.BacktestRun) {
+	for _, r := range j.Backtest(policy.Choice(size)).Runs {
 		out = append(out, replayed(j, r))
 	}
 	return out
 }
 
-// RuledOut converts the result of [sizing.Job.Explain].
-func RuledOut(j *sizing.Job, vetoes []*sizing.Veto) (out []*karasuv1.RuledOut) {
-	for _, v := range vetoes {
+// RuledOut converts the result of [policy.Planner.Explain].
+func RuledOut(j *sizing.Assessment, rejections []policy.Rejection) (out []*karasuv1.RuledOut) {
+	for _, v := range rejections {
 		c := v.Configuration
-		out = append(out, &karasuv1.RuledOut{MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), CostUsd: j.Cost(c), Constraint: v.Constraint, Reason: v.Reason})
+		out = append(out, &karasuv1.RuledOut{MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), CostUsd: j.Option(c).CostUSD, Constraint: string(v.Rule), Reason: v.Reason})
 	}
 	return out
 }

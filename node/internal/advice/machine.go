@@ -8,6 +8,10 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -15,12 +19,12 @@ import (
 
 // addSwitch adds how to apply a proposal of another machine type or executor shape, and the risks
 // that other jobs have shown.
-func addSwitch(j *sizing.Job, a sizing.Advice, out *karasuv1.SizingAdvice) {
+func addSwitch(j *sizing.Assessment, a policy.Advice, out *karasuv1.SizingAdvice) {
 	now, to := j.Current(), a.Size
-	if cliff := j.Cliff(a.Configuration); cliff != "" && a.Configuration != now {
-		out.Warnings = append(out.Warnings, &karasuv1.AnalysisFinding{Kind: string(report.FindingPeerCliff), Text: "Similar jobs " + cliff + " with this little memory for their input."})
+	if cliff := j.Option(a.Configuration).Cliff(); cliff != forecast.NoCliff && a.Configuration != now {
+		out.Warnings = append(out.Warnings, &karasuv1.AnalysisFinding{Kind: string(report.FindingPeerCliff), Text: "Similar jobs " + cliffWords(cliff) + " with this little memory for their input."})
 	}
-	if a.Action != report.ActionSwitch {
+	if a.Action != policy.Switch {
 		return
 	}
 	warn := func(applies bool, kind report.FindingKind) {
@@ -34,7 +38,7 @@ func addSwitch(j *sizing.Job, a sizing.Advice, out *karasuv1.SizingAdvice) {
 			Kind: string(report.FindingMachineType), Figures: []float64{float64(to.ScaleOut)},
 			Text: fmt.Sprintf("Change the cluster's workers to %s.", report.ClusterSize(to.MachineType, uint32(to.ScaleOut), j.Latest.Autoscaled())),
 		}
-		warn(j.OtherArchitecture(to) && !j.Proven(to), report.FindingArchitecture)
+		warn(cluster.OtherArchitecture(to, j.Own()) && !j.Proven(to), report.FindingArchitecture)
 		warn(v != nil && !v.Databricks() && (after.VCPUs != before.VCPUs || after.MemoryGiB < before.MemoryGiB), report.FindingExecutorsMustFit)
 	} else if v != nil && after.VCPUs != before.VCPUs {
 		out.Settings = shapeSettings(v, after.Resources, to.ScaleOut)
@@ -45,7 +49,7 @@ func addSwitch(j *sizing.Job, a sizing.Advice, out *karasuv1.SizingAdvice) {
 
 // shapeSettings returns the properties of executors with other cores. All memory pools are scaled
 // alike, so that together they fill the shape.
-func shapeSettings(v *sizing.Log, shape model.Resources, executors int) []*karasuv1.SizingSetting {
+func shapeSettings(v *sparklog.Log, shape model.Resources, executors int) []*karasuv1.SizingSetting {
 	const mib = 1 << 20
 	reshaped, m := *v, v.Cluster.ExecutorMemory
 	reshaped.Cluster.ExecutorCores = int(shape.VCPUs)

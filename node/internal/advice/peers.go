@@ -8,13 +8,16 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // PeersInAdvice says how peers' records changed the advice for a job; nil if they did not.
-func PeersInAdvice(j *sizing.Job, joined sizing.Advice) *karasuv1.PeerEffect {
+func PeersInAdvice(j *sizing.Assessment, joined policy.Advice) *karasuv1.PeerEffect {
 	if alone := j.Alone(); alone != nil {
 		return PeerEffect(j, j.Current(), alone.Advise(alone.Candidates()), joined)
 	}
@@ -22,22 +25,27 @@ func PeersInAdvice(j *sizing.Job, joined sizing.Advice) *karasuv1.PeerEffect {
 }
 
 // PeersInDecision says how peers' records changed a decision of tuning, given the same runs so far.
-func PeersInDecision(j *sizing.Job, g sizing.Guard, joined *sizing.Decision) *karasuv1.PeerEffect {
+func PeersInDecision(j *sizing.Assessment, g policy.Guard, joined *policy.Decision) *karasuv1.PeerEffect {
 	if joined.State != search.TuningTrial && joined.State != search.TuningSettled {
 		return nil
 	}
 	if alone := j.Alone(); alone != nil {
-		return PeerEffect(j, joined.Incumbent, Choice(alone.Tune(g).Configuration), Choice(joined.Configuration))
+		return PeerEffect(j, joined.Incumbent, policy.Choice(alone.Tune(g).Configuration), policy.Choice(joined.Configuration))
 	}
 	return nil
 }
 
-// Choice is a configuration as advice without a reason.
-func Choice(c model.Configuration) sizing.Advice { return sizing.Advice{Size: c, Configuration: c} }
+// cliffWords says what related jobs did with little memory.
+func cliffWords(cliff forecast.Cliff) string {
+	if cliff == forecast.Failures {
+		return "failed"
+	}
+	return "were much slower"
+}
 
 // PeerEffect compares two choices for a job that is on a configuration now; nil if they are equal.
-func PeerEffect(j *sizing.Job, now model.Configuration, alone, joined sizing.Advice) *karasuv1.PeerEffect {
-	words := func(a sizing.Advice) string {
+func PeerEffect(j *sizing.Assessment, now model.Configuration, alone, joined policy.Advice) *karasuv1.PeerEffect {
+	words := func(a policy.Advice) string {
 		verb, c := "try", a.Configuration
 		switch {
 		case a.Release != nil:
@@ -55,14 +63,15 @@ func PeerEffect(j *sizing.Job, now model.Configuration, alone, joined sizing.Adv
 	e := &karasuv1.PeerEffect{Alone: alone.Configuration.String(), Joined: joined.Configuration.String(), Organisations: uint32(j.Organisations())}
 	whose := strings.Replace(report.Counted(e.GetOrganisations(), "organisation")+"'s", "s's", "s'", 1)
 	e.Text = fmt.Sprintf("Alone: %s. With %s %s jobs: %s", words(alone), whose, j.Latest.Workload.Algorithm, words(joined))
-	cost := func(a sizing.Advice) *float64 {
-		return j.Price(a.Configuration, j.Held(a.Size), j.Forecast(a.Size).Seconds)
+	cost := func(a policy.Advice) *float64 {
+		size := j.Option(a.Size)
+		return j.Price(a.Configuration, size.Workers, size.Seconds)
 	}
 	if before, after := cost(alone), cost(joined); before != nil && after != nil && alone.Release == nil && joined.Release == nil {
 		e.Saving = 1 - *after / *before
 	}
-	if cliff := j.Cliff(alone.Configuration); cliff != "" && j.Cliff(joined.Size) == "" {
-		e.Text += fmt.Sprintf(", because they %s with less memory", cliff)
+	if cliff := j.Option(alone.Configuration).Cliff(); cliff != forecast.NoCliff && j.Option(joined.Size).Cliff() == forecast.NoCliff {
+		e.Text += fmt.Sprintf(", because they %s with less memory", cliffWords(cliff))
 	} else if e.GetSaving() >= 0.01 {
 		e.Text += fmt.Sprintf(", about %.0f%% cheaper", math.Round(100*e.GetSaving()))
 	}
@@ -72,9 +81,9 @@ func PeerEffect(j *sizing.Job, now model.Configuration, alone, joined sizing.Adv
 
 // PeerOutcomes totals the runs of a history that peers' records changed; nil if there are none. A
 // decision that only repeats the previous one counts once.
-func PeerOutcomes(history []*karasuv1.TunedRun) (out *karasuv1.PeerOutcomes) {
+func PeerOutcomes(runs []*karasuv1.TunedRun) (out *karasuv1.PeerOutcomes) {
 	var previous *karasuv1.PeerEffect
-	for _, r := range history {
+	for _, r := range runs {
 		e := r.GetPeers()
 		if e == nil || e.GetAlone() == previous.GetAlone() && e.GetJoined() == previous.GetJoined() {
 			continue
@@ -84,9 +93,9 @@ func PeerOutcomes(history []*karasuv1.TunedRun) (out *karasuv1.PeerOutcomes) {
 			continue
 		}
 		switch out.Trials++; {
-		case sizing.Verdict(r.GetVerdict()).Harmful():
+		case harm.Verdict(r.GetVerdict()).Harmful():
 			out.Missed++
-		case r.GetVerdict() == string(sizing.Good) && r.GetCostUsd() < r.GetBaselineCostUsd():
+		case r.GetVerdict() == string(harm.Good) && r.GetCostUsd() < r.GetBaselineCostUsd():
 			out.Cheaper++
 		}
 	}

@@ -11,6 +11,11 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -61,11 +66,11 @@ func organisations(n int, input float64, curves ...[]model.Point) (out []search.
 	return out
 }
 
-func (s scenario) job(tuned bool) *sizing.Job {
-	var h sizing.History
+func (s scenario) job(tuned bool) *sizing.Assessment {
+	var h history.History
 	c := model.Configuration{MachineType: s.on, ScaleOut: 16}
 	for day := range 5 {
-		r := &sizing.Run{Run: model.Run{
+		r := &history.Run{Run: model.Run{
 			Workload:      model.Workload{Job: "mine", Infrastructure: "aws-ec2", Framework: "spark", Algorithm: s.algorithm, InputBytes: peerInput},
 			Configuration: c, RuntimeSeconds: 600 + float64(day%2), Outcome: model.OK, Start: time.Date(2026, 1, 1+day, 0, 0, 0, 0, time.UTC),
 		}}
@@ -77,21 +82,22 @@ func (s scenario) job(tuned bool) *sizing.Job {
 				Graph:   &model.StageGraph{Stages: []model.Stage{{Outcome: model.OK, Tasks: 6400, Finished: 6400, TaskSeconds: work, EndSeconds: 600 * s.busy}}},
 			}
 			x.Tasks.Seconds = work
-			r.Log = sizing.Examine(x)
+			r.Log = sparklog.Examine(x)
 		}
 		h.Runs = append(h.Runs, r)
 	}
+	var goal facts.Goal
 	if tuned {
-		h.Baseline = c
+		h.Baseline, goal.Stance = c, facts.Experimental
 	}
-	return sizing.New(h, sizing.Goal{Speculative: tuned}, sizing.Knowledge{Machine: peerMachines, Related: s.peers})
+	return sizing.Assess(sizing.Request{History: h, Goal: goal, Machines: peerMachines, Related: s.peers})
 }
 
 // advice returns what analyze prints.
 func (s scenario) advice() string {
 	j := s.job(false)
 	a := j.Advise(j.Candidates())
-	out := Analysis(j, a, sizing.Plain(j.History.Runs)).GetAdvice()
+	out := Analysis(j, a, history.Plain(j.History.Runs)).GetAdvice()
 	return fmt.Sprint(a.Action, " ", a.Configuration, " | ", PeersInAdvice(j, a).GetText(), " | ", out.GetClusterChange().GetText(), report.ConfFlags(out.GetSettings()), " | ", out.GetWarnings())
 }
 
@@ -137,7 +143,7 @@ func TestPeersChangeTheAdvice(t *testing.T) {
 func TestTuningNeedsConsentForAnotherArchitecture(t *testing.T) {
 	for _, busy := range []float64{0, 0.99} {
 		s := scenario{"m5.xlarge", "kmeans", busy, organisations(3, peerInput, curve("m5.xlarge", 16, times(1)), curve("m6i.xlarge", 16, times(0.8)), curve("m7g.xlarge", 16, times(0.6)))}
-		for want, g := range map[string]sizing.Guard{
+		for want, g := range map[string]policy.Guard{
 			"m5.xlarge":  {},
 			"m6i.xlarge": {Machines: []string{"m5.xlarge", "m7g.xlarge"}},
 			"m7g.xlarge": {Machines: []string{"m5.xlarge"}, Tuning: search.Tuning{MachineTypes: []string{"m6i.xlarge", "m7g.xlarge"}}},
@@ -161,7 +167,7 @@ func TestArchitectures(t *testing.T) {
 		false: "m7i.xlarge g5.xlarge g4dn.xlarge m6a.large t2d-standard-4 n2-standard-4 g2-standard-8 Standard_D4ads_v5 Standard_NP10s exec-4c-16g",
 	} {
 		for name := range strings.FieldsSeq(names) {
-			if j.OtherArchitecture(model.Configuration{MachineType: name, ScaleOut: 1}) != arm {
+			if cluster.OtherArchitecture(j.Own(), model.Configuration{MachineType: name, ScaleOut: 1}) != arm {
 				t.Errorf("%s: want %t", name, arm)
 			}
 		}
@@ -172,9 +178,9 @@ func TestPeerOutcomes(t *testing.T) {
 	run := func(joined, state, verdict string, usd float64) *karasuv1.TunedRun {
 		return &karasuv1.TunedRun{Peers: &karasuv1.PeerEffect{Alone: "a", Joined: joined}, State: state, Verdict: verdict, CostUsd: &usd, BaselineCostUsd: new(1.0)}
 	}
-	history := []*karasuv1.TunedRun{{}, run("b", "trial", "good", 0.8), run("c", "trial", "late", 0.7), run("d", "trial", "good", 1.1), run("b", "settled", "good", 0.8), {}, run("b", "settled", "good", 0.8)}
+	runs := []*karasuv1.TunedRun{{}, run("b", "trial", "good", 0.8), run("c", "trial", "late", 0.7), run("d", "trial", "good", 1.1), run("b", "settled", "good", 0.8), {}, run("b", "settled", "good", 0.8)}
 	want := "Peers changed 4 tuning decisions. Of 3 trials among them, 1 cost less than the baseline and 1 failed or ran late."
-	if got := report.PeerOutcomesText(PeerOutcomes(history)); got != want || PeerOutcomes(history[:1]) != nil {
+	if got := report.PeerOutcomesText(PeerOutcomes(runs)); got != want || PeerOutcomes(runs[:1]) != nil {
 		t.Error(got)
 	}
 }

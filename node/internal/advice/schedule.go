@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -20,15 +23,15 @@ const (
 	maxInterval     = 95 * day
 )
 
-// lastMonth returns the runs of the job's last [sizing.SpendDays], and how many times they recur
+// lastMonth returns the runs of the job's last [params.SpendDays], and how many times they recur
 // in a month. That is 0 if they show no schedule.
-func lastMonth(j *sizing.Job) (recent []*sizing.Run, times float64) {
-	runs := slices.DeleteFunc(sizing.Chronological(j.History.Runs), func(r *sizing.Run) bool { return r.Start.IsZero() })
+func lastMonth(j *sizing.Assessment) (recent []*history.Run, times float64) {
+	runs := slices.DeleteFunc(history.Chronological(j.History.Runs), func(r *history.Run) bool { return r.Start.IsZero() })
 	if len(runs) == 0 {
 		return nil, 0
 	}
 	last := runs[len(runs)-1].Start
-	i := slices.IndexFunc(runs, func(r *sizing.Run) bool { return last.Sub(r.Start) < sizing.SpendDays*day })
+	i := slices.IndexFunc(runs, func(r *history.Run) bool { return last.Sub(r.Start) < params.SpendDays*day })
 	n, span := float64(len(runs)-i), last.Sub(runs[i].Start)
 	if i > 0 {
 		// The runs cover the time since the one before them, unless the job resumed after a pause.
@@ -43,17 +46,17 @@ func lastMonth(j *sizing.Job) (recent []*sizing.Run, times float64) {
 }
 
 // runsPerMonth returns how often the job succeeds, or nil if its runs show no schedule.
-func runsPerMonth(j *sizing.Job) *float64 {
+func runsPerMonth(j *sizing.Assessment) *float64 {
 	recent, times := lastMonth(j)
 	if times == 0 {
 		return nil
 	}
-	return new(times * float64(len(slices.DeleteFunc(recent, func(r *sizing.Run) bool { return r.Outcome != j.Latest.Outcome || r.Excluded }))))
+	return new(times * float64(len(slices.DeleteFunc(recent, func(r *history.Run) bool { return r.Outcome != j.Latest.Outcome || r.Excluded }))))
 }
 
 // addSavings adds the saving of a typical run, and the monthly figures: the sum of the last month's
 // runs at the current size, and the share of the completed ones' cost that the backtest saves.
-func addSavings(j *sizing.Job, out *karasuv1.JobAnalysis) {
+func addSavings(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 	recent, times := lastMonth(j)
 	var completed, failed float64
 	for _, r := range recent {
@@ -72,7 +75,7 @@ func addSavings(j *sizing.Job, out *karasuv1.JobAnalysis) {
 		a.SavingUsd = out.GetCostUsd() - a.GetProposed().GetCostUsd()
 	}
 	share := a.GetSavingUsd() / out.GetCostUsd()
-	if now, b := j.Backtest(j.Current(), j.Current()), a.GetBacktest(); j.InputBytes > 0 {
+	if now, b := j.Backtest(policy.Choice(j.Current())), a.GetBacktest(); j.InputBytes > 0 {
 		completed = out.GetRunsPerMonth() * out.GetCostUsd()
 	} else if now != nil && now.Spent > 0 {
 		// Earlier runs may have had another size, and that saving is already made.

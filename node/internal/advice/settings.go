@@ -6,6 +6,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,7 +16,7 @@ import (
 
 // sizeSettings returns the Spark properties and the change outside Spark that give the job
 // a size. Either may be nil.
-func sizeSettings(j *sizing.Job, to *karasuv1.ScalingPoint) ([]*karasuv1.SizingSetting, *karasuv1.AnalysisFinding) {
+func sizeSettings(j *sizing.Assessment, to *karasuv1.ScalingPoint) ([]*karasuv1.SizingSetting, *karasuv1.AnalysisFinding) {
 	v, p, workers := j.Latest.Log, j.Platform(), float64(to.GetScaleOut())
 	switch {
 	case v == nil || to.GetMachineType() != j.Latest.Configuration.MachineType:
@@ -41,7 +44,7 @@ func sizeSettings(j *sizing.Job, to *karasuv1.ScalingPoint) ([]*karasuv1.SizingS
 	return executorSettings(v, int(to.GetExecutors())), nil
 }
 
-func settings(all []sizing.Setting) (out []*karasuv1.SizingSetting) {
+func settings(all []finding.Setting) (out []*karasuv1.SizingSetting) {
 	for _, s := range all {
 		out = append(out, &karasuv1.SizingSetting{Key: s.Key, Value: s.Value})
 	}
@@ -49,20 +52,20 @@ func settings(all []sizing.Setting) (out []*karasuv1.SizingSetting) {
 }
 
 // Memory returns the properties that apply a decision's executor memory; nil keeps the user's.
-func Memory(d *sizing.Decision) map[string]string {
+func Memory(d *policy.Decision) map[string]string {
 	if d.Memory.HeapBytes == 0 {
 		return nil
 	}
 	out := map[string]string{}
 	// All pools are stated, since the logs of the baseline may be gone.
-	for _, s := range memorySettings(&sizing.Log{}, d.Memory) {
+	for _, s := range memorySettings(&sparklog.Log{}, d.Memory) {
 		out[s.GetKey()] = s.GetValue()
 	}
 	return out
 }
 
 // proposedSize returns the Spark properties of a proposal's size, even if that does not change.
-func proposedSize(j *sizing.Job, to *karasuv1.ScalingPoint) []*karasuv1.SizingSetting {
+func proposedSize(j *sizing.Assessment, to *karasuv1.ScalingPoint) []*karasuv1.SizingSetting {
 	v := j.Latest.Log
 	if v == nil || to.GetExecutors() == 0 || j.OnNodes() && to.GetMachineType() != j.Latest.Configuration.MachineType {
 		return nil
@@ -70,7 +73,7 @@ func proposedSize(j *sizing.Job, to *karasuv1.ScalingPoint) []*karasuv1.SizingSe
 	return executorSettings(v, int(to.GetExecutors()))
 }
 
-func executorSettings(v *sizing.Log, executors int) []*karasuv1.SizingSetting {
+func executorSettings(v *sparklog.Log, executors int) []*karasuv1.SizingSetting {
 	out := platform.Allocation{Cluster: v.Cluster, Min: v.MinExecutors, Initial: v.InitialExecutors, Instances: v.Instances}.Resize(executors)
 	if v.UnitExecutors > 0 {
 		out = append(out, &karasuv1.SizingSetting{Key: "spark.yarn.heterogeneousExecutors.enabled", Value: "false"})
@@ -79,7 +82,7 @@ func executorSettings(v *sizing.Log, executors int) []*karasuv1.SizingSetting {
 }
 
 // memorySettings returns the properties that change an execution's memory to next.
-func memorySettings(v *sizing.Log, next model.MemoryRequest) (out []*karasuv1.SizingSetting) {
+func memorySettings(v *sparklog.Log, next model.MemoryRequest) (out []*karasuv1.SizingSetting) {
 	const mib, gib = 1 << 20, 1 << 30
 	set := func(key string, bytes float64) {
 		value := fmt.Sprintf("%.0fm", math.Floor(bytes/mib))

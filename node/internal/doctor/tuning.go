@@ -1,7 +1,7 @@
 package doctor
 
 import (
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -10,7 +10,7 @@ func Tuning(jobs []*karasuv1.TuningStatus) []*karasuv1.Check {
 	var c checks
 	var suspended []string
 	for _, t := range jobs {
-		if t.GetState() == string(sizing.Suspended) {
+		if t.GetState() == string(policy.Suspended) {
 			suspended = append(suspended, t.GetJob())
 		}
 	}

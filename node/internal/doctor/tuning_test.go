@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 func TestSuspendedJobsAreNamed(t *testing.T) {
-	jobs := []*karasuv1.TuningStatus{{Job: "users", State: "settled"}, {Job: "orders", State: string(sizing.Suspended)}}
+	jobs := []*karasuv1.TuningStatus{{Job: "users", State: "settled"}, {Job: "orders", State: string(policy.Suspended)}}
 	if c := Tuning(jobs[:1]); len(c) != 1 || c[0].GetState() != karasuv1.CheckState_CHECK_STATE_OK {
 		t.Errorf("without a suspended job: %v", c)
 	}

@@ -7,7 +7,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -30,8 +32,8 @@ func Start(e *karasuv1.TunedRun) time.Time {
 }
 
 // TuningOf returns what the engine needs of an entry of the ledger.
-func TuningOf(e *karasuv1.TunedRun) sizing.Tuning {
-	t := sizing.Tuning{
+func TuningOf(e *karasuv1.TunedRun) history.Tuning {
+	t := history.Tuning{
 		Chosen: !e.GetOnBaseline() && e.GetState() != string(search.TuningPinned), Unconfirmed: e.GetSizeUnconfirmed(), Forgiven: e.GetForgiven(),
 		Reported: !e.GetResultFromLog(), Late: e.GetMissedDeadline(), Deadline: e.GetTargetSeconds(), Peak: e.GetPeak(),
 	}
@@ -42,9 +44,9 @@ func TuningOf(e *karasuv1.TunedRun) sizing.Tuning {
 // Assemble makes a history of copies of runs and the job's tuning state, which may be nil. With
 // requested, a tuned run has the configuration that was requested, which under dynamic
 // allocation is not its peak.
-func Assemble(runs []*sizing.Run, state *karasuv1.StoredTuning, requested bool) sizing.History {
-	h := sizing.History{Deadline: state.GetSettings().GetTargetSeconds()}
-	entries, byID := state.GetStatus().GetHistory(), map[string]*sizing.Run{}
+func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool) history.History {
+	h := history.History{Deadline: state.GetSettings().GetTargetSeconds()}
+	entries, byID := state.GetStatus().GetHistory(), map[string]*history.Run{}
 	for _, r := range runs {
 		if h.Runs = append(h.Runs, new(*r)); len(entries) > 0 {
 			byID[r.ID()] = h.Runs[len(h.Runs)-1]
@@ -70,7 +72,7 @@ func Assemble(runs []*sizing.Run, state *karasuv1.StoredTuning, requested bool) 
 			if !unstored {
 				continue
 			}
-			if r = (&sizing.Run{Run: model.Run{Workload: latest}}); e.GetSizeIsCeiling() {
+			if r = (&history.Run{Run: model.Run{Workload: latest}}); e.GetSizeIsCeiling() {
 				r.HeldShare = 1 // the most that it can have held
 			}
 			h.Runs = append(h.Runs, r)
@@ -82,13 +84,13 @@ func Assemble(runs []*sizing.Run, state *karasuv1.StoredTuning, requested bool) 
 		}
 		applyEntry(r, e, requested)
 		// Resuming forgets bad runs, but not the peak that may have caused one.
-		peak := r.Outcome == model.OK && e.GetInputBytes() > sizing.MaxInputGrowth*latest.InputBytes
-		r.Excluded = r.Excluded || r.Forgiven && !e.GetOnBaseline() && sizing.Verdict(e.GetVerdict()).Harmful() && !peak
+		peak := r.Outcome == model.OK && e.GetInputBytes() > params.MaxInputGrowth*latest.InputBytes
+		r.Excluded = r.Excluded || r.Forgiven && !e.GetOnBaseline() && harm.Verdict(e.GetVerdict()).Harmful() && !peak
 	}
 	if len(overheads) > 0 {
 		h.Overhead = stats.Median(overheads)
 	}
-	sizing.MarkIncomplete(h.Runs)
+	history.MarkIncomplete(h.Runs)
 	return h
 }
 
@@ -101,17 +103,17 @@ func outcome(e *karasuv1.TunedRun) model.Outcome {
 		return model.OK
 	case result == karasuv1.RunResult_RUN_RESULT_CANCELLED && e.GetRuntimeSeconds() >= model.MinRuntime.Seconds():
 		return model.Timeout
-	case (result == karasuv1.RunResult_RUN_RESULT_UNSPECIFIED || result == karasuv1.RunResult_RUN_RESULT_UNKNOWN) && e.GetVerdict() != string(sizing.Lost):
+	case (result == karasuv1.RunResult_RUN_RESULT_UNSPECIFIED || result == karasuv1.RunResult_RUN_RESULT_UNKNOWN) && e.GetVerdict() != string(harm.Lost):
 		return 0
 	}
 	return model.Failed
 }
 
-func applyEntry(r *sizing.Run, e *karasuv1.TunedRun, requested bool) {
+func applyEntry(r *history.Run, e *karasuv1.TunedRun, requested bool) {
 	r.Tuning, r.Outcome = TuningOf(e), cmp.Or(outcome(e), r.Outcome)
 	r.Start, r.RuntimeSeconds, r.Workload.InputBytes = Start(e), e.GetRuntimeSeconds(), e.GetInputBytes()
-	r.Excluded = e.GetVerdict() == string(sizing.Excused) && !e.GetOnBaseline() || e.GetLostNode() && e.GetMissedDeadline() && e.GetOnBaseline()
-	r.Lost = e.GetVerdict() == string(sizing.Lost)
+	r.Excluded = e.GetVerdict() == string(harm.Excused) && !e.GetOnBaseline() || e.GetLostNode() && e.GetMissedDeadline() && e.GetOnBaseline()
+	r.Lost = e.GetVerdict() == string(harm.Lost)
 	if c := Configuration(e.GetConfiguration()); requested && c.ScaleOut > 0 {
 		if r.Configuration = c; e.GetImported() {
 			r.HeldShare = min(e.GetMeanScaleOut()/float64(c.ScaleOut), 1)
@@ -121,13 +123,13 @@ func applyEntry(r *sizing.Run, e *karasuv1.TunedRun, requested bool) {
 
 // mergeOwnPeaks gives the dynamically allocated runs that tuning did not resize their common size.
 // Those with the baseline's settings count as runs on the baseline.
-func mergeOwnPeaks(h sizing.History, state *karasuv1.StoredTuning, byID map[string]*sizing.Run) {
-	entries, entryOf := state.GetStatus().GetHistory(), map[*sizing.Run]*karasuv1.TunedRun{}
+func mergeOwnPeaks(h history.History, state *karasuv1.StoredTuning, byID map[string]*history.Run) {
+	entries, entryOf := state.GetStatus().GetHistory(), map[*history.Run]*karasuv1.TunedRun{}
 	for _, e := range entries {
 		entryOf[byID[e.GetStoredRunId()]] = e
 	}
-	own := slices.DeleteFunc(slices.Clone(h.Runs), func(r *sizing.Run) bool { return r.HeldShare == 0 || entryOf[r] != nil && !entryOf[r].GetOnBaseline() })
-	sizing.MergePeaks(own)
+	own := slices.DeleteFunc(slices.Clone(h.Runs), func(r *history.Run) bool { return r.HeldShare == 0 || entryOf[r] != nil && !entryOf[r].GetOnBaseline() })
+	history.MergePeaks(own)
 	var peak model.Configuration
 	for _, r := range own {
 		if e := entryOf[r]; e != nil && e.GetGeneration() == state.GetGeneration() && e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED {

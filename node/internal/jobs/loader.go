@@ -11,7 +11,10 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -19,7 +22,7 @@ import (
 )
 
 const (
-	// maxRuns covers [sizing.Window] for a job that runs every five minutes.
+	// maxRuns covers [params.Window] for a job that runs every five minutes.
 	maxRuns = 30_000
 	// cacheBytes bounds the examined logs in memory, by an estimate per log and per stage.
 	cacheBytes, logBytes, stageBytes = 96 << 20, 2500, 120
@@ -59,7 +62,7 @@ type Loader struct {
 }
 
 type cachedLog struct {
-	log     *sizing.Log
+	log     *sparklog.Log
 	version uint32
 	bytes   int
 }
@@ -79,7 +82,7 @@ func (l *Loader) Runs(ctx context.Context, name string) ([]model.Run, error) {
 		if err != nil || len(runs) != n || n == maxRuns || runs[0].Start.IsZero() {
 			return runs, err
 		}
-		missing := sizing.Window.Hours() / max(runs[n-1].Start.Sub(runs[0].Start).Hours(), 1)
+		missing := params.Window.Hours() / max(runs[n-1].Start.Sub(runs[0].Start).Hours(), 1)
 		if missing <= 1 {
 			return runs, nil
 		}
@@ -90,17 +93,17 @@ func (l *Loader) Runs(ctx context.Context, name string) ([]model.Run, error) {
 
 // History returns the history of some of a job's runs. They come first, in the same order,
 // followed by tuned runs that were never stored.
-func (l *Loader) History(ctx context.Context, runs []model.Run) (sizing.History, error) {
+func (l *Loader) History(ctx context.Context, runs []model.Run) (history.History, error) {
 	var state *karasuv1.StoredTuning
 	if db, ok := l.from.(details); ok && len(runs) > 0 && runs[0].Workload.Job != "" {
 		var err error
 		if state, err = db.GetTuning(ctx, runs[0].Workload.Job); err != nil && !errors.Is(err, private.ErrNotFound) {
-			return sizing.History{}, err
+			return history.History{}, err
 		}
 	}
 	logged, err := l.WithLogs(ctx, runs)
 	// The ledger counts executors even if a naming rule stores the runs in machines.
-	sameUnit := sizing.InExecutors(Configuration(state.GetStatus().GetBaseline())) == sizing.InExecutors(sizing.History{Runs: logged}.Latest().Configuration)
+	sameUnit := cluster.InExecutors(Configuration(state.GetStatus().GetBaseline())) == cluster.InExecutors(history.History{Runs: logged}.Latest().Configuration)
 	h := Assemble(logged, state, sameUnit)
 	if err == nil && len(runs) > 0 {
 		h.Killed, err = l.Killed(ctx, runs[0].Workload.Job)
@@ -108,12 +111,12 @@ func (l *Loader) History(ctx context.Context, runs []model.Run) (sizing.History,
 	return h, err
 }
 
-// WithLogs returns runs with the logs of their [sizing.Sample].
-func (l *Loader) WithLogs(ctx context.Context, runs []model.Run) (out []*sizing.Run, err error) {
-	out = sizing.Wrap(runs)
+// WithLogs returns runs with the logs of their [history.Sample].
+func (l *Loader) WithLogs(ctx context.Context, runs []model.Run) (out []*history.Run, err error) {
+	out = history.Wrap(runs)
 	db, ok := l.from.(details)
-	logged := slices.DeleteFunc(slices.Clone(out), func(r *sizing.Run) bool { return !ok || r.Origin == "" || strings.HasPrefix(r.Origin, ReportOrigin) })
-	for _, r := range sizing.Sample(sizing.Chronological(logged)) {
+	logged := slices.DeleteFunc(slices.Clone(out), func(r *history.Run) bool { return !ok || r.Origin == "" || strings.HasPrefix(r.Origin, ReportOrigin) })
+	for _, r := range history.Sample(history.Chronological(logged)) {
 		if r.Log, err = l.log(ctx, db, r.ID()); err != nil {
 			return nil, err
 		}
@@ -121,7 +124,7 @@ func (l *Loader) WithLogs(ctx context.Context, runs []model.Run) (out []*sizing.
 	return out, nil
 }
 
-func (l *Loader) log(ctx context.Context, db details, id string) (*sizing.Log, error) {
+func (l *Loader) log(ctx context.Context, db details, id string) (*sparklog.Log, error) {
 	version := db.ExecutionVersion(id)
 	l.mu.Lock()
 	c, ok := l.logs[id]
@@ -150,9 +153,9 @@ func (l *Loader) log(ctx context.Context, db details, id string) (*sizing.Log, e
 	return c.log, nil
 }
 
-// Examine is [sizing.Examine] with the naming rule that the log suggests.
-func Examine(e *model.Execution) *sizing.Log {
-	v := sizing.Examine(e)
+// Examine is [sparklog.Examine] with the naming rule that the log suggests.
+func Examine(e *model.Execution) *sparklog.Log {
+	v := sparklog.Examine(e)
 	if v != nil {
 		v.SeriesRule = naming.SeriesRule(*e)
 	}
@@ -160,13 +163,13 @@ func Examine(e *model.Execution) *sizing.Log {
 }
 
 // Machines returns the catalog's view of an infrastructure.
-func Machines(c *catalog.Catalog, infrastructure string) func(string) sizing.Machine {
-	return func(name string) sizing.Machine {
+func Machines(c *catalog.Catalog, infrastructure string) func(string) cluster.Machine {
+	return func(name string) cluster.Machine {
 		m, err := c.Lookup(infrastructure, name)
 		if err != nil {
-			return sizing.Machine{} // reported as an unknown price
+			return cluster.Machine{} // reported as an unknown price
 		}
 		logged := func(b model.Billing) catalog.Rate { return c.LoggedRate(infrastructure, m, b) }
-		return sizing.Machine{Resources: m.Resources, Rate: logged(model.Billing{}), Logged: logged}
+		return cluster.Machine{Resources: m.Resources, Rate: logged(model.Billing{}), Logged: logged}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -33,14 +33,14 @@ func UnfinishedOf(e model.Execution, h naming.Hints, name Namer) *Unfinished {
 	if err != nil {
 		return nil
 	}
-	return &Unfinished{r, sizing.Examine(&e).Kind(), e.User, e.Queue, e.Tags, ended}
+	return &Unfinished{r, sparklog.Examine(&e).Kind(), e.User, e.Queue, e.Tags, ended}
 }
 
 // Killed returns the batch applications without an end, by job.
 func Killed(all []*Unfinished) map[string][]model.Run {
 	out := map[string][]model.Run{}
 	for _, u := range all {
-		if name := u.Run.Workload.Job; !u.ended && u.Kind == sizing.KindBatch {
+		if name := u.Run.Workload.Job; !u.ended && u.Kind == sparklog.KindBatch {
 			out[name] = append(out[name], u.Run)
 		}
 	}
@@ -109,7 +109,7 @@ func (u *unfinished) refresh(ctx context.Context) error {
 	err = u.db.EachUnmatched(ctx, func(e private.StoredExecution) error {
 		u.versions[e.ID] = u.db.ExecutionVersion(e.ID)
 		// karasu run stores a run of its own for a batch job whose log is unusable.
-		if x := UnfinishedOf(e.Execution, naming.Hints(e.Hints), u.name); x != nil && (x.Kind != sizing.KindBatch || e.Execution.Properties[naming.PropertyRun] == "") {
+		if x := UnfinishedOf(e.Execution, naming.Hints(e.Hints), u.name); x != nil && (x.Kind != sparklog.KindBatch || e.Execution.Properties[naming.PropertyRun] == "") {
 			u.list = append(u.list, x)
 		}
 		return nil

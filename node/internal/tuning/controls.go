@@ -8,7 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -41,9 +41,9 @@ func (s *Service) GetTuning(ctx context.Context, req *connect.Request[karasuv1.G
 	}
 	if l.publishPeaks(v); len(v.decision.Candidates) > 0 {
 		next := v.decision.Configuration
-		l.status.PeerWeight, l.status.Backtest = v.decision.PeerWeight, advice.Backtest(v.job, advice.Choice(next))
+		l.status.PeerWeight, l.status.Backtest = v.decision.PeerWeight, advice.Backtest(v.job, policy.Choice(next))
 		l.status.Peers = advice.PeersInDecision(v.job, v.guard, v.decision)
-		l.status.RuledOut = advice.RuledOut(v.job, v.guard.Explain(v.job, v.decision))
+		l.status.RuledOut = advice.RuledOut(v.job, v.job.ExplainDecision(v.guard, v.decision))
 	}
 	return connect.NewResponse(&karasuv1.GetTuningResponse{Tuning: l.status}), nil
 }
@@ -86,7 +86,7 @@ func (s *Service) control(ctx context.Context, job string, r *karasuv1.UpdateTun
 			return err
 		}
 		// Ending a pause or a pin must not also bring back sizes that failed.
-		if !r.GetPaused() && (v.decision.State == sizing.Suspended || !t.GetPaused() && t.GetPin() == nil) {
+		if !r.GetPaused() && (v.decision.State == policy.Suspended || !t.GetPaused() && t.GetPin() == nil) {
 			l.state.Suspension = ""
 			for _, e := range t.GetHistory() {
 				e.Forgiven = true

@@ -11,6 +11,10 @@ import (
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/sizing/savings"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -20,12 +24,13 @@ import (
 // review is a ledger brought up to date, with the engine's view of the job.
 type review struct {
 	// job covers every run; calendar is nil unless it has recurring peaks.
-	job      *sizing.Job
-	calendar *sizing.Calendar
-	known    sizing.Knowledge
-	guard    sizing.Guard
+	job      *sizing.Assessment
+	calendar *facts.Calendar
+	// request is the question about that job, without its history and goal.
+	request sizing.Request
+	guard   policy.Guard
 	// decision is for a run that may be a peak.
-	decision *sizing.Decision
+	decision *policy.Decision
 }
 
 // review links, judges and prices the runs, and writes the next run's configuration into the status.
@@ -38,9 +43,9 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*review, error) {
 		t.Pin.MachineType = t.GetBaseline().GetMachineType()
 	}
 	w, _ := l.workload()
-	v := &review{known: sizing.Knowledge{Machine: jobs.Machines(l.advisor.Catalog, w.Infrastructure)}, guard: l.guard(w)}
+	v := &review{request: sizing.Request{Machines: jobs.Machines(l.advisor.Catalog, w.Infrastructure)}, guard: l.guard(w)}
 	var err error
-	if v.known.Related, err = l.advisor.Related(ctx, w.Topic()); err != nil {
+	if v.request.Related, err = l.advisor.Related(ctx, w.Topic()); err != nil {
 		return nil, err
 	}
 	measured, err := l.fit(ctx, v)
@@ -55,7 +60,7 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*review, error) {
 	}
 	l.account(v.job, measured)
 	// The history of light runs may not show what keeps the whole job from being tuned.
-	v.guard.Obstacle = cmp.Or(v.guard.Obstacle, v.job.Obstacle())
+	v.guard.Obstacle = cmp.Or(v.guard.Obstacle, v.job.Obstacle().Reason)
 	if v.guard.Rerun, l.suspension = rerun, v.guard.Suspension; given.GetVaryMachineType() && v.guard.Obstacle == "" {
 		v.guard.Machines = l.advisor.Alternatives(w.Infrastructure, v.job.History.Baseline)
 	}
@@ -64,18 +69,25 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*review, error) {
 	return v, ctx.Err()
 }
 
+// assess asks the engine about a history of the job. inputBytes 0 covers any input.
+func (v *review) assess(h history.History, inputBytes float64) *sizing.Assessment {
+	r := v.request
+	r.History, r.Goal = h, facts.Goal{InputBytes: inputBytes, Deadline: h.Deadline, Stance: facts.Experimental}
+	return sizing.Assess(r)
+}
+
 // measurement is a run as the engine sees it, compared with the baseline.
 type measurement struct {
-	run *sizing.Run
-	sizing.Comparison
+	run *history.Run
+	savings.Comparison
 }
 
 // fit gives the engine the job's history, and returns its measurements by stored run ID.
 func (l *ledger) fit(ctx context.Context, v *review) (map[string]measurement, error) {
 	l.storeReports()
 	w, _ := l.workload()
-	w, _ = sizing.Identify(model.Workload{Infrastructure: w.Infrastructure}, l.runs)
-	selected := sizing.Select(w, l.runs)
+	w, _ = history.Identify(model.Workload{Infrastructure: w.Infrastructure}, l.runs)
+	selected := history.Select(w, l.runs)
 	if len(selected) < len(l.runs) { // tuned runs count whatever their labels
 		keep := l.linked()
 		for i := range selected {
@@ -91,7 +103,7 @@ func (l *ledger) fit(ctx context.Context, v *review) (map[string]measurement, er
 	if h.Killed, err = l.jobs.Killed(ctx, l.status.GetJob()); err != nil {
 		return nil, err
 	}
-	v.job = sizing.New(h, sizing.Goal{Deadline: h.Deadline, Speculative: true}, v.known)
+	v.job = v.assess(h, 0)
 	v.calendar = v.job.Calendar()
 	out, comparisons := make(map[string]measurement, len(runs)), v.job.Compare(v.calendar)
 	for i := range selected {
@@ -100,9 +112,9 @@ func (l *ledger) fit(ctx context.Context, v *review) (map[string]measurement, er
 	return out, nil
 }
 
-func (l *ledger) guard(w model.Workload) sizing.Guard {
+func (l *ledger) guard(w model.Workload) policy.Guard {
 	t, given := l.status, l.state.GetSettings()
-	g := sizing.Guard{Tuning: search.Tuning{
+	g := policy.Guard{Tuning: search.Tuning{
 		Pin: jobs.Configuration(t.GetPin()), Paused: t.GetPaused(), Budget: given.GetBudgetRuns(), BudgetUSD: given.GetBudgetUsd(),
 		MinNodes: int(t.GetBounds().GetMinNodes()), MaxNodes: int(t.GetBounds().GetMaxNodes()), MachineTypes: t.GetBounds().GetMachineTypes(),
 	}, Memory: given.GetCanSetMemory() && given.GetTuneMemory(), MaxMemoryBytes: t.GetBounds().GetMaxMemoryBytes()}
@@ -112,7 +124,7 @@ func (l *ledger) guard(w model.Workload) sizing.Guard {
 	case err != nil:
 		g.Obstacle = "tuning is not possible: " + err.Error()
 	case !l.measured(nil):
-		g.Obstacle = "measuring the current configuration before any trial"
+		g.Obstacle = policy.Unmeasured
 	case given.GetSizeIsCeiling() && !l.measured(&karasuv1.TunedRun{}):
 		g.Obstacle = ceilingReason
 	}
@@ -120,10 +132,10 @@ func (l *ledger) guard(w model.Workload) sizing.Guard {
 }
 
 // decide consults the policy.
-func (l *ledger) decide(j *sizing.Job, g sizing.Guard) *sizing.Decision {
+func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 	d := j.Tune(g)
 	resume := "karasu tune resume --job " + terminal.ShellWord(l.status.GetJob())
-	if d.State == sizing.Suspended {
+	if d.State == policy.Suspended {
 		d.Reason += "; the job keeps its own settings until " + resume
 	} else if d.State == search.TuningSettled && d.Misses >= search.DefaultMaxMisses {
 		d.Reason += "; to reopen them, including the rejected sizes, use " + resume
@@ -137,14 +149,14 @@ func (l *ledger) decide(j *sizing.Job, g sizing.Guard) *sizing.Decision {
 }
 
 // narrow decides for a run that is known to be light, or to have a given input.
-func (l *ledger) narrow(v *review, offPeak bool, inputBytes float64) (*sizing.Job, *sizing.Decision) {
-	h, goal := v.job.History, v.job.Goal
-	if goal.InputBytes = inputBytes; offPeak && !v.calendar.Exceeds(inputBytes) {
+func (l *ledger) narrow(v *review, offPeak bool, inputBytes float64) (*sizing.Assessment, *policy.Decision) {
+	h := v.job.History
+	if offPeak && !v.calendar.Exceeds(inputBytes) {
 		h = v.calendar.Light
 	} else if inputBytes == 0 {
 		return v.job, v.decision
 	}
-	j := sizing.New(h, goal, v.known)
+	j := v.assess(h, inputBytes)
 	return j, l.decide(j, v.guard)
 }
 

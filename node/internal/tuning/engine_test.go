@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -88,7 +88,7 @@ func TestCommandsAgree(t *testing.T) {
 			if first := ranking[0].GetConfiguration(); first.GetScaleOut() != proposed.GetScaleOut() && a.GetAdvice().GetReason().GetKind() != string(report.FindingDeadlineUnmet) {
 				t.Errorf("recommend: %v; analyze: %v", first, a.GetAdvice().GetReason())
 			}
-			for _, flag := range []*karasuv1.SearchSettings{{BudgetUsd: 1e5}, {Confidence: sizing.DefaultConfidence}, {MachineTypes: []string{"exec-4c-16g"}}, {Objective: "cost", Solo: true}} {
+			for _, flag := range []*karasuv1.SearchSettings{{BudgetUsd: 1e5}, {Confidence: params.DefaultConfidence}, {MachineTypes: []string{"exec-4c-16g"}}, {Objective: "cost", Solo: true}} {
 				proto.Merge(flag, settings())
 				if got := must(s.advisor.Recommend(ctx, flag, nil)).GetPredictions()[0]; !proto.Equal(got, ranking[0]) {
 					t.Errorf("%v changes %v to %v", flag, ranking[0], got)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -84,7 +84,7 @@ func (l *ledger) dropDeleted(ctx context.Context) (failure error) {
 		present[l.runs[i].ID()] = true
 	}
 	l.status.History = slices.DeleteFunc(l.status.GetHistory(), func(e *karasuv1.TunedRun) bool {
-		if v := sizing.Verdict(e.GetVerdict()); present[e.GetStoredRunId()] || (v.Harmful() || v == sizing.Excused) && !e.GetOnBaseline() && !e.GetForgiven() {
+		if v := harm.Verdict(e.GetVerdict()); present[e.GetStoredRunId()] || (v.Harmful() || v == harm.Excused) && !e.GetOnBaseline() && !e.GetForgiven() {
 			return false
 		}
 		_, err := l.db.GetRun(ctx, e.GetStoredRunId())
@@ -109,14 +109,14 @@ func (l *ledger) update(ctx context.Context) error {
 
 func (l *ledger) save(ctx context.Context) error {
 	for len(l.status.GetHistory()) > maxHistory {
-		if oldest := l.status.GetHistory()[0]; !oldest.GetOnBaseline() && oldest.GetVerdict() != string(sizing.Good) {
+		if oldest := l.status.GetHistory()[0]; !oldest.GetOnBaseline() && oldest.GetVerdict() != string(harm.Good) {
 			l.state.Suspension = l.suspension
 		}
 		l.state.Archived = report.AddSavings(l.state.GetArchived(), savingsOf(l.status.GetHistory()[0]))
 		l.status.History = l.status.GetHistory()[1:]
 	}
 	l.state.ReviewUnixMillis = math.MaxFloat64
-	if slices.ContainsFunc(l.status.GetHistory(), func(e *karasuv1.TunedRun) bool { return e.GetVerdict() == string(sizing.Pending) }) {
+	if slices.ContainsFunc(l.status.GetHistory(), func(e *karasuv1.TunedRun) bool { return e.GetVerdict() == string(harm.Pending) }) {
 		l.state.ReviewUnixMillis = wire.FromTime(l.advisor.Now().Add(reportDelay))
 	}
 	if err := l.db.PutTuning(ctx, l.state, l.added, l.removed); err != nil {
@@ -241,7 +241,7 @@ func (l *ledger) enter(r *karasuv1.BeginRunRequest, start time.Time) *karasuv1.T
 	e := &karasuv1.TunedRun{
 		RunId: r.GetRunId(), StartUnixMillis: wire.FromTime(start), InputBytes: r.GetInputBytes(), Generation: l.state.GetGeneration(),
 		TargetSeconds: cmp.Or(r.GetTargetSeconds(), l.state.GetSettings().GetTargetSeconds()), SizeUnconfirmed: r.GetSizeUnconfirmed(),
-		SizeIsCeiling: r.GetSizeIsCeiling(), ScheduledUnixMillis: r.GetScheduledUnixMillis(), Verdict: string(sizing.Pending),
+		SizeIsCeiling: r.GetSizeIsCeiling(), ScheduledUnixMillis: r.GetScheduledUnixMillis(), Verdict: string(harm.Pending),
 	}
 	l.status.History = append(l.status.History, e)
 	l.sort()

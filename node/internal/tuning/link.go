@@ -9,7 +9,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/wire"
@@ -75,8 +76,8 @@ func (l *ledger) link(ctx context.Context, e *karasuv1.TunedRun, ids ...string) 
 	if e.InputFromLog = e.GetInputFromLog() || e.GetInputBytes() == 0; e.GetInputFromLog() {
 		e.InputBytes = input
 	}
-	if e.GetVerdict() == string(sizing.Good) && e.GetImported() && seconds != e.GetRuntimeSeconds() {
-		e.Verdict = string(sizing.Pending) // it is judged again
+	if e.GetVerdict() == string(harm.Good) && e.GetImported() && seconds != e.GetRuntimeSeconds() {
+		e.Verdict = string(harm.Pending) // it is judged again
 	}
 	e.Imported, e.RuntimeSeconds = true, cmp.Or(seconds, wall)
 	e.OverheadSeconds = max(wall-e.GetRuntimeSeconds(), 0)
@@ -144,7 +145,7 @@ func (l *ledger) adoptExecutors(e *karasuv1.TunedRun, observed model.Configurati
 		e.Configuration = c
 		return
 	}
-	own := e.GetConfiguration() == nil || e.GetOnBaseline() && !l.measured(e) && (x.Cluster.DynamicAllocation || !sizing.InExecutors(jobs.Configuration(l.state.GetSettings().GetBaseline())))
+	own := e.GetConfiguration() == nil || e.GetOnBaseline() && !l.measured(e) && (x.Cluster.DynamicAllocation || !cluster.InExecutors(jobs.Configuration(l.state.GetSettings().GetBaseline())))
 	if !own {
 		c.ScaleOut = e.GetConfiguration().GetScaleOut()
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -77,7 +78,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		}
 	}
 	if e := l.find(r.GetRunId()); e != nil {
-		if v := sizing.Verdict(e.GetVerdict()); v.Harmful() || v == sizing.Excused {
+		if v := harm.Verdict(e.GetVerdict()); v.Harmful() || v == harm.Excused {
 			return connect.NewResponse(answer(t.GetBaseline(), string(search.TuningFallback), "the run with this ID did not succeed")), nil
 		}
 		out := answer(e.GetConfiguration(), e.GetState(), "the run has already begun")
@@ -106,7 +107,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		out.Reason = fmt.Sprintf("sized for the peaks %s; %s", v.calendar, d.Reason)
 	}
 	if d.State == search.TuningTrial {
-		out.Backtest = advice.Backtest(j, advice.Choice(d.Configuration))
+		out.Backtest = advice.Backtest(j, policy.Choice(d.Configuration))
 	}
 	if out.Peers = advice.PeersInDecision(j, v.guard, d); !r.GetDryRun() {
 		e := l.enter(r, s.advisor.Now())
@@ -239,7 +240,7 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 		}
 	}
 	e.Result, e.RuntimeSeconds, e.OverheadSeconds, e.ResultFromLog, e.Incomplete = r.GetResult(), r.GetRuntimeSeconds(), 0, false, false
-	e.Forgiven = e.GetForgiven() && e.GetVerdict() != string(sizing.Pending) // it was running when tuning was resumed
+	e.Forgiven = e.GetForgiven() && e.GetVerdict() != string(harm.Pending) // it was running when tuning was resumed
 	e.StartUnixMillis, e.InputBytes = cmp.Or(r.GetStartUnixMillis(), e.GetStartUnixMillis()), cmp.Or(r.GetInputBytes(), e.GetInputBytes())
 	e.Note = strings.ToValidUTF8(r.GetNote()[:min(len(r.GetNote()), maxNote)], "")
 	if l.onlySubmitted(e, r) {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -17,20 +19,20 @@ const repricedRuns = 64
 const ceilingReason = "the size is only a maximum until an event log shows the executors held; import the job's logs"
 
 // account prices the runs and adds up the savings.
-func (l *ledger) account(j *sizing.Job, measured map[string]measurement) {
-	history := l.status.GetHistory()
+func (l *ledger) account(j *sizing.Assessment, measured map[string]measurement) {
+	entries := l.status.GetHistory()
 	total := report.AddSavings(&karasuv1.RealisedSavings{}, l.state.GetArchived())
-	for i, e := range history {
+	for i, e := range entries {
 		current := e.GetGeneration() == l.state.GetGeneration() && !(e.GetForgiven() && e.GetMissedDeadline() && e.BaselineCostUsd != nil)
-		if e.CostUsd == nil || current && (e.BaselineCostUsd == nil || i >= len(history)-repricedRuns) {
+		if e.CostUsd == nil || current && (e.BaselineCostUsd == nil || i >= len(entries)-repricedRuns) {
 			c := jobs.Configuration(e.GetConfiguration())
 			e.CostUsd, e.BaselineCostUsd, e.MarginUsd = j.Price(c, cmp.Or(e.GetMeanScaleOut(), float64(c.ScaleOut)), e.GetRuntimeSeconds()), nil, 0
-			switch m, verdict := measured[e.GetStoredRunId()], sizing.Verdict(e.GetVerdict()); {
-			case e.GetOnBaseline() || verdict == sizing.Excused || verdict == sizing.Idle: // it would have happened without tuning
+			switch m, verdict := measured[e.GetStoredRunId()], harm.Verdict(e.GetVerdict()); {
+			case e.GetOnBaseline() || verdict == harm.Excused || verdict == harm.Idle: // it would have happened without tuning
 				e.BaselineCostUsd = e.CostUsd
-			case verdict == sizing.Lost: // it has to be repeated, so it replaced nothing
+			case verdict == harm.Lost: // it has to be repeated, so it replaced nothing
 				e.BaselineCostUsd = new(float64)
-			case m.BaselineRuns >= sizing.MinBaselineRuns && current:
+			case m.BaselineRuns >= params.MinBaselineRuns && current:
 				e.BaselineCostUsd = j.Price(j.History.Baseline, m.Workers, m.Seconds)
 				e.MarginUsd = m.Margin * e.GetBaselineCostUsd()
 			}
@@ -67,7 +69,7 @@ func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
 		}
 		return 0
 	}
-	lost := e.GetResult() == failed || e.GetResult() == excused || e.GetVerdict() == string(sizing.Lost) && !e.GetOnBaseline()
+	lost := e.GetResult() == failed || e.GetResult() == excused || e.GetVerdict() == string(harm.Lost) && !e.GetOnBaseline()
 	out := &karasuv1.RealisedSavings{Runs: 1, Trials: one(e.GetState() == stateTrial), Failures: one(lost), DeadlineMisses: one(e.GetMissedDeadline())}
 	switch {
 	case e.GetRuntimeSeconds() == 0:
@@ -76,7 +78,7 @@ func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
 		out.WithheldReason = cmp.Or(sizeUnknown(e), "the catalog has no price for the machine type")
 	case e.BaselineCostUsd == nil: // leaving out its cost, often a peak's, would overstate the percentage saved
 		out.CostUsd, out.BaselineCostUsd = e.GetCostUsd(), e.GetCostUsd()
-		out.WithheldReason = fmt.Sprintf("a saving needs %d baseline runs with similar input", sizing.MinBaselineRuns)
+		out.WithheldReason = fmt.Sprintf("a saving needs %d baseline runs with similar input", params.MinBaselineRuns)
 	default:
 		out.CostUsd, out.BaselineCostUsd, out.SavedUsd, out.MarginUsd = e.GetCostUsd(), e.GetBaselineCostUsd(), e.GetBaselineCostUsd()-e.GetCostUsd(), e.GetMarginUsd()
 	}

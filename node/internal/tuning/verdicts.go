@@ -8,6 +8,8 @@ import (
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -23,29 +25,29 @@ const (
 )
 
 // judge gives every entry its verdict. It reports whether any has changed, which outdates the job.
-func (l *ledger) judge(j *sizing.Job, measured map[string]measurement) (standing sizing.Standing, changed bool) {
-	history := l.status.GetHistory()
-	attempts := make([]*sizing.Attempt, len(history))
-	for i, e := range history {
+func (l *ledger) judge(j *sizing.Assessment, measured map[string]measurement) (standing harm.Standing, changed bool) {
+	entries := l.status.GetHistory()
+	attempts := make([]*harm.Attempt, len(entries))
+	for i, e := range entries {
 		l.examine(e, measured[e.GetStoredRunId()], j.LateFactor())
-		attempts[i] = &sizing.Attempt{
+		attempts[i] = &harm.Attempt{
 			Tuning: jobs.TuningOf(e), Start: jobs.Start(e), Result: l.resultOf(e), Baseline: e.GetOnBaseline(), Trial: e.GetState() == stateTrial,
 			Incomplete: e.GetIncomplete(), OutOfMemory: e.GetOutOfMemory(), Excuse: e.GetLostNode() || e.GetResult() == excused,
 		}
 	}
-	standing = sizing.Judge(attempts, slices.DeleteFunc(slices.Clone(j.History.Runs), func(r *sizing.Run) bool {
-		return len(history) == 0 || l.state.GetArchived() != nil || !r.Start.Before(jobs.Start(history[0]))
+	standing = harm.Judge(attempts, slices.DeleteFunc(slices.Clone(j.History.Runs), func(r *history.Run) bool {
+		return len(entries) == 0 || l.state.GetArchived() != nil || !r.Start.Before(jobs.Start(entries[0]))
 	}))
-	for i, e := range history {
+	for i, e := range entries {
 		verdict := attempts[i].Verdict
-		routine := (verdict == sizing.Good || verdict == sizing.Pending) && e.GetVerdict() == string(sizing.Pending)
+		routine := (verdict == harm.Good || verdict == harm.Pending) && e.GetVerdict() == string(harm.Pending)
 		changed, e.Verdict = changed || e.GetVerdict() != string(verdict) && !routine, string(verdict)
-		if verdict == sizing.Excused && e.GetResult() == failed && !e.GetOnBaseline() && !e.GetIncomplete() {
+		if verdict == harm.Excused && e.GetResult() == failed && !e.GetOnBaseline() && !e.GetIncomplete() {
 			if e.Result = excused; !e.GetLostNode() {
 				e.Note = "the job failed on the baseline too"
 			}
 		}
-		if e.GetIncomplete() && verdict != sizing.Idle {
+		if e.GetIncomplete() && verdict != harm.Idle {
 			e.Result = failed
 		}
 	}
@@ -66,24 +68,24 @@ func (l *ledger) examine(e *karasuv1.TunedRun, m measurement, lateFactor float64
 	switch {
 	case e.GetTargetSeconds() > 0:
 		e.MissedDeadline = wallSeconds(e) > e.GetTargetSeconds()
-	case e.GetOnBaseline() || e.GetVerdict() != string(sizing.Pending) && e.GetVerdict() != string(sizing.Lost): // later drift changes nothing
+	case e.GetOnBaseline() || e.GetVerdict() != string(harm.Pending) && e.GetVerdict() != string(harm.Lost): // later drift changes nothing
 	case m.Usual > 0:
 		e.MissedDeadline = e.GetRuntimeSeconds() > lateFactor*m.Usual
 	}
 }
 
-func (l *ledger) resultOf(e *karasuv1.TunedRun) sizing.Result {
+func (l *ledger) resultOf(e *karasuv1.TunedRun) harm.Result {
 	switch result := e.GetResult(); {
 	case result == running:
-		return sizing.Running
+		return harm.Running
 	case result == succeeded || e.GetIncomplete():
-		return sizing.Succeeded
+		return harm.Succeeded
 	case result == unknown && e.GetNote() != killedNote && e.GetNote() != noResultNote && !l.overdue(e, resultWait):
-		return sizing.Submitted
+		return harm.Submitted
 	case result == unknown || result == cancelled:
-		return sizing.Stopped
+		return harm.Stopped
 	}
-	return sizing.Failed
+	return harm.Failed
 }
 
 func (l *ledger) overdue(e *karasuv1.TunedRun, grace time.Duration) bool {
@@ -106,7 +108,7 @@ func (l *ledger) upgrade() {
 		if e.GetNote() == "the log shows no lack of resources" {
 			e.Result, e.Note = failed, ""
 		}
-		e.Verdict, e.Forgiven = string(sizing.Pending), e.GetStartUnixMillis() <= l.state.GetResumedUnixMillis()
+		e.Verdict, e.Forgiven = string(harm.Pending), e.GetStartUnixMillis() <= l.state.GetResumedUnixMillis()
 		if e.OutOfMemory = e.GetNote() == memoryNote; e.GetGeneration() == l.state.GetGeneration() {
 			e.CostUsd = nil
 		}

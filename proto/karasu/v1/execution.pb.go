@@ -1205,6 +1205,8 @@ type ExecutionQuality struct {
 	Cut           bool                   `protobuf:"varint,5,opt,name=cut,proto3" json:"cut,omitempty"`
 	Notes         []string               `protobuf:"bytes,6,rep,name=notes,proto3" json:"notes,omitempty"`
 	Compacted     bool                   `protobuf:"varint,7,opt,name=compacted,proto3" json:"compacted,omitempty"`
+	// The log has more stages or executors than are stored. Up to release 0.3.0, only a note states that.
+	Truncated     bool `protobuf:"varint,8,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1284,6 +1286,13 @@ func (x *ExecutionQuality) GetNotes() []string {
 func (x *ExecutionQuality) GetCompacted() bool {
 	if x != nil {
 		return x.Compacted
+	}
+	return false
+}
+
+func (x *ExecutionQuality) GetTruncated() bool {
+	if x != nil {
+		return x.Truncated
 	}
 	return false
 }
@@ -3126,7 +3135,7 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"\x15shuffle_read_per_task\x18\x11 \x01(\v2\x17.karasu.v1.DistributionR\x12shuffleReadPerTask\x12L\n" +
 	"\x16shuffle_write_per_task\x18\x12 \x01(\v2\x17.karasu.v1.DistributionR\x13shuffleWritePerTask\x12F\n" +
 	"\x13spill_disk_per_task\x18\x13 \x01(\v2\x17.karasu.v1.DistributionR\x10spillDiskPerTask\x12Y\n" +
-	"\x1dpeak_execution_bytes_per_task\x18\x14 \x01(\v2\x17.karasu.v1.DistributionR\x19peakExecutionBytesPerTask\"\xca\x01\n" +
+	"\x1dpeak_execution_bytes_per_task\x18\x14 \x01(\v2\x17.karasu.v1.DistributionR\x19peakExecutionBytesPerTask\"\xe8\x01\n" +
 	"\x10ExecutionQuality\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06events\x18\x02 \x01(\x03R\x06events\x12\x1b\n" +
@@ -3134,7 +3143,8 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"\x0eunknown_events\x18\x04 \x01(\x04R\runknownEvents\x12\x10\n" +
 	"\x03cut\x18\x05 \x01(\bR\x03cut\x12\x14\n" +
 	"\x05notes\x18\x06 \x03(\tR\x05notes\x12\x1c\n" +
-	"\tcompacted\x18\a \x01(\bR\tcompacted\"L\n" +
+	"\tcompacted\x18\a \x01(\bR\tcompacted\x12\x1c\n" +
+	"\ttruncated\x18\b \x01(\bR\ttruncated\"L\n" +
 	"\n" +
 	"StageGraph\x12\x14\n" +
 	"\x05texts\x18\x01 \x03(\tR\x05texts\x12(\n" +

@@ -106,6 +106,7 @@ func (p *Parser) executorAdded(text []byte) error {
 		x.profile = e.Info.Profile
 		x.cores = int(min(max(e.Info.Cores, 0), maxCores))
 	} else {
+		p.quality.Truncated = true
 		p.note("too many executors; some are not stored")
 	}
 	return nil

@@ -145,6 +145,7 @@ func (p *Parser) inform(e *stageEvent) *stage {
 	}
 	st := p.stages.get(id, attempt)
 	if st == nil {
+		p.quality.Truncated = true
 		p.note("too many stages; some are not stored")
 		return nil
 	}

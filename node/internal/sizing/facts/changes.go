@@ -1,0 +1,77 @@
+package facts
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Changed returns when the job's runtime last changed; zero is never.
+func (j *Job) Changed() (at time.Time) {
+	for _, c := range j.Changes() {
+		at = c.Start
+	}
+	return at
+}
+
+// Reopened returns when the job's runtime or its baseline last changed.
+func (j *Job) Reopened() time.Time {
+	return slices.MaxFunc([]time.Time{j.Changed(), j.History.Since}, time.Time.Compare)
+}
+
+// ChangeSince returns the factor by which the job's runtime has changed since a run. A slow period
+// that has ended may return, as at a month end, so its runs are not scaled down.
+func (j *Job) ChangeSince(r *history.Run) float64 {
+	then, fastestBefore, now := 1.0, 1.0, 1.0
+	for _, c := range j.Changes() {
+		now *= c.Factor
+		if !r.Start.Before(c.Start) {
+			then, fastestBefore = now, min(fastestBefore, now)
+		}
+	}
+	return now / min(then, max(fastestBefore, now))
+}
+
+// SecondsToday returns the runtime that a run would have now, on its own configuration.
+func (j *Job) SecondsToday(r *history.Run) float64 {
+	if j.DescribesRun() {
+		return r.Adjusted
+	}
+	return r.RuntimeSeconds * j.ChangeSince(r)
+}
+
+// LateFactor is the multiple of the baseline's usual runtime from which a run without a target is
+// late. It is higher for a job so noisy that the baseline would exceed the default too.
+func (j *Job) LateFactor() float64 {
+	if !j.Recurring {
+		return scaling.MaxSlowdown
+	}
+	extraNoise := max(0, j.Noise()-params.UsualNoise)
+	return min(params.MaxLateFactor, scaling.MaxSlowdown*math.Exp(params.NoiseAllowance*extraNoise))
+}
+
+// warmed limits a tuned job's first runtime to that of its next baseline runs. Trials follow
+// at once, so the job model would take a cold cache or a backlog for their effect.
+func warmed(runs []model.Run, baseline model.Configuration) []model.Run {
+	trialFollowedFirstRun := len(runs) > 1 && runs[0].Configuration == baseline && runs[1].Configuration != baseline
+	if !trialFollowedFirstRun {
+		return runs
+	}
+	first := &runs[0]
+	controls := seq.Filter(runs[1:], func(r model.Run) bool { return r.Configuration == baseline && r.Outcome == model.OK })
+	limit := 0.0
+	for _, r := range seq.First(controls, params.MinBaselineRuns-1) {
+		limit = max(limit, r.RuntimeSeconds*max(1, calc.Ratio(first.Workload.InputBytes, r.Workload.InputBytes)))
+	}
+	if limit > 0 && limit < params.SurprisingSpeed*first.RuntimeSeconds {
+		first.RuntimeSeconds = limit
+	}
+	return runs
+}

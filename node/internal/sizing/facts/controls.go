@@ -1,0 +1,99 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Controls returns the completed baseline runs since [Job.Reopened], and the number of runs on
+// chosen sizes after the last of them.
+func (j *Job) Controls() (controls []*history.Run, since int) {
+	if !j.Tuned() {
+		return nil, 0
+	}
+	reopened := j.Reopened()
+	for _, r := range j.Counted {
+		switch {
+		case !r.Completed() || r.Start.Before(reopened):
+		case r.Configuration == j.History.Baseline:
+			controls = append(controls, r)
+			if j.Similar(r) {
+				since = 0
+			}
+		case r.Chosen && j.Similar(r):
+			since++
+		}
+	}
+	return controls, since
+}
+
+// ControlDue reports whether to measure the baseline again. Controls alternate with the first
+// trials. They come early after a new size, whose effect may really be a change of the job.
+func (j *Job) ControlDue() bool {
+	controls, since := j.Controls()
+	if seq.Count(controls, j.Similar) < params.MinBaselineRuns {
+		return since > 0
+	}
+	if since == 0 { // a surprisingly fast control is repeated until it confirms a change
+		last, earlier := controls[len(controls)-1], controls[:len(controls)-params.ConfirmingStreak+1]
+		return len(controls) > params.MinBaselineRuns && fasterThan(last, earlier)
+	}
+	untested := j.uncontrolled(j.Counted)
+	switch {
+	case len(untested) == 0:
+		return since >= params.ControlInterval
+	case slices.ContainsFunc(untested, func(r *history.Run) bool { return fasterThan(r, controls) }):
+		return since >= params.EarlyControl
+	}
+	return since >= params.FirstControl
+}
+
+// excludeConfounded excludes the runs that show nothing because of a speed-up that only a control run
+// revealed. It may have begun with any size that was first tried after the previous control.
+func (j *Job) excludeConfounded(runs []*history.Run) {
+	var controls []*history.Run
+	for i, r := range runs {
+		if r.Configuration != j.History.Baseline || !r.Completed() {
+			continue
+		}
+		followsTunedRuns := len(controls) >= params.MinBaselineRuns && runs[i-1].Chosen
+		confirmable := followsTunedRuns && i+1 < len(runs)
+		if confirmable && fasterThan(r, controls) && fasterThan(runs[i+1], controls) {
+			exclude(j.uncontrolled(runs[:i]))
+		}
+		controls = append(controls, r)
+	}
+}
+
+// fasterThan reports whether a run completed clearly faster than all recent baseline runs,
+// although it had no more workers and no smaller input explains it.
+func fasterThan(r *history.Run, controls []*history.Run) bool {
+	beats := func(control *history.Run) bool {
+		noMoreWorkers := r.Configuration == control.Configuration || cluster.Smaller(r.Configuration, control.Configuration)
+		surprising := params.SurprisingSpeed * control.RuntimeSeconds * min(1, calc.Ratio(r.Input(), control.Input()))
+		return noMoreWorkers && r.RuntimeSeconds < surprising
+	}
+	return r.Completed() && len(controls) > 0 && seq.All(seq.Last(controls, params.UsualRuns), beats)
+}
+
+// uncontrolled returns the completed runs on sizes that were first chosen after the last baseline run.
+func (j *Job) uncontrolled(runs []*history.Run) (out []*history.Run) {
+	controlled := map[model.Configuration]bool{}
+	for _, r := range history.Completed(runs) {
+		if r.Configuration == j.History.Baseline {
+			for _, earlier := range out {
+				controlled[earlier.Configuration] = true
+			}
+			out = nil
+		} else if r.Chosen && !controlled[r.Configuration] {
+			out = append(out, r)
+		}
+	}
+	return out
+}

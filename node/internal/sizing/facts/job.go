@@ -1,0 +1,272 @@
+// Package facts derives what a job's own runs show: which of them count, which sizes have worked,
+// how its runtime has changed, and when it has peaks. It predicts nothing about untried sizes.
+//
+// Three configurations have names. The current one is that of the latest completed run. The
+// baseline is what a tuned job runs on without Karasu. The job's own is the baseline if it is
+// tuned, and else the current one.
+package facts
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
+)
+
+// Goal is what a request asks for. The zero value is the cheapest size for any run of the job.
+type Goal struct {
+	// InputBytes is the input to plan for; 0 covers all that the job has had.
+	InputBytes float64
+	Arguments  model.Arguments
+	// Deadline is in seconds; 0 limits the slowdown to [scaling.MaxSlowdown].
+	Deadline float64
+	// BudgetUSD limits the cost of a run; 0 does not. Confidence 0 is [params.DefaultConfidence].
+	BudgetUSD, Confidence float64
+	Stance                Stance
+}
+
+// Stance is how much evidence a proposal needs.
+type Stance int
+
+const (
+	// Conservative proposals are based on the job's own runs or on related jobs.
+	Conservative Stance = iota
+	// Speculative ones may be based on the prior alone, unless they risk a memory cliff.
+	Speculative
+	// Experimental ones are guarded trials, which is how a job gets evidence of its own.
+	Experimental
+)
+
+// ArgumentEffect is the change of log runtime under arguments that the job never had, and its uncertainty.
+type ArgumentEffect struct{ LogFactor, SD float64 }
+
+// Job is a history prepared for one goal. Its fields are read-only. It is not safe for concurrent use.
+type Job struct {
+	*job.Model
+	Goal
+	History history.History
+	Effect  ArgumentEffect
+	// All are copies of the history's runs, in the same order.
+	All []history.Run
+	// Counted are the runs that count, oldest first, and Window those of the last [params.Window].
+	Counted, Window []*history.Run
+	// Cases are the completed runs that the goal has to cover: all, or those with about its input.
+	Cases []*history.Run
+	// Latest is the latest completed run, or else the latest run. It defines the current
+	// configuration and settings.
+	Latest *history.Run
+	// TriedSizes are the configurations on which the job has completed, smallest first.
+	TriedSizes []model.Configuration
+	// PeakInput is the largest input that a proposal must cope with; 0 is unknown.
+	PeakInput float64
+	// InitialFailures counts the runs that failed on the configuration on which the job then
+	// first succeeded. Their cause was not the configuration.
+	InitialFailures int
+	// Recurring is true if enough runs were repeated to measure the noise.
+	Recurring bool
+
+	logged   bool
+	mixed    func() bool
+	on       map[model.Configuration][]*history.Run
+	catalog  cluster.Catalog
+	machines map[string]cluster.Machine
+}
+
+// New fits the job model to a history, which may be empty.
+func New(h history.History, goal Goal, catalog cluster.Catalog, effect ArgumentEffect) *Job {
+	goal.Confidence = cmp.Or(goal.Confidence, params.DefaultConfidence)
+	j := &Job{Goal: goal, History: h, Effect: effect, catalog: catalog, machines: map[string]cluster.Machine{}}
+	j.selectRuns()
+	j.fit()
+	j.findCases()
+	j.mixed = sync.OnceValue(j.findMixed)
+	return j
+}
+
+func (j *Job) selectRuns() {
+	j.All = make([]history.Run, len(j.History.Runs))
+	var runs []*history.Run
+	for i, original := range j.History.Runs {
+		j.All[i] = *original
+		r := &j.All[i]
+		r.Adjusted = r.RuntimeSeconds
+		if r.Incomplete && r.Lost {
+			r.Outcome = model.Failed
+		}
+		j.logged = j.logged || r.Logged()
+		runs = append(runs, r)
+	}
+	runs = history.Chronological(runs)
+	j.Latest = history.Latest(runs)
+	runs = slices.DeleteFunc(runs, (*history.Run).Ignored)
+	j.Window, j.InitialFailures = history.InWindow(runs), initialFailures(runs)
+	exclude(runs[:j.InitialFailures])
+	j.excludeConfounded(runs[j.InitialFailures:])
+	j.Counted = seq.Filter(runs, func(r *history.Run) bool { return !r.Excluded })
+}
+
+func exclude(runs []*history.Run) {
+	for _, r := range runs {
+		r.Excluded = true
+	}
+}
+
+func initialFailures(runs []*history.Run) int {
+	for i, r := range runs {
+		switch {
+		case r.Start.IsZero(), r.Configuration != runs[0].Configuration, r.Outcome == model.Timeout:
+			return 0
+		case r.Outcome == model.OK:
+			return i
+		}
+	}
+	return 0
+}
+
+func (j *Job) fit() {
+	vcpus := func(name string) float64 { return j.Machine(model.Configuration{MachineType: name}).VCPUs }
+	j.Model = job.Fit(warmed(history.Plain(j.Counted), j.History.Baseline), job.Options{Arguments: j.Goal.Arguments, VCPUs: vcpus})
+	j.on = map[model.Configuration][]*history.Run{}
+	for i, adjusted := range j.Adjusted(j.InputBytes) {
+		r := j.Counted[i]
+		j.on[r.Configuration] = append(j.on[r.Configuration], r)
+		if r.Outcome != model.Failed {
+			r.Adjusted = calc.Possible(adjusted.RuntimeSeconds * math.Exp(j.Effect.LogFactor))
+		}
+	}
+	j.TriedSizes = seq.Filter(j.AttemptedSizes(), func(c model.Configuration) bool { return j.Tried(c) > 0 })
+	j.Recurring = j.Runs()-len(j.TriedSizes) >= params.MinRepeats
+}
+
+func (j *Job) findCases() {
+	j.Cases, j.PeakInput = history.Completed(j.Window), j.InputBytes
+	if j.InputBytes == 0 {
+		j.PeakInput = slices.Max(append(seq.Map(j.Cases, (*history.Run).Input), 0))
+	} else if similar := seq.Filter(j.Cases, j.Similar); len(similar) > 0 {
+		j.Cases = similar
+	}
+}
+
+// On returns the counted runs on a configuration, oldest first.
+func (j *Job) On(c model.Configuration) []*history.Run { return j.on[c] }
+
+// AttemptedSizes returns the configurations of all counted runs, completed or not, smallest first.
+func (j *Job) AttemptedSizes() []model.Configuration {
+	return slices.SortedFunc(maps.Keys(j.on), cluster.BySize)
+}
+
+// Current returns the configuration of [Job.Latest].
+func (j *Job) Current() model.Configuration { return j.Latest.Configuration }
+
+// Own returns the configuration that the user chose: a tuned job's baseline, else the current one.
+func (j *Job) Own() model.Configuration {
+	if j.Tuned() {
+		return j.History.Baseline
+	}
+	return j.Current()
+}
+
+// Tuned reports whether the job is under tuning and has completed on its baseline.
+func (j *Job) Tuned() bool { return j.Tried(j.History.Baseline) > 0 }
+
+// Logged reports whether the job has Spark event logs.
+func (j *Job) Logged() bool { return j.logged }
+
+// InProduction is false for a job that is known only from profiling runs. Those may fail or be
+// slow, so the job needs no backtest and no small steps.
+func (j *Job) InProduction() bool { return j.Runs() > 0 && (j.logged || j.Recurring || j.Tuned()) }
+
+// OnNodes reports whether the job is sized in machines rather than executors.
+func (j *Job) OnNodes() bool { return !cluster.InExecutors(j.Current()) }
+
+// CoarselyLabelled reports whether the job's algorithm is only a class, such as sql, not a program.
+func (j *Job) CoarselyLabelled() bool { return model.IsFallbackAlgorithm(j.Latest.Workload.Algorithm) }
+
+// Input is the input size at which runs are compared; 0 is unknown.
+func (j *Job) Input() float64 { return cmp.Or(j.InputBytes, j.TypicalInput()) }
+
+// InputSD is the standard deviation that input and arguments add to the next run's log runtime.
+func (j *Job) InputSD() float64 { return math.Hypot(j.Spread(j.InputBytes), j.Effect.SD) }
+
+// DescribesRun reports whether the goal is for one run with a given input or arguments, not for any run.
+func (j *Job) DescribesRun() bool { return j.InputBytes > 0 || len(j.Goal.Arguments) > 0 }
+
+// ApplicationSeconds returns the part of the deadline that is left for the application itself; +Inf is no limit.
+func (j *Job) ApplicationSeconds() float64 {
+	if j.Deadline == 0 {
+		return math.Inf(1)
+	}
+	return max(j.Deadline-j.History.Overhead, params.MinApplicationShare*j.Deadline)
+}
+
+// Similar reports whether a run had about [Job.Input].
+func (j *Job) Similar(r *history.Run) bool {
+	return calc.LogDistance(r.Input(), j.Input()) <= math.Log(params.SimilarInput)
+}
+
+// BeyondGoal reports whether a run had far more input than is planned for, so that its trouble does not apply.
+func (j *Job) BeyondGoal(r *history.Run) bool {
+	return calc.Ratio(r.Input(), j.InputBytes) > params.SimilarInput
+}
+
+// Proven reports whether the job has completed on a configuration with about the largest input
+// to plan for, since the user last changed its baseline.
+func (j *Job) Proven(c model.Configuration) bool {
+	proves := func(r *history.Run) bool { return j.StillValid(r) && r.Covers(j.PeakInput) }
+	return c == j.Own() || j.Tried(c) > 0 && slices.ContainsFunc(j.on[c], proves)
+}
+
+// StillValid reports whether a run completed since the user last changed the baseline.
+func (j *Job) StillValid(r *history.Run) bool {
+	return r.Completed() && !r.Start.Before(j.History.Since)
+}
+
+// Reliable reports whether the job has completed on a configuration, and does not mostly fail or time out there.
+func (j *Job) Reliable(c model.Configuration) bool {
+	outcomes := map[model.Outcome]int{}
+	for _, r := range j.on[c] {
+		outcomes[r.Outcome]++
+	}
+	mostlyFails := 2*outcomes[model.Failed] > len(j.on[c])
+	mostlyTimesOut := outcomes[model.Timeout] >= outcomes[model.OK]
+	return j.Tried(c) > 0 && !mostlyFails && !mostlyTimesOut
+}
+
+// TriedType reports whether the job has completed on a configuration's machine type.
+func (j *Job) TriedType(c model.Configuration) bool {
+	return slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool { return tried.MachineType == c.MachineType })
+}
+
+// SuccessRate is the share of recent runs that completed on a configuration or, if it has none,
+// on the job's own.
+func (j *Job) SuccessRate(c model.Configuration) float64 {
+	runs := j.on[c]
+	if len(runs) == 0 {
+		runs = j.on[j.Own()]
+	}
+	runs = seq.Last(runs, params.RecentRuns)
+	return float64(seq.Count(runs, (*history.Run).Completed)) / float64(len(runs))
+}
+
+// Busiest returns the log with the most work of the recent runs on the current configuration,
+// or else that of the latest run, which may be nil.
+func (j *Job) Busiest() *sparklog.Log {
+	changed := j.Changed()
+	runs := seq.Filter(seq.Last(j.on[j.Current()], params.RecentRuns), func(r *history.Run) bool {
+		return r.Completed() && r.Profiled() && !r.Start.Before(changed)
+	})
+	if len(runs) == 0 {
+		return j.Latest.Log
+	}
+	return slices.MaxFunc(runs, history.ByWork).Log
+}

@@ -1,0 +1,60 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Obstacle is why a job has no size to change. The zero value is none.
+type Obstacle struct {
+	Kind finding.Kind
+	// Reason is a clause for users.
+	Reason string
+}
+
+// Exists reports whether there is an obstacle.
+func (o Obstacle) Exists() bool { return o.Kind != "" }
+
+// Obstacle returns why the job has no size to change.
+func (j *Job) Obstacle() Obstacle {
+	switch v := j.Latest.Log; {
+	case v == nil:
+	case j.Mixed():
+		return Obstacle{finding.MixedJob, "the job mixes different programs or environments; see karasu workloads split"}
+	case v.Local():
+		return Obstacle{finding.Local, "the job runs in local mode, which has no executors to resize"}
+	case v.Streaming:
+		return Obstacle{finding.Streaming, "a streaming job's runtime does not show whether it has enough executors"}
+	case v.Truncated:
+		return Obstacle{finding.LogTruncated, "the job's log has more stages or executors than Karasu stores"}
+	case v.MixedExecutors && (v.UnitExecutors == 0 || j.History.Baseline.ScaleOut > 0):
+		return Obstacle{finding.MixedExecutors, "the job uses executors of different sizes"}
+	}
+	return Obstacle{}
+}
+
+// Mixed reports whether the history holds another program or environment beside that of the latest
+// run: among the recent runs, or repeatedly since that one began. No size is right for both. The
+// user may join them by a rule, as long as they do about as much work.
+func (j *Job) Mixed() bool { return j.mixed() }
+
+func (j *Job) findMixed() bool {
+	traces := seq.Map(seq.Filter(j.Window, (*history.Run).Logged), func(r *history.Run) job.Trace { return r.Log.Trace })
+	variants := job.Separate(traces)
+	if len(variants) < 2 {
+		return false
+	}
+	lastRun := func(v *job.Variant) int { return v.Runs[len(v.Runs)-1] }
+	latest := slices.MaxFunc(variants, func(a, b *job.Variant) int { return lastRun(a) - lastRun(b) })
+	return slices.ContainsFunc(variants, func(v *job.Variant) bool {
+		joinedByUser := !j.Latest.AutoNamed && v.Alike(latest)
+		recent := lastRun(v) >= len(traces)-params.RecentRuns
+		alongside := seq.Count(v.Runs, func(i int) bool { return i > latest.Runs[0] }) >= params.MixedJobRuns
+		return v != latest && !joinedByUser && (recent || alongside)
+	})
+}

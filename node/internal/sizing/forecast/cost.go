@@ -1,0 +1,63 @@
+package forecast
+
+import (
+	"cmp"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/stats"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// CostUSD returns the cost of a typical run; nil is unknown.
+func (f *Forecaster) CostUSD(c model.Configuration) *float64 {
+	return f.job.Price(c, f.Held(c), f.Of(c).Seconds)
+}
+
+// Cost compares configurations: in USD, or in node-seconds if the price is unknown.
+func (f *Forecaster) Cost(c model.Configuration) float64 {
+	cost, known := f.costs[c]
+	if !known {
+		cost = f.CostAt(c)(f.Of(c).Seconds)
+		f.costs[c] = cost
+	}
+	return cost
+}
+
+// CostAt returns [Forecaster.Cost] as a function of the runtime.
+func (f *Forecaster) CostAt(c model.Configuration) func(seconds float64) float64 {
+	held := f.Held(c)
+	return func(seconds float64) float64 {
+		if usd := f.job.Price(c, held, seconds); usd != nil {
+			return *usd
+		}
+		return held * seconds
+	}
+}
+
+// Held returns the mean number of workers that a typical run is billed for.
+func (f *Forecaster) Held(c model.Configuration) float64 {
+	j := f.job
+	if j.Runs() == 0 || !j.Latest.Dynamic() && j.Tried(c) == 0 {
+		return float64(c.ScaleOut)
+	}
+	a := f.nearest(c)
+	slowdown := f.Of(c).Seconds / a.seconds
+	return stats.Mean(seq.Map(seq.Last(a.runs, params.RecentRuns), func(r *history.Run) float64 { return f.HeldBy(r, c, slowdown) }))
+}
+
+// HeldBy returns the mean number of workers of a stored run on a configuration that slows it by a factor.
+func (f *Forecaster) HeldBy(r *history.Run, c model.Configuration, slowdown float64) float64 {
+	size, factor := float64(c.ScaleOut), f.job.Cores(c)/f.job.Cores(r.Configuration)
+	share := cmp.Or(r.HeldShare, 1)
+	switch {
+	case !r.Dynamic():
+		return size
+	case factor >= 1 || !r.Logged():
+		return size * share * r.UsedFactor(factor) / factor
+	}
+	// A lower maximum cuts off the peaks, and the extra time is spent at that maximum.
+	below := share / factor * r.Log.HeldBelow(r.UsedFactor(factor)*float64(r.Log.Cluster.MaxExecutors))
+	return size * min(1, (below+max(0, slowdown-1))/max(1, slowdown))
+}

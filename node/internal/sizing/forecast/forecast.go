@@ -1,0 +1,194 @@
+// Package forecast predicts a job's runtime and cost on any configuration. A forecast depends only
+// on the job, its goal and the [Knowledge], never on the command or on the other candidates.
+//
+// A tried configuration is predicted from its own runs. An untried one is predicted from the nearest
+// tried one: by replaying stages if the job has them, and otherwise by the ensemble of the job's own
+// runs and related jobs. The ensemble also supplies the effect of the machine type and memory cliffs.
+package forecast
+
+import (
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/karasu-project/karasu/model"
+	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/memory"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/optimizer/search"
+)
+
+// Source says what a forecast is mainly based on. The values are part of the API.
+type Source string
+
+// The sources of forecasts.
+const (
+	FromRuns   Source = "runs"
+	FromStages Source = "stages"
+	FromPeers  Source = "peers"
+	FromPrior  Source = "prior"
+	// FromGeneralModel is the runtime model of the job's algorithm.
+	FromGeneralModel Source = "others"
+	// Streaming jobs run until they are stopped, whatever their size.
+	Streaming Source = "streaming"
+)
+
+// Forecast describes the next run on a configuration.
+type Forecast struct {
+	// Estimate has the 80% interval of one run, and Typical that of the median run.
+	scaling.Estimate
+	Typical scaling.Estimate
+	// Risk is the probability that the configuration makes the run fail.
+	Risk   float64
+	Source Source
+}
+
+// Model predicts the job's runtime on a configuration.
+type Model func(model.Configuration) (predict.Distribution, error)
+
+// Knowledge is what is known beyond the job's own history. All of it is optional.
+type Knowledge struct {
+	// Related are other jobs of the same algorithm. An own job's pseudonym is its name.
+	Related []search.Support
+	// Parametric predicts the job in place of the job model.
+	Parametric Model
+	// General returns the runtime model of the job's algorithm, or nil. It is called at most once,
+	// and only for a job that is not in production.
+	General func() *General
+}
+
+// Forecaster makes the forecasts for one job. It is not safe for concurrent use. Apart from
+// [Forecaster.Basis] and [Forecaster.Held], its methods need a job with a completed run.
+type Forecaster struct {
+	job     *facts.Job
+	memory  memory.Use
+	known   Knowledge
+	anchors []*anchor
+	// stages is nil unless the job's stages can be replayed.
+	stages   *stageModel
+	general  func() *General
+	count    *process
+	siblings []sibling
+
+	forecasts map[model.Configuration]Forecast
+	costs     map[model.Configuration]float64
+}
+
+// New prepares the forecasts for a job.
+func New(j *facts.Job, use memory.Use, known Knowledge) *Forecaster {
+	f := &Forecaster{job: j, memory: use, known: known, forecasts: map[model.Configuration]Forecast{}, costs: map[model.Configuration]float64{}}
+	f.general = sync.OnceValue(f.usableGeneral)
+	if j.Runs() > 0 {
+		f.anchors = seq.Map(j.TriedSizes, f.newAnchor)
+		f.stages = newStageModel(j, f.anchors)
+		f.findSiblings()
+	}
+	return f
+}
+
+// HasStages reports whether forecasts replay the job's stages.
+func (f *Forecaster) HasStages() bool { return f.stages != nil }
+
+// Basis returns the source of forecasts for untried sizes of the current machine type.
+func (f *Forecaster) Basis() Source {
+	switch {
+	case f.job.Latest.Logged() && f.job.Latest.Log.Streaming:
+		return Streaming
+	case f.HasStages():
+		return FromStages
+	case len(f.PeerWeights()) > 0:
+		return FromPeers
+	}
+	return FromPrior
+}
+
+// Of returns the forecast for a configuration.
+func (f *Forecaster) Of(c model.Configuration) Forecast {
+	out, known := f.forecasts[c]
+	if !known {
+		out = f.sharpened(c, f.combine(c))
+		f.forecasts[c] = out
+	}
+	return out
+}
+
+// combine predicts the median run, and then adds the variation between runs.
+func (f *Forecaster) combine(c model.Configuration) Forecast {
+	a := f.nearest(c)
+	slowdown, risk := f.cliff(a.on, c)
+	out, variation := Forecast{Source: f.Basis(), Risk: max(risk, f.profilingRisk(c))}, f.variation(a)
+	// included is the part of the variation that the typical interval already has.
+	included := scaling.Noise
+	switch tried := a.on == c; {
+	case out.Source == Streaming, tried && f.HasStages():
+		out.Typical = calc.Widen(calc.Exactly(a.seconds), included)
+	case tried:
+		included = min(calc.Z90*a.sd, variation)
+		out.Typical = calc.Widen(calc.Exactly(a.seconds), included)
+	case f.HasStages():
+		withCliff := calc.Widen(f.stages.predict(c), slowdown)
+		out.Typical = f.onType(calc.Times(withCliff, math.Exp(slowdown)*a.seconds/f.stages.predict(a.on).Seconds), a, c)
+	case f.known.Parametric != nil:
+		d, _ := f.predict(c) // the job has runs and c is valid
+		out.Typical, included = estimateOf(d), variation
+	default:
+		out.Typical, included = f.extrapolate(c), calc.Z90*a.sd
+	}
+	if a.on == c {
+		out.Source = FromRuns
+	} else {
+		out.Typical = calc.Times(out.Typical, max(1, f.longestTimeout(c)/out.Typical.Seconds))
+	}
+	out.Estimate = calc.Widen(out.Typical, calc.Excess(variation, included))
+	out.Low = f.job.LowerBound(out.Seconds, out.Low, f.job.InputBytes)
+	return out
+}
+
+// longestTimeout returns the lower bound of the runtime that stopped runs give; 0 is none.
+func (f *Forecaster) longestTimeout(c model.Configuration) (seconds float64) {
+	for _, r := range f.job.On(c) {
+		if r.Outcome == model.Timeout {
+			seconds = max(seconds, r.Adjusted)
+		}
+	}
+	return seconds
+}
+
+// profilingRisk returns the risk that the job's own failed runs imply for an untried configuration.
+// A job in production has rules instead, which keep it away from its failures.
+func (f *Forecaster) profilingRisk(c model.Configuration) float64 {
+	j := f.job
+	if j.InProduction() || j.Tried(c) > 0 {
+		return 0
+	}
+	worked, failed := slices.Min(seq.Map(j.TriedSizes, j.MemoryGiB)), 0.0
+	for _, r := range j.Counted {
+		if gib := j.MemoryGiB(r.Configuration); r.Outcome == model.Failed && gib < worked {
+			failed = max(failed, gib)
+		}
+	}
+	if failed == 0 {
+		return 0
+	}
+	// The job's limit is anywhere between the two.
+	towardsFailure := math.Log(worked/j.MemoryGiB(c)) / math.Log(worked/failed)
+	return params.ProfilingFailureRisk * min(max(towardsFailure, 0), 1)
+}
+
+// Fastest returns the configuration that the default slowdown refers to. Without a baseline it is
+// the fastest one tried, so that following advice repeatedly does not compound slowdowns.
+func (f *Forecaster) Fastest() model.Configuration {
+	if f.job.Tuned() {
+		return f.job.Own()
+	}
+	return seq.MinBy(f.job.TriedSizes, func(c model.Configuration) float64 { return f.Of(c).Seconds })
+}
+
+func estimateOf(d predict.Distribution) scaling.Estimate {
+	low, high := d.Interval(0.8)
+	return scaling.Estimate{Seconds: d.Median(), Low: low, High: high}
+}

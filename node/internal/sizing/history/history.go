@@ -1,0 +1,113 @@
+// Package history selects, orders and samples the runs of one job. It fits no model.
+package history
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+)
+
+// History is the comparable runs of one job, and its tuning settings if it has any.
+type History struct {
+	Runs []*Run
+	// Baseline is the user's own configuration of a tuned job, and else zero.
+	Baseline model.Configuration
+	// Killed are the job's applications whose log has no end. They last until its last event.
+	Killed []model.Run
+	// OffPeak is true if the runs of recurring peaks are left out.
+	OffPeak bool
+	// Since is when the user last changed the baseline. Earlier runs prove no size.
+	Since time.Time
+	// Deadline is the job's stored target, and Overhead how much longer than its logged
+	// runtime a run takes from submission, both in seconds.
+	Deadline, Overhead float64
+}
+
+// Latest returns the latest completed run, else the latest run, else an empty one.
+func (h History) Latest() *Run { return Latest(Chronological(h.Runs)) }
+
+// Latest is [History.Latest] of chronological runs.
+func Latest(runs []*Run) *Run {
+	for _, r := range slices.Backward(runs) {
+		if r.Completed() {
+			return r
+		}
+	}
+	if len(runs) == 0 {
+		return &Run{}
+	}
+	return runs[len(runs)-1]
+}
+
+// Sizes returns the default candidates by ascending size: from a quarter to four times the
+// current size, and those tried on its machine type. Sizes around a tuned job's baseline and its
+// smallest size are added, and around the proportional one if a very different input is planned.
+func (h History) Sizes(inputBytes float64) []model.Configuration {
+	latest := h.Latest()
+	current := latest.Configuration
+	smallest, sizes := current, []model.Configuration{cluster.Resized(current, current.ScaleOut/scaling.MaxFactor)}
+	for _, r := range h.Runs {
+		if r.Configuration.MachineType != current.MachineType || r.Ignored() {
+			continue
+		}
+		sizes = append(sizes, r.Configuration)
+		if r.Chosen && r.Completed() && cluster.Smaller(r.Configuration, smallest) {
+			smallest = r.Configuration
+		}
+	}
+	own := current
+	if h.Baseline.MachineType == current.MachineType {
+		own = h.Baseline
+	}
+	doublings := math.Trunc(math.Log2(calc.Ratio(inputBytes, latest.Input())))
+	proportional := float64(current.ScaleOut) * math.Exp2(doublings)
+	for _, centre := range []float64{float64(current.ScaleOut), float64(own.ScaleOut), float64(smallest.ScaleOut), proportional} {
+		for _, factor := range []float64{0.25, 1.0 / 3, 0.4, 0.5, 0.625, 0.7, 0.75, 0.875, 1, 1.25, 1.5, 2, 2.5, 3, scaling.MaxFactor} {
+			sizes = append(sizes, cluster.Resized(current, int(min(math.Round(centre*factor), model.MaxScaleOut))))
+		}
+	}
+	return cluster.Distinct(sizes)
+}
+
+// Chronological returns runs by start. Of those without one, the configuration with the most
+// successes comes last, and so is taken for the current one. Among equals that is the smallest,
+// to avoid overstating savings.
+func Chronological(runs []*Run) []*Run {
+	successes := map[model.Configuration]int{}
+	for _, r := range runs {
+		if r.Start.IsZero() && r.Outcome == model.OK {
+			successes[r.Configuration]++
+		}
+	}
+	return slices.SortedStableFunc(slices.Values(runs), func(a, b *Run) int {
+		if c := a.Start.Compare(b.Start); c != 0 {
+			return c
+		}
+		x, y := a.Configuration, b.Configuration
+		return cmp.Or(successes[x]-successes[y], y.ScaleOut-x.ScaleOut, cmp.Compare(x.MachineType, y.MachineType),
+			cmp.Compare(b.Outcome, a.Outcome), cmp.Compare(a.RuntimeSeconds, b.RuntimeSeconds), cmp.Compare(a.Origin, b.Origin))
+	})
+}
+
+// MergePeaks applies [job.MergePeaks] with the maxima that the runs' logs state.
+func MergePeaks(runs []*Run) {
+	runs = seq.Filter(runs, (*Run).Dynamic)
+	plain := Plain(runs)
+	job.MergePeaks(plain, func(i int) (limit int, known bool) {
+		if !runs[i].Logged() {
+			return 0, false
+		}
+		return runs[i].Log.MaxExecutors, true
+	})
+	for i, r := range runs {
+		r.Run = plain[i]
+	}
+}

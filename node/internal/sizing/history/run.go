@@ -1,0 +1,122 @@
+package history
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
+)
+
+// Run is a run with all that is known about it.
+type Run struct {
+	model.Run
+	// Log is nil unless the run has a Spark event log and is in the [Sample].
+	Log *sparklog.Log
+	Tuning
+	// Excluded runs say nothing about their configuration.
+	Excluded bool
+	// Incomplete is set by [MarkIncomplete]. Such a run is ignored, or a failure if its verdict is Lost.
+	Incomplete, Lost bool
+	// Adjusted is the runtime at the input to plan for, under the job's present code. Package facts sets it.
+	Adjusted float64
+}
+
+// Tuning is what the tuning ledger knows about a run.
+type Tuning struct {
+	// Chosen is true if Karasu chose the size, and Unconfirmed if the job may have ignored it.
+	Chosen, Unconfirmed bool
+	// Forgiven is true if the user has resumed tuning since.
+	Forgiven bool
+	// Reported is true if the outcome is the platform's rather than the log's.
+	Reported bool
+	// Late is true if the run missed Deadline, which is 0 for the default.
+	Late     bool
+	Deadline float64
+	// Scheduled is zero unless the caller gave it. Peak is true if the run fell on a recurring peak.
+	Scheduled time.Time
+	Peak      bool
+}
+
+// Wrap converts stored runs to those of a history.
+func Wrap(runs []model.Run) []*Run {
+	return seq.Map(runs, func(r model.Run) *Run { return &Run{Run: r} })
+}
+
+// Plain reverses [Wrap].
+func Plain(runs []*Run) []model.Run { return seq.Map(runs, func(r *Run) model.Run { return r.Run }) }
+
+// Completed returns the runs that count as successes.
+func Completed(runs []*Run) []*Run { return seq.Filter(runs, (*Run).Completed) }
+
+// Completed reports whether the run counts as a success of its configuration.
+func (r *Run) Completed() bool { return r.Outcome == model.OK && !r.Ignored() }
+
+// Ignored reports whether the run counts neither for nor against its configuration.
+func (r *Run) Ignored() bool { return r.Excluded || r.Incomplete && r.Outcome == model.OK }
+
+// Logged reports whether the run's log is at hand.
+func (r *Run) Logged() bool { return r.Log != nil }
+
+// Profiled reports whether the run's stages can be replayed.
+func (r *Run) Profiled() bool { return r.Logged() && r.Log.Profile != nil }
+
+// RanOutOfMemory reports whether the run's log shows an out-of-memory error.
+func (r *Run) RanOutOfMemory() bool { return r.Logged() && r.Log.OOM.Total() > 0 }
+
+// Input returns the run's input size in bytes; 0 is unknown.
+func (r *Run) Input() float64 { return r.Workload.InputBytes }
+
+// AdjustedSeconds returns [Run.Adjusted].
+func (r *Run) AdjustedSeconds() float64 { return r.Adjusted }
+
+// Covers reports whether the run had about as much input as given, or more. Unknown sizes are covered.
+func (r *Run) Covers(inputBytes float64) bool {
+	return calc.Ratio(inputBytes, r.Input()) <= params.MaxInputGrowth
+}
+
+// Autoscaled reports whether the run's size followed its load.
+func (r *Run) Autoscaled() bool {
+	return r.Dynamic() && (r.Log == nil || r.Log.Cluster.DynamicAllocation)
+}
+
+// Dynamic reports whether the run's size was a maximum: it was autoscaled, or was granted less.
+func (r *Run) Dynamic() bool {
+	return r.HeldShare > 0 || r.Logged() && r.Log.Cluster.DynamicAllocation
+}
+
+// UsedFactor converts a change of the run's configuration to that of the workers that it used.
+// Under dynamic allocation, a maximum above the run's own peak changes nothing.
+func (r *Run) UsedFactor(factor float64) float64 {
+	if r.Log == nil || !r.Dynamic() {
+		return factor
+	}
+	peak := r.Log.Workers(cluster.InExecutors(r.Configuration))
+	if peak == 0 || peak >= r.Configuration.ScaleOut {
+		return factor
+	}
+	return min(1, factor*float64(r.Configuration.ScaleOut)/float64(peak))
+}
+
+// When returns the time at which the run was due, in UTC.
+func (r *Run) When() time.Time {
+	if r.Scheduled.IsZero() {
+		return r.Start.UTC()
+	}
+	return r.Scheduled.UTC()
+}
+
+// Name refers to the run in a sentence.
+func (r *Run) Name() string {
+	if r.Start.IsZero() {
+		return "a run"
+	}
+	return "the run of " + r.When().Format("2 January")
+}
+
+// ByWork orders logged runs by their task time.
+func ByWork(a, b *Run) int { return cmp.Compare(a.Log.TaskSeconds, b.Log.TaskSeconds) }

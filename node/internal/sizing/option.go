@@ -1,0 +1,52 @@
+package sizing
+
+import (
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/rules"
+)
+
+// Option is a configuration with all that the engine knows of it. Its methods are evaluated on
+// demand, because they replay the job's runs.
+type Option struct {
+	Configuration model.Configuration
+	// Forecast is zero, and CostUSD nil, for a job without a completed run.
+	forecast.Forecast
+	// Workers is the mean number that a typical run is billed for, and CostUSD its price; nil is unknown.
+	Workers float64
+	CostUSD *float64
+
+	of *Assessment
+}
+
+// Option describes a configuration.
+func (a *Assessment) Option(c model.Configuration) Option {
+	o := Option{Configuration: c, Workers: a.forecasts.Held(c), of: a}
+	if a.Runs() > 0 {
+		o.Forecast = a.forecasts.Of(c)
+		o.CostUSD = a.Price(c, o.Workers, o.Seconds)
+	}
+	return o
+}
+
+// Objection returns the first objection among the rules of some classes, or nil.
+func (o Option) Objection(classes ...rules.Class) *rules.Objection {
+	if found := o.of.rules.Check(o.Configuration, classes...); found != nil {
+		return new(*found)
+	}
+	return nil
+}
+
+// Vetoed reports whether even a search must not try the option.
+func (o Option) Vetoed() bool { return o.Objection(rules.Veto) != nil }
+
+// Cliff returns what related jobs met with as little memory per input byte.
+func (o Option) Cliff() forecast.Cliff {
+	if o.of.Runs() == 0 {
+		return forecast.NoCliff
+	}
+	return o.of.forecasts.Cliff(o.Configuration)
+}
+
+// Borrows reports whether other jobs inform the forecast of an untried configuration.
+func (o Option) Borrows() bool { return o.of.forecasts.Borrows(o.Configuration) }

@@ -1,0 +1,256 @@
+// Package params holds the parameters of the sizing engine: every threshold and margin that is a
+// judgement rather than a fact. Facts about Spark are in package sparklog, and the hyperparameters
+// of the runtime models are with those models.
+//
+// After changing one, run the scenarios with -rewrite and read the diff.
+package params
+
+import "time"
+
+// Units.
+const (
+	Day = 24 * time.Hour
+	MiB = 1 << 20
+	GiB = 1 << 30
+)
+
+// Which runs are examined.
+const (
+	// Window is how far before its latest run a job's history is examined. It contains a quarter end.
+	Window = 100 * Day
+	// SpendDays is the period over which costs are totalled.
+	SpendDays = 30
+	// RecentRuns is the number of latest runs that describe the job as it is now.
+	RecentRuns = 20
+	// SampledRuns is the number of latest runs that every sample of logs contains.
+	SampledRuns = 40
+	// UsualRuns is the number of runs that define a job's usual work.
+	UsualRuns = 9
+	// ConfirmingStreak is the number of consecutive unusual runs that show that the job has changed.
+	ConfirmingStreak = 3
+	// MinRepeats is the number of repeated runs from which a job's noise counts as measured.
+	MinRepeats = 2
+	// SimilarInput is the factor within which a run's input shows how a size copes with another.
+	SimilarInput = 2
+	// MaxInputGrowth is how much larger than a run's input a planned input may be for the run to
+	// apply. More input means more tasks, which fill the idle slots.
+	MaxInputGrowth = 1.5
+)
+
+// When a successful run counts as incomplete. Shares are of the job's usual runs.
+const (
+	// IncompleteSpeedup is the factor by which fewer machines cannot make a run without a log faster.
+	IncompleteSpeedup = 3
+	// IncompleteSeconds is the time that must be missing too, so that short jobs are left alone.
+	IncompleteSeconds = 60
+	// A run is incomplete with FewStages of the stages and LittleWork of the task time.
+	FewStages, LittleWork = 0.75, 0.5
+	// A run on a tuned size is incomplete with FewStagesTuned of the stages, with FewStagesUnreported
+	// if only its log reports the outcome, or with LittleWorkTuned of the task time.
+	FewStagesTuned, FewStagesUnreported, LittleWorkTuned = 0.8, 0.95, 0.2
+)
+
+// Peaks.
+const (
+	// PeakLoad is the multiple of the usual load from which a run is a peak.
+	PeakLoad = 1.8
+	// UsualLoadQuantile is below the median, so that a job with peaks on half of its days still has light ones.
+	UsualLoadQuantile = 0.4
+	// MaxPeakSlotShare is the maximum share of all runs that one slot of peaks may contain.
+	MaxPeakSlotShare = 0.55
+	// CentredSlotBonus breaks ties between overlapping slots in favour of the one centred on the peaks.
+	CentredSlotBonus = 0.05
+	// UsualStartTolerance is how near to the time of earlier light runs a run must start to count as one.
+	UsualStartTolerance = 90 * time.Minute
+	// PeakMargin allows for the next peak being larger than the few that are stored.
+	PeakMargin = 1.15
+	// OrdinarySlowdown is the slowdown of a run, against the typical one, that is attributed to noise.
+	OrdinarySlowdown = 1.3
+	// TrendRuns is the number of latest runs in which a trend of the input is looked for. Each third of
+	// them must have TrendGrowth times the input of the one before.
+	TrendRuns, TrendGrowth = 21, 1.03
+	// NotableGrowth is the growth of the input over NotableGrowthDays or more that gets a warning.
+	NotableGrowth, NotableGrowthDays = 1.5, 7
+)
+
+// Forecasts. Standard deviations are of log runtime.
+const (
+	// MaxSmoothing is how far the job model may move a size's runtime from its runs with similar input.
+	MaxSmoothing = 0.15
+	// MinMeasurementSD is the error of a tried size's runtime, however often it was repeated.
+	MinMeasurementSD = 0.01
+	// InputSlopeSD is the error of a size's runtime per unit of ln(input) that it is extrapolated over.
+	InputSlopeSD = 0.15
+	// MaxTriedSizes bounds the work for a job that ran on very many sizes. The nearest are used.
+	MaxTriedSizes = 128
+	// A memory cliff is one-sided: less memory never speeds a job up, and more never slows it down.
+	// StarvedSD and RelievedSD apply per unit of vCPUs per GiB. Going from 4 to 2 GiB per vCPU adds
+	// 0.3 × 0.25 to the slow side.
+	StarvedSD, RelievedSD = 0.3, 0.7
+	// ResizedSD is that of a slowdown, per squared log distance from the node sizes that were tried.
+	ResizedSD = 0.05
+	// ProfilingFailureRisk is the probability that a job fails with as little memory as a profiling run
+	// that failed. It falls to 0 at the minimum memory that has worked.
+	ProfilingFailureRisk = 0.85
+	// Errors follow Student's t, with heavier tails on untried sizes.
+	TriedFreedom, UntriedFreedom = 10, 5
+	// GeneralModelRuns is the number of a size's latest runs that a general runtime model sees.
+	GeneralModelRuns = 5
+	// SearchLevelSD is wide because the runs that give a search the job's level are observations too.
+	SearchLevelSD = 3
+)
+
+// Constraints.
+const (
+	// DefaultConfidence is the probability with which a proposal must meet its limits.
+	DefaultConfidence = 0.9
+	// MinApplicationShare is the share of a deadline that is left to the application, however long
+	// submitting it takes.
+	MinApplicationShare = 0.1
+	// MinBacktestRuns is the number of stored runs from which their punctuality limits a probability.
+	MinBacktestRuns = 5
+	// MaxExtraLateness is the factor by which a size may slow a run that is late anyway.
+	MaxExtraLateness = 1.1
+	// A job with more noise than UsualNoise is late from a higher multiple of its usual runtime, by
+	// NoiseAllowance standard deviations and up to MaxLateFactor. At a noise of 0.15 that is 1.74.
+	UsualNoise, NoiseAllowance, MaxLateFactor = 0.1, 3, 2
+	// ToleratedFailureRate is the share of bad runs that a tuned size may have: one bad day does not
+	// discard a long record, but a second one does.
+	ToleratedFailureRate = 0.05
+	// A size of the user's is rejected if over MostlyFailing of its runs failed, and over
+	// BackgroundFailureFactor times as many as on the current size.
+	MostlyFailing, BackgroundFailureFactor = 0.5, 2
+	// MaxMemoryStep is the factor by which a trial may reduce the memory that has worked, unless the
+	// job's stages show that it neither caches nor spills.
+	MaxMemoryStep = 2
+	// NominalMemory is how much machine types of one nominal size differ, such as 7.5 and 8 GiB.
+	NominalMemory = 1.1
+	// SameMemoryPerCore is the share of the memory per vCPU that still counts as the same.
+	SameMemoryPerCore = 0.9
+	// DiskMargin allows for shuffle files being spread unevenly.
+	DiskMargin = 1.1
+	// A size was applied if it changed the log runtime by MinResponse and ResponseSDs times the noise.
+	MinResponse, ResponseSDs = 0.1, 3
+	// MixedJobRuns is the number of runs of another program that keep a job mixed, however old they are.
+	MixedJobRuns = 3
+)
+
+// Evidence from related jobs.
+const (
+	// SeveralOrganisations is how many must vouch for a risky change that the job has not tried.
+	SeveralOrganisations = 3
+	// CoarseWitnesses is how many must have compared a machine type, if jobs share only a class such as sql.
+	CoarseWitnesses = 2
+	// MaxRelatedTypes bounds the machine types that are taken from related jobs.
+	MaxRelatedTypes = 16
+	// MaxCoreRounding is how many more vCPUs than intended a size of larger machines may have.
+	MaxCoreRounding = 1.5
+)
+
+// Executor memory.
+const (
+	// MemoryHeadroom multiplies measured peaks, which are samples and grow with the input.
+	MemoryHeadroom = 1.3
+	// MinSampledSeconds of stages give three samples at Spark's default heartbeat of 10 s.
+	MinSampledSeconds = 30
+	// MinHeapPerCore is the minimum heap that is proposed.
+	MinHeapPerCore = 512 * MiB
+	// AmpleHeapPerCore is the heap from which GC time or spill alone do not call for more.
+	AmpleHeapPerCore = 8 * GiB
+	// MaxHeap is the maximum heap that is proposed; beyond it, workers rarely have capacity.
+	MaxHeap = 64 * GiB
+	// UsableNodeShare is the share of a node's memory that is left for executors.
+	UsableNodeShare = 0.75
+	// TightGCShare is the share of task time in GC from which more heap is worth a trial.
+	TightGCShare = 0.2
+	// MemoryGrowth multiplies a pool that is short, and FatalMemoryGrowth one that made a run fail.
+	MemoryGrowth, FatalMemoryGrowth = 1.5, 2
+	// MinMemoryGrowth is the increase below which a change is not worth making.
+	MinMemoryGrowth = 1.1
+	// MaxTunedMemoryGrowth bounds what tuning gives an executor, relative to the user's own.
+	MaxTunedMemoryGrowth = 2
+	// SpareHeap is the share of the heap that must suffice for a smaller one to be proposed.
+	SpareHeap = 0.8
+	// MinMemorySaving is the share of a run's cost that a smaller heap must save.
+	MinMemorySaving = 0.05
+)
+
+// Releasing idle workers.
+const (
+	// IdleTimeoutSeconds is the pause after which a session is proposed to end.
+	IdleTimeoutSeconds = 1800
+	// A new executor takes at least ExecutorStartSeconds, and a new machine MachineStartSeconds.
+	ExecutorStartSeconds, MachineStartSeconds = 20, 180
+	// WaitMargin allows for executors arriving later than they did at the start of a run.
+	WaitMargin = 2
+	// MinReleaseLead is the share of the cost that a release must save beyond a plain resize, since
+	// it has prerequisites.
+	MinReleaseLead = 0.03
+	// LastTaskDelay is how much later than the mean an executor's last task ends, in mean durations.
+	LastTaskDelay = 0.5
+	// StragglerShare is the share of a stage's slots that its slowest tasks are assumed to hold.
+	StragglerShare = 0.02
+)
+
+// What is reported about a log.
+const (
+	// MinLoggedTasks is the share of its tasks that a log must have for its stages to be replayed.
+	MinLoggedTasks = 0.9
+	// MinDriverShare and MinIdleShare are the shares of time from which driver work and idle slots are reported.
+	MinDriverShare, MinIdleShare = 0.25, 0.3
+	// MinStageShare is the share of the runtime that a stage must account for.
+	MinStageShare = 0.1
+	// A task is skewed if it takes MinSkew times the mean of the others and MinSkewSeconds longer.
+	// The first task on a cold JVM is often a few seconds slower.
+	MinSkew, MinSkewSeconds = 3, 10
+	// MinSpillBytes is the spill to disk that is worth a mention.
+	MinSpillBytes = 64 * MiB
+	// MinGCShare is where the Spark UI highlights GC time. Below MinGCSeconds in total it is JVM start-up.
+	MinGCShare, MinGCSeconds = 0.1, 30
+)
+
+// The bound on harm: of any HarmWindow runs of a job, at most MaxHarmed are lost or late on a size
+// that Karasu chose, and at most MaxWithExcused if excused runs are included.
+const (
+	HarmWindow     = 60
+	MaxHarmed      = 3
+	MaxWithExcused = 5
+)
+
+// Trials.
+const (
+	// MaxTrials bounds the trials between two changes of the job.
+	MaxTrials = 20
+	// LastingShare is the part of the horizon for which a trial's gain counts, since later trials supersede it.
+	LastingShare = 0.7
+	// MinTrialGain is the expected saving below which a trial does not pay. MinStepGain applies on
+	// the same machine type, where a small step also opens the way to the next.
+	MinTrialGain, MinStepGain = 0.02, 0.01
+	// MissPenalty is what a late trial is taken to cost, in runs of the baseline.
+	MissPenalty = 2
+	// ConfirmingRuns is how often a size is run before a saving within noise is given up.
+	ConfirmingRuns = 4
+	// ErraticSpread is the ratio of the longest to the shortest baseline run from which a job is erratic.
+	ErraticSpread = 2
+	// RescueChance is the probability of being in time that a trial needs, if the job is as likely to be late without it.
+	RescueChance = 2.0 / 3
+	// A probe for a memory cliff has ProbeMemory times the memory, and costs at most ProbeCost times as
+	// much. It is not needed once ProbedMemory times the memory has been tried.
+	ProbeMemory, ProbeCost, ProbedMemory = 2, 1.25, 1.5
+	// UnseenInput is the multiple of the largest input so far from which a run gets the baseline.
+	UnseenInput = 2
+)
+
+// Control runs and savings.
+const (
+	// MinBaselineRuns is the number of comparable baseline runs that a saving needs. The median of
+	// three is not moved by a cold cache or a backlog.
+	MinBaselineRuns = 3
+	// The baseline is measured again after ControlInterval tuned runs. If a size is new, it is after
+	// FirstControl, and after EarlyControl if that size is surprisingly fast.
+	ControlInterval, FirstControl, EarlyControl = 30, 15, 5
+	// SurprisingSpeed is the share of its usual runtime below which a run suggests that the job has changed.
+	SurprisingSpeed = 0.85
+	// MinMeasuredSaving allows for the best of several tried sizes having been lucky.
+	MinMeasuredSaving = 0.05
+)

@@ -1,0 +1,166 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/memory"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/rules"
+)
+
+// Action is the kind of a piece of advice. The values are part of the API.
+type Action string
+
+// The actions. None is given where Karasu cannot tell, and Keep where the job is well sized.
+const (
+	None         Action = "none"
+	Keep         Action = "keep"
+	Shrink       Action = "shrink"
+	Grow         Action = "grow"
+	Switch       Action = "switch"
+	AddMemory    Action = "add-memory"
+	ReduceMemory Action = "reduce-memory"
+	Autoscale    Action = "autoscale"
+	IdleTimeout  Action = "idle-timeout"
+)
+
+// Advice is the one change to make next.
+type Advice struct {
+	Action Action
+	// Size is the proposed size, and Configuration the same with the proposed executor memory.
+	Size, Configuration model.Configuration
+	Reason              finding.Finding
+	// Release is set for the actions that free idle workers. Alternative is then
+	// what would be advised without it, if that is a change.
+	Release     *Release
+	Alternative *Advice
+}
+
+// Choice is a configuration as advice without an action or a reason.
+func Choice(c model.Configuration) Advice { return Advice{Size: c, Configuration: c} }
+
+func advise(action Action, c model.Configuration, reason finding.Finding) Advice {
+	return Advice{Action: action, Size: c, Configuration: c, Reason: reason}
+}
+
+// Backtest replays the job's runs under a piece of advice. It returns nil unless the job is a batch job in production.
+func (p *Planner) Backtest(a Advice) *backtest.Result {
+	change := backtest.Change{Size: a.Size, Priced: a.Configuration}
+	if a.Release != nil {
+		change.Effect = a.Release.on
+	}
+	return p.tester.Run(change)
+}
+
+// Advise picks one change that is safe for every run. Size and memory never change together:
+// fewer executors each hold more data, so the measured peak would no longer apply.
+func (p *Planner) Advise(candidates []model.Configuration) Advice {
+	j, now := p.job, p.job.Current()
+	m := memory.Assess(j, p.use, 0)
+	changeMemory := func(action Action) Advice {
+		return Advice{Action: action, Size: now, Configuration: m.Apply(now), Reason: m.Reason}
+	}
+	switch {
+	case m.Need == memory.GPUExhausted:
+		return advise(None, now, m.Reason)
+	case m.Need == memory.Exhausted:
+		return changeMemory(AddMemory)
+	case j.Runs() == 0:
+		return advise(None, now, finding.New(finding.NoSuccess))
+	case j.Obstacle().Exists():
+		return advise(None, now, finding.New(j.Obstacle().Kind))
+	}
+	advice := p.resize(candidates)
+	switch {
+	case p.rules.Inadequate(now) || !slices.Contains(candidates, now):
+		return advice
+	case m.Need == memory.Tight:
+		return changeMemory(AddMemory)
+	case m.Need == memory.Spare && p.lessMemoryIsCheaper(m.Apply(now), advice.Size):
+		advice = changeMemory(ReduceMemory)
+	}
+	return p.preferRelease(advice)
+}
+
+// lessMemoryIsCheaper reports whether smaller executors save enough, and more than a resize.
+func (p *Planner) lessMemoryIsCheaper(smaller, resized model.Configuration) bool {
+	now := p.job.Current()
+	usd := p.job.Price(smaller, p.forecasts.Held(now), p.forecasts.Of(now).Seconds)
+	return usd != nil && *usd < min(p.forecasts.Cost(resized), (1-params.MinMemorySaving)*p.forecasts.Cost(now))
+}
+
+func (p *Planner) resize(candidates []model.Configuration) Advice {
+	now, chosen := p.job.Current(), p.choose(candidates)
+	switch {
+	case chosen.MachineType != now.MachineType:
+		return advise(Switch, chosen, p.whyChange(chosen))
+	case cluster.Smaller(chosen, now):
+		return advise(Shrink, chosen, p.whyChange(chosen))
+	case chosen != now:
+		return advise(Grow, chosen, p.whyChange(chosen))
+	case p.rules.Inadequate(now):
+		best := p.closest(candidates)
+		return advise(None, now, finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.forecasts.Of(best).High))
+	}
+	return p.keep(candidates)
+}
+
+func (p *Planner) whyChange(chosen model.Configuration) finding.Finding {
+	now := p.job.Current()
+	switch {
+	case p.rules.Check(now, rules.Veto) != nil || p.rules.Inadequate(chosen):
+		return finding.New(finding.UnsafeNow)
+	case p.job.Deadline > 0:
+		return finding.New(finding.Deadline, p.rules.Limit(), p.forecasts.Of(now).High)
+	}
+	return finding.New(finding.Cheapest, p.rules.Limit())
+}
+
+// keep says what holds an adequate job at its size.
+func (p *Planner) keep(candidates []model.Configuration) Advice {
+	j, now := p.job, p.job.Current()
+	because := func(kind finding.Kind, figures ...float64) Advice {
+		return advise(Keep, now, finding.New(kind, figures...))
+	}
+	if p.rules.FailedBelowCurrent() {
+		return because(finding.FailureBound, scaling.MinSaving, p.rules.Limit())
+	}
+	switch vetoes := p.decisiveVetoes(candidates); {
+	case vetoes[rules.Barrier] != nil:
+		return because(finding.Barrier)
+	case vetoes[rules.Unfinished] != nil:
+		return advise(Keep, now, finding.New(finding.UnfinishedBound).With("For example, "+vetoes[rules.Unfinished].Reason+"."))
+	case vetoes[rules.Disk] != nil:
+		return because(finding.DiskBound)
+	case vetoes[rules.Memory] != nil:
+		return because(finding.MemoryBound)
+	case vetoes[rules.Backtest] != nil:
+		return because(finding.PeakBound)
+	case p.forecasts.Basis() == forecast.FromPrior && len(j.TriedSizes) == 1:
+		return advise(None, now, finding.New(finding.NoStages))
+	case now.ScaleOut <= j.Platform().MinWorkers(now):
+		return because(finding.Smallest)
+	}
+	return because(finding.NoSaving, scaling.MinSaving, p.rules.Limit())
+}
+
+// decisiveVetoes returns, by rule, the first veto of a candidate that would otherwise have been advised.
+func (p *Planner) decisiveVetoes(candidates []model.Configuration) map[rules.Name]*rules.Objection {
+	out, worthwhile := map[rules.Name]*rules.Objection{}, (1-scaling.MinSaving)*p.forecasts.Cost(p.job.Current())
+	for _, c := range candidates {
+		if p.forecasts.Cost(c) >= worthwhile || p.rules.Check(c, rules.Caution) != nil || p.rules.InTime(c) < p.job.Confidence {
+			continue
+		}
+		if veto := p.rules.Check(c, rules.Veto); veto != nil {
+			out[veto.Rule] = cmp.Or(out[veto.Rule], veto)
+		}
+	}
+	return out
+}

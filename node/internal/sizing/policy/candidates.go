@@ -1,0 +1,59 @@
+package policy
+
+import (
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Candidates returns the default sizes, the machine types for which there is evidence, and all
+// configurations on which the job has completed.
+func (p *Planner) Candidates() []model.Configuration {
+	return cluster.Distinct(p.job.History.Sizes(p.job.InputBytes), p.switches(), p.job.TriedSizes)
+}
+
+// switches returns the other machine types for which there is evidence, at the present total vCPUs.
+func (p *Planner) switches() []model.Configuration {
+	if !p.job.InProduction() {
+		return nil
+	}
+	return seq.Filter(p.onMachines(p.job.Current(), p.forecasts.KnownTypes(), 1), p.forecasts.Evidenced)
+}
+
+// smallSteps returns sizes about 5% apart, from half to twice a configuration.
+func smallSteps(from model.Configuration) (out []model.Configuration) {
+	for n := (from.ScaleOut + 1) / 2; n <= min(2*from.ScaleOut, model.MaxScaleOut); n += max(1, n/20) {
+		out = append(out, cluster.Resized(from, n))
+	}
+	return out
+}
+
+// onMachines returns configurations of other machine types with multiples of the vCPUs of one.
+func (p *Planner) onMachines(from model.Configuration, types []string, factors ...float64) (out []model.Configuration) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(types))) {
+		one := model.Configuration{MachineType: name, ScaleOut: 1}
+		if !p.canReplace(from, one) {
+			continue
+		}
+		for _, factor := range factors {
+			cores := factor * p.job.Cores(from)
+			c := cluster.Resized(one, int(math.Round(cores/p.job.Cores(one))))
+			if p.job.Cores(c) <= params.MaxCoreRounding*cores {
+				out = append(out, c)
+			}
+		}
+	}
+	return out
+}
+
+// canReplace reports whether the machine type of to is a priced alternative to that of from.
+func (p *Planner) canReplace(from, to model.Configuration) bool {
+	j := p.job
+	differs := to.MachineType != from.MachineType && !j.SameExecutorCores(from, to)
+	sameKind := j.Machine(to).Accelerated == j.Machine(from).Accelerated && cluster.InExecutors(to) == cluster.InExecutors(from)
+	return differs && sameKind && j.Machine(to).Rate.Known()
+}

@@ -1,0 +1,105 @@
+// Package policy chooses among configurations. There is one policy for each way to use Karasu:
+// [Planner.Advise] proposes one change, [Planner.Tune] sizes the next production run, and
+// [Planner.Explore] picks the next trial of a search. All share the forecasts and the rules.
+//
+// The incumbent is the best configuration that is known to work. The leader is the cheapest such
+// one, even if its saving is still within noise. A trial is a run on any other.
+package policy
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/memory"
+	"github.com/karasu-project/karasu/node/internal/sizing/rules"
+	"github.com/karasu-project/karasu/node/internal/sizing/savings"
+)
+
+// Planner chooses for one job. It is not safe for concurrent use.
+type Planner struct {
+	job       *facts.Job
+	use       memory.Use
+	forecasts *forecast.Forecaster
+	tester    *backtest.Tester
+	rules     *rules.Checker
+}
+
+// New returns a planner.
+func New(j *facts.Job, use memory.Use, forecasts *forecast.Forecaster, tester *backtest.Tester, checker *rules.Checker) *Planner {
+	return &Planner{j, use, forecasts, tester, checker}
+}
+
+// choose returns the incumbent, or a trial that clearly beats it. If no candidate is allowed, it
+// returns the user's own configuration.
+func (p *Planner) choose(candidates []model.Configuration) model.Configuration {
+	trials := seq.Filter(p.byCost(candidates), func(c model.Configuration) bool { return !p.job.Proven(c) })
+	resizes := seq.Filter(trials, p.job.TriedType)
+	switches := seq.Filter(trials, func(c model.Configuration) bool { return !p.job.TriedType(c) })
+	best := p.incumbent(candidates)
+	for _, group := range [][]model.Configuration{resizes, switches} { // another machine type must beat a mere resize
+		mustChange := p.rules.Inadequate(best) || !slices.Contains(candidates, best)
+		i := slices.IndexFunc(group, func(c model.Configuration) bool {
+			clearlyCheaper := p.score(c) < (1-scaling.MinSaving)*p.score(best)
+			return (mustChange || clearlyCheaper && p.founded(c)) && p.rules.Allowed(c)
+		})
+		if i >= 0 {
+			best = group[i]
+		}
+	}
+	return best
+}
+
+// founded reports whether a saving on a machine type is based on more than its processor's score.
+// Only tuning, which can take a change back, pursues one that is not.
+func (p *Planner) founded(c model.Configuration) bool {
+	return p.job.Stance == facts.Experimental || p.forecasts.Evidenced(c)
+}
+
+// incumbent returns the best candidate that is known to work. The user's own stays unless it is
+// late, or the saving is beyond doubt.
+func (p *Planner) incumbent(candidates []model.Configuration) model.Configuration {
+	own := p.job.Own()
+	mustChange := p.rules.Inadequate(own) || !slices.Contains(candidates, own)
+	eligible := seq.Filter(seq.Filter(candidates, p.job.Proven), func(c model.Configuration) bool {
+		return (mustChange || c == own || p.worthMovingTo(c)) && p.rules.Allowed(c)
+	})
+	return cmp.Or(seq.MinBy(eligible, p.score), own)
+}
+
+// worthMovingTo reports whether a tried configuration saves enough. Tuning moves for less than
+// advice, since nobody has to make the change.
+func (p *Planner) worthMovingTo(c model.Configuration) bool {
+	saving, significant := savings.Measured(p.job, p.forecasts, c)
+	if p.job.Tuned() {
+		return significant
+	}
+	return saving > scaling.MinSaving
+}
+
+// score is the expected cost of a run. A tuned job also pays a baseline run for being late,
+// since three misses suspend it. A trial's risk is taken only once, so it is left out.
+func (p *Planner) score(c model.Configuration) float64 {
+	if !p.job.Tuned() || !p.job.Proven(c) {
+		return p.forecasts.Cost(c)
+	}
+	return p.forecasts.Cost(c) + p.forecasts.Cost(p.job.Own())*(1-p.rules.InTime(c))
+}
+
+// closest returns the candidate that comes closest to meeting the deadline.
+func (p *Planner) closest(candidates []model.Configuration) model.Configuration {
+	cautious := seq.Filter(candidates, func(c model.Configuration) bool { return p.rules.Check(c, rules.Caution) == nil })
+	return seq.MinBy(append(cautious, p.job.Current()), func(c model.Configuration) float64 { return p.forecasts.Of(c).High })
+}
+
+func (p *Planner) byCost(candidates []model.Configuration) []model.Configuration {
+	return slices.SortedStableFunc(slices.Values(cluster.Distinct(candidates)), func(a, b model.Configuration) int {
+		return cmp.Compare(p.forecasts.Cost(a), p.forecasts.Cost(b))
+	})
+}

@@ -1,0 +1,202 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/memory"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/savings"
+	"github.com/karasu-project/karasu/optimizer/search"
+)
+
+// Suspended is the state of a job that has reached the bound on harm.
+const Suspended search.TuningState = "suspended"
+
+// Unmeasured is the obstacle of a job that has not run on its baseline since it last changed.
+const Unmeasured = "measuring the current configuration before any trial"
+
+// Guard is the state and the settings of a tuned job.
+type Guard struct {
+	// Of Tuning, the pin, pause, bounds, budget, horizon and MaxMisses apply.
+	search.Tuning
+	harm.Standing
+	// Obstacle, if set, says why the job cannot be tuned yet.
+	Obstacle string
+	// Rerun asks for a configuration that is known to work.
+	Rerun bool
+	// Memory is true if executor memory is tuned. MaxMemoryBytes bounds an increase; 0 is the default.
+	Memory         bool
+	MaxMemoryBytes float64
+	// Machines are the default machine types, if the caller can apply another one.
+	Machines []string
+}
+
+func (g *Guard) inBounds(c model.Configuration) bool {
+	sizeFits := c.ScaleOut >= g.MinNodes && c.ScaleOut <= cmp.Or(g.MaxNodes, c.ScaleOut)
+	typeFits := len(g.MachineTypes) == 0 || slices.Contains(g.MachineTypes, c.MachineType)
+	return sizeFits && typeFits
+}
+
+// Decision is the configuration of a tuned job's next run.
+type Decision struct {
+	search.Decision
+	// Candidates are all that were considered, before the bounds.
+	Candidates []model.Configuration
+	// Memory is zero unless the configuration differs from the baseline in executor memory alone.
+	Memory model.MemoryRequest
+	// Deadline is that of a typical run, in seconds; 0 is none yet.
+	Deadline float64
+	// PeerWeight is the share of the forecasts that is based on peers' records.
+	PeerWeight float64
+}
+
+// tuner makes one decision.
+type tuner struct {
+	*Planner
+	guard    Guard
+	decision *Decision
+}
+
+// Tune chooses the configuration of a production job's next run. It makes trials towards what
+// [Planner.Advise] proposes or, for a job without stages, where they are expected to pay.
+func (p *Planner) Tune(g Guard) *Decision {
+	j := p.job
+	d := &Decision{Deadline: j.Deadline}
+	d.Incumbent, d.Spent, d.Budget = j.History.Baseline, savings.Spent(j, p.forecasts), cmp.Or(g.Budget, search.DefaultTrialBudget)
+	if j.Tuned() {
+		d.Deadline = p.rules.Limit()
+	}
+	t := tuner{p, g, d}
+	obstacle := t.obstacle()
+	if obstacle == "" {
+		t.appraise()
+	}
+	t.decide(obstacle)
+	t.keepLoweredMemory()
+	if obstacle == "" {
+		d.Prediction, d.Saving = p.Prediction(d.Configuration), t.confirmedSaving()
+	}
+	return d
+}
+
+// obstacle returns why only the baseline can be used for now, or "".
+func (t tuner) obstacle() string {
+	if reason := cmp.Or(t.guard.Obstacle, t.job.Obstacle().Reason); reason != "" {
+		return reason
+	}
+	controls, _ := t.job.Controls()
+	pausedOnKnownSize := t.guard.Paused && t.job.Tuned()
+	if len(controls) == 0 && !pausedOnKnownSize {
+		return Unmeasured
+	}
+	return ""
+}
+
+// appraise finds the incumbent and counts the trials since the job or its baseline last changed.
+func (t tuner) appraise() {
+	j, d, own := t.job, t.decision, t.job.Own()
+	d.Candidates = seq.Filter(t.Candidates(), t.applicable)
+	d.Incumbent = t.incumbent(t.withinBounds(d.Candidates))
+	if usd := t.forecasts.CostUSD(own); usd != nil && t.guard.BudgetUSD > 0 {
+		d.Budget = t.guard.BudgetUSD / *usd
+	}
+	// Only a deadline justifies spending beyond the budget.
+	if d.Spent > d.Budget && j.Grows(d.Incumbent) && !t.rules.Inadequate(own) {
+		d.Incumbent = own
+	}
+	reopened := j.Reopened()
+	trials := seq.Filter(t.guard.Attempts, func(a *harm.Attempt) bool { return a.Trial && !a.Forgiven && !a.Start.Before(reopened) })
+	missed := seq.Count(trials, func(a *harm.Attempt) bool { return a.Verdict.Harmful() })
+	d.Trials = len(trials)
+	d.Misses = max(missed, t.guard.Harmed) // the last run that the bound allows is not spent on a trial
+	for _, w := range slices.Sorted(maps.Values(t.forecasts.PeerWeights())) {
+		d.PeerWeight += w / float64(len(j.TriedSizes))
+	}
+}
+
+// applicable reports whether the caller can give the job a configuration.
+func (t tuner) applicable(c model.Configuration) bool {
+	own := t.job.Own()
+	variesType := len(t.guard.Machines) > 0 && cluster.InExecutors(c) == cluster.InExecutors(own)
+	return c.MachineType == own.MachineType || variesType || t.tunesMemory() && memory.Lowered(t.job, c)
+}
+
+// withinBounds applies the bounds, which only restrict. The baseline is always allowed.
+func (t tuner) withinBounds(candidates []model.Configuration) []model.Configuration {
+	return seq.Filter(candidates, func(c model.Configuration) bool { return c == t.job.Own() || t.guard.inBounds(c) })
+}
+
+// decide applies the first guard that holds, and otherwise looks for a trial.
+func (t tuner) decide(obstacle string) {
+	g, d, baseline := &t.guard, t.decision, t.job.History.Baseline
+	pinned := g.Pin != model.Configuration{}
+	retryAfterBadRun := g.Rerun && g.Fallback != harm.NoFallback
+	switch {
+	case pinned && !retryAfterBadRun:
+		t.run(g.Pin, search.TuningPinned, "the configuration is pinned")
+	case g.Suspension != "":
+		d.Incumbent = baseline
+		t.run(baseline, Suspended, g.Suspension)
+	case t.rescueMemory():
+		d.Incumbent = baseline
+	case obstacle != "":
+		t.run(baseline, search.TuningBaseline, obstacle)
+	case g.Fallback != harm.NoFallback:
+		d.Incumbent = t.safest()
+		t.run(d.Incumbent, search.TuningFallback, g.Fallback.String())
+	case g.Paused:
+		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
+	case g.Rerun:
+		t.run(d.Incumbent, search.TuningFallback, "a rerun makes no trial")
+	case g.TrialPending:
+		t.run(d.Incumbent, search.TuningWaiting, "another run of this job is already a trial")
+	case t.unseenInput() && !t.rules.Inadequate(baseline):
+		t.run(baseline, search.TuningBaseline, "the job has never had this much input")
+	case t.job.ControlDue() && !t.rules.Inadequate(baseline):
+		t.run(baseline, search.TuningBaseline, "a control run, to measure the saving")
+	case d.Misses >= cmp.Or(g.MaxMisses, search.DefaultMaxMisses):
+		t.run(d.Incumbent, search.TuningSettled, fmt.Sprintf("trials have ended: %d missed the deadline or failed", d.Misses))
+	default:
+		t.sizeTrial()
+		if d.State == search.TuningSettled {
+			t.memoryTrial()
+		}
+	}
+}
+
+func (t tuner) run(c model.Configuration, state search.TuningState, reason string) {
+	t.decision.Configuration, t.decision.State, t.decision.Reason = c, state, reason
+}
+
+// safest returns the baseline, unless that is too slow and a larger size is known to work.
+func (t tuner) safest() model.Configuration {
+	baseline, incumbent := t.job.History.Baseline, t.decision.Incumbent
+	if t.rules.Inadequate(baseline) && t.job.Grows(incumbent) && !t.guard.AtRisk() {
+		return incumbent
+	}
+	return baseline
+}
+
+// unseenInput reports whether the planned input is far above that of every completed run.
+func (t tuner) unseenInput() bool {
+	_, largest := t.job.InputRange()
+	return largest > 0 && t.job.InputBytes > params.UnseenInput*largest
+}
+
+// confirmedSaving returns the incumbent's saving, or 0 until the baseline and the size are certain.
+func (t tuner) confirmedSaving() float64 {
+	controls, _ := t.job.Controls()
+	if len(controls) < params.MinBaselineRuns || history.Latest(t.job.On(t.decision.Incumbent)).Unconfirmed {
+		return 0
+	}
+	saving, _ := savings.Measured(t.job, t.forecasts, t.decision.Incumbent)
+	return saving
+}

@@ -1,0 +1,106 @@
+package rules
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// deadline rules out a configuration that is too likely to miss the deadline or the budget.
+func (k *Checker) deadline(c model.Configuration) string {
+	j := k.job
+	if c == j.Own() && k.punctualSoFar() {
+		return ""
+	}
+	chance := k.InTime(c)
+	if chance >= j.Confidence {
+		chance = k.tester.Punctuality(c)
+	}
+	if chance >= j.Confidence {
+		return ""
+	}
+	limit := finding.Seconds(k.Limit())
+	if k.affordableSeconds(c) < k.Limit() {
+		limit = "the budget"
+	}
+	reason := fmt.Sprintf("it is %.0f%% likely to finish within %s", math.Floor(100*chance), limit)
+	if k.forecasts.Of(c).Risk > 0 {
+		reason += "; similar jobs failed with this little memory"
+	}
+	return reason
+}
+
+// Limit returns the deadline in effect for a typical run, in seconds.
+func (k *Checker) Limit() float64 {
+	if k.job.Deadline > 0 {
+		return k.job.Deadline
+	}
+	fastest, own := k.forecasts.Of(k.forecasts.Fastest()), k.forecasts.Of(k.job.Own())
+	return max(scaling.MaxSlowdown*fastest.Seconds, own.Typical.High)
+}
+
+// RequestedSeconds returns how long a run may take within the requested deadline and budget; +Inf is no limit.
+func (k *Checker) RequestedSeconds(c model.Configuration) float64 {
+	return min(k.job.ApplicationSeconds(), k.affordableSeconds(c))
+}
+
+func (k *Checker) affordableSeconds(c model.Configuration) float64 {
+	if k.job.BudgetUSD == 0 {
+		return math.Inf(1)
+	}
+	daily := k.job.Price(c, k.forecasts.Held(c), params.Day.Seconds())
+	if daily == nil {
+		return math.Inf(1)
+	}
+	return params.Day.Seconds() * k.job.BudgetUSD / *daily
+}
+
+// InTime returns the probability that a run meets the goal, apart from failures that the job has on
+// any size. A requested deadline must hold on a slow day too, whereas the default limit compares
+// sizes at equal input. Tuning holds each run to that limit, so noise counts for a tuned job.
+func (k *Checker) InTime(c model.Configuration) float64 {
+	j, f := k.job, k.forecasts.Of(c)
+	chance := f.Within(f.Estimate, k.RequestedSeconds(c))
+	switch {
+	case j.Deadline > 0 || c == j.Own():
+		return chance
+	case j.Tuned():
+		return min(chance, f.Within(calc.Widen(f.Typical, calc.Z90*j.Noise()), k.Limit()))
+	}
+	return min(chance, f.Within(f.Typical, k.Limit()))
+}
+
+// Chance returns the probability that a run succeeds within the requested deadline and budget.
+func (k *Checker) Chance(c model.Configuration) float64 {
+	if len(k.job.On(c)) == 0 && k.failures(c) != "" {
+		return 0
+	}
+	f := k.forecasts.Of(c)
+	return k.job.SuccessRate(c) * min(f.Within(f.Estimate, k.RequestedSeconds(c)), k.tester.Punctuality(c))
+}
+
+// punctualSoFar reports whether the user's own size has a clean record, which outranks a wide
+// forecast. Quiet days widen the forecast on both sides, but are no reason to grow a job.
+func (k *Checker) punctualSoFar() bool {
+	j, own := k.job, k.job.Own()
+	limit := k.RequestedSeconds(own)
+	runs := seq.Filter(j.Window, func(r *history.Run) bool { return r.Configuration == own && r.Outcome != model.Failed })
+	if !j.Tuned() { // advice may ask for more headroom than tuning buys unattended
+		if len(runs) < params.UsualRuns || j.Confidence > params.DefaultConfidence {
+			return false
+		}
+		limit /= params.PeakMargin
+	}
+	recordApplies := k.forecasts.Of(own).Seconds <= limit/params.PeakMargin && k.forecasts.HasSimilarRuns(own)
+	if j.DescribesRun() && !recordApplies {
+		return false
+	}
+	return len(runs) > 0 && seq.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })
+}

@@ -1,0 +1,112 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
+)
+
+// failures rules out rejected configurations and smaller ones.
+func (k *Checker) failures(c model.Configuration) string {
+	for _, r := range k.rejections {
+		if c != r.Configuration && !k.impliesFailure(r, c) {
+			continue
+		}
+		what := "failed"
+		switch r.Outcome {
+		case model.OK:
+			what = "missed the deadline"
+		case model.Timeout:
+			what = "was stopped"
+		}
+		return fmt.Sprintf("%s %s on %s", r.Name(), what, r.Configuration)
+	}
+	return ""
+}
+
+// impliesFailure reports whether a rejected run speaks against a smaller configuration too.
+func (k *Checker) impliesFailure(rejected *history.Run, c model.Configuration) bool {
+	j := k.job
+	if !j.InProduction() || c == j.Own() || !cluster.Smaller(c, rejected.Configuration) {
+		return false
+	}
+	// A failure with more memory than the job's own had another cause.
+	hadMoreMemory := j.MemoryGiB(rejected.Configuration) > j.MemoryGiB(j.Own())
+	workedSince := !rejected.Chosen && slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Completed() && !r.Start.Before(rejected.Start) })
+	return !hadMoreMemory && !workedSince
+}
+
+// FailedBelowCurrent reports whether the job has failed on fewer nodes than it has now.
+func (k *Checker) FailedBelowCurrent() bool {
+	return slices.ContainsFunc(k.rejections, func(r *history.Run) bool {
+		return cluster.Smaller(r.Configuration, k.job.Current()) && r.Outcome != model.OK
+	})
+}
+
+// findRejections returns the latest bad run of each configuration that has too many.
+func findRejections(j *facts.Job) (out []*history.Run) {
+	background := 1 - j.SuccessRate(j.Own())
+	for _, c := range j.AttemptedSizes() {
+		runs := j.On(c)
+		bad := seq.Filter(runs, func(r *history.Run) bool { return speaksAgainstSize(j, r) })
+		if c == j.Own() || len(bad) == 0 {
+			continue
+		}
+		last, rate := bad[len(bad)-1], float64(len(bad))/float64(len(runs))
+		rejected := last == runs[len(runs)-1] || rate > max(params.MostlyFailing, params.BackgroundFailureFactor*background)
+		if last.Chosen {
+			rejected = len(bad) > 1 || rate > params.ToleratedFailureRate
+		}
+		if rejected {
+			out = append(out, last)
+		}
+	}
+	return out
+}
+
+// speaksAgainstSize reports whether a run is bad for the present goal.
+func speaksAgainstSize(j *facts.Job, r *history.Run) bool {
+	switch {
+	case r.Forgiven, j.BeyondGoal(r):
+		return false
+	case r.Outcome != model.OK:
+		return true
+	}
+	deadlineRelaxed := j.Deadline > max(r.Deadline, r.RuntimeSeconds+j.History.Overhead)
+	fasterNow := j.ChangeSince(r) < 1
+	return r.Late && !deadlineRelaxed && !fasterNow
+}
+
+// unfinished covers runs on the user's own settings that no backtest can replay. One that filled
+// its disks, or outlasted every completed run before it ended, may be the job's real peak.
+func (k *Checker) unfinished(c model.Configuration) string {
+	j := k.job
+	if !j.InProduction() || !j.Shrinks(c) || j.Latest.Log.Kind() != sparklog.KindBatch {
+		return ""
+	}
+	longest := 0.0
+	for _, r := range j.Window {
+		if r.Completed() && !r.Chosen {
+			longest = max(longest, r.RuntimeSeconds)
+		}
+	}
+	for _, r := range slices.Concat(j.Window, j.Killed()) {
+		switch {
+		case r.Outcome == model.OK, r.Chosen, r.Forgiven, j.BeyondGoal(r):
+		case j.Cores(r.Configuration) <= j.Cores(c):
+		case r.Logged() && r.Log.Failure.Cause == sparklog.FullDisk:
+			return fmt.Sprintf("%s filled the disks of %s", r.Name(), r.Configuration)
+		case longest > 0 && r.RuntimeSeconds > params.OrdinarySlowdown*longest:
+			return fmt.Sprintf("%s was unfinished after %s on %s", r.Name(), finding.Seconds(r.RuntimeSeconds), r.Configuration)
+		}
+	}
+	return ""
+}

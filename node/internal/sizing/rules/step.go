@@ -1,0 +1,75 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// step limits how far one change goes from what has worked.
+func (k *Checker) step(c model.Configuration) string {
+	if !k.job.InProduction() || k.job.Proven(c) {
+		return ""
+	}
+	return cmp.Or(k.shrinksTooFar(c), k.growsTooFar(c), k.nearsFailure(c))
+}
+
+// workedMemory returns the minimum total memory, in GiB, that has sufficed for the peak input. A
+// run with other input counts in proportion.
+func workedMemory(j *facts.Job) float64 {
+	worked := j.MemoryGiB(j.Own())
+	for _, r := range seq.Filter(j.Window, j.StillValid) {
+		growth := calc.Ratio(j.PeakInput, r.Input())
+		if calc.LogDistance(growth, 1) <= math.Log(params.MaxInputGrowth) {
+			growth = 1
+		}
+		worked = min(worked, j.MemoryGiB(r.Configuration)*growth)
+	}
+	return worked
+}
+
+// shrinksTooFar guards against memory cliffs. A trial at most halves the memory per input byte that
+// has worked, or quarters it if stages show no caching or spill.
+func (k *Checker) shrinksTooFar(c model.Configuration) string {
+	factor, part := float64(params.MaxMemoryStep), "half"
+	if k.forecasts.HasStages() && !k.use.Bound() {
+		factor, part = scaling.MaxFactor, "a quarter"
+	}
+	if c.MachineType != k.job.Own().MachineType {
+		factor *= params.NominalMemory
+	}
+	if factor*k.job.MemoryGiB(c) < k.workedGiB*(1-calc.Epsilon) {
+		return "it has less than " + part + " of the memory that has worked"
+	}
+	return ""
+}
+
+// growsTooFar limits growth, unless the user asks about a given input.
+func (k *Checker) growsTooFar(c model.Configuration) string {
+	j := k.job
+	if j.Cores(c) > scaling.MaxFactor*j.Cores(j.Own()) && (j.Tuned() || j.InputBytes == 0) {
+		return fmt.Sprintf("it is over %d times the job's own size", scaling.MaxFactor)
+	}
+	return ""
+}
+
+// nearsFailure lets a trial go at most halfway towards a size that failed.
+func (k *Checker) nearsFailure(c model.Configuration) string {
+	for _, r := range k.rejections {
+		if r.Outcome == model.OK || r.Configuration.MachineType != c.MachineType {
+			continue
+		}
+		failedGiB := k.job.MemoryGiB(r.Configuration)
+		if failedGiB < k.workedGiB && k.job.MemoryGiB(c) < (failedGiB+k.workedGiB)/2 {
+			return fmt.Sprintf("it is over halfway to %s, which failed", r.Configuration)
+		}
+	}
+	return ""
+}

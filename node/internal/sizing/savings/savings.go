@@ -1,0 +1,138 @@
+// Package savings compares the runs of a tuned job with its baseline.
+package savings
+
+import (
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Comparison is what a completed run would have taken on the baseline.
+type Comparison struct {
+	// Seconds and Workers are its runtime and mean size there, and Margin half the relative width
+	// of the 90% interval of their product.
+	Seconds, Workers, Margin float64
+	// Usual is the baseline's typical runtime for such a run, without this run's own luck.
+	Usual float64
+	// BaselineRuns counts the runs that it is based on. With none, only Usual is estimated.
+	BaselineRuns int
+}
+
+// Compare returns a comparison for each completed run of [facts.Job.All]. Runs are compared only with
+// baseline runs of similar input, of the same kind of day, and between the same changes of the job.
+// calendar may be nil.
+func Compare(j *facts.Job, forecasts *forecast.Forecaster, calendar *facts.Calendar) map[*history.Run]Comparison {
+	if !j.Tuned() {
+		return nil
+	}
+	out := make(map[*history.Run]Comparison, len(j.Counted))
+	for _, members := range classify(j, calendar) {
+		compareAmong(j, forecasts, members, out)
+	}
+	return out
+}
+
+// class is a set of comparable runs.
+type class struct {
+	// period counts the changes of the job before a run, and input its size in factors of four.
+	period, input int
+	peak          bool
+}
+
+// classify returns indices of [facts.Job.Counted].
+func classify(j *facts.Job, calendar *facts.Calendar) map[class][]int {
+	changes, classes := j.Changes(), map[class][]int{}
+	for i, r := range j.Counted {
+		if !r.Completed() {
+			continue
+		}
+		k := class{
+			period: seq.Count(changes, func(c job.Change) bool { return !r.Start.Before(c.Start) }),
+			input:  int(math.Round(math.Log2(calc.Ratio(r.Input(), j.TypicalInput())) / 2)),
+			peak:   r.Input() == 0 && calendar.Peak(r.When()),
+		}
+		classes[k] = append(classes[k], i)
+	}
+	return classes
+}
+
+func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, out map[*history.Run]Comparison) {
+	const medianVariance = 1.5 // relative to that of a mean
+	adjusted := j.Adjusted(seq.Median(members, func(i int) float64 { return j.Counted[i].Input() }))
+	seconds := func(i int) float64 { return adjusted[i].RuntimeSeconds }
+	on := map[model.Configuration][]int{}
+	for _, i := range members {
+		on[j.Counted[i].Configuration] = append(on[j.Counted[i].Configuration], i)
+	}
+	controls := seq.Last(on[j.Own()], params.RecentRuns)
+	if len(controls) == 0 {
+		for _, i := range members {
+			r := j.Counted[i]
+			factor, _ := forecasts.Slowdown(r, j.Own())
+			out[r] = Comparison{Usual: factor * r.RuntimeSeconds}
+		}
+		return
+	}
+	baseline := baselineSeconds(seq.Map(controls, seconds))
+	workers := seq.Median(controls, func(i int) float64 { return j.Counted[i].MeanScaleOut() })
+	for _, there := range on {
+		typical := seq.Median(there, seconds)
+		margin := calc.Z95 * j.Noise() * math.Sqrt(medianVariance/float64(len(controls))+1/float64(len(there)))
+		for _, i := range there {
+			r := j.Counted[i]
+			out[r] = Comparison{
+				Seconds: r.RuntimeSeconds * baseline / typical, Usual: r.RuntimeSeconds * baseline / seconds(i),
+				Workers: workers, Margin: margin, BaselineRuns: len(controls),
+			}
+		}
+	}
+}
+
+// baselineSeconds is the lower median, unless the two latest runs show that the baseline has
+// become faster. Both choices avoid overstating savings.
+func baselineSeconds(runs []float64) float64 {
+	usual := slices.Sorted(slices.Values(runs))[(len(runs)-1)/2]
+	if latest := slices.Max(seq.Last(runs, 2)); latest < params.SurprisingSpeed*usual {
+		return latest
+	}
+	return usual
+}
+
+// Measured returns the share of the own configuration's cost that a tried one saves, and whether
+// that is distinguishable from noise.
+func Measured(j *facts.Job, forecasts *forecast.Forecaster, c model.Configuration) (saving float64, significant bool) {
+	saving = 1 - forecasts.Cost(c)/forecasts.Cost(j.Own())
+	margin := calc.Z95 * math.Hypot(forecasts.MeasurementSD(c), forecasts.MeasurementSD(j.Own()))
+	return saving, saving > params.MinMeasuredSaving && -math.Log1p(-saving) > margin
+}
+
+// Spent returns the net extra cost of the chosen runs since tuning was last reopened, in runs of
+// the baseline. A run that did not complete replaced nothing, and is charged at least in full.
+func Spent(j *facts.Job, forecasts *forecast.Forecaster) (runs float64) {
+	if !j.Tuned() {
+		return 0
+	}
+	reopened := j.Reopened()
+	for i := range j.All {
+		r := &j.All[i]
+		if !r.Chosen || r.Forgiven || r.Start.Before(reopened) {
+			continue
+		}
+		typical := forecasts.Cost(r.Configuration) / forecasts.Cost(j.Own())
+		length := r.Adjusted / forecasts.Of(r.Configuration).Seconds
+		if r.Completed() {
+			runs += typical*length - 1
+		} else {
+			runs += typical * max(1, length)
+		}
+	}
+	return runs
+}

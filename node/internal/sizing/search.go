@@ -1,0 +1,53 @@
+package sizing
+
+import (
+	"math"
+
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/optimizer/search"
+)
+
+// Inform adds the job's noise and input to a search problem.
+func (a *Assessment) Inform(p *search.Problem) {
+	if a.Runs() == 0 {
+		return
+	}
+	p.InputBytes, p.InputSD = a.Input(), a.InputSD()
+	if a.Recurring {
+		p.NoiseSD = a.Noise()
+	}
+}
+
+// Anchor centres a problem's prior on the job's own runtime, and reports whether that is known.
+// The search then depends neither on the target nor on how long other jobs take.
+func (a *Assessment) Anchor(p *search.Problem) bool {
+	if !a.Reliable(a.Current()) {
+		return false
+	}
+	p.LevelMean, p.LevelSD, p.LevelDoubt = math.Log(a.forecasts.Of(a.Current()).Seconds), params.SearchLevelSD, 0
+	return true
+}
+
+// Observations returns the runs that count, on known machine types, at the job's input.
+func (a *Assessment) Observations() (out []search.Observation) {
+	for i := range a.All {
+		r := &a.All[i]
+		if m := a.Machine(r.Configuration); m.VCPUs > 0 && !r.Ignored() {
+			out = append(out, search.Observation{Configuration: r.Configuration, Resources: m.Resources, Outcome: r.Outcome, RuntimeSeconds: r.Adjusted, Metrics: r.Metrics})
+		}
+	}
+	return out
+}
+
+// Describe replaces the predictions of a search by the job's forecasts. The search's own are
+// wider, to encourage exploration, and only their acquisition is kept.
+func (a *Assessment) Describe(p *search.Problem, e *search.Evaluation) {
+	for i, before := range e.Predictions {
+		q := a.Prediction(p.Candidates[i].Configuration)
+		q.Acquisition = before.Acquisition
+		if p.Target == 0 && p.BudgetUSD == 0 { // the search's probability is that of not failing
+			q.MeetsTarget = before.MeetsTarget
+		}
+		e.Predictions[i] = q
+	}
+}

@@ -1,0 +1,122 @@
+// Package sizing decides what a recurring job should run on. [Assess] is its one entry: it takes a
+// job's history, a goal and what else is known, and returns an [Assessment] that describes any
+// configuration as an [Option]. Commands and pages render those options and compute none of their own.
+//
+// The stages are packages, and each imports only those listed before it:
+//
+//	params    thresholds and margins
+//	finding   typed facts for users
+//	cluster   configurations, machines and platforms
+//	sparklog  one Spark log
+//	history   the runs of a job
+//	harm      verdicts on tuned runs, and the bound on harm
+//	facts     what a job's own runs show
+//	memory    executor memory
+//	forecast  runtime and cost on any configuration
+//	backtest  stored runs on another configuration
+//	rules     constraints
+//	savings   comparisons with the baseline
+//	policy    advice, tuning and search
+//
+// None has I/O, a clock or protobuf messages. Package jobs loads histories, and package advice
+// presents the results. The method is described in docs/design/scaling.md.
+package sizing
+
+import (
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/memory"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/sizing/rules"
+	"github.com/karasu-project/karasu/node/internal/sizing/savings"
+	"github.com/karasu-project/karasu/optimizer/search"
+)
+
+// Request is a question about one job. Only Machines is required.
+type Request struct {
+	History  history.History
+	Goal     facts.Goal
+	Machines cluster.Catalog
+	// Effect is that of arguments in the goal that the job never had.
+	Effect facts.ArgumentEffect
+	// Related are other jobs of the same algorithm. An own job's pseudonym is its name.
+	Related []search.Support
+	// Models may be nil.
+	Models Models
+}
+
+// Models supplies the runtime models that take time to fit. Either method may return nil.
+type Models interface {
+	// Parametric predicts a job from its own runs, if their arguments vary.
+	Parametric(*facts.Job) forecast.Model
+	// General predicts a job from the other jobs of its algorithm.
+	General(*facts.Job) *forecast.General
+}
+
+// Assessment is the engine's result for one request: the facts about the job, an option for any
+// configuration, and the choice of each policy. No call changes the result of another. It caches,
+// so it is not safe for concurrent use.
+type Assessment struct {
+	*facts.Job
+	*policy.Planner
+	request   Request
+	use       memory.Use
+	forecasts *forecast.Forecaster
+	tester    *backtest.Tester
+	rules     *rules.Checker
+}
+
+// Assess runs the pipeline. The history may be empty.
+func Assess(r Request) *Assessment {
+	j := facts.New(r.History, r.Goal, r.Machines, r.Effect)
+	known := forecast.Knowledge{Related: r.Related}
+	if r.Models != nil {
+		known.Parametric = r.Models.Parametric(j)
+		known.General = func() *forecast.General { return r.Models.General(j) }
+	}
+	use := memory.UseOf(j)
+	forecasts := forecast.New(j, use, known)
+	tester := backtest.New(j, forecasts)
+	checker := rules.New(j, use, forecasts, tester)
+	return &Assessment{j, policy.New(j, use, forecasts, tester, checker), r, use, forecasts, tester, checker}
+}
+
+// Request returns the request, to ask a variation of it.
+func (a *Assessment) Request() Request { return a.request }
+
+// Alone returns the assessment without peers' records, or nil if it uses none.
+func (a *Assessment) Alone() *Assessment {
+	if a.Organisations() == 0 {
+		return nil
+	}
+	r := a.request
+	r.Related = seq.Filter(r.Related, func(s search.Support) bool { return s.Author == "" })
+	return Assess(r)
+}
+
+// Organisations counts the other organisations whose records inform the job.
+func (a *Assessment) Organisations() int { return a.forecasts.Organisations() }
+
+// PeerWeights returns each peer organisation's share of the forecast of how the job scales.
+func (a *Assessment) PeerWeights() map[string]float64 { return a.forecasts.PeerWeights() }
+
+// Basis returns the source of forecasts for untried sizes of the current machine type.
+func (a *Assessment) Basis() forecast.Source { return a.forecasts.Basis() }
+
+// Memory returns the verdict on the job's executor memory.
+func (a *Assessment) Memory() memory.Assessment { return memory.Assess(a.Job, a.use, 0) }
+
+// Compare is [savings.Compare].
+func (a *Assessment) Compare(calendar *facts.Calendar) map[*history.Run]savings.Comparison {
+	return savings.Compare(a.Job, a.forecasts, calendar)
+}
+
+// MinWorkers returns the size of the smallest cluster on an infrastructure.
+func MinWorkers(infrastructure string, c model.Configuration) int {
+	return cluster.PlatformOf(infrastructure).MinWorkers(c)
+}
