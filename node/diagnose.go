@@ -16,9 +16,13 @@ import (
 // Diagnose checks the running node.
 func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 	changed, _ := a.configChanged()
+	heldByUpgrade, err := a.sharing.HeldByUpgrade(ctx)
+	if err != nil {
+		return nil, err
+	}
 	return append(doctor.Diagnose(ctx, doctor.Daemon{
 		Config: a.config, ConfigChanged: changed, Network: a.network, Exchange: a.exchange, OverQuota: a.sharing.Publisher().OverQuota(),
-		Held: a.hold.Active(), Watched: a.importer.WatchStatus(), Credentials: a.credentials(),
+		Held: a.hold.Active(), HeldByUpgrade: heldByUpgrade, Watched: a.importer.WatchStatus(), Credentials: a.credentials(),
 	}), doctor.Tuning(a.tuning.Statuses())...), nil
 }
 

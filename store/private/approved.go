@@ -13,6 +13,7 @@ import (
 
 // approvedPrefix and a job's name record that the automatically named job may be published.
 // The prefix alone approves every such job. With [suspension] for a name, it suspends both.
+// With [upgradeHold], it holds a job back however it was named.
 const approvedPrefix = 'A'
 
 // suspension is no job's name, and does not reveal that of a deleted job.
@@ -27,17 +28,23 @@ type Approvals struct {
 	Jobs []string
 	// All covers every job, including those found later.
 	All bool
-	// Suspended identifies the jobs that [DB.SuspendApproval] excepted. Only Covers interprets it.
+	// Suspended identifies the jobs that [DB.SuspendApproval] excepted or that an upgrade holds
+	// back. Only the methods interpret it.
 	Suspended []string
 }
 
 // Covers reports whether a job is approved.
 func (a Approvals) Covers(job string) bool {
 	_, found := slices.BinarySearch(a.Jobs, job)
-	if len(a.Suspended) > 0 && slices.Contains(a.Suspended, suspension(job)) {
+	if a.HeldByUpgrade(job) || len(a.Suspended) > 0 && slices.Contains(a.Suspended, suspension(job)) {
 		return false
 	}
 	return a.All || found
+}
+
+// HeldByUpgrade reports whether an upgrade added to what a job would publish.
+func (a Approvals) HeldByUpgrade(job string) bool {
+	return len(a.Suspended) > 0 && slices.Contains(a.Suspended, upgradeHold(job))
 }
 
 // Approvals returns what the user has approved.
@@ -62,10 +69,11 @@ func (d *DB) Approvals(ctx context.Context) (Approvals, error) {
 	return out, err
 }
 
-// Approve adds approvals, and ends the suspensions of the named jobs.
+// Approve adds approvals, and ends the suspensions and holds of the named jobs.
 func (d *DB) Approve(ctx context.Context, a Approvals) error {
 	return d.changeApprovals(ctx, a, func(t *kv.Txn, key []byte) error {
-		return errors.Join(t.Set(key, []byte{1}), t.Delete(append([]byte{approvedPrefix}, suspension(string(key[1:]))...)))
+		job := string(key[1:])
+		return errors.Join(t.Set(key, []byte{1}), t.Delete(approvalKey(suspension(job))), t.Delete(approvalKey(upgradeHold(job))))
 	})
 }
 
@@ -117,9 +125,9 @@ func (d *DB) changeApprovals(ctx context.Context, a Approvals, change func(*kv.T
 
 func validApproval(key []byte) bool { return len(key) <= 1+model.MaxName && utf8.Valid(key) }
 
-// Unapproved returns the names of the jobs that have automatically named runs and no approval.
-// Nothing may be published of them. Call it after reading the data to publish, so that it covers
-// jobs imported in between.
+// Unapproved returns the names of the jobs that have automatically named runs and no approval, and
+// of those that an upgrade holds back. Nothing may be published of them. Call it after reading the
+// data to publish, so that it covers jobs imported in between.
 func (d *DB) Unapproved(ctx context.Context) (map[string]bool, error) {
 	approved, err := d.Approvals(ctx)
 	if err != nil {
@@ -131,14 +139,15 @@ func (d *DB) Unapproved(ctx context.Context) (map[string]bool, error) {
 	}
 	workloads, err := d.describe(ctx, slices.DeleteFunc(d.table.matching(Filter{}), func(e *workloadEntry) bool {
 		stats := e.stats.Load()
-		return stats != nil && !stats.AutoNamed
+		return stats != nil && !stats.AutoNamed && len(approved.Suspended) == 0
 	}))
 	if err != nil {
 		return nil, err
 	}
 	for _, w := range workloads {
-		if w.AutoNamed && !approved.Covers(w.Workload.Job) {
-			out[w.Workload.Job] = true
+		job := w.Workload.Job
+		if w.AutoNamed && !approved.Covers(job) || approved.HeldByUpgrade(job) {
+			out[job] = true
 		}
 	}
 	return out, nil

@@ -22,6 +22,8 @@ const (
 	cachePrefix = 'd'
 	// cacheBatch is how many bytes of results are written at once, and the limit for one.
 	cacheBatch = 768 << 10
+	// programIDSize is the length of the program's ID in bytes.
+	programIDSize = 16
 )
 
 // CacheKind identifies a result that is computed from one workload.
@@ -45,7 +47,7 @@ func (s cacheSlot) key() []byte { return append(s.workload.key(cachePrefix), byt
 
 // resultCache holds the results that are not on disk yet.
 type resultCache struct {
-	program [16]byte
+	program [programIDSize]byte
 
 	mu      sync.Mutex
 	packer  packer
@@ -145,9 +147,13 @@ func (d *DB) NamedBy(settings string) bool {
 	return bytes.Equal(d.cachedValue([]byte{cachePrefix}), d.cache.naming(settings))
 }
 
-// SetNamedBy records the settings that all executions are named by.
+// SetNamedBy records the settings that all executions are named by, which completes an upgrade.
 func (d *DB) SetNamedBy(settings string) error {
-	return d.kv.Update(func(t *kv.Txn) error { return t.Set([]byte{cachePrefix}, d.cache.naming(settings)) })
+	err := d.kv.Update(func(t *kv.Txn) error { return t.Set([]byte{cachePrefix}, d.cache.naming(settings)) })
+	if err == nil {
+		d.upgraded.Store(false)
+	}
+	return err
 }
 
 func (c *resultCache) naming(settings string) []byte {

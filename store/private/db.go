@@ -60,6 +60,7 @@ type DB struct {
 	// unsavedRuns counts the runs behind statistics that are not on disk yet.
 	unsavedRuns atomic.Int64
 	cache       *resultCache
+	upgraded    atomic.Bool
 	// executionVersions counts changes of executions, by a hash of their IDs.
 	executionVersions [4096]atomic.Uint32
 }
@@ -85,6 +86,7 @@ func Open(ctx context.Context, dir string, opts Options, progress func(done, tot
 	if err := d.migrate(ctx, progress); err != nil {
 		return nil, errors.Join(fmt.Errorf("migrating %s: %w", dir, err), k.Close())
 	}
+	d.detectUpgrade()
 	return d, nil
 }
 

@@ -300,6 +300,11 @@ func place(t *indexTxn, id []byte, head *karasuv1.StoredExecution, name Namer, o
 	if old != nil && sameRun(*old, clean[0]) {
 		return false, nil
 	}
+	if !out.New {
+		if err := t.holdIfNeeded(old, clean[0]); err != nil {
+			return false, err
+		}
+	}
 	return true, replaceRun(t, id, old, clean[0])
 }
 
@@ -367,7 +372,7 @@ func deleteExecution(t *indexTxn, id []byte) error {
 	}
 	if key, _ := attemptKey(head.GetExecution(), id); key != nil {
 		// An earlier attempt may now be the last, so the next start names all again.
-		if err := errors.Join(t.Delete(key), t.Delete([]byte{cachePrefix})); err != nil {
+		if err := errors.Join(t.Delete(key), forgetNamingSettings(t.Txn)); err != nil {
 			return err
 		}
 	}

@@ -71,6 +71,8 @@ type indexTxn struct {
 	table   *workloadTable
 	state   indexState
 	changed map[workloadID]*workloadEntry
+	// upgraded is [DB.Upgraded] at the start of the transaction.
+	upgraded bool
 }
 
 // update runs fn in a transaction, stores the counts that it changed and then makes them
@@ -81,7 +83,7 @@ func (d *DB) update(fn func(*indexTxn) error) error {
 	var t *indexTxn
 	_, _, before := d.table.counts()
 	err := d.kv.Update(func(txn *kv.Txn) error {
-		t = &indexTxn{Txn: txn, table: d.table, state: before, changed: map[workloadID]*workloadEntry{}}
+		t = &indexTxn{Txn: txn, table: d.table, state: before, changed: map[workloadID]*workloadEntry{}, upgraded: d.Upgraded()}
 		if err := fn(t); err != nil {
 			return err
 		}

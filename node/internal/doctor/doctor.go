@@ -53,11 +53,13 @@ type Daemon struct {
 	// ConfigChanged reports that config.toml differs from Config.
 	ConfigChanged bool
 	// Held reports that sharing is on hold after a restore.
-	Held        bool
-	Watched     []*karasuv1.WatchedFolder
-	Credentials []Credential
-	Network     *p2p.Network
-	Exchange    *exchange.Exchange
+	Held bool
+	// HeldByUpgrade are the jobs that await approval since an upgrade.
+	HeldByUpgrade []string
+	Watched       []*karasuv1.WatchedFolder
+	Credentials   []Credential
+	Network       *p2p.Network
+	Exchange      *exchange.Exchange
 	// OverQuota counts the records that the quota keeps from being published.
 	OverQuota int
 }
@@ -70,6 +72,9 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	}
 	if d.Held {
 		c.warn("sharing", "review and end the hold with: karasu share resume", "on hold after a restore; no records are sent")
+	}
+	if len(d.HeldByUpgrade) > 0 {
+		c.warn("upgrade", "review them with: karasu share approve", "added runs or labels to jobs that are now withheld: %s", some(d.HeldByUpgrade))
 	}
 	c.watches(d.Watched)
 	c.credentials(d.Credentials)

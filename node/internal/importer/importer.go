@@ -99,8 +99,14 @@ func (im *Importer) rename(ctx context.Context, force bool) (private.Renamed, er
 	if !force && im.private.NamedBy(settings) {
 		return private.Renamed{}, nil
 	}
-	// An interrupted pass leaves a mix of old and new names.
-	if err := errors.Join(im.private.SetNamedBy(""), im.classes.load(ctx, im.private)); err != nil {
+	// An interrupted pass leaves a mix of old and new names, so the next start has to repeat it.
+	// After an upgrade it does so anyway, and must still see that it follows an upgrade.
+	if !im.private.Upgraded() {
+		if err := im.private.SetNamedBy(""); err != nil {
+			return private.Renamed{}, err
+		}
+	}
+	if err := im.classes.load(ctx, im.private); err != nil {
 		return private.Renamed{}, err
 	}
 	if err := im.regroupAll(ctx); err != nil {
@@ -296,6 +302,7 @@ func (im *Importer) AttachMetrics(ctx context.Context, runs []*karasuv1.RunMetri
 // folders until the context ends.
 func (im *Importer) Run(ctx context.Context) {
 	begin := time.Now()
+	upgraded := im.private.Upgraded()
 	im.renaming.Lock()
 	done, err := im.rename(ctx, false)
 	im.renaming.Unlock()
@@ -305,6 +312,9 @@ func (im *Importer) Run(ctx context.Context) {
 	if done.Added+done.Changed+done.Removed > 0 {
 		im.logger.InfoContext(ctx, "naming rules reapplied", "runs", done.Runs, "added", done.Added, "changed", done.Changed,
 			"removed", done.Removed, "took", time.Since(begin).Round(time.Millisecond).String())
+	}
+	if upgraded && done.Added+done.Changed > 0 {
+		im.logger.InfoContext(ctx, "the upgrade changed stored runs; jobs that would publish more wait for karasu share approve")
 	}
 	im.watch(ctx)
 }

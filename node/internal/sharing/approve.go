@@ -2,6 +2,7 @@ package sharing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,18 +20,21 @@ import (
 // PreviewApproval lists the pending jobs and what approving them would publish. With
 // ApproveJobs and RevokeApproval it implements karasuv1connect.ApprovalServiceHandler.
 func (s *Service) PreviewApproval(ctx context.Context, req *connect.Request[karasuv1.PreviewApprovalRequest]) (*connect.Response[karasuv1.PreviewApprovalResponse], error) {
-	selected, err := s.automaticJobs(ctx, req.Msg.GetJobs())
+	approved, err := s.private.Approvals(ctx)
 	if err != nil {
 		return nil, err
 	}
-	approved, err := s.private.Approvals(ctx)
+	selected, err := s.approvableJobs(ctx, req.Msg.GetJobs())
 	if err != nil {
 		return nil, err
 	}
 	out := &karasuv1.PreviewApprovalResponse{Future: approved.All}
 	for _, job := range slices.Sorted(maps.Keys(selected)) {
 		if !approved.Covers(job) {
-			out.Jobs, out.Topics = append(out.Jobs, job), append(out.Topics, selected[job]...)
+			out.Jobs, out.Topics = append(out.Jobs, job), append(out.Topics, selected[job].topics...)
+		}
+		if approved.HeldByUpgrade(job) {
+			out.HeldByUpgrade = append(out.HeldByUpgrade, job)
 		}
 	}
 	slices.Sort(out.Topics)
@@ -47,16 +51,26 @@ func (s *Service) ApproveJobs(ctx context.Context, req *connect.Request[karasuv1
 		return nil, membership.ErrHeld
 	}
 	add := private.Approvals{All: req.Msg.GetFuture()}
+	var namedByUser []string
 	if len(req.Msg.GetJobs()) > 0 {
-		selected, err := s.automaticJobs(ctx, req.Msg.GetJobs())
+		selected, err := s.approvableJobs(ctx, req.Msg.GetJobs())
 		if err != nil {
 			return nil, err
 		}
-		add.Jobs = slices.Sorted(maps.Keys(selected))
+		for name, job := range selected {
+			if job.autoNamed {
+				add.Jobs = append(add.Jobs, name)
+			} else {
+				namedByUser = append(namedByUser, name)
+			}
+		}
 	} else if !add.All {
 		return nil, api.Invalid("name the jobs to approve; PreviewApproval lists the pending ones")
 	}
-	pending, err := s.changeApprovals(ctx, s.private.Approve, add)
+	approve := func(ctx context.Context, a private.Approvals) error {
+		return errors.Join(s.private.Approve(ctx, a), s.private.ReleaseHolds(ctx, namedByUser))
+	}
+	pending, err := s.changeApprovals(ctx, approve, add)
 	if err != nil {
 		return nil, err
 	}
@@ -104,30 +118,59 @@ func (s *Service) changeApprovals(ctx context.Context, change func(context.Conte
 	return slices.Sorted(maps.Keys(pending)), err
 }
 
-// automaticJobs returns the topics of the named jobs, which must have been named automatically.
-// No names selects all such jobs.
-func (s *Service) automaticJobs(ctx context.Context, names []string) (map[string][]string, error) {
+// approvable is a job that was named automatically, or that an upgrade holds back.
+type approvable struct {
+	topics    []string
+	autoNamed bool
+}
+
+// approvableJobs returns the named jobs, which must be approvable. No names selects all such jobs.
+func (s *Service) approvableJobs(ctx context.Context, names []string) (map[string]approvable, error) {
 	workloads, err := s.private.Workloads(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all := make(map[string][]string)
+	approvals, err := s.private.Approvals(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := make(map[string]approvable)
 	for _, w := range workloads {
-		if w.AutoNamed {
-			all[w.Workload.Job] = append(all[w.Workload.Job], w.Workload.Topic().String())
+		name := w.Workload.Job
+		if w.AutoNamed || approvals.HeldByUpgrade(name) {
+			job := all[name]
+			job.topics = append(job.topics, w.Workload.Topic().String())
+			job.autoNamed = job.autoNamed || w.AutoNamed
+			all[name] = job
 		}
 	}
 	if len(names) == 0 {
 		return all, nil
 	}
-	selected := make(map[string][]string)
+	selected := make(map[string]approvable)
 	for _, name := range names {
 		name = model.NormalizeName(name)
-		if selected[name] = all[name]; all[name] == nil {
+		job, ok := all[name]
+		if !ok {
 			return nil, api.Invalid("job %q is unknown or needs no approval; karasu workloads lists the jobs", model.Clip(name))
 		}
+		selected[name] = job
 	}
 	return selected, nil
+}
+
+// HeldByUpgrade lists the jobs that await approval because an upgrade added to their records.
+func (s *Service) HeldByUpgrade(ctx context.Context) ([]string, error) {
+	approvals, err := s.private.Approvals(ctx)
+	if err != nil {
+		return nil, err
+	}
+	pending, err := s.private.Unapproved(ctx)
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(pending, func(job string, _ bool) bool { return !approvals.HeldByUpgrade(job) })
+	return slices.Sorted(maps.Keys(pending)), nil
 }
 
 // MayJoin reports whether a question about a topic may subscribe to it. Peers see subscriptions,

@@ -12,6 +12,7 @@ import (
 const (
 	reasonRetracted  = "you retracted the job"
 	reasonUnapproved = "not approved yet; see karasu share approve"
+	reasonUpgraded   = "an upgrade added to what it would publish; see karasu share approve"
 )
 
 // runSource is the part of the private store that may be published. It implements
@@ -33,6 +34,10 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 	if err != nil {
 		return nil, err
 	}
+	approvals, err := s.private.Approvals(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for _, job := range approved {
 		delete(unapproved, job)
 	}
@@ -40,9 +45,12 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 	seen := make(map[string]bool)
 	for _, c := range all {
 		w, reason := c.Workload, ""
-		if s.retracted.job(w.Job) {
+		switch {
+		case s.retracted.job(w.Job):
 			reason = reasonRetracted
-		} else if unapproved[w.Job] {
+		case unapproved[w.Job] && approvals.HeldByUpgrade(w.Job):
+			reason = reasonUpgraded
+		case unapproved[w.Job]:
 			reason = reasonUnapproved
 		}
 		if reason == "" {

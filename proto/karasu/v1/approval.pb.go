@@ -77,7 +77,9 @@ type PreviewApprovalResponse struct {
 	// Everything that would be published after the approval.
 	Preview *PreviewShareResponse `protobuf:"bytes,3,opt,name=preview,proto3" json:"preview,omitempty"`
 	// Jobs found in the future are already approved.
-	Future        bool `protobuf:"varint,4,opt,name=future,proto3" json:"future,omitempty"`
+	Future bool `protobuf:"varint,4,opt,name=future,proto3" json:"future,omitempty"`
+	// The jobs among them that wait because an upgrade added to what they would publish.
+	HeldByUpgrade []string `protobuf:"bytes,5,rep,name=held_by_upgrade,json=heldByUpgrade,proto3" json:"held_by_upgrade,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -138,6 +140,13 @@ func (x *PreviewApprovalResponse) GetFuture() bool {
 		return x.Future
 	}
 	return false
+}
+
+func (x *PreviewApprovalResponse) GetHeldByUpgrade() []string {
+	if x != nil {
+		return x.HeldByUpgrade
+	}
+	return nil
 }
 
 type ApproveJobsRequest struct {
@@ -333,12 +342,13 @@ const file_karasu_v1_approval_proto_rawDesc = "" +
 	"\n" +
 	"\x18karasu/v1/approval.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\",\n" +
 	"\x16PreviewApprovalRequest\x12\x12\n" +
-	"\x04jobs\x18\x01 \x03(\tR\x04jobs\"\x98\x01\n" +
+	"\x04jobs\x18\x01 \x03(\tR\x04jobs\"\xc0\x01\n" +
 	"\x17PreviewApprovalResponse\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x129\n" +
 	"\apreview\x18\x03 \x01(\v2\x1f.karasu.v1.PreviewShareResponseR\apreview\x12\x16\n" +
-	"\x06future\x18\x04 \x01(\bR\x06future\"@\n" +
+	"\x06future\x18\x04 \x01(\bR\x06future\x12&\n" +
+	"\x0fheld_by_upgrade\x18\x05 \x03(\tR\rheldByUpgrade\"@\n" +
 	"\x12ApproveJobsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\x12\x16\n" +
 	"\x06future\x18\x02 \x01(\bR\x06future\"/\n" +

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -26,9 +27,10 @@ type shareApproveCmd struct {
 
 // Help implements kong's interface for examples.
 func (shareApproveCmd) Help() string {
-	return `Jobs from logs or karasu run that match no rule stay private until approved. This command
-shows every record that would be published and asks for confirmation. Job names are never
-published, and the sharing policy still applies.
+	return `Jobs from logs or karasu run that match no rule stay private until approved. So does
+any job to which an upgrade would add runs or labels. This command shows every record that
+would be published and asks for confirmation. Job names are never published, and the sharing
+policy still applies.
 
 Examples:
 
@@ -90,7 +92,11 @@ func printApproval(w *bytes.Buffer, m *karasuv1.PreviewApprovalResponse) {
 	sharePreviewCmd{}.print(w, m.GetPreview())
 	fmt.Fprintln(w, "\nJobs awaiting approval (names stay private):")
 	for _, job := range m.GetJobs() {
-		fmt.Fprintf(w, "  %s\n", report.Clean(job))
+		note := ""
+		if slices.Contains(m.GetHeldByUpgrade(), job) {
+			note = " (an upgrade added runs or labels)"
+		}
+		fmt.Fprintf(w, "  %s%s\n", report.Clean(job), note)
 	}
 	fmt.Fprintln(w, "Their topics (public):")
 	for _, topic := range m.GetTopics() {
