@@ -230,6 +230,7 @@ func (a *App) networkConfig() (p2p.Config, error) {
 // so that who can reach the API finds a whole node. ctx bounds only the start.
 func (a *App) Start(ctx context.Context) error {
 	a.started = time.Now()
+	a.dropStrangers(ctx)
 	if err := a.network.Start(ctx); err != nil {
 		return fmt.Errorf("%w; check network.listen in config.toml", err)
 	}

@@ -23,6 +23,10 @@ func (a *App) newCircle() (*membership.Circle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
+	trusted, err := a.config.Circle.Trusted()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+	}
 	var named []peer.ID
 	for _, addr := range append(slices.Clone(a.config.Network.Bootstrap), a.config.Network.Relays...) {
 		if info, err := peer.AddrInfoFromString(addr); err == nil {
@@ -35,7 +39,7 @@ func (a *App) newCircle() (*membership.Circle, error) {
 		}
 	}
 	c, err := membership.New(membership.Options{
-		Name: a.config.Circle.Name, Founding: founding, Named: named,
+		Name: a.config.Circle.Name, Founding: founding, Named: named, Trusted: trusted,
 		Signer: a.signer, Organisation: a.config.Organisation, Store: a.commons, Logger: a.logger,
 		Publish: func(ctx context.Context, records []*commons.Record) error { return a.exchange.PublishAll(ctx, records) },
 		Changed: a.circleChanged, Held: a.hold.Active,
@@ -55,6 +59,7 @@ func (a *App) circleChanged(ctx context.Context) {
 	if a.circle.Open() {
 		return
 	}
+	a.dropStrangers(ctx)
 	a.exchange.Reconsider()
 	members, list, _ := a.circle.Members()
 	self := slices.IndexFunc(members, func(m membership.Listed) bool { return m.Self && m.Removed.IsZero() })

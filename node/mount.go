@@ -5,6 +5,7 @@ import (
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/definition"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/transfer"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
@@ -15,6 +16,8 @@ func (a *App) mountServices() {
 	jobs.LoaderOf(a.advisor.Runs).NameWith(a.private, a.importer.Name)
 	a.server.Mount(karasuv1connect.NewAnalyzeServiceHandler(analyses, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
+	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active}
+	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(files, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(maintenance{a}, a.server.HandlerOptions()))

@@ -25,6 +25,9 @@ func (s *Server) logChanges(next connect.UnaryFunc) connect.UnaryFunc {
 			return res, err
 		}
 		key, subject := "request", req.Any()
+		if r, ok := subject.(*karasuv1.ImportRecordsRequest); ok {
+			subject = fmt.Sprintf("%d envelopes", len(r.GetEnvelopes()))
+		}
 		if reports { // these carry whole runs and logs
 			key, subject = "job", jobOf(req.Any())
 		}

@@ -91,6 +91,8 @@ var procedureScopes = map[string][]Scope{
 	rpc.PublicationServicePublishPendingProcedure:  {ScopeAdmin},
 	rpc.MaintenanceServiceResumeSharingProcedure:   {ScopeAdmin},
 	rpc.MaintenanceServicePruneRunsProcedure:       {ScopeAdmin},
+	rpc.CommonsServiceExportRecordsProcedure:       {ScopeAdmin},
+	rpc.CommonsServiceImportRecordsProcedure:       {ScopeAdmin},
 	rpc.TokenServiceCreateTokenProcedure:           {ScopeAdmin},
 	rpc.TokenServiceListTokensProcedure:            {ScopeAdmin},
 	rpc.TokenServiceRevokeTokenProcedure:           {ScopeAdmin},

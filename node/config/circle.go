@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -22,15 +23,24 @@ type CircleConfig struct {
 	// PSKFile holds a key without which nobody gets as far as a handshake. A relative
 	// path starts at the configuration's folder.
 	PSKFile string `toml:"psk_file"`
+	// Trust has the ids of organisations outside the circle whose records are used and forwarded.
+	Trust []string `toml:"trust"`
 }
 
 // Founding are the ids of the admins.
 func (c CircleConfig) Founding() ([]peer.ID, error) {
+	return organisationIDs("circle.admins", c.Admins)
+}
+
+// Trusted are the ids under Trust.
+func (c CircleConfig) Trusted() ([]peer.ID, error) { return organisationIDs("circle.trust", c.Trust) }
+
+func organisationIDs(key string, ids []string) ([]peer.ID, error) {
 	var out []peer.ID
-	for _, a := range c.Admins {
+	for _, a := range ids {
 		id, err := peer.Decode(a)
 		if err != nil {
-			return nil, fmt.Errorf("circle.admins: %q is not an organisation id (karasu org show prints one): %w", a, err)
+			return nil, fmt.Errorf("%s: %q is not an organisation id (karasu org show prints one): %w", key, a, err)
 		}
 		if !slices.Contains(out, id) {
 			out = append(out, id)
@@ -48,8 +58,9 @@ func (c CircleConfig) validate() error {
 	case c.Name != "" && len(c.Admins) == 0:
 		return fmt.Errorf("circle.name is %q, but circle.admins is empty; name at least one organisation id (karasu org show prints one)", c.Name)
 	}
-	_, err := c.Founding()
-	return err
+	_, adminsErr := c.Founding()
+	_, trustErr := c.Trusted()
+	return cmp.Or(adminsErr, trustErr)
 }
 
 // PSK reads the pre-shared key; nil is none. It refuses a file that others may read.

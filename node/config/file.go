@@ -82,6 +82,7 @@ organisation = %q
 # name = "demo"
 # admins = ["12D3KooW..."]  # organisations that sign the list of members
 # psk_file = "circle.psk"   # pre-shared key; TCP only
+# trust = []                # organisations outside the circle whose records you accept from a file
 
 [share]
 %s

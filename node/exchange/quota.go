@@ -198,6 +198,14 @@ func (u *usage) prepare(now time.Time) {
 	u.recount(now)
 }
 
+// countNow counts what is held, however recently that was done.
+func (u *usage) countNow(now time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.counted, u.dirty = time.Time{}, true
+	u.recount(now)
+}
+
 // recount replaces the estimates by what the store says, now and then. The caller
 // holds the lock.
 func (u *usage) recount(now time.Time) {

@@ -138,6 +138,21 @@ func (r *RefusalError) pause() time.Duration {
 
 // store puts records that were validated, tells the validator and counts.
 func (e *Exchange) store(ctx context.Context, records []*commons.Record) (stored int, err error) {
+	return e.put(ctx, records, func(r *commons.Record, outcome commons.Outcome) {
+		switch outcome {
+		case commons.Stored, commons.Equivocation:
+			e.validator.Stored(r)
+		case commons.Duplicate:
+			e.counters.refused(Duplicate)
+		case commons.Stale:
+			e.counters.refused(Stale)
+			e.fetches.refuse(r.ID, time.Now().Add(refusedLong), time.Now())
+		}
+	})
+}
+
+// put writes validated records, passes each outcome to done, and counts the new ones.
+func (e *Exchange) put(ctx context.Context, records []*commons.Record, done func(*commons.Record, commons.Outcome)) (stored int, err error) {
 	var own, others []*commons.Record
 	for _, r := range records {
 		if r.By() == e.opts.Self() {
@@ -155,16 +170,10 @@ func (e *Exchange) store(ctx context.Context, records []*commons.Record) (stored
 		}
 		outcomes, err := e.opts.Store.PutAll(ctx, part.records, part.own)
 		for i, o := range outcomes {
-			switch o {
-			case commons.Stored, commons.Equivocation:
+			if o == commons.Stored || o == commons.Equivocation {
 				stored++
-				e.validator.Stored(part.records[i])
-			case commons.Duplicate:
-				e.counters.refused(Duplicate)
-			case commons.Stale:
-				e.counters.refused(Stale)
-				e.fetches.refuse(part.records[i].ID, time.Now().Add(refusedLong), time.Now())
 			}
+			done(part.records[i], o)
 		}
 		if err != nil {
 			e.counters.add(func(s *Stats) {

@@ -72,8 +72,10 @@ type Options struct {
 	Founding []peer.ID
 	// Named hosts are let in as long as nothing says that they are revoked or that their
 	// organisation is none of the circle: a newcomer has to begin somewhere.
-	Named  []peer.ID
-	Signer *commons.Signer
+	Named []peer.ID
+	// Trusted are organisations outside the circle whose records are accepted. They cannot connect.
+	Trusted []peer.ID
+	Signer  *commons.Signer
 	// Organisation is this one's display name.
 	Organisation string
 	Store        Store
@@ -350,12 +352,23 @@ func (c *Circle) Admit(r *commons.Record) error {
 	switch {
 	case r.Author == c.Signer.Writer().Organisation, r.Author == c.Signer.Host():
 		return c.checkSuccessor(r) // whether others take it is up to them
+	case !ok && slices.Contains(c.Trusted, r.Author):
+		return nil
 	case !ok:
 		return fmt.Errorf("%w %s: organisation %s", ErrNotMember, c.Name, r.Author)
 	case m.Removed.IsZero(), !m.Drop && r.Created.Before(m.Removed):
 		return c.checkSuccessor(r)
 	}
 	return fmt.Errorf("%w %s: organisation %s was removed on %s", ErrNotMember, c.Name, r.Author, m.Removed.Format(time.DateOnly))
+}
+
+// Stranger reports that an organisation is not on the list, not trusted, and not this one. Without
+// a list, the members are unknown and nobody is a stranger.
+func (c *Circle) Stranger(id peer.ID) bool {
+	s := c.state.Load()
+	_, listed := s.members[id]
+	self := id == c.Signer.Writer().Organisation || id == c.Signer.Host()
+	return s.list != nil && !listed && !self && !slices.Contains(c.Trusted, id)
 }
 
 // Permit says whether the node talks to a host.

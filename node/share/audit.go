@@ -32,6 +32,9 @@ const (
 	// auditSync is how often the log is forced to disk while it is written to. What a
 	// power cut takes is of the last moments; a killed process loses nothing.
 	auditSync = time.Second
+	// viaExport marks the entries of [AuditLog.Exporting]. Their recipient is exportRecipient, since
+	// earlier releases cannot read an entry without one.
+	viaExport, exportRecipient = "export", "file"
 	// maxAuditLine bounds a line that is read: 8 peers and a long topic have 1 KB.
 	maxAuditLine = 64 << 10
 )
@@ -47,7 +50,7 @@ type AuditEntry struct {
 	Revision uint64 `json:"revision"`
 	// Bytes of the signed envelope.
 	Bytes int `json:"bytes"`
-	// Via is "gossip" or "sync".
+	// Via is "gossip", "sync" or "export".
 	Via   string   `json:"via"`
 	Peers []string `json:"peers"`
 }
@@ -67,13 +70,21 @@ type AuditLog struct {
 	synced time.Time
 	// sent has the first recipients of each record.
 	sent map[string][]string
+	// exported has the records that were written to a file.
+	exported map[string]bool
 }
 
 // OpenAuditLog opens the log in a folder, or begins it. It drops a last line that a
 // power cut tore.
 func OpenAuditLog(dir string, now func() time.Time) (*AuditLog, error) {
-	a := &AuditLog{dir: dir, now: now, most: auditFileBytes, sent: make(map[string][]string)}
-	_, _, err := a.read(func(e AuditEntry) { a.sent[e.ID] = append(a.sent[e.ID], e.Peers...) })
+	a := &AuditLog{dir: dir, now: now, most: auditFileBytes, sent: make(map[string][]string), exported: make(map[string]bool)}
+	_, _, err := a.read(func(e AuditEntry) {
+		if e.Via == viaExport {
+			a.exported[e.ID] = true
+		} else {
+			a.sent[e.ID] = append(a.sent[e.ID], e.Peers...)
+		}
+	})
 	if err == nil {
 		err = a.open()
 	}
@@ -149,14 +160,40 @@ func (a *AuditLog) Leaving(r *commons.Record, via string, peers []peer.ID) error
 	if len(fresh) == 0 {
 		return nil
 	}
+	if err := a.note(r, via, fresh); err != nil {
+		return err
+	}
+	a.sent[id] = append(known, fresh...)
+	return nil
+}
+
+// Exporting notes that records are about to be written to a file. It notes only the first export
+// of each, so that a daily export does not displace the rest of the log.
+func (a *AuditLog) Exporting(records []*commons.Record) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, r := range records {
+		id := fmt.Sprintf("%x", r.ID[:])
+		if a.exported[id] {
+			continue
+		}
+		if err := a.note(r, viaExport, []string{exportRecipient}); err != nil {
+			return err
+		}
+		a.exported[id] = true
+	}
+	return nil
+}
+
+// note writes the entry of a record. The caller holds the lock.
+func (a *AuditLog) note(r *commons.Record, via string, peers []string) error {
 	err := a.append(AuditEntry{
-		Time: a.now().UTC().Truncate(time.Millisecond), ID: id, Topic: r.Topic.String(), Kind: r.Kind.String(), Key: r.Key,
-		Revision: r.Revision, Bytes: len(r.Envelope), Via: via, Peers: fresh,
+		Time: a.now().UTC().Truncate(time.Millisecond), ID: fmt.Sprintf("%x", r.ID[:]), Topic: r.Topic.String(), Kind: r.Kind.String(), Key: r.Key,
+		Revision: r.Revision, Bytes: len(r.Envelope), Via: via, Peers: peers,
 	})
 	if err != nil {
 		return fmt.Errorf("audit log: %w; a record that cannot be logged is not sent", err)
 	}
-	a.sent[id] = append(known, fresh...)
 	return nil
 }
 

@@ -563,7 +563,7 @@ type AuditEntry struct {
 	Revision uint64     `protobuf:"varint,6,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Size of the signed envelope.
 	Bytes uint32 `protobuf:"varint,7,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// "gossip" or "sync".
+	// "gossip", "sync" or "export". The peer of an export is "file".
 	Via           string   `protobuf:"bytes,8,opt,name=via,proto3" json:"via,omitempty"`
 	Peers         []string `protobuf:"bytes,9,rep,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields

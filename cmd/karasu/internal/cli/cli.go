@@ -79,7 +79,7 @@ type cli struct {
 
 	Share   share.Cmd         `cmd:"" help:"Preview, approve or retract published data." heading:"Share with other organisations"`
 	Audit   share.AuditCmd    `cmd:"" help:"List sent records and their first recipients."`
-	Records share.RecordsCmd  `cmd:"" help:"List or show own and received records."`
+	Records share.RecordsCmd  `cmd:"" help:"List, show, export or import records."`
 	Peers   network.PeersCmd  `cmd:"" help:"List known peers."`
 	Topics  network.TopicsCmd `cmd:"" help:"List topics and their record counts."`
 	Invite  org.InviteCmd     `cmd:"" help:"Found a circle (private network) or invite a member."`

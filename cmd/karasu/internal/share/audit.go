@@ -20,8 +20,8 @@ type AuditCmd struct {
 // Help implements kong's interface for examples.
 func (AuditCmd) Help() string {
 	return `Reads audit.jsonl in the data directory, where the daemon logs the first 8 recipients of
-each of your records. Recipients may forward a record; the log cannot show that. To see a
-record's contents, use karasu records show ID.
+each of your records, and its first export. Recipients may forward a record; the log cannot
+show that. To see a record's contents, use karasu records show ID.
 
 Examples:
 

@@ -14,8 +14,10 @@ import (
 
 // RecordsCmd is the command karasu records.
 type RecordsCmd struct {
-	List recordsListCmd `cmd:"" help:"List own and received records."`
-	Show recordsShowCmd `cmd:"" help:"Show a record's contents, signature and expiry."`
+	List   recordsListCmd   `cmd:"" help:"List own and received records."`
+	Show   recordsShowCmd   `cmd:"" help:"Show a record's contents, signature and expiry."`
+	Export recordsExportCmd `cmd:"" help:"Write your organisation's published records to a file."`
+	Import recordsImportCmd `cmd:"" help:"Validate and store the records in a file or at a URL."`
 }
 
 // kindName is a kind of record by its name, such as run_summary.

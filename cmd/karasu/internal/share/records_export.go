@@ -1,0 +1,124 @@
+package share
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/recordfile"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+)
+
+type recordsExportCmd struct {
+	File string `arg:"" help:"File to write, such as knowledge.karasu. An earlier export is replaced. - is standard output." type:"path"`
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (recordsExportCmd) Help() string {
+	return `Writes your organisation's published records and retractions, still signed, and enters them in
+the audit log. Records of other organisations are never exported. Whoever gets the file can read
+it and pass it on, also outside your circle; karasu share preview shows the records.
+
+Examples:
+
+  karasu share publish && karasu records export knowledge.karasu`
+}
+
+// exported is the JSON form of what was written.
+type exported struct {
+	File        string   `json:"file"`
+	Records     int      `json:"records"`
+	Retractions int      `json:"retractions"`
+	Topics      []string `json:"topics"`
+}
+
+// Run writes the file whole, or not at all.
+func (c recordsExportCmd) Run(a *cmdutil.App) error {
+	if err := c.checkTarget(a); err != nil {
+		return err
+	}
+	service, err := cmdutil.Service(a, karasuv1connect.NewCommonsServiceClient)
+	if err != nil {
+		return err
+	}
+	res, err := service.ExportRecords(a.Ctx, connect.NewRequest(&karasuv1.ExportRecordsRequest{}))
+	if err != nil {
+		return err
+	}
+	m := res.Msg
+	if len(m.GetTopics()) == 0 {
+		return errors.New("nothing is published, so there is nothing to export; karasu share preview shows why")
+	}
+	write := func(w io.Writer) error { return recordfile.Write(w, m.GetEnvelopes()) }
+	if c.File == "-" {
+		return write(a.Stdout)
+	}
+	if err := replaceFile(c.File, write); err != nil {
+		return fmt.Errorf("write %s: %w", c.File, err)
+	}
+	retractions := int(m.GetRetractions())
+	done := exported{c.File, len(m.GetEnvelopes()) - retractions, retractions, m.GetTopics()}
+	if c.JSON {
+		return cmdutil.WriteJSON(a.Stdout, done)
+	}
+	return a.Print(func(w *bytes.Buffer) {
+		fmt.Fprintf(w, "Exported %s and %s in %s to %s.\n",
+			report.Counted(done.Records, "record"), report.Counted(done.Retractions, "retraction"), report.Counted(len(done.Topics), "topic"), c.File)
+	})
+}
+
+// checkTarget runs first, so that the audit log lists no export that could not be written.
+func (c recordsExportCmd) checkTarget(a *cmdutil.App) error {
+	if c.File == "-" {
+		if c.JSON || cmdutil.IsTerminal(a.Stdout) {
+			return cmdutil.Usagef("records export - writes binary data to standard output: redirect it to a file, without --json")
+		}
+		return nil
+	}
+	if err := cmdutil.CanWrite("the export", c.File); err != nil {
+		return err
+	}
+	existing, err := os.Open(c.File)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer existing.Close() //nolint:errcheck // only read
+	info, err := existing.Stat()
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() {
+		return cmdutil.Usagef("%s is not a regular file; use - for standard output", c.File)
+	}
+	if _, err := recordfile.Check(existing); info.Size() > 0 && errors.Is(err, recordfile.ErrFormat) {
+		return cmdutil.Usagef("%s exists and is not an earlier export; choose another name", c.File)
+	}
+	return nil
+}
+
+// replaceFile replaces a file in one step, so that a web server never serves half of it. The file
+// holds only published records, so the umask decides its mode.
+func replaceFile(path string, write func(io.Writer) error) error {
+	f, err := os.OpenFile(filepath.Join(filepath.Dir(path), ".karasu-export-"+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name()) //nolint:errcheck // gone once it is renamed
+	if err := errors.Join(write(f), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}

@@ -1,0 +1,61 @@
+package exchange
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// Imported is what became of one envelope in [Exchange.Import].
+type Imported struct {
+	// Record is nil if the envelope could not be opened.
+	Record *commons.Record
+	// Refusal is nil if the record was stored.
+	Refusal *RefusalError
+}
+
+// Import validates and stores envelopes that came without a connection, as reconciliation would,
+// and offers the new records to peers. It returns one result for each envelope, and keeps the
+// envelopes. After an error some may be stored; importing them again is harmless.
+func (e *Exchange) Import(ctx context.Context, envelopes [][]byte) ([]Imported, error) {
+	if err := e.running(); err != nil {
+		return nil, err
+	}
+	// Nothing retries an import, so revisions that were replaced a moment ago must not count.
+	e.validator.usage.countNow(e.opts.Now())
+	wanted := e.interests()
+	results := make([]Imported, len(envelopes))
+	pending := make(map[*commons.Record]*Imported)
+	var accepted []*commons.Record
+	for i, envelope := range envelopes {
+		r, refusal := e.validator.open(envelope)
+		if refusal == nil && !matchAny(wanted, r.Topic) {
+			refusal = ignore(Unwanted, nil)
+		}
+		if refusal == nil {
+			refusal = e.validator.judge(r, r.Topic, Sync)
+		}
+		results[i] = Imported{r, refusal}
+		if refusal == nil {
+			e.validator.Stored(r) // now, so that the rest of the batch is judged by it
+			accepted, pending[r] = append(accepted, r), &results[i]
+		}
+	}
+	topics, oldest := make(map[model.Topic]struct{}), e.recent()
+	_, err := e.put(ctx, accepted, func(r *commons.Record, outcome commons.Outcome) {
+		switch outcome {
+		case commons.Duplicate:
+			pending[r].Refusal = ignore(Duplicate, nil)
+		case commons.Stale:
+			pending[r].Refusal = ignore(Stale, nil)
+		case commons.Stored, commons.Equivocation:
+			topics[r.Topic], oldest = struct{}{}, min(oldest, commons.DayOf(r.Created))
+		}
+	})
+	e.joinLearned(slices.SortedFunc(maps.Keys(topics), compareTopics))
+	e.spread(e.self, topics, oldest)
+	return results, err
+}
