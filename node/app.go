@@ -163,7 +163,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 	}
 	exchanging := exchange.Options{
 		Host: a.network.Host(), PubSub: a.network.PubSub(), Store: a.commons, Self: a.signer.Writer, Admit: a.circle.Admit, Patterns: config.Network.Subscribe,
-		SyncInterval: time.Duration(config.Network.SyncInterval), Logger: a.logger, Tap: o.Tap, Leaving: a.audit.Leaving,
+		SyncInterval: time.Duration(config.Network.SyncInterval), Logger: a.logger, Tap: o.Tap, Leaving: a.leaving,
 		TopicScore: p2p.TopicScore(), Held: a.hold.Active, Superseded: a.recallRemovals,
 	}
 	if config.Network.AnnounceTopics {
@@ -222,7 +222,7 @@ func (a *App) networkConfig() (p2p.Config, error) {
 		replaced.PSK = c.PSK
 		return replaced, err
 	}
-	c.Version, c.GoodPeersPath = a.options.Version, a.home.PeersFile()
+	c.Version, c.GoodPeersPath, c.Hubs = a.options.Version, a.home.PeersFile(), a.home.Hubs()
 	return c, err
 }
 
@@ -231,6 +231,10 @@ func (a *App) networkConfig() (p2p.Config, error) {
 func (a *App) Start(ctx context.Context) error {
 	a.started = time.Now()
 	a.dropStrangers(ctx)
+	if err := a.discardUnsent(ctx); err != nil {
+		return err
+	}
+	a.serveOverview()
 	if err := a.network.Start(ctx); err != nil {
 		return fmt.Errorf("%w; check network.listen in config.toml", err)
 	}
@@ -371,10 +375,26 @@ func (a *App) join(ctx context.Context, t model.Topic) {
 		a.complain(ctx, "join topic", err)
 		return
 	}
+	a.awaitFirstPeer(ctx)
 	ctx, cancel := context.WithTimeout(ctx, joinWait)
 	defer cancel()
 	// Peers that do not answer are no reason to refuse an answer.
 	_ = a.exchange.SyncNow(ctx)
+}
+
+// awaitFirstPeer gives a node that has just started a moment to reach its bootstrap peers, so that
+// the first answer after joining is not given alone.
+func (a *App) awaitFirstPeer(ctx context.Context) {
+	if len(a.config.Network.Bootstrap) == 0 {
+		return
+	}
+	for time.Since(a.started) < joinWait && len(a.exchange.TopicPeers(commons.ControlTopic())) == 0 {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
 }
 
 // Catalog holds the machine types that the node knows.

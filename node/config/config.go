@@ -59,7 +59,8 @@ type NetworkConfig struct {
 	Listen []string `toml:"listen"`
 	// Announce has the multiaddrs that others should dial instead of those listened on.
 	Announce []string `toml:"announce"`
-	// Bootstrap has multiaddrs with a peer id, such as /dns4/karasu.example.org/tcp/4747/p2p/12D3...
+	// Bootstrap has multiaddrs with a peer id, such as /dns4/karasu.example.org/tcp/4747/p2p/12D3...,
+	// and names of communities, such as karasu.example.org.
 	Bootstrap []string `toml:"bootstrap"`
 	// Relays are hubs, as in Bootstrap, through which others reach this node.
 	Relays []string `toml:"relays"`
@@ -99,6 +100,12 @@ type ShareConfig struct {
 	BatchInterval Duration `toml:"batch_interval"`
 	// Topics override the policy by topic pattern; the first that matches counts.
 	Topics []TopicShareConfig `toml:"topic"`
+}
+
+// PublishesNothing reports that the policy is off for every topic, as a reader's is.
+func (c ShareConfig) PublishesNothing() bool {
+	publishes := func(t TopicShareConfig) bool { return t.Policy != share.Off }
+	return c.Policy == share.Off && !slices.ContainsFunc(c.Topics, publishes)
 }
 
 // TopicShareConfig is the policy of the topics that match a pattern.

@@ -10,8 +10,10 @@ import (
 // InitOptions are what a new home's configuration starts with. The zero value
 // leaves every default.
 type InitOptions struct {
-	// Listen and Bootstrap are multiaddrs.
+	// Listen and Bootstrap are multiaddrs; Bootstrap may also name communities.
 	Listen, Bootstrap []string
+	// Hub sets the role to hub.
+	Hub bool
 	// Local keeps discovery off: no mDNS and no DHT, only bootstrap peers.
 	Local bool
 	// Share is the policy: off, summaries, models or both. Empty is the default.
@@ -43,6 +45,9 @@ func configFile(organisation string, o InitOptions) string {
 		policy = fmt.Sprintf("%-26s # off, summaries, models, both", fmt.Sprintf("policy = %q", o.Share))
 	}
 	text := template
+	if o.Hub {
+		text = strings.Replace(text, `# role = "leaf"`, `role = "hub"   `, 1)
+	}
 	if o.Predictors {
 		for _, s := range PredictorSettings() {
 			text = strings.Replace(text, "# "+s.Key+" = false", s.Key+" = true   ", 1)
@@ -68,7 +73,7 @@ organisation = %q
 # role = "leaf"          # "hub": publicly reachable, relays for others, higher connection limits
 %s
 # announce = []          # addresses that others should dial instead
-# Peers to dial, e.g. ["/dns4/karasu.example.org/tcp/4747/p2p/12D3KooW..."]
+# Communities and peers to dial, e.g. ["karasu.example.org", "/dns4/hub.example.org/tcp/4747/p2p/12D3KooW..."]
 %s
 # relays = []            # hubs that relay connections to this node; default: the bootstrap hubs
 %s

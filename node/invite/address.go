@@ -57,9 +57,9 @@ func direct(a ma.Multiaddr) bool {
 	return len(a) >= 2 && !manet.IsIPUnspecified(a) && !slices.ContainsFunc(a, func(c ma.Component) bool { return c.Code() == ma.P_CIRCUIT })
 }
 
-// advertised picks a host's addresses for a token: public ones first, and loopback only if
+// Advertised picks a host's addresses for a token or for DNS: public ones first, and loopback only if
 // there is nothing else.
-func advertised(addrs []ma.Multiaddr) []ma.Multiaddr {
+func Advertised(addrs []ma.Multiaddr) []ma.Multiaddr {
 	var public, private, loopback []ma.Multiaddr
 	for _, a := range addrs {
 		switch {

@@ -201,7 +201,7 @@ func (s *Issuer) newToken(name string, expires int64, addresses []string) (strin
 		m.Addresses = append(m.Addresses, a.Bytes())
 	}
 	if len(addresses) == 0 {
-		for _, a := range advertised(s.o.Network.Host().Addrs()) {
+		for _, a := range Advertised(s.o.Network.Host().Addrs()) {
 			m.Addresses = append(m.Addresses, a.Bytes())
 		}
 	}
@@ -267,6 +267,9 @@ func (s *Issuer) ApplyCircle(context.Context, *connect.Request[karasuv1.ApplyCir
 	next := s.o.Config
 	next.Circle, next.Workloads, next.Naming = file.Circle, file.Workloads, file.Naming
 	next.Catalog, next.Cost = file.Catalog, file.Cost
+	if file.Share.PublishesNothing() { // a reader must not wait
+		next.Share = file.Share
+	}
 	n := &next.Network
 	n.Role, n.Bootstrap, n.Relays, n.Allow = file.Network.Role, file.Network.Bootstrap, file.Network.Relays, file.Network.Allow
 	network, err := s.o.Home.P2P(next)

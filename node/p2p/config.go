@@ -66,9 +66,13 @@ type Config struct {
 	// Announce replaces the addresses that others are told. Empty announces what
 	// the host listens on.
 	Announce []string
-	// Bootstrap are multiaddresses that end in /p2p/<peer id>. They are dialled
-	// again and again until they are connected.
+	// Bootstrap are multiaddresses that end in /p2p/<peer id>, or names of communities
+	// (see [ParseName]). They are dialled again and again until they are connected.
 	Bootstrap []string
+	// Hubs remembers the hubs behind those names.
+	Hubs HubFile
+	// Resolver looks those names up; nil is the system's.
+	Resolver *net.Resolver
 	// Relays are hubs, as in Bootstrap, through which others reach this node. It is
 	// for a node that cannot be dialled, so a hub has none.
 	Relays []string
@@ -117,6 +121,7 @@ type settings struct {
 	Config
 	listen, announce  []ma.Multiaddr
 	bootstrap, relays []peer.AddrInfo
+	names             []string
 	allow             []peer.ID
 	exempt            []netip.Prefix
 }
@@ -164,8 +169,16 @@ func (c Config) parse() (settings, error) {
 	if err = cmp.Or(c.checkPrivate("listen", s.listen), c.checkPrivate("announce", s.announce)); err != nil {
 		return s, err
 	}
-	if s.bootstrap, err = parsePeers("bootstrap peer", c.Bootstrap); err != nil {
-		return s, err
+	var addresses []string
+	for _, entry := range c.Bootstrap {
+		if name, ok := ParseName(entry); !ok {
+			addresses = append(addresses, entry)
+		} else if !slices.Contains(s.names, name) {
+			s.names = append(s.names, name)
+		}
+	}
+	if s.bootstrap, err = parsePeers("bootstrap peer", addresses); err != nil {
+		return s, fmt.Errorf("%w; a community's host name, without a port, also works", err)
 	}
 	if s.relays, err = parsePeers("relay", c.Relays); err != nil {
 		return s, err

@@ -30,6 +30,8 @@ type Diagnosis struct {
 	TurnedAway []TurnedAway
 	// Clocks are those of some connected peers.
 	Clocks []Clock
+	// Names are the communities among the bootstrap peers.
+	Names []NameState
 }
 
 // RelayState is how a relay of the configuration does.
@@ -50,6 +52,7 @@ func (n *Network) Diagnose(ctx context.Context) Diagnosis {
 		TopicPeers:   make(map[string]int),
 		Clocks:       n.clocks(ctx),
 		TurnedAway:   n.TurnedAway(),
+		Names:        n.names.all(),
 	}
 	for _, a := range n.host.Network().ListenAddresses() {
 		if !isCircuit(a) {
@@ -105,8 +108,8 @@ func (n *Network) WaitForNamed(ctx context.Context, most time.Duration) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		waiting := false
-		for _, named := range [][]peer.AddrInfo{n.settings.bootstrap, n.settings.relays} {
+		waiting := slices.ContainsFunc(n.names.all(), func(s NameState) bool { return s.lookedUp.IsZero() })
+		for _, named := range [][]peer.AddrInfo{n.bootstrapPeers(), n.settings.relays} {
 			for _, p := range named {
 				// A peer that rejects this node is briefly connected, but never identifies itself.
 				protocols, err := n.host.Peerstore().GetProtocols(p.ID)

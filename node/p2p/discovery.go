@@ -35,7 +35,7 @@ func (n *Network) startDiscovery() error {
 			dht.ProtocolPrefix(dhtPrefix),
 			dht.DisableValues(),
 			dht.ProviderDatastore(newAdverts()),
-			dht.BootstrapPeers(n.settings.bootstrap...),
+			dht.BootstrapPeersFunc(n.bootstrapPeers),
 		)
 		if err != nil {
 			return fmt.Errorf("DHT: %w", err)

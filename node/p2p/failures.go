@@ -90,7 +90,7 @@ func (n *Network) noteDial(t peer.AddrInfo, err error) {
 	if n.isRelay(t.ID) {
 		kind = "relay"
 	}
-	named := kind == "relay" || slices.ContainsFunc(n.settings.bootstrap, func(b peer.AddrInfo) bool { return b.ID == t.ID })
+	named := kind == "relay" || slices.ContainsFunc(n.bootstrapPeers(), func(b peer.AddrInfo) bool { return b.ID == t.ID })
 	switch {
 	case !named || n.ctx.Err() != nil:
 	case err == nil:

@@ -29,7 +29,7 @@ const (
 func (n *Network) ServeGuests(isGuest func(peer.ID) bool, answer func(ctx context.Context, guest peer.ID, request []byte) ([]byte, error)) {
 	n.gater.guests.Store(&isGuest)
 	n.host.SetStreamHandler(joinProtocol, func(s network.Stream) {
-		message, err := readMessage(s)
+		message, err := readMessage(s, maxGuestMessage)
 		if err == nil {
 			message, err = answer(n.ctx, s.Conn().RemotePeer(), message)
 		}
@@ -45,6 +45,11 @@ func (n *Network) ServeGuests(isGuest func(peer.ID) bool, answer func(ctx contex
 // GuestCall sends one request to a node from a temporary host that listens nowhere. The error
 // is [ErrRejected] if the node does not accept the key as a guest.
 func GuestCall(ctx context.Context, key crypto.PrivKey, psk pnet.PSK, to peer.AddrInfo, request []byte) ([]byte, error) {
+	return callOnce(ctx, key, psk, to, joinProtocol, request, maxGuestMessage)
+}
+
+// callOnce is [GuestCall] for any protocol, with a response of at most limit bytes.
+func callOnce(ctx context.Context, key crypto.PrivKey, psk pnet.PSK, to peer.AddrInfo, id protocol.ID, request []byte, limit int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, guestTimeout)
 	defer cancel()
 	n, err := New(ctx, key, Config{DialOnly: true, PSK: psk}, nil)
@@ -62,7 +67,7 @@ func GuestCall(ctx context.Context, key crypto.PrivKey, psk pnet.PSK, to peer.Ad
 	case err != nil:
 		return nil, errors.New(dialReason(err))
 	}
-	s, err := n.host.NewStream(ctx, to.ID, joinProtocol)
+	s, err := n.host.NewStream(ctx, to.ID, id)
 	if err != nil {
 		return nil, err
 	}
@@ -72,16 +77,16 @@ func GuestCall(ctx context.Context, key crypto.PrivKey, psk pnet.PSK, to peer.Ad
 	if err := s.CloseWrite(); err != nil {
 		return nil, err
 	}
-	return readMessage(s)
+	return readMessage(s, limit)
 }
 
-func readMessage(s network.Stream) ([]byte, error) {
+func readMessage(s network.Stream, limit int) ([]byte, error) {
 	if err := s.SetDeadline(time.Now().Add(guestTimeout)); err != nil {
 		return nil, err
 	}
-	message, err := io.ReadAll(io.LimitReader(s, maxGuestMessage+1))
-	if len(message) > maxGuestMessage {
-		return nil, fmt.Errorf("message exceeds %d bytes", maxGuestMessage)
+	message, err := io.ReadAll(io.LimitReader(s, int64(limit)+1))
+	if len(message) > limit {
+		return nil, fmt.Errorf("message exceeds %d bytes", limit)
 	}
 	return message, err
 }

@@ -49,14 +49,15 @@ type Network struct {
 	gater    *gater
 	filter   *subscriptionFilter
 	good     *goodPeers
+	names    *nameStates
 	failures dialFailures
 	reserved *reservations
 	scores   *scores
 	// reachability is a [network.Reachability].
 	reachability atomic.Int32
-	// resets counts calls of Reset, and kick wakes the redial loop.
-	resets atomic.Int64
-	kick   chan struct{}
+	// resets counts calls of Reset, kick wakes the redial loop, and lookUpNow the name loop.
+	resets          atomic.Int64
+	kick, lookUpNow chan struct{}
 
 	mesh *mesh
 
@@ -80,7 +81,7 @@ type PeerInfo struct {
 	Connected bool
 	// Latency is a moving average of round trips; 0 is unknown.
 	Latency time.Duration
-	// Bootstrap says that the configuration names the peer.
+	// Bootstrap says that the configuration names the peer, or its community.
 	Bootstrap bool
 	// LastError is why a bootstrap peer or relay could not be dialled last; empty while
 	// it is connected, and before it was tried.
@@ -119,7 +120,10 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 		reserved: new(reservations),
 		scores:   new(scores),
 		mesh:     newMesh(),
+		names:    loadNames(s.names, s.Hubs),
 		kick:     make(chan struct{}, 1),
+
+		lookUpNow: make(chan struct{}, 1),
 	}
 	if n.good, err = loadGoodPeers(s.GoodPeersPath); err != nil {
 		// The file only saves time; a damaged one is not worth refusing to start.
@@ -244,7 +248,10 @@ func (n *Network) Start(ctx context.Context) error {
 	n.started = true
 	n.loops.Go(n.redialLoop)
 	n.loops.Go(n.pingLoop)
-	if len(n.settings.relays)+len(n.settings.bootstrap) > 0 {
+	if len(n.settings.names) > 0 {
+		n.loops.Go(n.nameLoop)
+	}
+	if len(n.settings.relays)+len(n.settings.Bootstrap) > 0 {
 		n.loops.Go(n.relayLoop)
 	}
 	if n.dht != nil {
@@ -341,7 +348,7 @@ func (n *Network) Peers() []PeerInfo {
 		ids = append(ids, t.ID)
 	}
 	bootstrap := make(map[peer.ID][]ma.Multiaddr)
-	for _, b := range n.settings.bootstrap {
+	for _, b := range n.bootstrapPeers() {
 		bootstrap[b.ID] = append(bootstrap[b.ID], b.Addrs...)
 		ids = append(ids, b.ID)
 	}

@@ -29,7 +29,7 @@ const (
 func (n *Network) targets() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	index := make(map[peer.ID]int)
-	for _, info := range slices.Concat(n.settings.bootstrap, n.settings.relays, n.good.infos()) {
+	for _, info := range slices.Concat(n.bootstrapPeers(), n.settings.relays, n.good.infos()) {
 		if info.ID == n.host.ID() || !n.gater.allowed(info.ID) {
 			continue
 		}
@@ -108,7 +108,7 @@ func (n *Network) redial(pauses map[peer.ID]*pause) {
 	wg.Wait()
 }
 
-// Reset forgets remembered peers, why dials failed and how long to pause, and dials the
+// Reset forgets remembered peers and hubs, why dials failed and how long to pause, and dials the
 // peers of the configuration at once. Connections stay. It returns how many peers were
 // forgotten.
 func (n *Network) Reset() int {
@@ -119,11 +119,12 @@ func (n *Network) Reset() int {
 			s.Backoff().Clear(id)
 		}
 	}
-	n.resets.Add(1)
-	select {
-	case n.kick <- struct{}{}:
-	default: // the loop is about to wake already
+	if err := n.settings.Hubs.Forget(); err != nil {
+		n.logger.Warn("cannot forget remembered hubs", "error", err)
 	}
+	n.resets.Add(1)
+	wake(n.kick)
+	wake(n.lookUpNow)
 	return forgotten
 }
 

@@ -88,6 +88,17 @@ func (r *reservations) drop(id peer.ID) {
 	delete(r.addrs, id)
 }
 
+func (r *reservations) keepOnly(ids []peer.ID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for id := range r.until {
+		if !slices.Contains(ids, id) {
+			delete(r.until, id)
+			delete(r.addrs, id)
+		}
+	}
+}
+
 // holds says whether a place is held for some time to come.
 func (r *reservations) holds(id peer.ID, at time.Time) bool {
 	r.mu.Lock()
@@ -111,7 +122,7 @@ func (n *Network) relays() []peer.AddrInfo {
 	if n.settings.Role == Hub || len(n.settings.relays) > 0 {
 		return n.settings.relays
 	}
-	return slices.DeleteFunc(slices.Clone(n.settings.bootstrap), func(b peer.AddrInfo) bool {
+	return slices.DeleteFunc(n.bootstrapPeers(), func(b peer.AddrInfo) bool {
 		hop, err := n.host.Peerstore().FirstSupportedProtocol(b.ID, proto.ProtoIDv2Hop)
 		return (err != nil || hop == "") && !n.reserved.holds(b.ID, time.Time{})
 	})
@@ -124,7 +135,9 @@ func (n *Network) relayLoop() {
 	}
 	again := make(map[peer.ID]time.Time) // of relays that said no
 	for n.sleep(min(relayCheck, n.settings.RedialInterval)) {
-		for _, r := range n.relays() {
+		relays := n.relays()
+		n.reserved.keepOnly(peer.AddrInfosToIDs(relays)) // DNS may no longer list a hub
+		for _, r := range relays {
 			switch now := time.Now(); {
 			case n.host.Network().Connectedness(r.ID) != network.Connected:
 				n.reserved.drop(r.ID) // a relay frees the place of who leaves

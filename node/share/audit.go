@@ -185,6 +185,13 @@ func (a *AuditLog) Exporting(records []*commons.Record) error {
 	return nil
 }
 
+// Empty reports that the log has no entry: no record has been sent or exported.
+func (a *AuditLog) Empty() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.size == 0 && len(a.sent)+len(a.exported) == 0
+}
+
 // note writes the entry of a record. The caller holds the lock.
 func (a *AuditLog) note(r *commons.Record, via string, peers []string) error {
 	err := a.append(AuditEntry{

@@ -26,6 +26,7 @@ func (c *checks) network(d p2p.Diagnosis, cfg config.Config) {
 	c.reachable(d)
 	c.circle(d, cfg)
 	c.relays(d, cfg)
+	c.names(d)
 	c.bootstrap(d, cfg)
 	c.peers(d, cfg)
 	c.topics(d)
@@ -150,13 +151,17 @@ func (c *checks) relays(d p2p.Diagnosis, cfg config.Config) {
 
 func (c *checks) bootstrap(d p2p.Diagnosis, cfg config.Config) {
 	const name = "bootstrap"
-	if count(d.Peers, func(p p2p.PeerInfo) bool { return p.Bootstrap }) == 0 {
+	if count(d.Peers, func(p p2p.PeerInfo) bool { return p.Bootstrap })+len(d.Names) == 0 {
 		c.skip(name, "no peer is configured")
 	}
 	for _, p := range d.Peers {
-		if p.Bootstrap && p.Connected {
+		switch {
+		case !p.Bootstrap:
+		case p.Connected:
 			c.ok(name, "%s is connected", p.ID)
-		} else if p.Bootstrap {
+		case hasStandIn(d, p.ID):
+			c.warn(name, "another hub of its community is connected; tell the community if this lasts", "%s is not connected%s", p.ID, because(p.LastError))
+		default:
 			c.fail(name, dialAdvice(d, p.ID, cfg, "network.bootstrap"), "%s is not connected%s", p.ID, because(p.LastError))
 		}
 	}

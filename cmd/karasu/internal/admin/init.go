@@ -21,7 +21,8 @@ import (
 type InitCmd struct {
 	Org        string        `help:"Set the organisation name that peers see." placeholder:"NAME" required:""`
 	Listen     []string      `help:"Listen on this multiaddr. Default: TCP and QUIC on port 4747." placeholder:"ADDR"`
-	Bootstrap  []string      `help:"Connect to this peer: a multiaddr ending in /p2p/<peer id>, as printed by karasu status." placeholder:"ADDR"`
+	Bootstrap  []string      `help:"Connect to a community by its host name, or to a peer by a multiaddr ending in /p2p/<peer id>, as printed by karasu status." placeholder:"ADDR"`
+	Hub        bool          `help:"Relay for peers behind NAT and accept more connections. Others must be able to reach this node."`
 	Local      bool          `help:"Disable peer discovery (mDNS and DHT); connect only to --bootstrap peers."`
 	Share      report.Policy `help:"Choose what to publish: off, summaries, models or both. Default: both." words:"off,summaries,models,both" placeholder:"POLICY"`
 	Predictors bool          `name:"share-predictors" help:"Also publish runtime models, stage models and training throughput, which reveal absolute runtimes."`
@@ -61,7 +62,7 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	known := h.HasIdentity()
-	err = h.Init(c.Org, node.InitOptions{Listen: c.Listen, Bootstrap: c.Bootstrap, Local: c.Local, Share: nodeshare.Mode(c.Share), Predictors: c.Predictors})
+	err = h.Init(c.Org, node.InitOptions{Listen: c.Listen, Bootstrap: c.Bootstrap, Hub: c.Hub, Local: c.Local, Share: nodeshare.Mode(c.Share), Predictors: c.Predictors})
 	if errors.Is(err, p2p.ErrConfig) {
 		return &cmdutil.UsageError{Err: err}
 	}

@@ -83,7 +83,7 @@ type cli struct {
 	Peers   network.PeersCmd  `cmd:"" help:"List known peers."`
 	Topics  network.TopicsCmd `cmd:"" help:"List topics and their record counts."`
 	Invite  org.InviteCmd     `cmd:"" help:"Found a circle (private network) or invite a member."`
-	Join    org.JoinCmd       `cmd:"" help:"Join a circle with an invitation."`
+	Join    org.JoinCmd       `cmd:"" help:"Join a community by its name, or a circle with an invitation."`
 	Members org.MembersCmd    `cmd:"" help:"Manage the members of a circle."`
 	Org     org.Cmd           `cmd:"" help:"Manage the organisation's key and hosts."`
 

@@ -10,8 +10,15 @@ import (
 // Confirm asks a question on standard error and reports whether the answer was yes. The end of
 // the input and an interrupt are a no.
 func (a *App) Confirm(question string) bool {
-	if _, err := fmt.Fprintf(a.Stderr, "%s [y/N] ", question); err != nil {
-		return false
+	answer := a.Ask(question + " [y/N]")
+	return answer == "y" || answer == "yes"
+}
+
+// Ask prints a prompt on standard error and returns the answer in lower case. It is empty at the
+// end of the input and after an interrupt.
+func (a *App) Ask(prompt string) string {
+	if _, err := fmt.Fprintf(a.Stderr, "%s ", prompt); err != nil {
+		return ""
 	}
 	typed := make(chan string, 1)
 	go func() {
@@ -26,6 +33,5 @@ func (a *App) Confirm(question string) bool {
 	if f, ok := a.Stdin.(*os.File); !ok || !IsTerminal(f) || !strings.HasSuffix(answer, "\n") {
 		_, _ = fmt.Fprintln(a.Stderr) // only a terminal echoes the line end
 	}
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return answer == "y" || answer == "yes"
+	return strings.ToLower(strings.TrimSpace(answer))
 }

@@ -16,6 +16,7 @@ import (
 type PeersCmd struct {
 	List  peersListCmd  `cmd:"" default:"withargs" help:"List known peers (the default)."`
 	Reset peersResetCmd `cmd:"" help:"Clear remembered peers, dial backoff and the greylist, and reconnect."`
+	DNS   peersDNSCmd   `cmd:"" name:"dns" help:"Print the DNS records that list this hub under a community's name."`
 }
 
 type peersListCmd struct{ cmdutil.JSONFlag }
@@ -110,8 +111,8 @@ type peersResetCmd struct {
 
 // Help implements kong's interface for examples.
 func (peersResetCmd) Help() string {
-	return `Use this after addresses have changed. Open connections are kept. Without a daemon, it only
-deletes the file of remembered peers.
+	return `Use this after addresses have changed. It also accepts the hubs that DNS now lists for a
+community. Open connections are kept. Without a daemon, it only forgets peers and hubs.
 
 Example:
 
@@ -144,6 +145,9 @@ func (c peersResetCmd) removeFile(a *cmdutil.App) error {
 	}
 	if _, err := os.Stat(h.ConfigFile()); errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("no home found at %s; set --home or KARASU_HOME", h.ConfigDir)
+	}
+	if err := h.Hubs().Forget(); err != nil {
+		return err
 	}
 	err = os.Remove(h.PeersFile())
 	removed := err == nil

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/community"
 	sharecmd "github.com/karasu-project/karasu/cmd/karasu/internal/share"
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/client"
@@ -21,26 +22,31 @@ import (
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
-// JoinCmd joins a circle by invitation.
+// JoinCmd joins a circle by invitation, or an open community by its name.
 type JoinCmd struct {
-	Token      []string `arg:"" help:"The invitation; - reads it from standard input."`
+	Token      []string `arg:"" name:"name-or-invitation" help:"A community's host name, its hubs' full addresses, or an invitation; - reads an invitation from standard input."`
+	Org        string   `help:"Create the home with this organisation name, if there is none. An invitation already has one." placeholder:"NAME"`
+	Reader     bool     `help:"Join a community without publishing run data." xor:"publish"`
 	Yes        bool     `short:"y" help:"Join without asking." xor:"answer"`
-	DryRun     bool     `help:"Check the invitation and show what would be published, without joining." xor:"answer"`
-	Predictors bool     `name:"share-predictors" help:"Also publish runtime models, stage models and training throughput, which reveal absolute runtimes."`
+	DryRun     bool     `help:"Show the community or circle and what would be published, without joining." xor:"answer"`
+	Predictors bool     `name:"share-predictors" help:"Also publish runtime models, stage models and training throughput, which reveal absolute runtimes." xor:"publish"`
 	PSKFile    string   `name:"psk-file" help:"Use this pre-shared key, if the circle has one." placeholder:"FILE" type:"path"`
 	JSON       bool     `name:"json" help:"Print the result as JSON, and the preview on standard error."`
 }
 
 // Help implements kong's interface for examples.
 func (JoinCmd) Help() string {
-	return `Shows the circle's members and what they would receive, then asks for confirmation. Saves the
-circle in config.toml; a running daemon applies it immediately. Without a home, creates one
-with default settings; run karasu init first to choose others.
+	return `Shows a community's organisations and topics, or a circle's members, and what you would
+publish, then asks for confirmation. Saves the choice in config.toml; a running daemon applies
+it immediately. Without a home, creates one with default settings; run karasu init first to
+choose others.
 
 Behind a proxy, set HTTPS_PROXY for this command and for the daemon.
 
-Example:
+Examples:
 
+  karasu join karasu.example.org --dry-run
+  karasu join karasu.example.org --org acme --reader
   karasu join karasu1_...`
 }
 
@@ -49,10 +55,6 @@ func (c JoinCmd) Run(a *cmdutil.App) error {
 	if a.API != "" {
 		return cmdutil.Usagef("joining changes config.toml; run this on the daemon's machine, without --api")
 	}
-	token, err := c.token(a)
-	if err != nil {
-		return err
-	}
 	home, err := a.LocateHome()
 	if err != nil {
 		return err
@@ -60,6 +62,20 @@ func (c JoinCmd) Run(a *cmdutil.App) error {
 	conn, err := a.Conn()
 	if err := cmp.Or(err, home.CheckSocket()); err != nil {
 		return err
+	}
+	if community.IsAddress(c.Token[0]) && !strings.HasPrefix(c.Token[0], "karasu1_") {
+		return (&communityJoin{JoinCmd: c, app: a, conn: conn, home: home}).run()
+	}
+	return c.joinCircle(a, conn, home)
+}
+
+func (c JoinCmd) joinCircle(a *cmdutil.App, conn *client.Conn, home node.Home) error {
+	token, err := c.token(a)
+	if err != nil {
+		return err
+	}
+	if c.Reader || c.Org != "" {
+		return cmdutil.Usagef("--reader and --org are for joining a community by name; before using an invitation, run karasu init --org NAME --share off instead")
 	}
 	plan, err := invite.Check(a.Ctx, home, token, c.PSKFile)
 	if err != nil {
@@ -85,16 +101,26 @@ func (c JoinCmd) Run(a *cmdutil.App) error {
 	if err := plan.Join(a.Ctx); err != nil {
 		return err
 	}
-	switch err := client.ApplyCircle(a.Ctx, conn); {
-	case errors.As(err, new(*client.UnreachableError)):
-		return c.result(a, token, false, fmt.Sprintf("Joined circle %s. Next: %s", token.Circle, a.DaemonCommand()))
+	applied, err := c.apply(a, conn)
+	switch {
 	case err != nil:
 		return fmt.Errorf("joined circle %s, but the daemon needs a restart: %w", token.Circle, err)
+	case applied:
+		return c.result(a, token, true, fmt.Sprintf("Joined circle %s. The daemon is connecting; see: karasu members list", token.Circle))
 	}
-	if c.Predictors {
+	return c.result(a, token, false, fmt.Sprintf("Joined circle %s. Next: %s", token.Circle, a.DaemonCommand()))
+}
+
+// apply makes a running daemon use the new config.toml, and reports whether there is one.
+func (c JoinCmd) apply(a *cmdutil.App, conn *client.Conn) (bool, error) {
+	err := client.ApplyCircle(a.Ctx, conn)
+	if errors.As(err, new(*client.UnreachableError)) {
+		return false, nil
+	}
+	if err == nil && c.Predictors {
 		a.Note("restart the daemon to apply changes of [share] in config.toml")
 	}
-	return c.result(a, token, true, fmt.Sprintf("Joined circle %s. The daemon is connecting; see: karasu members list", token.Circle))
+	return err == nil, err
 }
 
 func (c JoinCmd) token(a *cmdutil.App) (*invite.Token, error) {
@@ -115,32 +141,23 @@ func (c JoinCmd) token(a *cmdutil.App) (*invite.Token, error) {
 
 func (c JoinCmd) preview(a *cmdutil.App, conn *client.Conn, home node.Home, token *invite.Token, plan *invite.Plan) error {
 	var w bytes.Buffer
-	policy, predictors := string(share.DefaultPolicy().Mode), c.Predictors
-	if plan.NewHome {
-		fmt.Fprintf(&w, "A new home for %s will be created in %s. It has no runs to publish yet.\n", report.Clean(token.Name), home.ConfigDir)
-	} else {
-		m, err := currentPreview(a, conn, home, c.Predictors)
-		if err != nil {
-			return err
-		}
-		p := m.GetPolicy()
-		policy, predictors = p.GetMode(), p.GetRuntimeModels() && p.GetStageModels() && p.GetThroughput()
-		sharecmd.PrintPreview(&w, m)
+	own, err := c.ownPreview(a, conn, home, plan.NewHome)
+	if err != nil {
+		return err
 	}
-	if predictors {
-		sharecmd.PrintPredictors(&w, "")
-	} else if policy != "off" {
-		sharecmd.PrintPredictors(&w, "To publish all three, add --share-predictors; with --dry-run, it only previews them.")
-	}
+	printPublication(&w, own, home, token.Name, c.Predictors)
 	fmt.Fprintf(&w, "\n%s (%s) invites %s to circle %s.\n", report.Clean(token.IssuerName), token.Issuer.ID, report.Clean(token.Name), token.Circle)
 	fmt.Fprintf(&w, "It has %s: %s.\n", report.Counted(plan.MemberCount, "member"), report.Clean(strings.Join(plan.Members, ", ")))
 	fmt.Fprintln(&w, "Current and future members see your organisation's name, addresses, topics and any records above.")
-	if policy != "off" {
-		fmt.Fprintf(&w, "Later runs are published as %s. Raw runs and job names stay private.\n", strings.Replace(policy, "both", "summaries and models", 1))
-	}
+	printLaterRuns(&w, own)
 	for _, address := range plan.Removed {
 		fmt.Fprintf(&w, "Joining removes this peer from config.toml: %s\n", report.Clean(address))
 	}
+	return c.printPreview(a, &w)
+}
+
+// printPreview keeps standard output free for --json.
+func (c JoinCmd) printPreview(a *cmdutil.App, w *bytes.Buffer) error {
 	out := a.Stdout
 	if c.JSON {
 		out = a.Stderr
@@ -149,7 +166,38 @@ func (c JoinCmd) preview(a *cmdutil.App, conn *client.Conn, home node.Home, toke
 	return err
 }
 
-func currentPreview(a *cmdutil.App, conn *client.Conn, home node.Home, predictors bool) (*karasuv1.PreviewShareResponse, error) {
+// printPublication shows what a home would publish. own is nil for a home that is yet to be created.
+func printPublication(w *bytes.Buffer, own *karasuv1.PreviewShareResponse, home node.Home, organisation string, predictors bool) {
+	if own == nil {
+		fmt.Fprintf(w, "A new home for %s will be created in %s. It has no runs to publish yet.\n", report.Clean(organisation), home.ConfigDir)
+	} else {
+		p := own.GetPolicy()
+		predictors = p.GetRuntimeModels() && p.GetStageModels() && p.GetThroughput()
+		sharecmd.PrintPreview(w, own)
+	}
+	if predictors {
+		sharecmd.PrintPredictors(w, "")
+	} else if modeOf(own) != share.Off {
+		sharecmd.PrintPredictors(w, "To publish all three, add --share-predictors; with --dry-run, it only previews them.")
+	}
+}
+
+func printLaterRuns(w *bytes.Buffer, own *karasuv1.PreviewShareResponse) {
+	if mode := modeOf(own); mode != share.Off {
+		fmt.Fprintf(w, "Later runs are published as %s. Raw runs and job names stay private.\n", strings.Replace(string(mode), "both", "summaries and models", 1))
+	}
+}
+
+func modeOf(own *karasuv1.PreviewShareResponse) share.Mode {
+	return cmp.Or(share.Mode(own.GetPolicy().GetMode()), share.DefaultPolicy().Mode)
+}
+
+// ownPreview returns what a home would publish, with or without a running daemon; nil for a new home.
+func (c JoinCmd) ownPreview(a *cmdutil.App, conn *client.Conn, home node.Home, newHome bool) (*karasuv1.PreviewShareResponse, error) {
+	if newHome {
+		return nil, nil
+	}
+	predictors := c.Predictors
 	req := &karasuv1.PreviewShareRequest{RuntimeModels: predictors, StageModels: predictors, Throughput: predictors}
 	res, err := client.Service(conn, karasuv1connect.NewKarasuServiceClient).PreviewShare(a.Ctx, connect.NewRequest(req))
 	switch {

@@ -1,0 +1,238 @@
+package org
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"connectrpc.com/connect"
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/community"
+	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/client"
+	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/share"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+)
+
+// communityJoin is karasu join with a name or an address instead of an invitation.
+type communityJoin struct {
+	JoinCmd
+	app  *cmdutil.App
+	conn *client.Conn
+	home node.Home
+	// settings are the defaults if the home is new.
+	settings  node.Config
+	newHome   bool
+	community *community.Community
+}
+
+// run shows the community and what would be published, asks, and joins.
+func (j *communityJoin) run() error {
+	if err := j.checkHome(); err != nil {
+		return err
+	}
+	psk, err := j.home.PSK(j.settings.Circle.PSKFile)
+	if err != nil {
+		return err
+	}
+	if j.community, err = community.Visit(j.app.Ctx, j.Token, psk); err != nil {
+		return err
+	}
+	if err := j.preview(); err != nil {
+		return err
+	}
+	if j.DryRun {
+		return j.result(false, "Nothing was changed.")
+	}
+	if err := j.ask(); err != nil {
+		return err
+	}
+	if err := j.save(); err != nil {
+		return err
+	}
+	joined := "Joined " + j.community.Title()
+	if j.Reader {
+		joined += " as a reader"
+	}
+	applied, err := j.apply(j.app, j.conn)
+	switch {
+	case err != nil:
+		return fmt.Errorf("joined %s, but the daemon needs a restart: %w", j.community.Title(), err)
+	case applied:
+		return j.result(true, joined+". The daemon is connecting; see: karasu topics")
+	}
+	return j.result(false, joined+". Next: "+j.app.DaemonCommand())
+}
+
+// checkHome loads the configuration, and rejects a join that could not work.
+func (j *communityJoin) checkHome() (err error) {
+	j.settings, err = node.LoadConfig(j.home)
+	if j.newHome = errors.Is(err, config.ErrNoHome); j.newHome {
+		j.settings, err = node.DefaultConfig(j.Org), nil
+	}
+	switch {
+	case err != nil:
+		return err
+	case j.PSKFile != "":
+		return cmdutil.Usagef("--psk-file is for joining a circle with an invitation")
+	case j.newHome && j.Org == "" && !j.DryRun:
+		return cmdutil.Usagef("there is no home in %s yet: add --org NAME to create one, or --dry-run to only look", j.home.ConfigDir)
+	case j.Org != "" && j.Org != j.settings.Organisation:
+		return cmdutil.Usagef("this home belongs to %q; omit --org, or choose another home with --home", j.settings.Organisation)
+	case j.settings.Circle.Name != "":
+		return fmt.Errorf("this home belongs to circle %q, which accepts members only; use a separate home with --home", j.settings.Circle.Name)
+	case len(j.settings.Network.Allow) > 0:
+		return errors.New("network.allow in config.toml would reject the community's hubs; remove it first")
+	case j.Reader && !j.canRead():
+		return errors.New("a [[share.topic]] entry in config.toml publishes records; remove it to join as a reader")
+	}
+	return j.checkDaemon()
+}
+
+// canRead reports whether policy = "off" would stop all publication.
+func (j *communityJoin) canRead() bool {
+	off := j.settings.Share
+	off.Policy = share.Off
+	return off.PublishesNothing()
+}
+
+// checkDaemon rejects a running daemon of an earlier release, which would connect without
+// becoming a reader, and cannot resolve a name.
+func (j *communityJoin) checkDaemon() error {
+	service := client.Service(j.conn, karasuv1connect.NewCommonsServiceClient)
+	_, err := service.ImportRecords(j.app.Ctx, connect.NewRequest(&karasuv1.ImportRecordsRequest{}))
+	if connect.CodeOf(err) == connect.CodeUnimplemented {
+		return errors.New("the running daemon is of an earlier release; restart it before joining")
+	}
+	return nil
+}
+
+func (j *communityJoin) hubs() (hubs []peer.AddrInfo) {
+	for _, hub := range j.community.Hubs {
+		hubs = append(hubs, hub.AddrInfo)
+	}
+	return hubs
+}
+
+func (j *communityJoin) preview() error {
+	var w bytes.Buffer
+	own, err := j.ownPreview(j.app, j.conn, j.home, j.newHome)
+	if err != nil {
+		return err
+	}
+	j.community.Print(&w, topicsOf(own))
+	change, err := j.home.Hubs().Compare(j.community.Name, j.hubs())
+	if err != nil {
+		return err
+	}
+	if change.String() != "" {
+		fmt.Fprintf(&w, "\nThe hubs have changed since you joined: %s.\nDNS does not prove who made the change, so ask the community. Joining again accepts it.\n", change)
+	}
+	w.WriteString("\n")
+	if j.Reader {
+		w.WriteString("As a reader, you publish no run data.\n")
+	} else {
+		printPublication(&w, own, j.home, cmp.Or(j.Org, "your organisation"), j.Predictors)
+		w.WriteString("\n")
+		printLaterRuns(&w, own)
+	}
+	w.WriteString("This network is open: anyone can join it and see your organisation's name, addresses, topics and published records.\n")
+	w.WriteString("Your daemon also forwards the records that it has received from others.\n")
+	if slices.ContainsFunc(own.GetRecords(), (*karasuv1.PreviewedRecord).GetShared) {
+		w.WriteString("If you join as a reader after exchanging records elsewhere, yours are retracted, and the retractions name their topics.\n")
+	}
+	return j.printPreview(j.app, &w)
+}
+
+// topicsOf lists the topics of all jobs in a preview, published or not.
+func topicsOf(m *karasuv1.PreviewShareResponse) (topics []string) {
+	for _, r := range m.GetRecords() {
+		topics = append(topics, r.GetRecord().GetTopic())
+	}
+	for _, w := range m.GetWithheld() {
+		topics = append(topics, w.GetTopic())
+	}
+	return topics
+}
+
+// ask lets the user confirm, or choose to be a reader.
+func (j *communityJoin) ask() error {
+	j.Reader = j.Reader || j.settings.Share.PublishesNothing()
+	declined := errors.New("not joined; add --yes to join without a prompt, and --reader to publish nothing")
+	switch {
+	case j.Yes:
+		return nil
+	case j.Reader && j.app.Confirm(fmt.Sprintf("Join %s as a reader?", j.community.Title())):
+		return nil
+	case j.Reader:
+		return declined
+	}
+	switch j.app.Ask(fmt.Sprintf("Join %s and publish (y), join as a reader (r), or cancel? [y/r/N]", j.community.Title())) {
+	case "y", "yes":
+		return nil
+	case "r", "reader":
+		j.Reader, j.Predictors = true, false
+		return j.checkHome()
+	}
+	return declined
+}
+
+// save creates the home if needed, and writes the community to it.
+func (j *communityJoin) save() error {
+	if j.newHome {
+		if err := j.home.Init(j.Org, node.InitOptions{}); err != nil {
+			return err
+		}
+	}
+	bootstrap := slices.Clone(j.settings.Network.Bootstrap)
+	for _, entry := range j.community.Bootstrap {
+		if !slices.Contains(bootstrap, entry) && !slices.Contains(bootstrap, j.community.Name) {
+			bootstrap = append(bootstrap, entry)
+		}
+	}
+	settings := []config.Setting{{Table: "network", Key: "bootstrap", Value: bootstrap}}
+	if j.Reader {
+		settings = append(settings, config.Setting{Table: "share", Key: "policy", Value: share.Off})
+	} else if j.Predictors {
+		settings = append(settings, config.PredictorSettings()...)
+	}
+	edit, err := j.home.PrepareEdit(settings...)
+	if err != nil {
+		return err
+	}
+	if j.community.Name != "" {
+		if err := j.home.Hubs().Accept(j.community.Name, j.hubs()); err != nil {
+			return err
+		}
+	}
+	return edit.Write()
+}
+
+// visitedHub is the JSON form of a hub.
+type visitedHub struct {
+	PeerID string `json:"peer_id"`
+	Open   bool   `json:"open"`
+}
+
+func (j *communityJoin) result(applied bool, text string) error {
+	if !j.JSON {
+		_, err := fmt.Fprintln(j.app.Stdout, report.Clean(text))
+		return err
+	}
+	var hubs []visitedHub
+	for _, hub := range j.community.Hubs {
+		hubs = append(hubs, visitedHub{hub.ID.String(), hub.Open()})
+	}
+	out := map[string]any{"community": j.community.Name, "hubs": hubs, "overview": nil, "joined": !j.DryRun, "reader": j.Reader, "applied": applied}
+	if j.community.Overview != nil {
+		out["overview"] = cmdutil.Message{Message: j.community.Overview}
+	}
+	return cmdutil.WriteJSON(j.app.Stdout, out)
+}

@@ -1,0 +1,115 @@
+package p2p
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/node/internal/jsonfile"
+)
+
+// HubFile is the path of a file that remembers the hubs behind community names, so that a change
+// can be reported and a node can start while DNS is down. Empty remembers nothing. Both the daemon
+// and karasu join write the file, so each use reads it again.
+type HubFile string
+
+// rememberedHubs is the entry of one name.
+type rememberedHubs struct {
+	// Accepted are the hubs that the operator has seen, or else the first that DNS listed.
+	Accepted []peer.ID `json:"accepted"`
+	// Latest is the last answer from DNS.
+	Latest []peer.AddrInfo `json:"latest"`
+}
+
+// HubChange is how the hubs in DNS differ from the accepted ones.
+type HubChange struct{ Added, Removed []peer.ID }
+
+// String names the hubs that were added and removed. It is empty if nothing changed.
+func (c HubChange) String() string {
+	var parts []string
+	for _, id := range c.Added {
+		parts = append(parts, "added "+id.String())
+	}
+	for _, id := range c.Removed {
+		parts = append(parts, "removed "+id.String())
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (r rememberedHubs) change() HubChange {
+	if len(r.Accepted) == 0 {
+		return HubChange{}
+	}
+	without := func(ids, others []peer.ID) []peer.ID {
+		return slices.DeleteFunc(slices.Clone(ids), func(id peer.ID) bool { return slices.Contains(others, id) })
+	}
+	latest := peer.AddrInfosToIDs(r.Latest)
+	return HubChange{Added: without(latest, r.Accepted), Removed: without(r.Accepted, latest)}
+}
+
+// Compare returns how hubs differ from those accepted for a name, and changes nothing.
+func (f HubFile) Compare(name string, hubs []peer.AddrInfo) (HubChange, error) {
+	all, err := f.read()
+	return rememberedHubs{all[name].Accepted, hubs}.change(), err
+}
+
+// Accept remembers hubs as those that the operator has seen for a name.
+func (f HubFile) Accept(name string, hubs []peer.AddrInfo) error {
+	_, err := f.update(name, func(r *rememberedHubs) { *r = rememberedHubs{peer.AddrInfosToIDs(hubs), hubs} })
+	return err
+}
+
+// Forget removes the file, so that the next answer from DNS is accepted.
+func (f HubFile) Forget() error {
+	if err := os.Remove(string(f)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("forget remembered hubs: %w", err)
+	}
+	return nil
+}
+
+// observe stores an answer from DNS. The first one for a name is accepted.
+func (f HubFile) observe(name string, hubs []peer.AddrInfo) (HubChange, error) {
+	r, err := f.update(name, func(r *rememberedHubs) {
+		r.Latest = hubs
+		if len(r.Accepted) == 0 {
+			r.Accepted = peer.AddrInfosToIDs(hubs)
+		}
+	})
+	return r.change(), err
+}
+
+func (f HubFile) update(name string, edit func(*rememberedHubs)) (rememberedHubs, error) {
+	all, err := f.read()
+	if err != nil {
+		return rememberedHubs{}, err
+	}
+	r := all[name]
+	edit(&r)
+	if f == "" || reflect.DeepEqual(r, all[name]) {
+		return r, nil
+	}
+	all[name] = r
+	return r, jsonfile.Write(string(f), all)
+}
+
+func (f HubFile) read() (map[string]rememberedHubs, error) {
+	raw, err := os.ReadFile(string(f))
+	if errors.Is(err, fs.ErrNotExist) {
+		return map[string]rememberedHubs{}, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("remembered hubs: %w", err)
+	}
+	var all map[string]rememberedHubs
+	if err := json.Unmarshal(raw, &all); err != nil || all == nil {
+		return nil, fmt.Errorf("the remembered hubs in %s are damaged; karasu peers reset clears them", f)
+	}
+	return all, nil
+}

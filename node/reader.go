@@ -1,0 +1,56 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/node/internal/browse"
+	"github.com/karasu-project/karasu/node/membership"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// serveOverview lets newcomers see what an open network knows before they join it.
+func (a *App) serveOverview() {
+	if !a.circle.Open() {
+		return
+	}
+	overview := &browse.Overview{Commons: a.commons}
+	a.network.ServeOverview(func() ([]byte, error) {
+		if a.hold.Active() {
+			return nil, membership.ErrHeld
+		}
+		return overview.Encoded()
+	})
+}
+
+// leaving is called before one of this node's records is sent. A node that has become a reader
+// may connect before it has retracted its records, and must not send them in between.
+func (a *App) leaving(r *commons.Record, via string, peers []peer.ID) error {
+	runData := r.Topic != commons.ControlTopic() && r.Kind != karasuv1.RecordKind_RECORD_KIND_RETRACTION
+	if runData && a.config.Share.PublishesNothing() {
+		return fmt.Errorf("%w: sharing is off", commons.ErrNotFound)
+	}
+	return a.audit.Leaving(r, via, peers)
+}
+
+// discardUnsent deletes the records of a reader that has never met a peer or exported a file.
+// Retracting them instead would reveal their topics to its first peer.
+func (a *App) discardUnsent(ctx context.Context) error {
+	// After a restore, the audit log lacks what was sent since the backup.
+	if !a.config.Share.PublishesNothing() || a.hold.Active() || !a.audit.Empty() {
+		return nil
+	}
+	for _, h := range a.commons.Held(nil) {
+		if !h.Own {
+			return nil
+		}
+	}
+	n, err := a.commons.DiscardOwn()
+	if n > 0 {
+		a.logger.InfoContext(ctx, "sharing is off; deleted the records that were never sent", "records", n)
+	}
+	return err
+}
