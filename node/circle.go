@@ -39,7 +39,7 @@ func (a *App) newCircle() (*membership.Circle, error) {
 		}
 	}
 	c, err := membership.New(membership.Options{
-		Name: a.config.Circle.Name, Founding: founding, Named: named, Trusted: trusted,
+		Name: a.config.Circle.Name, Founding: founding, Named: named, Trusted: trusted, AppointmentFile: a.home.AppointmentsFile(),
 		Signer: a.signer, Organisation: a.config.Organisation, Store: a.commons, Logger: a.logger,
 		Publish: func(ctx context.Context, records []*commons.Record) error { return a.exchange.PublishAll(ctx, records) },
 		Changed: a.circleChanged, Held: a.hold.Active,
@@ -89,6 +89,9 @@ func (a *App) Members(context.Context) (*karasuv1.ListMembersResponse, error) {
 	out := &karasuv1.ListMembersResponse{Circle: a.circle.Name, MayChange: a.circle.MayChange() == nil}
 	if list != nil {
 		out.Revision, out.Created, out.NotAfter, out.SignedBy = list.Revision, record.Created.Unix(), record.NotAfter.Unix(), record.Author.String()
+	}
+	if chain := a.circle.Appointments(); len(chain) > 0 {
+		out.FoundersNotAfter = chain[0].NotAfter.Unix()
 	}
 	authors := a.commons.Authors()
 	for _, m := range members {

@@ -27,7 +27,23 @@ func TrainSupport(points []model.Point) (*Weights, error) {
 	if err != nil {
 		return nil, err
 	}
-	return g.Weights(), nil
+	w := g.Weights()
+	sortByFeatures(w)
+	return w, nil
+}
+
+// sortByFeatures puts a model's points in an order that their values determine. The order of
+// fitting would reveal the most used configuration, and the machine type through [Shuffled].
+func sortByFeatures(w *Weights) {
+	rows := make([][]float64, len(w.Targets))
+	for i, target := range w.Targets {
+		rows[i] = append(slices.Clone(w.Inputs[i*w.Dimensions:(i+1)*w.Dimensions]), target)
+	}
+	slices.SortFunc(rows, slices.Compare)
+	for i, row := range rows {
+		copy(w.Inputs[i*w.Dimensions:], row[:w.Dimensions])
+		w.Targets[i] = row[w.Dimensions]
+	}
 }
 
 // FitPoints is [TrainSupport] before the model is put in its shared form: its

@@ -91,8 +91,9 @@ func TestTrainSupportBounds(t *testing.T) {
 		t.Errorf("%d inputs, want %d", len(w.Targets), maxSupportPoints)
 	}
 	p := many[maxSupportPoints+7]
-	if diff := cmp.Diff(AppendFeatures(nil, p.Configuration, p.Resources), w.Inputs[:3]); diff != "" {
-		t.Errorf("the configuration with most runs is left out:\n%s", diff)
+	mostUsed := AppendFeatures(nil, p.Configuration, p.Resources)
+	if !slices.ContainsFunc(slices.Collect(slices.Chunk(w.Inputs, len(mostUsed))), func(row []float64) bool { return slices.Equal(row, mostUsed) }) {
+		t.Error("the configuration with most runs is left out")
 	}
 
 	bad := points(4)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 
+	"github.com/karasu-project/karasu/node/membership"
 	"github.com/karasu-project/karasu/node/p2p"
 	"github.com/karasu-project/karasu/node/share"
 )
@@ -92,6 +93,11 @@ func (h Home) ScopedTokensFile() string { return filepath.Join(h.ConfigDir, "api
 
 // InvitationsFile lists the invitations that this node has issued.
 func (h Home) InvitationsFile() string { return filepath.Join(h.ConfigDir, "invitations.json") }
+
+// AppointmentsFile remembers the circle's admins.
+func (h Home) AppointmentsFile() membership.AppointmentFile {
+	return membership.AppointmentFile(filepath.Join(h.DataDir, "circle-admins.json"))
+}
 
 // PrivateDir is the database of raw runs.
 func (h Home) PrivateDir() string { return filepath.Join(h.DataDir, "private") }

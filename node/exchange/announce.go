@@ -219,7 +219,8 @@ func (e *Exchange) speak(now time.Time) (bool, error) {
 		if !e.opts.Store.IsOwn(h.record.ID) || h.record.By() != e.opts.Self() {
 			continue
 		}
-		if alike(h.served, served) && now.Sub(h.record.Created) < announcedFor/2 {
+		recent := now.Sub(h.record.Created) < announcedFor/2 && !commons.DatedAhead(h.record.Created, now)
+		if recent && alike(h.served, served) {
 			return false, nil
 		}
 		return true, e.announceTopics(now, served)

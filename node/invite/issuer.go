@@ -193,6 +193,12 @@ func (s *Issuer) newToken(name string, expires int64, addresses []string) (strin
 	for _, id := range s.o.Circle.Founding {
 		m.Admins = append(m.Admins, []byte(id))
 	}
+	// They only matter if there are other admins than the founders, and they lengthen the token.
+	chain := s.o.Circle.Appointments()
+	appointed := func(id peer.ID) bool { return !slices.Contains(s.o.Circle.Founding, id) }
+	if len(chain) > 0 && slices.ContainsFunc(chain[0].Admins, appointed) {
+		m.Appointments = membership.EncodeAppointments(chain)
+	}
 	for _, text := range addresses {
 		a, err := ParseAddress(text)
 		if err != nil {

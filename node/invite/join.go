@@ -146,6 +146,11 @@ func (p *Plan) Join(ctx context.Context) error {
 	if _, err := p.call(ctx, false); err != nil {
 		return err
 	}
+	if len(p.token.appointments) > 0 {
+		if err := p.home.AppointmentsFile().Write(p.token.Circle, p.token.appointments); err != nil {
+			return err
+		}
+	}
 	return edit.Write()
 }
 

@@ -20,6 +20,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/node/membership"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -49,8 +50,9 @@ type Token struct {
 	// NeedsPSK reports that the circle has a pre-shared key.
 	NeedsPSK bool
 
-	key   crypto.PrivKey
-	guest peer.ID
+	key          crypto.PrivKey
+	guest        peer.ID
+	appointments []membership.Appointment
 }
 
 func seal(m *karasuv1.InvitationToken, issuer crypto.PrivKey) (string, error) {
@@ -100,6 +102,9 @@ func decode(m *karasuv1.InvitationToken) (t *Token, err error) {
 			return nil, err
 		}
 		t.Admins = append(t.Admins, id.String())
+	}
+	if t.appointments, err = membership.DecodeAppointments(m.GetAppointments()); err != nil {
+		return nil, err
 	}
 	for _, raw := range m.GetAddresses() {
 		a, err := ma.NewMultiaddrBytes(raw)

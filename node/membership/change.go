@@ -56,11 +56,7 @@ func (c *Circle) Change(ctx context.Context, change Change) (*commons.Membership
 	if c.Held() && !change.Remove {
 		return nil, ErrHeld
 	}
-	next := &commons.Membership{Circle: c.Name}
-	if s := c.state.Load(); s.list != nil {
-		next.Revision, next.Members = s.list.Revision, slices.Clone(s.list.Members)
-	}
-	next.Revision++
+	next := c.nextRevision()
 	if err := c.apply(next, change); err != nil {
 		return nil, err
 	}
@@ -68,6 +64,21 @@ func (c *Circle) Change(ctx context.Context, change Change) (*commons.Membership
 		return nil, err
 	}
 	return next, c.Update(ctx)
+}
+
+// nextRevision returns a copy of the list in force with the next revision. If all lists have
+// expired, it has only the admins that the founders or their successors appointed.
+func (c *Circle) nextRevision() *commons.Membership {
+	s := c.state.Load()
+	next := &commons.Membership{Circle: c.Name, Revision: s.chain.revision() + 1}
+	if s.list != nil {
+		next.Members = slices.Clone(s.list.Members)
+		return next
+	}
+	for _, id := range slices.Sorted(slices.Values(s.chain.admins(nil))) {
+		next.Members = append(next.Members, commons.Member{Organisation: id, Role: karasuv1.Role_ROLE_ADMIN, Admissions: 1})
+	}
+	return next
 }
 
 // apply makes the change in the list.
@@ -128,16 +139,28 @@ func (c *Circle) Renew(ctx context.Context) error {
 	if s.record == nil || !may {
 		return nil
 	}
-	half := s.record.Created.Add(s.record.NotAfter.Sub(s.record.Created) / 2)
-	if !s.amended && (c.Held() || c.Now().Before(half) || c.until().Sub(s.record.NotAfter) < 24*time.Hour) {
+	due := c.needsRenewal(s.chain[len(s.chain)-1])
+	// Another admin's renewal does not extend the founders' list, which releases up to 0.3.0 need.
+	if slices.Contains(c.Founding, c.Signer.Writer().Organisation) {
+		due = due || c.needsRenewal(s.chain[0])
+	}
+	if !s.amended && (c.Held() || !due) {
 		return nil
 	}
-	next := *s.list
-	next.Revision++
-	if err := c.sign(ctx, &next); err != nil {
+	if err := c.sign(ctx, c.nextRevision()); err != nil {
 		return err
 	}
 	return c.Update(ctx)
+}
+
+// needsRenewal reports that a list is past half of its life and a new one would live longer, or
+// that this organisation signed it while its clock was ahead, so that peers reject it.
+func (c *Circle) needsRenewal(a Appointment) bool {
+	if a.By == c.Signer.Writer().Organisation && commons.DatedAhead(a.Created, c.Now()) {
+		return true
+	}
+	half := a.Created.Add(a.NotAfter.Sub(a.Created) / 2)
+	return !c.Now().Before(half) && c.until().Sub(a.NotAfter) >= 24*time.Hour
 }
 
 func (c *Circle) today() time.Time { return dayOf(c.Now()) }

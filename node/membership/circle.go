@@ -75,7 +75,9 @@ type Options struct {
 	Named []peer.ID
 	// Trusted are organisations outside the circle whose records are accepted. They cannot connect.
 	Trusted []peer.ID
-	Signer  *commons.Signer
+	// AppointmentFile remembers who the admins are, for the time after the founders' lists expire.
+	AppointmentFile AppointmentFile
+	Signer          *commons.Signer
 	// Organisation is this one's display name.
 	Organisation string
 	Store        Store
@@ -102,6 +104,8 @@ type Circle struct {
 	known map[commons.ID]*decoded
 	// recalled are the removals found by [Circle.Recall].
 	recalled map[peer.ID]commons.Member
+	// remembered is the content of the AppointmentFile.
+	remembered chain
 }
 
 // decoded is what a record of the control topic holds: a list of this circle and its
@@ -118,6 +122,8 @@ type state struct {
 	list    *commons.Membership
 	record  *commons.Record
 	members map[peer.ID]commons.Member
+	// chain leads to list. Without a list, it holds the appointments of expired ones.
+	chain chain
 	// amended reports that list has removals that record lacks.
 	amended bool
 	// signed are the admins' lists as they were signed.
@@ -151,7 +157,11 @@ func New(o Options) (*Circle, error) {
 		o.Changed = func(context.Context) {}
 	}
 	o.Logger = o.Logger.With("component", "membership")
-	c := &Circle{Options: o, recalled: make(map[peer.ID]commons.Member)}
+	remembered, err := o.AppointmentFile.read(o.Name)
+	if err != nil {
+		return nil, err
+	}
+	c := &Circle{Options: o, recalled: make(map[peer.ID]commons.Member), remembered: remembered}
 	c.state.Store(&state{})
 	if _, err := c.update(); err != nil {
 		return nil, err
@@ -226,10 +236,11 @@ func (c *Circle) update() (changed bool, err error) {
 	for _, d := range valid {
 		next.hosts[d.Host] = append(next.hosts[d.Host], d.Organisation)
 	}
+	next.chain = expiredStart(c.Founding, c.remembered, lists, now)
 	next.choose(c.Founding, lists, c.recalled)
 	before := c.state.Swap(next)
 	// Each time: what was on its way into the store when the list came is there by now.
-	return !next.equal(before), c.drop(next)
+	return !next.equal(before), errors.Join(c.drop(next), c.remember(next.chain))
 }
 
 // read decodes the records that are new, and forgets those that count no more. Of lists of
@@ -268,37 +279,27 @@ func (c *Circle) read() error {
 
 // choose puts the list in force: of those that founding admins signed the highest, then
 // any higher one by an admin of the list so far, by at most maxLeap. So founding admins
-// have the last word, and all nodes that know the same lists agree.
+// have the last word, and all nodes that know the same lists agree. It continues s.chain.
 func (s *state) choose(founding []peer.ID, lists map[*commons.Membership]*commons.Record, recalled map[peer.ID]commons.Member) {
-	admins := slices.Clone(founding)
 	for {
-		var best *commons.Membership
-		for l, r := range lists {
-			if !slices.Contains(admins, r.Author) ||
-				s.list != nil && (l.Revision <= s.list.Revision || l.Revision-s.list.Revision > maxLeap) {
-				continue
-			}
-			if best == nil || l.Revision > best.Revision ||
-				l.Revision == best.Revision && slices.Compare(r.ID[:], lists[best].ID[:]) < 0 {
-				best = l
-			}
-		}
+		best := s.chain.nextList(founding, lists)
 		if best == nil {
 			break
 		}
 		s.list, s.record = best, lists[best]
-		admins = slices.Clone(founding)
-		for _, m := range best.Members {
-			if m.Role == karasuv1.Role_ROLE_ADMIN && m.Removed.IsZero() {
-				admins = append(admins, m.Organisation)
-			}
-		}
+		s.chain = append(s.chain, appointmentIn(best, s.record))
 	}
+	admins := s.chain.admins(founding)
 	s.members = make(map[peer.ID]commons.Member)
 	if s.list != nil {
 		s.mergeRemovals(admins, lists, recalled)
 		for _, m := range s.list.Members {
 			s.members[m.Organisation] = m
+		}
+	} else {
+		// A node that was away must accept the admins' next list.
+		for _, id := range admins {
+			s.members[id] = commons.Member{Organisation: id, Role: karasuv1.Role_ROLE_ADMIN}
 		}
 	}
 	for _, id := range founding {

@@ -40,6 +40,9 @@ type Publisher struct {
 	// Training has the training jobs that teach others; nil has none.
 	Training TrainingSource
 	Commons  Commons
+	// Held describes the stored records, including retractions, as [commons.DB.Held] does. If it
+	// is nil, a retraction with a wrong date is not signed again.
+	Held func(match func(model.Topic) bool) []commons.Held
 	// Publish stores own records in the commons and gossips them.
 	Publish func(ctx context.Context, records []*commons.Record) error
 	Now     func() time.Time

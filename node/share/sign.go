@@ -22,10 +22,29 @@ func (p *Publisher) Adopt(d *commons.Delegation) error {
 
 // outdated says whether a record is signed under an earlier delegation than its successor
 // would be. A rotation or a revocation may end the earlier one, which this host may not
-// have heard of.
+// have heard of. A record that was signed while the clock was ahead is outdated too.
 func (p *Publisher) outdated(r *commons.Record) bool {
+	if commons.DatedAhead(r.Created, p.Now()) {
+		return true
+	}
 	d := p.Signer.Delegation()
 	return d != nil && r.Delegation != nil && (r.Delegation.Epoch < d.Epoch || r.Delegation.NotBefore.Before(d.NotBefore))
+}
+
+// retractionsDatedAhead returns the slots of the retractions that were signed while the clock was
+// ahead. Peers reject those, and so keep using the records.
+func (p *Publisher) retractionsDatedAhead() map[slot]*commons.Record {
+	slots := make(map[slot]*commons.Record)
+	if p.Held == nil {
+		return slots
+	}
+	now, organisation := p.Now(), p.Signer.Writer().Organisation
+	for _, h := range p.Held(nil) {
+		if h.Own && h.Author == organisation && h.State == commons.Withdraws && commons.DatedAhead(h.Created, now) {
+			slots[slot{h.Topic, h.Key}] = nil
+		}
+	}
+	return slots
 }
 
 // old says whether a record is past half of its life, and a new one would live longer: a

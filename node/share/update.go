@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -95,6 +96,7 @@ func (p *Publisher) publishAll(ctx context.Context, in *input, list []producer, 
 	for i, producer := range list {
 		published[i] = producer.take(current)
 	}
+	maps.Copy(current, p.retractionsDatedAhead())
 	forbidden, err := p.retract(ctx, current, nil)
 	done, errs := Refreshed{Withdrawn: former + forbidden}, []error{formerErr, err}
 	var withheld []Withheld

@@ -161,3 +161,32 @@ func TestQuotaGoesToInformativeWorkloads(t *testing.T) {
 	h.now = h.now.AddDate(0, 0, 91)
 	h.expect("one flat workload is left to expire, to make room for the model", 7, 0)
 }
+
+func TestRecordsDatedAheadAreSignedAgain(t *testing.T) {
+	h := newHistory(t)
+	h.Held = h.db.Held
+	h.set("kept", 2, 4, 8)
+	h.set("deleted", 2, 4, 8)
+	h.expect("first records", 4, 0)
+
+	h.now = h.now.AddDate(0, 0, 100)
+	h.set("early", 2, 4, 8)
+	delete(h.jobs, "deleted")
+	if _, err := h.Update(t.Context(), h, share.Review); err != nil {
+		t.Fatal(err)
+	}
+	h.now = h.now.AddDate(0, 0, -100)
+	if _, err := h.Update(t.Context(), h, share.Review); err != nil {
+		t.Fatal(err)
+	}
+	states := map[commons.State]int{}
+	for _, held := range h.db.Held(nil) {
+		states[held.State]++
+		if held.Created.After(h.now) {
+			t.Errorf("%s is still dated %s", held.Kind, held.Created)
+		}
+	}
+	if states[commons.Counts] != 4 || states[commons.Withdraws] != 2 {
+		t.Errorf("records by state: %v, want 4 in use and 2 retractions", states)
+	}
+}

@@ -236,13 +236,16 @@ func validKey(s string) bool {
 // more than [MaxAhead] after now, [ErrExpired] where its not_after has passed.
 func (r *Record) CheckTime(now time.Time) error {
 	switch {
-	case r.Created.After(now.Add(MaxAhead)):
+	case DatedAhead(r.Created, now):
 		return fmt.Errorf("%w: created %s, now %s", ErrFuture, r.Created.Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	case now.After(r.NotAfter):
 		return fmt.Errorf("%w: on %s", ErrExpired, r.NotAfter.Format(time.RFC3339))
 	}
 	return nil
 }
+
+// DatedAhead reports whether nodes reject a record of that date because it lies in the future.
+func DatedAhead(created, now time.Time) bool { return created.After(now.Add(MaxAhead)) }
 
 // Wire returns the signed payload of the record, without its envelope.
 func (r *Record) Wire() *karasuv1.Record {

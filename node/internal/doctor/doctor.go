@@ -12,6 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/membership"
 	"github.com/karasu-project/karasu/node/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -60,6 +61,8 @@ type Daemon struct {
 	Credentials   []Credential
 	Network       *p2p.Network
 	Exchange      *exchange.Exchange
+	// Appointments lead to the circle's membership list.
+	Appointments []membership.Appointment
 	// OverQuota counts the records that the quota keeps from being published.
 	OverQuota int
 }
@@ -78,6 +81,7 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	}
 	c.watches(d.Watched)
 	c.credentials(d.Credentials)
+	c.membership(d.Appointments, time.Now())
 	c.network(d.Network.Diagnose(ctx), d.Config)
 	c.greylist(d.Exchange)
 	if d.OverQuota > 0 {

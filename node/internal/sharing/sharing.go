@@ -92,7 +92,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,
 		},
-		Commons: ownRecords{o.Commons}, Publish: o.Publish, Now: time.Now, Logger: o.Logger.With("component", "share"),
+		Commons: ownRecords{o.Commons}, Held: o.Commons.Held, Publish: o.Publish, Now: time.Now, Logger: o.Logger.With("component", "share"),
 	}
 	return s, nil
 }

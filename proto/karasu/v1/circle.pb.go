@@ -72,9 +72,12 @@ type ListMembersResponse struct {
 	SignedBy string          `protobuf:"bytes,5,opt,name=signed_by,json=signedBy,proto3" json:"signed_by,omitempty"`
 	Members  []*CircleMember `protobuf:"bytes,6,rep,name=members,proto3" json:"members,omitempty"`
 	// This daemon may change the list.
-	MayChange     bool `protobuf:"varint,7,opt,name=may_change,json=mayChange,proto3" json:"may_change,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MayChange bool `protobuf:"varint,7,opt,name=may_change,json=mayChange,proto3" json:"may_change,omitempty"`
+	// When the founders' latest list expires, in seconds since 1970 UTC; 0 is none. After that the
+	// remaining admins run the circle, and releases up to 0.3.0 are no longer members.
+	FoundersNotAfter int64 `protobuf:"varint,8,opt,name=founders_not_after,json=foundersNotAfter,proto3" json:"founders_not_after,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ListMembersResponse) Reset() {
@@ -154,6 +157,13 @@ func (x *ListMembersResponse) GetMayChange() bool {
 		return x.MayChange
 	}
 	return false
+}
+
+func (x *ListMembersResponse) GetFoundersNotAfter() int64 {
+	if x != nil {
+		return x.FoundersNotAfter
+	}
+	return 0
 }
 
 type CircleMember struct {
@@ -760,7 +770,7 @@ var File_karasu_v1_circle_proto protoreflect.FileDescriptor
 const file_karasu_v1_circle_proto_rawDesc = "" +
 	"\n" +
 	"\x16karasu/v1/circle.proto\x12\tkarasu.v1\x1a\x1ckarasu/v1/organisation.proto\"\x14\n" +
-	"\x12ListMembersRequest\"\xef\x01\n" +
+	"\x12ListMembersRequest\"\x9d\x02\n" +
 	"\x13ListMembersResponse\x12\x16\n" +
 	"\x06circle\x18\x01 \x01(\tR\x06circle\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x18\n" +
@@ -769,7 +779,8 @@ const file_karasu_v1_circle_proto_rawDesc = "" +
 	"\tsigned_by\x18\x05 \x01(\tR\bsignedBy\x121\n" +
 	"\amembers\x18\x06 \x03(\v2\x17.karasu.v1.CircleMemberR\amembers\x12\x1d\n" +
 	"\n" +
-	"may_change\x18\a \x01(\bR\tmayChange\"\xa2\x02\n" +
+	"may_change\x18\a \x01(\bR\tmayChange\x12,\n" +
+	"\x12founders_not_after\x18\b \x01(\x03R\x10foundersNotAfter\"\xa2\x02\n" +
 	"\fCircleMember\x12'\n" +
 	"\x0forganisation_id\x18\x01 \x01(\tR\x0eorganisationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12#\n" +

@@ -509,7 +509,9 @@ type InvitationToken struct {
 	Expires int64  `protobuf:"varint,7,opt,name=expires,proto3" json:"expires,omitempty"`
 	Name    string `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
 	// The circle has a pre-shared key, which the token does not contain.
-	NeedsPsk      bool `protobuf:"varint,9,opt,name=needs_psk,json=needsPsk,proto3" json:"needs_psk,omitempty"`
+	NeedsPsk bool `protobuf:"varint,9,opt,name=needs_psk,json=needsPsk,proto3" json:"needs_psk,omitempty"`
+	// The admins that each list from a founder's to the latest names, since those lists may have expired.
+	Appointments  []*Appointment `protobuf:"bytes,10,rep,name=appointments,proto3" json:"appointments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -607,6 +609,92 @@ func (x *InvitationToken) GetNeedsPsk() bool {
 	return false
 }
 
+func (x *InvitationToken) GetAppointments() []*Appointment {
+	if x != nil {
+		return x.Appointments
+	}
+	return nil
+}
+
+// Appointment is the part of a membership list that outlasts it.
+type Appointment struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Organisation ids of the signer and of the admins.
+	By       []byte   `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
+	Admins   [][]byte `protobuf:"bytes,2,rep,name=admins,proto3" json:"admins,omitempty"`
+	Revision uint64   `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
+	// Unix seconds.
+	Created       int64 `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`
+	NotAfter      int64 `protobuf:"varint,5,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Appointment) Reset() {
+	*x = Appointment{}
+	mi := &file_karasu_v1_invitation_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Appointment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Appointment) ProtoMessage() {}
+
+func (x *Appointment) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_invitation_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Appointment.ProtoReflect.Descriptor instead.
+func (*Appointment) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_invitation_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Appointment) GetBy() []byte {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *Appointment) GetAdmins() [][]byte {
+	if x != nil {
+		return x.Admins
+	}
+	return nil
+}
+
+func (x *Appointment) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Appointment) GetCreated() int64 {
+	if x != nil {
+		return x.Created
+	}
+	return 0
+}
+
+func (x *Appointment) GetNotAfter() int64 {
+	if x != nil {
+		return x.NotAfter
+	}
+	return 0
+}
+
 // JoinRequest is the whole content of a /karasu/join/1 stream, at most 16 KiB.
 type JoinRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -624,7 +712,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_karasu_v1_invitation_proto_msgTypes[10]
+	mi := &file_karasu_v1_invitation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -636,7 +724,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_invitation_proto_msgTypes[10]
+	mi := &file_karasu_v1_invitation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -649,7 +737,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_invitation_proto_rawDescGZIP(), []int{10}
+	return file_karasu_v1_invitation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *JoinRequest) GetCheck() bool {
@@ -695,7 +783,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_karasu_v1_invitation_proto_msgTypes[11]
+	mi := &file_karasu_v1_invitation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +795,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_invitation_proto_msgTypes[11]
+	mi := &file_karasu_v1_invitation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +808,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_invitation_proto_rawDescGZIP(), []int{11}
+	return file_karasu_v1_invitation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *JoinResponse) GetRejection() string {
@@ -784,7 +872,7 @@ const file_karasu_v1_invitation_proto_rawDesc = "" +
 	"\x18RevokeInvitationResponse\x127\n" +
 	"\vinvitations\x18\x01 \x03(\v2\x15.karasu.v1.InvitationR\vinvitations\"\x14\n" +
 	"\x12ApplyCircleRequest\"\x15\n" +
-	"\x13ApplyCircleResponse\"\xf7\x01\n" +
+	"\x13ApplyCircleResponse\"\xb3\x02\n" +
 	"\x0fInvitationToken\x12\x16\n" +
 	"\x06circle\x18\x01 \x01(\tR\x06circle\x12\x16\n" +
 	"\x06admins\x18\x02 \x03(\fR\x06admins\x12\x16\n" +
@@ -795,7 +883,15 @@ const file_karasu_v1_invitation_proto_rawDesc = "" +
 	"\x04seed\x18\x06 \x01(\fR\x04seed\x12\x18\n" +
 	"\aexpires\x18\a \x01(\x03R\aexpires\x12\x12\n" +
 	"\x04name\x18\b \x01(\tR\x04name\x12\x1b\n" +
-	"\tneeds_psk\x18\t \x01(\bR\bneedsPsk\"u\n" +
+	"\tneeds_psk\x18\t \x01(\bR\bneedsPsk\x12:\n" +
+	"\fappointments\x18\n" +
+	" \x03(\v2\x16.karasu.v1.AppointmentR\fappointments\"\x88\x01\n" +
+	"\vAppointment\x12\x0e\n" +
+	"\x02by\x18\x01 \x01(\fR\x02by\x12\x16\n" +
+	"\x06admins\x18\x02 \x03(\fR\x06admins\x12\x1a\n" +
+	"\brevision\x18\x03 \x01(\x04R\brevision\x12\x18\n" +
+	"\acreated\x18\x04 \x01(\x03R\acreated\x12\x1b\n" +
+	"\tnot_after\x18\x05 \x01(\x03R\bnotAfter\"u\n" +
 	"\vJoinRequest\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\bR\x05check\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\fR\x04host\x12\x1c\n" +
@@ -826,7 +922,7 @@ func file_karasu_v1_invitation_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_invitation_proto_rawDescData
 }
 
-var file_karasu_v1_invitation_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_karasu_v1_invitation_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_karasu_v1_invitation_proto_goTypes = []any{
 	(*Invitation)(nil),               // 0: karasu.v1.Invitation
 	(*CreateInvitationRequest)(nil),  // 1: karasu.v1.CreateInvitationRequest
@@ -838,29 +934,31 @@ var file_karasu_v1_invitation_proto_goTypes = []any{
 	(*ApplyCircleRequest)(nil),       // 7: karasu.v1.ApplyCircleRequest
 	(*ApplyCircleResponse)(nil),      // 8: karasu.v1.ApplyCircleResponse
 	(*InvitationToken)(nil),          // 9: karasu.v1.InvitationToken
-	(*JoinRequest)(nil),              // 10: karasu.v1.JoinRequest
-	(*JoinResponse)(nil),             // 11: karasu.v1.JoinResponse
-	(Role)(0),                        // 12: karasu.v1.Role
+	(*Appointment)(nil),              // 10: karasu.v1.Appointment
+	(*JoinRequest)(nil),              // 11: karasu.v1.JoinRequest
+	(*JoinResponse)(nil),             // 12: karasu.v1.JoinResponse
+	(Role)(0),                        // 13: karasu.v1.Role
 }
 var file_karasu_v1_invitation_proto_depIdxs = []int32{
-	12, // 0: karasu.v1.Invitation.role:type_name -> karasu.v1.Role
-	12, // 1: karasu.v1.CreateInvitationRequest.role:type_name -> karasu.v1.Role
+	13, // 0: karasu.v1.Invitation.role:type_name -> karasu.v1.Role
+	13, // 1: karasu.v1.CreateInvitationRequest.role:type_name -> karasu.v1.Role
 	0,  // 2: karasu.v1.CreateInvitationResponse.invitation:type_name -> karasu.v1.Invitation
 	0,  // 3: karasu.v1.ListInvitationsResponse.invitations:type_name -> karasu.v1.Invitation
 	0,  // 4: karasu.v1.RevokeInvitationResponse.invitations:type_name -> karasu.v1.Invitation
-	1,  // 5: karasu.v1.InvitationService.CreateInvitation:input_type -> karasu.v1.CreateInvitationRequest
-	3,  // 6: karasu.v1.InvitationService.ListInvitations:input_type -> karasu.v1.ListInvitationsRequest
-	5,  // 7: karasu.v1.InvitationService.RevokeInvitation:input_type -> karasu.v1.RevokeInvitationRequest
-	7,  // 8: karasu.v1.InvitationService.ApplyCircle:input_type -> karasu.v1.ApplyCircleRequest
-	2,  // 9: karasu.v1.InvitationService.CreateInvitation:output_type -> karasu.v1.CreateInvitationResponse
-	4,  // 10: karasu.v1.InvitationService.ListInvitations:output_type -> karasu.v1.ListInvitationsResponse
-	6,  // 11: karasu.v1.InvitationService.RevokeInvitation:output_type -> karasu.v1.RevokeInvitationResponse
-	8,  // 12: karasu.v1.InvitationService.ApplyCircle:output_type -> karasu.v1.ApplyCircleResponse
-	9,  // [9:13] is the sub-list for method output_type
-	5,  // [5:9] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	10, // 5: karasu.v1.InvitationToken.appointments:type_name -> karasu.v1.Appointment
+	1,  // 6: karasu.v1.InvitationService.CreateInvitation:input_type -> karasu.v1.CreateInvitationRequest
+	3,  // 7: karasu.v1.InvitationService.ListInvitations:input_type -> karasu.v1.ListInvitationsRequest
+	5,  // 8: karasu.v1.InvitationService.RevokeInvitation:input_type -> karasu.v1.RevokeInvitationRequest
+	7,  // 9: karasu.v1.InvitationService.ApplyCircle:input_type -> karasu.v1.ApplyCircleRequest
+	2,  // 10: karasu.v1.InvitationService.CreateInvitation:output_type -> karasu.v1.CreateInvitationResponse
+	4,  // 11: karasu.v1.InvitationService.ListInvitations:output_type -> karasu.v1.ListInvitationsResponse
+	6,  // 12: karasu.v1.InvitationService.RevokeInvitation:output_type -> karasu.v1.RevokeInvitationResponse
+	8,  // 13: karasu.v1.InvitationService.ApplyCircle:output_type -> karasu.v1.ApplyCircleResponse
+	10, // [10:14] is the sub-list for method output_type
+	6,  // [6:10] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_invitation_proto_init() }
@@ -875,7 +973,7 @@ func file_karasu_v1_invitation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_invitation_proto_rawDesc), len(file_karasu_v1_invitation_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/membership"
@@ -53,7 +55,9 @@ func (c membersListCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintln(w, "The network is open: config.toml names no [circle].")
 			return
 		}
-		if m.GetRevision() == 0 {
+		if m.GetRevision() == 0 && m.GetFoundersNotAfter() > 0 {
+			fmt.Fprintf(w, "Circle %s. The membership list has expired: only the admins are members.\n", report.Clean(m.GetCircle()))
+		} else if m.GetRevision() == 0 {
 			fmt.Fprintf(w, "Circle %s. No membership list yet: only the founding admins are members.\n", report.Clean(m.GetCircle()))
 		} else {
 			fmt.Fprintf(w, "Circle %s, membership revision %d of %s, valid until %s.\n", report.Clean(m.GetCircle()), m.GetRevision(), report.Day(m.GetCreated()), report.Day(m.GetNotAfter()))
@@ -61,6 +65,7 @@ func (c membersListCmd) Run(a *cmdutil.App) error {
 		if until := m.GetNotAfter(); until > 0 && until-a.Now().Unix() < 30*24*3600 {
 			fmt.Fprintln(w, "The membership list expires soon; an admin's daemon must be running to renew it.")
 		}
+		printSuccession(w, m, a.Now())
 		t := report.NewTable("ORGANISATION", "ROLE", ">HOSTS", ">CONNECTED", ">RECORDS", "STATE", "ID")
 		for _, x := range m.GetMembers() {
 			t.Add(report.Dash(x.GetName()), roleText(x.GetRole()), report.Number(uint32(len(x.GetHosts()))), report.Number(x.GetConnected()), report.Number(x.GetRecords()),
@@ -68,6 +73,17 @@ func (c membersListCmd) Run(a *cmdutil.App) error {
 		}
 		t.Print(w, "The circle has no members.")
 	})
+}
+
+// printSuccession gives the expiry of the founders' list, if the list in force outlives it.
+func printSuccession(w *bytes.Buffer, m *karasuv1.ListMembersResponse, now time.Time) {
+	switch until := m.GetFoundersNotAfter(); {
+	case until == 0 || until >= m.GetNotAfter():
+	case until < now.Unix():
+		fmt.Fprintf(w, "The founders' list expired on %s; the remaining admins run the circle.\n", report.Day(until))
+	default:
+		fmt.Fprintf(w, "The founders' list expires on %s. Unless a founder renews it, members on 0.3.0 or earlier drop out then.\n", report.Day(until))
+	}
 }
 
 func memberState(m *karasuv1.CircleMember) string {
@@ -85,7 +101,7 @@ func memberState(m *karasuv1.CircleMember) string {
 }
 
 type membersAddCmd struct {
-	Organisation string `arg:"" help:"Id of the organisation, or the delegation file of its first host." placeholder:"ID|DELEGATION"`
+	Organisation string `arg:"" help:"Id of the organisation, the delegation file of its first host, or a member's name." placeholder:"ID|DELEGATION"`
 	Name         string `help:"Set its display name." placeholder:"NAME"`
 	Role         role   `help:"Set the role: member, hub (connections to it are kept open) or admin. Default: unchanged, or member." placeholder:"ROLE"`
 	cmdutil.JSONFlag
@@ -99,7 +115,8 @@ announce that host. The member must configure the circle itself; karasu invite a
 Examples:
 
   karasu members add 12D3KooW... --name globex
-  karasu members add globex-delegation.json --name globex --role hub`
+  karasu members add globex-delegation.json --name globex --role hub
+  karasu members add globex --role admin`
 }
 
 // Run adds a member.
@@ -111,7 +128,9 @@ func (c membersAddCmd) Run(a *cmdutil.App) error {
 			return err
 		}
 		request.OrganisationId = grant.Delegation.Organisation.String()
-	} else if err := checkOrganisationID(c.Organisation); err != nil {
+	} else if request.OrganisationId, err = memberID(a, c.Organisation); errors.As(err, new(*cmdutil.UsageError)) {
+		return checkOrganisationID(c.Organisation) // a new member has no name here yet
+	} else if err != nil {
 		return err
 	}
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ChangeMembers, request)

@@ -67,7 +67,7 @@ func printReview(w *bytes.Buffer, m *karasuv1.ResumeSharingResponse) {
 	} else {
 		fmt.Fprintln(w, "Not synchronised with peers: removals and retractions made after the backup may be missing below.")
 	}
-	var recipients, removed []string
+	var recipients, removed, unheard []string
 	if m.GetMembers().GetCircle() == "" {
 		recipients = []string{"any peer that may connect (this home is in no circle)"}
 	}
@@ -76,12 +76,19 @@ func printReview(w *bytes.Buffer, m *karasuv1.ResumeSharingResponse) {
 			removed = append(removed, name)
 		} else if !x.GetSelf() {
 			recipients = append(recipients, name)
+			if x.GetConnected() == 0 || m.GetSynchronisedPeers() == 0 {
+				unheard = append(unheard, name)
+			}
 		}
 	}
 	list := func(label string, names []string) {
 		fmt.Fprintf(w, "%-18s%s\n", label, report.Clean(cmp.Or(strings.Join(names, ", "), "none")))
 	}
 	list("recipients", recipients)
+	if len(unheard) > 0 {
+		list("not heard from", unheard)
+		fmt.Fprintln(w, "  These members may know of later removals; a removed member does not learn of its own.")
+	}
 	list("removed members", removed)
 	list("jobs to publish", m.GetJobs())
 	list("retracted jobs", m.GetRetracted().GetJobs())
