@@ -3,11 +3,18 @@ package node
 import (
 	"github.com/karasu-project/karasu/node/analyze"
 	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/internal/browse"
 	"github.com/karasu-project/karasu/node/internal/definition"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/transfer"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
+
+// commonsService implements CommonsService.
+type commonsService struct {
+	transfer.Service
+	browse.Topics
+}
 
 // mountServices adds the services beside KarasuService to the API, one [api.Server.Mount] each.
 func (a *App) mountServices() {
@@ -17,7 +24,7 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewAnalyzeServiceHandler(analyses, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active}
-	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(files, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, browse.Topics{Commons: a.commons, Signer: a.signer}}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(maintenance{a}, a.server.HandlerOptions()))

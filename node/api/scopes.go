@@ -70,6 +70,7 @@ var procedureScopes = map[string][]Scope{
 	rpc.KarasuServiceListAuditProcedure:           {ScopeRead},
 	rpc.KarasuServiceListRecordsProcedure:         {ScopeRead},
 	rpc.KarasuServiceGetRecordProcedure:           {ScopeRead},
+	rpc.CommonsServiceDescribeTopicProcedure:      {ScopeRead},
 	rpc.AnalyzeServiceAnalyzeFleetProcedure:       {ScopeRead},
 	rpc.AnalyzeServiceAnalyzeJobProcedure:         {ScopeRead},
 	rpc.ApprovalServicePreviewApprovalProcedure:   {ScopeRead},

@@ -29,6 +29,7 @@ func TestBrowser(t *testing.T) {
 	peer := d.addPeer(t)
 	b.run("job", d.testJob)
 	b.run("peers", func(t *testing.T, b *browser) { d.testPeers(t, b, peer) })
+	b.run("topic", d.testTopic)
 	b.run("audit", d.testAudit)
 	b.run("tuning", d.testTuning)
 	b.run("training", d.testTraining)

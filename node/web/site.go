@@ -36,6 +36,7 @@ type site struct {
 	families      karasuv1connect.FamilyServiceClient
 	approval      karasuv1connect.ApprovalServiceClient
 	publication   karasuv1connect.PublicationServiceClient
+	commons       karasuv1connect.CommonsServiceClient
 }
 
 func newSite(daemons []Daemon, index int) *site {
@@ -48,6 +49,7 @@ func newSite(daemons []Daemon, index int) *site {
 		families:    client.Service(d.Conn, karasuv1connect.NewFamilyServiceClient),
 		approval:    client.Service(d.Conn, karasuv1connect.NewApprovalServiceClient),
 		publication: client.Service(d.Conn, karasuv1connect.NewPublicationServiceClient),
+		commons:     client.Service(d.Conn, karasuv1connect.NewCommonsServiceClient),
 	}
 	for i, other := range daemons {
 		s.organisations = append(s.organisations, choice{other.Name, fmt.Sprintf("../%d/", i), i == index})
@@ -63,6 +65,7 @@ func (s *site) routes() http.Handler {
 	mux.Handle("GET /training", s.show("training", s.trainingJobs))
 	mux.Handle("GET /training-job", s.show("training", s.trainingJob))
 	mux.Handle("GET /network", s.show("network", s.network))
+	mux.Handle("GET /topic", s.show("network", s.topic))
 	mux.Handle("GET /sharing", s.show("sharing", s.sharing))
 	mux.Handle("GET /shared-job", s.show("sharing", s.sharedJob))
 	mux.Handle("POST /shared-job", s.change("sharing", s.updateSharing))

@@ -58,7 +58,9 @@ func (o *Overview) count() *karasuv1.CommunityOverview {
 	for _, s := range o.Commons.Served() {
 		topics = append(topics, &karasuv1.CommunityTopic{Name: s.Topic.String(), Organisations: uint32(s.Organisations), Records: uint32(s.Records)})
 	}
-	slices.SortStableFunc(topics, func(a, b *karasuv1.CommunityTopic) int { return cmp.Compare(b.GetOrganisations(), a.GetOrganisations()) })
+	slices.SortStableFunc(topics, func(a, b *karasuv1.CommunityTopic) int {
+		return cmp.Compare(b.GetOrganisations(), a.GetOrganisations())
+	})
 	return &karasuv1.CommunityOverview{
 		Organisations: first(organisations, maxOverviewOrganisations), TotalOrganisations: uint32(len(organisations)),
 		Topics: first(topics, commons.MaxServed), TotalTopics: uint32(len(topics)),

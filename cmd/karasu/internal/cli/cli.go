@@ -81,7 +81,7 @@ type cli struct {
 	Audit   share.AuditCmd    `cmd:"" help:"List sent records and their first recipients."`
 	Records share.RecordsCmd  `cmd:"" help:"List, show, export or import records."`
 	Peers   network.PeersCmd  `cmd:"" help:"List known peers."`
-	Topics  network.TopicsCmd `cmd:"" help:"List topics and their record counts."`
+	Topics  network.TopicsCmd `cmd:"" help:"List topics, or browse what is known about one."`
 	Invite  org.InviteCmd     `cmd:"" help:"Found a circle (private network) or invite a member."`
 	Join    org.JoinCmd       `cmd:"" help:"Join a community by its name, or a circle with an invitation."`
 	Members org.MembersCmd    `cmd:"" help:"Manage the members of a circle."`

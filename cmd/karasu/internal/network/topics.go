@@ -11,12 +11,17 @@ import (
 
 // TopicsCmd is the command karasu topics.
 type TopicsCmd struct {
+	List topicsListCmd `cmd:"" default:"withargs" help:"List topics and their record counts (the default)."`
+	Show topicsShowCmd `cmd:"" help:"Show who contributes to a topic or an algorithm, how it scales and where it fails."`
+}
+
+type topicsListCmd struct {
 	All bool `help:"Include topics that peers announce and this node has no records of."`
 	cmdutil.JSONFlag
 }
 
 // Help implements kong's interface for examples.
-func (TopicsCmd) Help() string {
+func (topicsListCmd) Help() string {
 	return `With --all, NODES counts the nodes that announce a topic, and MAX RECORDS is the highest
 count that one of them claims. Topics matching network.subscribe are fetched automatically.
 
@@ -28,7 +33,7 @@ Examples:
 }
 
 // Run lists topics.
-func (c TopicsCmd) Run(a *cmdutil.App) error {
+func (c topicsListCmd) Run(a *cmdutil.App) error {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{All: c.All})
 	if err != nil {
 		return err
@@ -48,7 +53,7 @@ func (c TopicsCmd) Run(a *cmdutil.App) error {
 }
 
 // table is of what the network knows.
-func (TopicsCmd) table(w *bytes.Buffer, topics []*karasuv1.Topic) {
+func (topicsListCmd) table(w *bytes.Buffer, topics []*karasuv1.Topic) {
 	const few = 3 // names a line
 	t := report.NewTable("TOPIC", ">NODES", ">MAX RECORDS", ">STORED", "SUBSCRIBED", "ANNOUNCED BY")
 	for _, x := range topics {

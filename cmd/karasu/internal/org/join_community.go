@@ -107,7 +107,7 @@ func (j *communityJoin) canRead() bool {
 // becoming a reader, and cannot resolve a name.
 func (j *communityJoin) checkDaemon() error {
 	service := client.Service(j.conn, karasuv1connect.NewCommonsServiceClient)
-	_, err := service.ImportRecords(j.app.Ctx, connect.NewRequest(&karasuv1.ImportRecordsRequest{}))
+	_, err := service.DescribeTopic(j.app.Ctx, connect.NewRequest(&karasuv1.DescribeTopicRequest{})) // an empty request reads nothing
 	if connect.CodeOf(err) == connect.CodeUnimplemented {
 		return errors.New("the running daemon is of an earlier release; restart it before joining")
 	}

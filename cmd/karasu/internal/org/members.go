@@ -55,11 +55,12 @@ func (c membersListCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintln(w, "The network is open: config.toml names no [circle].")
 			return
 		}
-		if m.GetRevision() == 0 && m.GetFoundersNotAfter() > 0 {
+		switch {
+		case m.GetRevision() == 0 && m.GetFoundersNotAfter() > 0:
 			fmt.Fprintf(w, "Circle %s. The membership list has expired: only the admins are members.\n", report.Clean(m.GetCircle()))
-		} else if m.GetRevision() == 0 {
+		case m.GetRevision() == 0:
 			fmt.Fprintf(w, "Circle %s. No membership list yet: only the founding admins are members.\n", report.Clean(m.GetCircle()))
-		} else {
+		default:
 			fmt.Fprintf(w, "Circle %s, membership revision %d of %s, valid until %s.\n", report.Clean(m.GetCircle()), m.GetRevision(), report.Day(m.GetCreated()), report.Day(m.GetNotAfter()))
 		}
 		if until := m.GetNotAfter(); until > 0 && until-a.Now().Unix() < 30*24*3600 {

@@ -32,8 +32,9 @@ var (
 )
 
 const (
-	// MaxBytes and MaxRecords are twice the quota of one organisation, whose records a file holds.
-	MaxBytes   = 64 << 20
+	// MaxBytes is twice the quota of one organisation, whose records a file holds.
+	MaxBytes = 64 << 20
+	// MaxRecords is twice that quota's number of records.
 	MaxRecords = 16384
 
 	// A file begins with the line "karasu-records 1".

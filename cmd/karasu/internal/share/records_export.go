@@ -112,6 +112,7 @@ func (c recordsExportCmd) checkTarget(a *cmdutil.App) error {
 // replaceFile replaces a file in one step, so that a web server never serves half of it. The file
 // holds only published records, so the umask decides its mode.
 func replaceFile(path string, write func(io.Writer) error) error {
+	//nolint:gosec // a web server has to read it
 	f, err := os.OpenFile(filepath.Join(filepath.Dir(path), ".karasu-export-"+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		return err

@@ -1,0 +1,110 @@
+package network
+
+import (
+	"bytes"
+	"fmt"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+)
+
+type topicsShowCmd struct {
+	Topic string `arg:"" help:"A topic, a pattern such as aws-emr/*/*, or an algorithm."`
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (topicsShowCmd) Help() string {
+	return `Summarises the stored records, including your own, and subscribes to nothing. The figures are
+the organisations' own claims. karasu ui draws the curves on one chart.
+
+Examples:
+
+  karasu topics show aws-emr/spark/kmeans
+  karasu topics show kmeans --json`
+}
+
+// Run describes the matching topics.
+func (c topicsShowCmd) Run(a *cmdutil.App) error {
+	service, err := cmdutil.Service(a, karasuv1connect.NewCommonsServiceClient)
+	if err != nil {
+		return err
+	}
+	res, err := service.DescribeTopic(a.Ctx, connect.NewRequest(&karasuv1.DescribeTopicRequest{Topic: c.Topic}))
+	if err != nil {
+		return err
+	}
+	m := res.Msg
+	return c.Show(a, m, func(w *bytes.Buffer) {
+		if m.GetOrganisations() == 0 {
+			fmt.Fprintf(w, "No summary or support model of %s is stored. karasu topics --all lists the known topics.\n", m.GetPattern())
+			return
+		}
+		fmt.Fprintf(w, "%s: %s from %s.\n", report.Listed(m.GetTopics()), report.Counted(m.GetWorkloads(), "workload"), report.Counted(m.GetOrganisations(), "organisation"))
+		printContributors(w, m)
+		printCurves(w, m)
+		printMachineTypes(w, m)
+		printFailures(w, m)
+	})
+}
+
+func printOmitted(w *bytes.Buffer, shown int, total uint32) {
+	if uint32(shown) < total {
+		fmt.Fprintf(w, "The first %d of %s are shown.\n", shown, report.Number(total))
+	}
+}
+
+func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
+	t := report.NewTable("ORGANISATION", ">WORKLOADS", ">MODEL ONLY", ">RUNS", "ID")
+	for _, c := range m.GetContributors() {
+		id := c.GetOrganisationId()
+		if c.GetOwn() {
+			id = "this organisation"
+		}
+		t.Add(report.TableName(report.Dash(c.GetOrganisation())), report.Number(c.GetWorkloads()), report.Number(c.GetModelOnlyWorkloads()), report.Number(c.GetRuns()), id)
+	}
+	t.Print(w, "")
+	printOmitted(w, len(m.GetContributors()), m.GetOrganisations())
+}
+
+func printCurves(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
+	fmt.Fprintln(w, "\nScaling, from each workload's smallest size to its largest:")
+	t := report.NewTable("ORGANISATION", "WORKLOAD", "MACHINE TYPE", ">INPUT", ">NODES", ">SPEED-UP", ">OF LINEAR")
+	for _, c := range m.GetCurves() {
+		smallest, largest := c.GetPoints()[0], c.GetPoints()[len(c.GetPoints())-1]
+		speedUp, input := 1/largest.GetRelativeRuntime(), report.Unknown
+		if c.GetInputBytes() > 0 {
+			input = report.Size(c.GetInputBytes())
+		}
+		t.Add(report.TableName(report.Dash(c.GetOrganisation())), report.Short(c.GetWorkload()), report.TableName(c.GetMachineType()), input,
+			fmt.Sprintf("%d to %d", smallest.GetNodes(), largest.GetNodes()), report.Times(speedUp), report.Percent(speedUp*smallest.GetVcpus()/largest.GetVcpus()))
+	}
+	t.Print(w, "No workload has run at two sizes of one machine type.")
+	printOmitted(w, len(m.GetCurves()), m.GetTotalCurves())
+}
+
+func printMachineTypes(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
+	fmt.Fprintln(w, "\nMachine types, relative to the mean of those that the same workloads used, at equal total vCPUs:")
+	t := report.NewTable("MACHINE TYPE", ">VCPUS", ">GIB", ">RUNTIME", ">WORKLOADS", ">ORGANISATIONS")
+	for _, x := range m.GetMachineTypes() {
+		t.Add(report.TableName(x.GetMachineType()), fmt.Sprintf("%g", x.GetVcpus()), fmt.Sprintf("%g", x.GetMemoryGib()), report.Times(x.GetRelativeRuntime()),
+			report.Number(x.GetWorkloads()), report.Number(x.GetOrganisations()))
+	}
+	t.Print(w, "No workload has run on two machine types at comparable sizes.")
+	printOmitted(w, len(m.GetMachineTypes()), m.GetTotalMachineTypes())
+}
+
+func printFailures(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
+	fmt.Fprintln(w, "\nWhere runs failed:")
+	t := report.NewTable("MACHINE TYPE", ">NODES", ">TOTAL GIB", ">FAILED", ">TIMED OUT", ">RUNS", ">ORGANISATIONS")
+	for _, f := range m.GetFailures() {
+		t.Add(report.TableName(f.GetMachineType()), report.Number(f.GetNodes()), fmt.Sprintf("%.0f", f.GetMemoryGib()), report.Number(f.GetFailed()),
+			report.Number(f.GetTimedOut()), report.Number(f.GetRuns()), report.Number(f.GetOrganisations()))
+	}
+	t.Print(w, "No failure or timeout is published.")
+	printOmitted(w, len(m.GetFailures()), m.GetTotalFailures())
+}
