@@ -13,12 +13,12 @@ import (
 type TopicsCmd struct {
 	List topicsListCmd `cmd:"" default:"withargs" help:"List topics and their record counts (the default)."`
 	Show topicsShowCmd `cmd:"" help:"Show who contributes to a topic or an algorithm, how it scales and where it fails."`
-}
 
-type topicsListCmd struct {
 	All bool `help:"Include topics that peers announce and this node has no records of."`
 	cmdutil.JSONFlag
 }
+
+type topicsListCmd struct{}
 
 // Help implements kong's interface for examples.
 func (topicsListCmd) Help() string {
@@ -33,12 +33,12 @@ Examples:
 }
 
 // Run lists topics.
-func (c topicsListCmd) Run(a *cmdutil.App) error {
+func (topicsListCmd) Run(a *cmdutil.App, c *TopicsCmd) error {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{All: c.All})
 	if err != nil {
 		return err
 	}
-	return c.Show(a, res, func(w *bytes.Buffer) {
+	return c.JSONFlag.Show(a, res, func(w *bytes.Buffer) {
 		if c.All {
 			c.table(w, res.GetTopics())
 			return
@@ -53,7 +53,7 @@ func (c topicsListCmd) Run(a *cmdutil.App) error {
 }
 
 // table is of what the network knows.
-func (topicsListCmd) table(w *bytes.Buffer, topics []*karasuv1.Topic) {
+func (TopicsCmd) table(w *bytes.Buffer, topics []*karasuv1.Topic) {
 	const few = 3 // names a line
 	t := report.NewTable("TOPIC", ">NODES", ">MAX RECORDS", ">STORED", "SUBSCRIBED", "ANNOUNCED BY")
 	for _, x := range topics {

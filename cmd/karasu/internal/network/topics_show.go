@@ -14,7 +14,6 @@ import (
 
 type topicsShowCmd struct {
 	Topic string `arg:"" help:"A topic, a pattern such as aws-emr/*/*, or an algorithm."`
-	cmdutil.JSONFlag
 }
 
 // Help implements kong's interface for examples.
@@ -29,7 +28,10 @@ Examples:
 }
 
 // Run describes the matching topics.
-func (c topicsShowCmd) Run(a *cmdutil.App) error {
+func (c topicsShowCmd) Run(a *cmdutil.App, flags *TopicsCmd) error {
+	if flags.All {
+		return cmdutil.Usagef("--all is for listing topics; topics show describes the stored records")
+	}
 	service, err := cmdutil.Service(a, karasuv1connect.NewCommonsServiceClient)
 	if err != nil {
 		return err
@@ -39,7 +41,7 @@ func (c topicsShowCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	m := res.Msg
-	return c.Show(a, m, func(w *bytes.Buffer) {
+	return flags.JSONFlag.Show(a, m, func(w *bytes.Buffer) {
 		if m.GetOrganisations() == 0 {
 			fmt.Fprintf(w, "No summary or support model of %s is stored. karasu topics --all lists the known topics.\n", m.GetPattern())
 			return
