@@ -11,6 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 
+	"github.com/karasu-project/karasu/node/membership"
 	"github.com/karasu-project/karasu/node/p2p"
 	"github.com/karasu-project/karasu/node/share"
 )
@@ -93,6 +94,11 @@ func (h Home) ScopedTokensFile() string { return filepath.Join(h.ConfigDir, "api
 // InvitationsFile lists the invitations that this node has issued.
 func (h Home) InvitationsFile() string { return filepath.Join(h.ConfigDir, "invitations.json") }
 
+// AppointmentsFile remembers the circle's admins.
+func (h Home) AppointmentsFile() membership.AppointmentFile {
+	return membership.AppointmentFile(filepath.Join(h.DataDir, "circle-admins.json"))
+}
+
 // PrivateDir is the database of raw runs.
 func (h Home) PrivateDir() string { return filepath.Join(h.DataDir, "private") }
 
@@ -101,6 +107,9 @@ func (h Home) CommonsDir() string { return filepath.Join(h.DataDir, "commons") }
 
 // PeersFile lists the peers that were reached last.
 func (h Home) PeersFile() string { return filepath.Join(h.DataDir, "peers.json") }
+
+// Hubs remembers the hubs of the communities that were joined by name.
+func (h Home) Hubs() p2p.HubFile { return p2p.HubFile(filepath.Join(h.DataDir, "hubs.json")) }
 
 // HoldFile exists from a restore until the operator resumes sharing. It is not backed up.
 func (h Home) HoldFile() string { return filepath.Join(h.DataDir, "RESTORED") }

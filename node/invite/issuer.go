@@ -193,6 +193,12 @@ func (s *Issuer) newToken(name string, expires int64, addresses []string) (strin
 	for _, id := range s.o.Circle.Founding {
 		m.Admins = append(m.Admins, []byte(id))
 	}
+	// They only matter if there are other admins than the founders, and they lengthen the token.
+	chain := s.o.Circle.Appointments()
+	appointed := func(id peer.ID) bool { return !slices.Contains(s.o.Circle.Founding, id) }
+	if len(chain) > 0 && slices.ContainsFunc(chain[0].Admins, appointed) {
+		m.Appointments = membership.EncodeAppointments(chain)
+	}
 	for _, text := range addresses {
 		a, err := ParseAddress(text)
 		if err != nil {
@@ -201,7 +207,7 @@ func (s *Issuer) newToken(name string, expires int64, addresses []string) (strin
 		m.Addresses = append(m.Addresses, a.Bytes())
 	}
 	if len(addresses) == 0 {
-		for _, a := range advertised(s.o.Network.Host().Addrs()) {
+		for _, a := range Advertised(s.o.Network.Host().Addrs()) {
 			m.Addresses = append(m.Addresses, a.Bytes())
 		}
 	}
@@ -267,6 +273,9 @@ func (s *Issuer) ApplyCircle(context.Context, *connect.Request[karasuv1.ApplyCir
 	next := s.o.Config
 	next.Circle, next.Workloads, next.Naming = file.Circle, file.Workloads, file.Naming
 	next.Catalog, next.Cost = file.Catalog, file.Cost
+	if file.Share.PublishesNothing() { // a reader must not wait
+		next.Share = file.Share
+	}
 	n := &next.Network
 	n.Role, n.Bootstrap, n.Relays, n.Allow = file.Network.Role, file.Network.Bootstrap, file.Network.Relays, file.Network.Allow
 	network, err := s.o.Home.P2P(next)

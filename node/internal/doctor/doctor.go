@@ -12,6 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/membership"
 	"github.com/karasu-project/karasu/node/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -53,11 +54,15 @@ type Daemon struct {
 	// ConfigChanged reports that config.toml differs from Config.
 	ConfigChanged bool
 	// Held reports that sharing is on hold after a restore.
-	Held        bool
-	Watched     []*karasuv1.WatchedFolder
-	Credentials []Credential
-	Network     *p2p.Network
-	Exchange    *exchange.Exchange
+	Held bool
+	// HeldByUpgrade are the jobs that await approval since an upgrade.
+	HeldByUpgrade []string
+	Watched       []*karasuv1.WatchedFolder
+	Credentials   []Credential
+	Network       *p2p.Network
+	Exchange      *exchange.Exchange
+	// Appointments lead to the circle's membership list.
+	Appointments []membership.Appointment
 	// OverQuota counts the records that the quota keeps from being published.
 	OverQuota int
 }
@@ -71,8 +76,12 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	if d.Held {
 		c.warn("sharing", "review and end the hold with: karasu share resume", "on hold after a restore; no records are sent")
 	}
+	if len(d.HeldByUpgrade) > 0 {
+		c.warn("upgrade", "review them with: karasu share approve", "added runs or labels to jobs that are now withheld: %s", some(d.HeldByUpgrade))
+	}
 	c.watches(d.Watched)
 	c.credentials(d.Credentials)
+	c.membership(d.Appointments, time.Now())
 	c.network(d.Network.Diagnose(ctx), d.Config)
 	c.greylist(d.Exchange)
 	if d.OverQuota > 0 {

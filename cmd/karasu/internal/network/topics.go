@@ -11,12 +11,17 @@ import (
 
 // TopicsCmd is the command karasu topics.
 type TopicsCmd struct {
+	List topicsListCmd `cmd:"" default:"withargs" help:"List topics and their record counts (the default)."`
+	Show topicsShowCmd `cmd:"" help:"Show who contributes to a topic or an algorithm, how it scales and where it fails."`
+
 	All bool `help:"Include topics that peers announce and this node has no records of."`
 	cmdutil.JSONFlag
 }
 
+type topicsListCmd struct{}
+
 // Help implements kong's interface for examples.
-func (TopicsCmd) Help() string {
+func (topicsListCmd) Help() string {
 	return `With --all, NODES counts the nodes that announce a topic, and MAX RECORDS is the highest
 count that one of them claims. Topics matching network.subscribe are fetched automatically.
 
@@ -28,12 +33,12 @@ Examples:
 }
 
 // Run lists topics.
-func (c TopicsCmd) Run(a *cmdutil.App) error {
+func (topicsListCmd) Run(a *cmdutil.App, c *TopicsCmd) error {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{All: c.All})
 	if err != nil {
 		return err
 	}
-	return c.Show(a, res, func(w *bytes.Buffer) {
+	return c.JSONFlag.Show(a, res, func(w *bytes.Buffer) {
 		if c.All {
 			c.table(w, res.GetTopics())
 			return
