@@ -60,7 +60,7 @@ func (p *Plan) env() string {
 func (p *Plan) emr() (object, error) {
 	properties, err := p.clusterProperties("aws-emr")
 	out := object{}
-	if c := p.configuration; p.onNodes {
+	if c := p.configuration; p.onNodes && !p.keepsLimits {
 		out["Instances"] = object{"InstanceGroups": []object{{"InstanceRole": "CORE", "InstanceType": c.GetMachineType(), "InstanceCount": c.GetScaleOut()}}}
 	}
 	if len(properties) > 0 {
@@ -71,6 +71,9 @@ func (p *Plan) emr() (object, error) {
 
 // databricks returns part of a job's new_cluster. Databricks runs one executor per worker.
 func (p *Plan) databricks() (object, error) {
+	if p.keepsLimits {
+		return object{}, nil
+	}
 	c := p.configuration
 	out := object{"num_workers": c.GetScaleOut()}
 	if p.analysis.GetDynamicAllocation() && c.GetScaleOut() > 1 {
@@ -93,7 +96,7 @@ func (p *Plan) dataproc() (object, error) {
 		return nil, err
 	}
 	config, prefixed := object{}, object{}
-	if c := p.configuration; p.onNodes {
+	if c := p.configuration; p.onNodes && !p.keepsLimits {
 		if int(c.GetScaleOut()) < sizing.MinWorkers("gcp-dataproc", model.Configuration{}) {
 			return nil, errors.New("one worker is recommended, but Dataproc needs at least two; list the allowed sizes with --scale-outs")
 		}

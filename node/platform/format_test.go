@@ -62,3 +62,24 @@ func TestFormats(t *testing.T) {
 		t.Error(err, diff)
 	}
 }
+
+func TestKeepingLeavesAnAutoscalersLimits(t *testing.T) {
+	peak := &karasuv1.Configuration{MachineType: "m5.2xlarge", ScaleOut: 8}
+	for _, action := range []string{"keep", "none", "add-memory"} {
+		r := &karasuv1.RecommendResponse{Predictions: []*karasuv1.Prediction{{Configuration: peak}}, Analysis: &karasuv1.JobAnalysis{
+			MachineType: peak.GetMachineType(), ScaleOut: 8, DynamicAllocation: true, Advice: &karasuv1.SizingAdvice{
+				Action: action, Proposed: &karasuv1.ScalingPoint{MachineType: peak.GetMachineType(), ScaleOut: 8, Executors: 8},
+				SizeSettings: Allocation{Cluster: model.Cluster{DynamicAllocation: true}}.Resize(8),
+			},
+		}}
+		p, err := NewPlan(r, catalog.Builtin())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, format := range []string{"spark-conf", "emr", "databricks", "spark-operator"} {
+			if text, err := p.Format(format); err != nil || strings.Contains(text, " 8") || strings.Contains(text, "=8") {
+				t.Errorf("%s, %s: %s %v", action, format, text, err)
+			}
+		}
+	}
+}

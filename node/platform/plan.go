@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -27,6 +28,9 @@ type Plan struct {
 	analysis *karasuv1.JobAnalysis
 	// onNodes is false if the configuration counts executors.
 	onNodes bool
+	// keepsLimits is true if the job autoscales and its size is not to change. The configuration
+	// is then the peak of its runs, which must not become its maximum.
+	keepsLimits bool
 }
 
 // NewPlan takes the first configuration of a recommendation.
@@ -40,7 +44,24 @@ func NewPlan(r *karasuv1.RecommendResponse, machines *catalog.Catalog) (*Plan, e
 	if to := r.GetAnalysis().GetAdvice().GetProposed(); to.GetMachineType() == c.GetMachineType() && to.GetScaleOut() == c.GetScaleOut() {
 		p.analysis = r.GetAnalysis()
 	}
+	p.keepsLimits = p.analysis.GetDynamicAllocation() && !ResizesJob(p.analysis)
+	if p.keepsLimits {
+		p.Notes = append(p.Notes, "the job autoscales, and its limits stay as they are")
+	}
 	return p, nil
+}
+
+// ResizesJob reports whether advice changes the number of workers, or the machine type of nodes.
+func ResizesJob(j *karasuv1.JobAnalysis) bool {
+	switch j.GetAdvice().GetAction() {
+	case report.ActionKeep, report.ActionNone:
+		return false
+	case report.ActionAddMemory, report.ActionReduceMemory:
+		to := j.GetAdvice().GetProposed()
+		_, executors := model.ParseExecutorShape(to.GetMachineType())
+		return to.GetScaleOut() != j.GetScaleOut() || !executors && to.GetMachineType() != j.GetMachineType()
+	}
+	return true
 }
 
 // RequiredMachineType returns the job's present machine type if the recommendation is for another
@@ -58,7 +79,11 @@ func RequiredMachineType(format string, r *karasuv1.RecommendResponse) string {
 // advised returns the Spark properties that follow from the job's logs, if it has any.
 func (p *Plan) advised() map[string]string {
 	out, advice := map[string]string{}, p.analysis.GetAdvice()
-	for _, s := range slices.Concat(advice.GetSizeSettings(), advice.GetSettings()) {
+	settings := advice.GetSettings()
+	if !p.keepsLimits {
+		settings = slices.Concat(advice.GetSizeSettings(), settings)
+	}
+	for _, s := range settings {
 		out[s.GetKey()] = s.GetValue()
 	}
 	if out[KeyTotalCores] != "" { // the properties may be applied under another cluster manager
@@ -70,7 +95,7 @@ func (p *Plan) advised() map[string]string {
 // properties returns the advised properties, or else derives them from the configuration.
 func (p *Plan) properties() (map[string]string, error) {
 	out, n := p.advised(), int(p.configuration.GetScaleOut())
-	if len(out) > 0 {
+	if len(out) > 0 || p.keepsLimits {
 		return out, nil
 	}
 	m, err := p.machine(p.machines.Clouds()...)

@@ -21,6 +21,9 @@ const (
 	KeyInitialExecutors = "spark.dynamicAllocation.initialExecutors"
 )
 
+// MaxDefinitionBytes is the size of the largest cluster or job definition that is resized.
+const MaxDefinitionBytes = 1 << 20
+
 // Allocation is how a Spark application currently asks for executors.
 type Allocation struct {
 	Cluster model.Cluster

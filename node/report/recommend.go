@@ -66,12 +66,28 @@ func printRanking(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv
 	fmt.Fprintf(w, "\nBased on %s.\n", Clean(strings.TrimSuffix(r.GetBasis(), ".")))
 }
 
+// KeepsCurrent reports whether a recommendation is to leave the job as it is.
+func KeepsCurrent(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) bool {
+	if r.GetAnalysis() != nil {
+		return !ProposesChange(r.GetAnalysis())
+	}
+	now := cmp.Or(r.GetCurrent(), r.GetLatest())
+	if len(r.GetPredictions()) == 0 || now == nil || r.GetNoEvidence() || r.GetJobModel() == nil || !likelyEnough(r, now) {
+		return false
+	}
+	first, objective := r.GetPredictions()[0], Primary(settings.GetObjective())
+	before, after := predictedValue(now, objective), predictedValue(first, objective)
+	return before != nil && after != nil && (*after >= *before || !likelyEnough(r, first))
+}
+
+func likelyEnough(r *karasuv1.RecommendResponse, p *karasuv1.Prediction) bool {
+	return p.ProbabilityOfMeetingTarget == nil || p.GetProbabilityOfMeetingTarget() >= r.GetConfidence()
+}
+
 func recommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) string {
 	first, now := r.GetPredictions()[0], cmp.Or(r.GetCurrent(), r.GetLatest())
 	name := Configuration(first.GetConfiguration())
-	likely := func(p *karasuv1.Prediction) bool {
-		return p.ProbabilityOfMeetingTarget == nil || p.GetProbabilityOfMeetingTarget() >= r.GetConfidence()
-	}
+	likely := func(p *karasuv1.Prediction) bool { return likelyEnough(r, p) }
 	switch {
 	case r.GetNoEvidence():
 		return "No evidence yet of what this job needs. Start with " + name + " (trial), import that run and ask again."
@@ -94,7 +110,7 @@ func recommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.Recom
 		return fmt.Sprintf("Use %s: %s is only %s likely to meet the %s.", name, current, Chance(now.GetProbabilityOfMeetingTarget()), LimitsOf(settings))
 	case before == nil || after == nil:
 		return "Use " + name + "."
-	case *after >= *before || !likely(first):
+	case KeepsCurrent(settings, r):
 		return "Keep " + current + "."
 	}
 	text := fmt.Sprintf("Use %s to save about %s per run (%s).", name, Objective(objective, *before-*after), Percent(1 - *after / *before))

@@ -1,7 +1,9 @@
 package definition
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
@@ -15,9 +17,19 @@ func (l *layout) replication(root value) (n int) {
 	return n
 }
 
+var deployMode = regexp.MustCompile(`(?i)--deploy-mode|spark\.submit\.deployMode|--master|spark\.master`)
+
+// inClusterMode reports whether a driver runs on one of the workers.
+func inClusterMode(root value) bool {
+	return slices.ContainsFunc(root.mentions(deployMode), func(v value) bool { return v.text == "cluster" || v.text == "yarn-cluster" })
+}
+
 // emr reads a RunJobFlow request.
 func (l *layout) emr(root value) {
-	l.infrastructure = "aws-emr"
+	l.infrastructure, l.release = "aws-emr", root.get("ReleaseLabel").text
+	if inClusterMode(root) {
+		l.minimum = 2 // the driver may leave no capacity for an executor on its node
+	}
 	instances, minimum := root.get("Instances"), map[string]int{"CORE": l.replication(root)}
 	if count := instances.get("InstanceCount"); count.exists() { // includes the primary node
 		l.add(group{minimum: minimum["CORE"], extra: 1}, count)
@@ -62,7 +74,7 @@ func (l *layout) emrFleet(fleet value, minimum int) {
 		g.weight = weight
 		l.machine(c.get("InstanceType"))
 	}
-	l.fixedType = true
+	l.keepType("a fleet chooses it")
 	l.add(g, fleet.get("TargetSpotCapacity"))
 	l.add(g, fleet.get("TargetOnDemandCapacity"))
 }
@@ -84,6 +96,7 @@ func (l *layout) databricks(root value) {
 		l.keep("a cluster policy may reject another size")
 	}
 	if c.get("instance_pool_id").exists() {
+		l.keepType("a pool sets it")
 		return
 	}
 	for _, name := range []string{"aws-databricks", "azure-databricks", "gcp-databricks"} {
@@ -92,12 +105,16 @@ func (l *layout) databricks(root value) {
 		}
 	}
 	l.machine(c.get("node_type_id"))
-	l.fixedType = l.fixedType || !c.get("driver_node_type_id").exists() // the driver would change too
+	if !c.get("driver_node_type_id").exists() {
+		l.keepType("the driver would change too, unless driver_node_type_id is set")
+	}
 }
 
 // dataproc reads a Cluster, ClusterConfig, WorkflowTemplate or Batch.
 func (l *layout) dataproc(root value) {
-	if root.get("runtimeConfig").exists() {
+	root = first(root.get("batch"), root)
+	isBatch := func(v value) bool { return strings.HasSuffix(canonical(v.key), "batch") } // such as pysparkBatch
+	if root.get("runtimeConfig").exists() || slices.ContainsFunc(root.children, isBatch) {
 		l.dataprocBatch(root)
 		return
 	}

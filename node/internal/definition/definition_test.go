@@ -66,6 +66,64 @@ var cases = []struct{ name, format, present, to, reason, text string }{
 	{"other executors", "glue", "9 exec-8c-32g", "4 exec-4c-16g", "cores and memory are never edited", `{"WorkerType": "G.2X", "NumberOfWorkers": 10}`},
 	{"other format", "emr", "0", "4", "not a request of this platform's API", `{"WorkerType": "G.2X", "NumberOfWorkers": 10}`},
 	{"anchor", "spark-operator", "8 exec-8c-11g", "4", "anchor", application + "spec:\n  executor: {instances: &n 8, cores: *n, memory: 10g}\n"},
+
+	{"capital boolean", "spark-operator", "16 exec-1c-11g", "4", "", executors("2") + "  dynamicAllocation: {enabled: True, maxExecutors: <16|4>}\n"},
+	{"YAML 1.1 boolean", "spark-operator", "16 exec-1c-11g", "4", "", executors("2") + "  dynamicAllocation: {enabled: yes, maxExecutors: <16|4>}\n"},
+	{"templated boolean", "spark-operator", "0", "4", "neither true nor false", executors("2") + "  sparkConf: {spark.dynamicAllocation.enabled: $DYNAMIC}\n"},
+	{"other documents", "spark-operator", "16 exec-1c-11g", "4", "", "kind: Claim\n---\n" + executors("<16|4>") + "---\nkind: Service\n"},
+	{"unrelated repeated key", "spark-operator", "16 exec-1c-11g", "4", "", executors("<16|4>") + "  sparkConf: {a: 1, a: 2}\n"},
+	{"repeated count", "spark-operator", "0", "4", "repetition near line 4", executors("16") + "  executor: {instances: 16, memory: 10g}\n"},
+	{"repeated role", "emr", "0", "2", "repeated key", `{"Instances": {"InstanceGroups": [{"InstanceRole": "CORE", "InstanceRole": "MASTER", "InstanceType": "m5.xlarge", "InstanceCount": 4}]}}`},
+	{"default memory", "spark-operator", "8 exec-1c-1.5g", "4", "", application + "spec:\n  executor: {instances: <8|4>}\n"},
+	{"templated type", "databricks", "16", "4", "", "new_cluster:\n  node_type_id: ${var.type}\n  num_workers: <16|4>\n"},
+	{"custom type", "dataproc", "8", "4", "", `{"workerConfig": {"numInstances": <8|4>, "machineTypeUri": "custom-6-23040"}}`},
+	{"custom and other type", "dataproc", "0", "4", "different machine types", `{"workerConfig": {"numInstances": 8, "machineTypeUri": "custom-6-23040"},
+		"secondaryWorkerConfig": {"numInstances": 2, "machineTypeUri": "n2-standard-4"}}`},
+	{"dynamic by default", "emr-serverless", "0", "4", "on by default", `{"jobDriver": {"sparkSubmit": {"sparkSubmitParameters": "--conf spark.executor.instances=16"}}}`},
+	{"batch without properties", "dataproc", "0", "4", "on by default", `{"pyspark_batch": {"main_python_file_uri": "a.py"}}`},
+	{"only cores missing", "spark-conf", "0", "4", "a plain value for spark.executor.cores", `{"spark.master": "yarn", "spark.executor.instances": 8, "spark.executor.memory": "4g"}`},
+	{"memory-optimised Glue", "glue", "9 exec-4c-32g", "4", "", `{"WorkerType": "R.1X", "NumberOfWorkers": <10|5>}`},
+
+	{"step's executors", "emr", "4 m5.xlarge", "10", "", emrStep("<4|10>", `"--num-executors", "<8|20>", "--conf", "spark.dynamicAllocation.minExecutors=<2|5>"`)},
+	{"executors in a script", "emr", "4 m5.xlarge", "2", "", emrStep("<4|2>", `"-c", "spark-submit --num-executors=<7|3> a.py"`)},
+	{"no limit", "emr", "4 m5.xlarge", "2", "", emrStep("<4|2>", `"--conf", "spark.dynamicAllocation.maxExecutors=10000"`)},
+	{"templated executors", "emr", "4 m5.xlarge", "10", "--num-executors must change", emrStep("4", `"--num-executors", "$N"`)},
+	{"escaped executors", "emr", "4 m5.xlarge", "10", "escaped", emrStep("4", `"spark-submit --num-executors 4 \"a.py\""`)},
+	{"program's own count", "emr", "4 m5.xlarge", "10", "num_workers repeats", emrStep("4", `"a.py", "--num_workers", "4"`)},
+	{"cluster's executors", "dataproc", "8 n2-standard-4", "4", "", `{"workerConfig": {"numInstances": <8|4>, "machineTypeUri": "n2-standard-4"},
+		"softwareConfig": {"properties": {"spark:spark.executor.instances": "<16|8>"}}}`},
+	{"total cores", "databricks", "8 m5d.xlarge", "12", "spark.cores.max must change", `{"num_workers": 8, "node_type_id": "m5d.xlarge", "spark_conf": {"spark.cores.max": "32"}}`},
+	{"gang", "spark-operator", "16 exec-1c-11g", "4", "", executors("<16|4>") +
+		`  driver: {annotations: {yunikorn.apache.org/task-groups: '[{"minMember": 1}, {"minMember": <16|4>}]'}}`},
+	{"gang in another document", "spark-operator", "16 exec-1c-11g", "4", "", executors("<16|4>") + "---\nkind: PodGroup\nspec: {minMember: <17|5>}\n"},
+	{"gang of another size", "spark-operator", "16 exec-1c-11g", "4", "minMember must change", executors("16") + "---\nspec: {minMember: 9}\n"},
+	{"gang's resources", "spark-operator", "16 exec-1c-11g", "4", "total resources", executors("16") + "  batchSchedulerOptions: {resources: {cpu: 17}}\n"},
+	{"cluster mode", "emr", "4 m5.xlarge", "1", "allow 2", emrStep("<4|2>", `"--deploy-mode", "cluster"`)},
+
+	{"known settings", "emr", "4 m5.xlarge", "4 m6i.xlarge", "", `{"ReleaseLabel": "emr-6.6.0", "Tags": [{"Key": "a"}], ` + strings.Replace(coreGroup, "m5", "<m5|m6i>", 1) + `,
+		"Steps": [{"HadoopJarStep": {"Args": ["spark-submit", "--class", "A", "--conf", "spark.sql.ansi.enabled=true", "a.jar", "--day", "1"]}}]}`},
+	{"early release", "emr", "4 m5.xlarge", "4 m6i.xlarge", "release", `{"ReleaseLabel": "emr-6.5.0", ` + coreGroup + `}`},
+	{"no release has it", "emr", "4 m6g.xlarge", "4 m9g.xlarge", "release", `{` + strings.Replace(coreGroup, "m5", "m6g", 1) + `}`},
+	{"unknown setting", "emr", "4 m5.xlarge", "4 r5.xlarge", "InventedNextYear on line 1", `{"InventedNextYear": 1, ` + coreGroup + `}`},
+	{"bootstrap script", "emr", "4 m5.xlarge", "4 r5.xlarge", "BootstrapActions", `{"BootstrapActions": [{"Name": "a"}], ` + coreGroup + `}`},
+	{"unknown option", "emr", "4 m5.xlarge", "4 r5.xlarge", "Args", emrStep("4", `"--properties-file", "a.conf", "a.py"`)},
+	{"program's threads", "emr", "4 m5.xlarge", "4 r5.xlarge", "Args", emrStep("4", `"a.py", "--threads", "3"`)},
+	{"task cores", "databricks", "4 m5d.2xlarge", "8 m5d.xlarge", "spark.task.cpus", databricksWith("m5d.2xlarge", `"spark_conf": {"spark.task.cpus": "8"}`)},
+	{"Python's memory", "databricks", "4 m5d.2xlarge", "8 m5d.xlarge", "pyspark.memory", databricksWith("m5d.2xlarge", `"spark_conf": {"spark.executor.pyspark.memory": "20g"}`)},
+	{"fallback types", "databricks", "4 m5d.2xlarge", "8 r5d.xlarge", "flexibility", databricksWith("m5d.2xlarge", `"worker_node_type_flexibility": {"alternate_node_type_ids": ["m5ad.2xlarge"]}`)},
+	{"local disk without its letter", "databricks", "4 Standard_E8as_v4", "4 Standard_E8s_v5", "same local disks", databricksWith("Standard_E8as_v4", `"spark_version": "15.4"`)},
+}
+
+func executors(instances string) string {
+	return application + "spec:\n  executor: {instances: " + instances + ", memory: 10g}\n"
+}
+
+func emrStep(workers, arguments string) string {
+	return `{` + strings.Replace(coreGroup, "4", workers, 1) + `, "Steps": [{"HadoopJarStep": {"Args": ["spark-submit", ` + arguments + `]}}]}`
+}
+
+func databricksWith(machineType, setting string) string {
+	return fmt.Sprintf(`{"num_workers": 4, "node_type_id": %q, "driver_node_type_id": %[1]q, %s}`, machineType, setting)
 }
 
 func resize(format, text, to string) (*karasuv1.ResizeDefinitionResponse, error) {
@@ -95,10 +153,13 @@ func TestResize(t *testing.T) {
 }
 
 func TestOnlyTheSizeChanges(t *testing.T) {
-	counts := regexp.MustCompile(`((?:InstanceCount|Target\w+Capacity|MaximumCapacityUnits|(?:num|max)_workers|[iI]nstances|NumberOfWorkers|maxExecutors|cores\.max)[":= ]+)\d+`)
+	counts := regexp.MustCompile(`((?:InstanceCount|Target\w+Capacity|MaximumCapacityUnits|(?:num|max)_workers|[iI]nstances|NumberOfWorkers|(?:min|max)Executors|cores\.max|minMember|num-executors)[\\":=,\s-]+)\d+`)
 	rapid.Check(t, func(t *rapid.T) {
 		c := rapid.SampledFrom(cases).Draw(t, "case")
 		var doc map[string]any
+		if strings.Contains(c.name, "repeated") || strings.Contains(c.name, "document") {
+			t.Skip("a map cannot hold it")
+		}
 		if err := yaml.Unmarshal([]byte(marker.ReplaceAllString(c.text, "$1")), &doc); err != nil {
 			t.Fatal(err)
 		}
@@ -120,6 +181,7 @@ func TestOnlyTheSizeChanges(t *testing.T) {
 
 // checkRoundTrip checks that the result has the applied size, and that the present one changes nothing.
 func checkRoundTrip(t rapid.TB, format, text string, got *karasuv1.ResizeDefinitionResponse) {
+	checkEdits(t, text, got)
 	if got.GetApplied() == nil {
 		if got.GetDefinition() != text || got.GetReason() == "" {
 			t.Fatalf("rejected, but changed or without a reason: %v", got)
@@ -141,7 +203,7 @@ func TestLeadingEmptyDocument(t *testing.T) {
 }
 
 func TestErrorsQuoteNothing(t *testing.T) {
-	for _, text := range []string{"", "secret", `{"a": secret}`, `{"a": 1} secret`, `{"secret": 1, "secret": 2}`, "a: *secret", "secret: 1\nsecret: 2", "---\n---\n", "a: 1\n---\n---\nb: secret", "a: 1\n---\nb: [secret", "a: &secret [*secret]"} {
+	for _, text := range []string{"", "secret", `{"a": secret}`, `{"a": 1} secret`, "a: *secret", "---\n---\n", "a: 1\n---\n---\nb: secret", "a: 1\n---\nb: [secret", "a: &secret [*secret]"} {
 		if _, err := resize("emr", text, "2"); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%q: %v", text, err)
 		}

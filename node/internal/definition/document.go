@@ -11,6 +11,8 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/karasu-project/karasu/node/platform"
 )
 
 const byteOrderMark = "\ufeff"
@@ -22,15 +24,31 @@ type value struct {
 	// offset is where text stands in the source, in bytes. It is 0 if text cannot be replaced
 	// there, because it is escaped, folded or shared through an anchor.
 	offset int
+	// start is where the value's token begins, for messages.
+	start int
 }
 
 func (v value) exists() bool { return v.text != "" || len(v.children) > 0 }
 
+// canonical returns the same spelling for a key in camel case and in snake case.
+func canonical(key string) string { return strings.ToLower(strings.ReplaceAll(key, "_", "")) }
+
+// boolean reads a boolean as YAML 1.1 does, which Kubernetes and PyYAML follow.
+func (v value) boolean() (on, ok bool) {
+	switch strings.ToLower(strings.TrimSpace(v.text)) {
+	case "true", "yes", "y", "on":
+		return true, true
+	case "false", "no", "n", "off":
+		return false, true
+	}
+	return false, false
+}
+
 // get follows a path of keys, each in camel case or snake case.
 func (v value) get(path ...string) value {
 	for _, key := range path {
-		key = strings.ReplaceAll(key, "_", "")
-		i := slices.IndexFunc(v.children, func(c value) bool { return strings.EqualFold(strings.ReplaceAll(c.key, "_", ""), key) })
+		key = canonical(key)
+		i := slices.IndexFunc(v.children, func(c value) bool { return canonical(c.key) == key })
 		if i < 0 {
 			return value{key: path[len(path)-1]}
 		}
@@ -49,6 +67,26 @@ func (v value) find(key string) (out []value) {
 	}
 	return out
 }
+
+// pathTo returns the keys and indexes that lead to the scalar at an offset.
+func (v value) pathTo(offset int) (path string, found bool) {
+	if v.offset > 0 && v.offset <= offset && offset < v.offset+len(v.text) {
+		return "", true
+	}
+	for i, c := range v.children {
+		rest, found := c.pathTo(offset)
+		if found && c.key == "" {
+			return fmt.Sprintf("[%d]%s", i, rest), true
+		}
+		if found {
+			return "." + c.key + rest, true
+		}
+	}
+	return "", false
+}
+
+// lineAt returns the number of the line that holds an offset.
+func lineAt(source string, offset int) int { return 1 + strings.Count(source[:offset], "\n") }
 
 // part returns the bytes from start to end of a string.
 func (v value) part(start, end int) value {
@@ -72,31 +110,32 @@ func locate(source string, start int, text string) int {
 
 var errorLine = regexp.MustCompile(`line \d+`)
 
-// parse reads a document. Its errors do not repeat the parsers', which quote the source.
-func parse(source string) (value, error) {
+// parse reads the documents of a source, of which there is at least one. Its errors do not repeat
+// the parsers', which quote the source.
+func parse(source string) ([]value, error) {
 	body := strings.TrimPrefix(source, byteOrderMark)
 	if strings.HasPrefix(strings.TrimSpace(body), "{") {
-		d := jsontext.NewDecoder(strings.NewReader(strings.Repeat(" ", len(source)-len(body)) + body))
+		d := jsontext.NewDecoder(strings.NewReader(strings.Repeat(" ", len(source)-len(body))+body), jsontext.AllowDuplicateNames(true))
 		v, err := readJSON(d, source)
 		if end := d.InputOffset(); err != nil || strings.TrimSpace(source[end:]) != "" {
-			return v, fmt.Errorf("has invalid JSON or a repeated key near line %d", 1+strings.Count(source[:end], "\n"))
+			return nil, fmt.Errorf("has invalid JSON near line %d", lineAt(source, int(end)))
 		}
-		return v, nil
+		return []value{v}, nil
 	}
 	var roots []*yaml.Node
-	for d := yaml.NewDecoder(strings.NewReader(body)); len(roots) < 2; {
+	for d := yaml.NewDecoder(strings.NewReader(body)); ; {
 		var doc yaml.Node
 		if err := d.Decode(&doc); errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			return value{}, fmt.Errorf("has invalid YAML near %s", cmp.Or(errorLine.FindString(err.Error()), "its start"))
+			return nil, fmt.Errorf("has invalid YAML near %s", cmp.Or(errorLine.FindString(err.Error()), "its start"))
 		}
 		if root := doc.Content[0]; root.Tag != "!!null" { // templates leave empty documents behind
 			roots = append(roots, root)
 		}
 	}
-	if len(roots) != 1 || roots[0].Kind != yaml.MappingNode {
-		return value{}, errors.New("must be a single JSON or YAML object")
+	if len(roots) == 0 || slices.ContainsFunc(roots, func(n *yaml.Node) bool { return n.Kind != yaml.MappingNode }) {
+		return nil, errors.New("must be a JSON or YAML object")
 	}
 	r := yamlReader{source: source, offsets: [][]int{nil}}
 	for i, c := range body {
@@ -106,19 +145,23 @@ func parse(source string) (value, error) {
 			r.offsets = append(r.offsets, nil)
 		}
 	}
-	v := r.read(roots[0], false)
-	return v, r.err
+	documents := make([]value, len(roots))
+	for i, root := range roots {
+		documents[i] = r.read(root, false)
+	}
+	return documents, r.err
 }
 
 func readJSON(d *jsontext.Decoder, source string) (v value, err error) {
 	start := len(source) - len(strings.TrimLeft(source[d.InputOffset():], " \t\r\n:,"))
+	v.start = start
 	token, err := d.ReadToken()
 	kind := token.Kind()
 	if err != nil || kind == 'n' {
 		return v, err
 	}
 	if kind != '{' && kind != '[' {
-		return value{text: token.String(), offset: locate(source, start, token.String())}, nil
+		return value{text: token.String(), offset: locate(source, start, token.String()), start: start}, nil
 	}
 	for d.PeekKind() != '}' && d.PeekKind() != ']' {
 		var key, child value
@@ -150,14 +193,18 @@ type yamlReader struct {
 
 func (r *yamlReader) read(n *yaml.Node, shared bool) (v value) {
 	n = cmp.Or(n.Alias, n)
-	if r.nodes, r.bytes = r.nodes+1, r.bytes+len(n.Value); r.nodes > maxYAMLNodes || r.bytes > maxBytes {
+	if r.nodes, r.bytes = r.nodes+1, r.bytes+len(n.Value); r.nodes > maxYAMLNodes || r.bytes > platform.MaxDefinitionBytes {
 		r.err = fmt.Errorf("expands to more than %d values or 1 MiB", maxYAMLNodes)
 		return v
 	}
 	shared = shared || n.Anchor != ""
+	located := n.Line <= len(r.offsets) && n.Column <= len(r.offsets[n.Line-1])
+	if located {
+		v.start = r.offsets[n.Line-1][n.Column-1]
+	}
 	if n.Value != "" && n.Tag != "!!null" {
-		if v.text = n.Value; !shared && n.Line <= len(r.offsets) && n.Column <= len(r.offsets[n.Line-1]) {
-			v.offset = locate(r.source, r.offsets[n.Line-1][n.Column-1], n.Value)
+		if v.text = n.Value; !shared && located {
+			v.offset = locate(r.source, v.start, n.Value)
 		}
 	}
 	var merged []value
@@ -165,9 +212,7 @@ func (r *yamlReader) read(n *yaml.Node, shared bool) (v value) {
 	for i := 0; i < len(n.Content) && r.err == nil; i++ {
 		key := ""
 		if n.Kind == yaml.MappingNode {
-			if key = n.Content[i].Value; seen[key] {
-				r.err = fmt.Errorf("repeats a key on line %d", n.Content[i].Line)
-			}
+			key = n.Content[i].Value
 			seen[key], r.bytes = true, r.bytes+len(key)
 			i++
 		}
@@ -180,28 +225,14 @@ func (r *yamlReader) read(n *yaml.Node, shared bool) (v value) {
 				merged = append(merged, c.children...)
 			}
 		default:
-			merged = child.children
+			merged = append(merged, child.children...)
 		}
 	}
-	if r.err == nil {
-		v.children = append(v.children, merged...) // get finds the mapping's own keys first
+	for _, c := range merged { // a mapping's own keys override merged ones
+		if r.err == nil && !seen[c.key] {
+			seen[c.key] = true
+			v.children = append(v.children, c)
+		}
 	}
 	return v
-}
-
-// edit replaces the text of a scalar.
-type edit struct {
-	old  value
-	text string
-}
-
-func splice(source string, edits []edit) string {
-	slices.SortFunc(edits, func(a, b edit) int { return a.old.offset - b.old.offset })
-	var out strings.Builder
-	end := 0
-	for _, e := range edits {
-		out.WriteString(source[end:e.old.offset] + e.text)
-		end = e.old.offset + len(e.old.text)
-	}
-	return out.String() + source[end:]
 }

@@ -1,7 +1,10 @@
 package definition
 
 import (
+	"cmp"
+	"math"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
@@ -18,6 +21,8 @@ const (
 	containers = "k8s://"
 	// nonJVMOverhead is the default overhead factor of Python and R applications in containers.
 	nonJVMOverhead = "0.4"
+	// anyExecutor selects a platform's limits for executors instead of those for nodes.
+	anyExecutor = "exec-1c-1g"
 )
 
 var plainSize = regexp.MustCompile(`(?i)^\s*\d+(?:\.\d+)?(?:[kmgt]i?b?|b)?\s*$`)
@@ -43,11 +48,12 @@ func (l *layout) executors(p properties, settings map[string]string) {
 	for key, values := range p {
 		settings[key] = values[0].text
 	}
+	if switches := p[keyDynamic]; len(switches) > 0 {
+		settings[keyDynamic] = strconv.FormatBool(l.boolean(switches[0]))
+	}
 	c := spark.Requested(settings)
-	shape, sized := c.Shape()
-	// The program, or defaults outside the definition, may override the properties.
-	l.machineType, l.ceiling, l.unconfirmed = shape.MachineType(), c.DynamicAllocation, true
-	key, g := platform.KeyInstances, group{minimum: sizing.MinWorkers(l.infrastructure, model.Configuration{MachineType: l.machineType})}
+	l.ceiling, l.inProperties = c.DynamicAllocation, true
+	key, g := platform.KeyInstances, group{minimum: sizing.MinWorkers(l.infrastructure, model.Configuration{MachineType: anyExecutor})}
 	switch {
 	case c.Manager == "" || c.Manager == "local":
 		l.unreadable("spark.master names no cluster")
@@ -57,42 +63,85 @@ func (l *layout) executors(p properties, settings map[string]string) {
 			g.minimum = max(g.minimum, l.number(value{key: lower, text: settings[lower]}))
 		}
 	case c.Manager != "yarn" && c.Manager != "kubernetes":
-		key, g.weight = platform.KeyTotalCores, c.ExecutorCores
-	}
-	for _, cores := range p[platform.KeyCores] {
-		l.number(cores)
-	}
-	for _, name := range []string{platform.KeyMemory, platform.KeyOverhead} {
-		if len(p[name]) > 0 && !plainSize.MatchString(p[name][0].text) {
-			l.unreadable(name + " is not a plain size")
+		key, g.weight = platform.KeyTotalCores, l.number(value{key: platform.KeyCores, text: settings[platform.KeyCores]})
+		if g.weight == 0 {
+			l.unreadable("the definition must state " + platform.KeyCores)
 		}
 	}
-	if !sized || len(p[key]) == 0 || settings[platform.KeyCores] == "" || settings[platform.KeyMemory] == "" {
-		l.unreadable("the definition must state " + key + " and the executors' cores and memory")
-		return
+	switch dynamicByDefault := c.DynamicAllocation && len(p[keyDynamic]) == 0; {
+	case len(p[key]) > 0:
+		l.add(g, p[key]...)
+	case dynamicByDefault:
+		l.unreadable("dynamic allocation is on by default on this platform, so the definition must state " + key + ", or set " + keyDynamic + " to false")
+	default:
+		l.unreadable("the definition must state " + key)
 	}
-	l.add(g, p[key]...)
+	l.executorShape(c, settings)
+}
+
+// executorShape sets the size of one executor. If the definition does not state it, that of the
+// job's runs is used.
+func (l *layout) executorShape(c model.Cluster, settings map[string]string) {
+	var unclear []string
+	if _, err := strconv.ParseUint(settings[platform.KeyCores], 10, 16); err != nil {
+		unclear = append(unclear, platform.KeyCores)
+	}
+	if !plainSize.MatchString(settings[platform.KeyMemory]) {
+		unclear = append(unclear, platform.KeyMemory)
+	}
+	if overhead := settings[platform.KeyOverhead]; overhead != "" && !plainSize.MatchString(overhead) {
+		unclear = append(unclear, platform.KeyOverhead)
+	}
+	shape, sized := c.Shape()
+	_, ranInExecutors := model.ParseExecutorShape(l.jobType)
+	switch {
+	case len(unclear) == 0 && sized:
+		l.shape(shape, c.ExecutorMemory.HeapBytes/(1<<30))
+	case ranInExecutors:
+		l.machineType = l.jobType
+	default:
+		l.unreadable("the definition must state a plain value for " + cmp.Or(strings.Join(unclear, " and "), "the executors' cores and memory"))
+	}
+}
+
+// shape records the executors' size. Logs and definitions account differently for the memory
+// beyond the heap, so the job's own shape is taken if only that can explain the difference.
+func (l *layout) shape(stated model.ExecutorShape, heapGiB float64) {
+	const maxOverheadFactor = 1.4 // see nonJVMOverhead
+	l.machineType = stated.MachineType()
+	ran, ok := model.ParseExecutorShape(l.jobType)
+	largest := max(stated.MemoryGiB, math.Ceil(maxOverheadFactor*heapGiB))
+	if ok && ran.Cores == stated.Cores && heapGiB <= ran.MemoryGiB && ran.MemoryGiB <= largest {
+		l.machineType = l.jobType
+	}
 }
 
 // sparkConf reads an object of Spark properties.
 func (l *layout) sparkConf(root value) { l.executors(properties{}.addAll(root), map[string]string{}) }
 
+func isSparkApplication(root value) bool {
+	return strings.HasPrefix(root.get("apiVersion").text, "sparkoperator.k8s.io/")
+}
+
 // sparkApplication reads Kubeflow's SparkApplication or ScheduledSparkApplication.
 func (l *layout) sparkApplication(root value) {
-	if !strings.HasPrefix(root.get("apiVersion").text, "sparkoperator.k8s.io/") {
+	if !isSparkApplication(root) {
 		l.unreadable("apiVersion is not of the group sparkoperator.k8s.io")
 	}
 	spec, p := first(root.get("spec", "template"), root.get("spec")), properties{}
 	for _, field := range []string{"instances", "cores", "memory", "memoryOverhead"} {
 		p.add("spark.executor."+field, spec.get("executor", field))
 	}
-	if dynamic := spec.get("dynamicAllocation"); dynamic.get("enabled").text == "true" {
+	if dynamic := spec.get("dynamicAllocation"); l.boolean(dynamic.get("enabled")) {
 		for _, v := range dynamic.children {
 			p.add("spark.dynamicAllocation."+v.key, v)
 		}
 	}
 	p.add(keyOverheadFactor, spec.get("memoryOverheadFactor"))
 	defaults := map[string]string{keyMaster: containers, platform.KeyCores: "1"}
+	if _, known := model.ParseExecutorShape(l.jobType); !known {
+		defaults[platform.KeyMemory] = "1g" // Spark's default, which the image may override
+	}
 	if language := spec.get("type").text; language == "Python" || language == "R" {
 		defaults[keyOverheadFactor] = nonJVMOverhead
 	}
@@ -134,17 +183,25 @@ func (l *layout) dataprocBatch(root value) {
 	l.executors(properties{}.addAll(root.get("runtimeConfig", "properties")), defaults)
 }
 
+// glueWorker matches a worker type, with its family and its number of DPUs.
+var glueWorker = regexp.MustCompile(`^([GR])\.(1|2|4|8|12|16)X(?:\.GRAVITON)?$`)
+
 // glue reads a job or a StartJobRun request. One of its workers is the driver.
 func (l *layout) glue(root value) {
-	const coresPerDPU, gibPerDPU = 4, 16
+	const coresPerDPU, heapShare = 4, 0.625 // G.1X has a heap of 10 of its 16 GiB
+	l.infrastructure = "aws-glue"
 	job := first(root.get("Job"), root.get("JobUpdate"), root)
-	dpus := map[string]int{"G.1X": 1, "G.2X": 2, "G.4X": 4, "G.8X": 8, "G.12X": 12, "G.16X": 16}[job.get("WorkerType").text]
-	if command := job.get("Command", "Name"); dpus == 0 || command.exists() && command.text != "glueetl" {
-		l.unreadable("only Spark batch jobs with a WorkerType from G.1X to G.16X are resized")
+	worker := glueWorker.FindStringSubmatch(job.get("WorkerType").text)
+	if command := job.get("Command", "Name"); worker == nil || command.exists() && command.text != "glueetl" {
+		l.unreadable("only Spark batch jobs with a WorkerType from G.1X to G.16X or from R.1X to R.8X are resized")
+		return
 	}
-	l.infrastructure, l.machineType = "aws-glue", model.ExecutorShape{Cores: coresPerDPU * dpus, MemoryGiB: float64(gibPerDPU * dpus)}.MachineType()
+	dpus := l.number(value{text: worker[2]})
+	gib := float64(dpus) * map[string]float64{"G": 16, "R": 32}[worker[1]]
+	l.shape(model.ExecutorShape{Cores: coresPerDPU * dpus, MemoryGiB: gib}, heapShare*gib)
 	for _, v := range job.find("--enable-auto-scaling") {
-		l.ceiling = l.ceiling || !strings.EqualFold(v.text, "false")
+		on, ok := v.boolean()
+		l.ceiling = l.ceiling || on || !ok
 	}
 	l.add(group{extra: 1}, job.get("NumberOfWorkers"))
 }

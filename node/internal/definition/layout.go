@@ -3,24 +3,35 @@ package definition
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
-	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// notEditable describes a value whose offset is 0.
+const notEditable = "in an escaped or multi-line string, or under a YAML anchor"
+
 // layout is where a definition states its size.
 type layout struct {
 	catalog                     *catalog.Catalog
 	infrastructure, machineType string
+	// jobType is the machine type or executor shape of the job's runs, if the caller knows it.
+	jobType string
 	// groups are in the order in which they shrink. Only the first grows.
 	groups []group
+	// minimum limits the workers of all groups together.
+	minimum int
+	// followers are the other counts that change with the workers.
+	followers []follower
 	// types are the values that name machineType.
-	types                           []value
-	fixedType, ceiling, unconfirmed bool
+	types []value
+	// typeTie is why the machine type must stay, or "". release is EMR's release label.
+	typeTie, release string
+	// inProperties is true if Spark properties state the size. The program, or defaults outside
+	// the definition, may override those.
+	ceiling, inProperties bool
 	// obstacle is why nothing may be changed. If unknown is set, there is no size to report either.
 	obstacle string
 	unknown  bool
@@ -33,6 +44,8 @@ type group struct {
 }
 
 func (l *layout) keep(reason string) { l.obstacle = cmp.Or(l.obstacle, reason) }
+
+func (l *layout) keepType(reason string) { l.typeTie = cmp.Or(l.typeTie, reason) }
 
 func (l *layout) unreadable(reason string) {
 	l.keep(reason)
@@ -70,19 +83,13 @@ func (l *layout) add(g group, fields ...value) {
 	l.groups = append(l.groups, g)
 }
 
-// machine records the machine type of a group, which may be the end of a URI.
-func (l *layout) machine(v value) {
-	v = v.part(strings.LastIndex(v.text, "/")+1, len(v.text))
-	m, err := l.catalog.Lookup(l.infrastructure, v.text)
-	if err != nil {
-		l.unreadable(v.key + " is missing or not in the catalog")
-	} else if l.machineType = cmp.Or(l.machineType, m.Name); m.Name != l.machineType {
-		a, _ := l.catalog.Lookup(l.infrastructure, l.machineType)
-		if l.fixedType = true; a.VCPUs != m.VCPUs || a.MemoryGiB != m.MemoryGiB {
-			l.unreadable("the workers have machine types of different sizes")
-		}
+// boolean reads a switch; an absent one is off.
+func (l *layout) boolean(v value) bool {
+	on, ok := v.boolean()
+	if v.exists() && !ok {
+		l.unreadable(v.key + " is neither true nor false")
 	}
-	l.types, l.fixedType = append(l.types, v), l.fixedType || v.offset == 0
+	return on
 }
 
 func (l *layout) workers() (n int) {
@@ -100,32 +107,28 @@ func (l *layout) check() {
 	for _, g := range l.groups {
 		for _, f := range g.fields {
 			if f.offset == 0 {
-				l.keep(f.key + " is in an escaped or multi-line string, or under a YAML anchor")
+				l.keep(f.key + " is " + notEditable)
 			}
 		}
 	}
-	l.fixedType = l.fixedType || l.ceiling || hardware(l.machineType) == ""
+	if l.ceiling {
+		l.keepType("the cluster autoscales")
+	}
 }
 
 func (l *layout) resize(to *karasuv1.Configuration) (edits []edit, applied *karasuv1.Configuration, reason string) {
 	name, wanted := cmp.Or(to.GetMachineType(), l.machineType), int(to.GetScaleOut())
 	if name != l.machineType {
-		m, err := l.catalog.Lookup(l.infrastructure, name)
-		if _, executors := model.ParseExecutorShape(l.machineType); executors {
-			reason = "executor cores and memory are never edited"
-		} else if err != nil || hardware(m.Name) != hardware(l.machineType) || hardware(m.Name) == "" || m.VCPUs < minVCPUs {
-			reason = fmt.Sprintf("only common types with at least %d vCPUs, the same architecture and the same local disks are exchanged", minVCPUs)
-		} else if l.fixedType {
-			reason = "the definition ties the type to a fleet, autoscaling, the driver or other settings"
-		}
-		if reason != "" {
-			return nil, nil, fmt.Sprintf("%s cannot safely replace %s: %s", model.Clip(name), cmp.Or(l.machineType, "a pool's machine type"), reason)
+		replacement, obstacle := l.replacement(name)
+		if obstacle != "" {
+			return nil, nil, fmt.Sprintf("%s cannot safely replace %s: %s", model.Clip(name), cmp.Or(l.machineType, "the workers' machine type"), obstacle)
 		}
 		for _, v := range l.types {
-			edits = append(edits, edit{v, m.Name})
+			edits = append(edits, edit{v, replacement})
 		}
 	}
-	change, total := wanted-l.workers(), 0
+	present, total := l.workers(), 0
+	change := max(wanted, min(l.minimum, present)) - present
 	if l.ceiling {
 		change = min(change, 0)
 	}
@@ -136,30 +139,13 @@ func (l *layout) resize(to *karasuv1.Configuration) (edits []edit, applied *kara
 			edits = append(edits, edit{f, strconv.Itoa(n*g.weight + g.extra)})
 		}
 	}
+	for _, f := range l.followers {
+		edits = append(edits, edit{f.field, strconv.Itoa(f.count(total))})
+	}
 	if total != wanted {
 		if reason = fmt.Sprintf("the definition's limits allow %d workers, not %d", total, wanted); name != l.machineType {
 			return nil, nil, reason // more of another type may cost more than the present size
 		}
 	}
 	return edits, &karasuv1.Configuration{MachineType: name, ScaleOut: uint32(total)}, reason
-}
-
-// minVCPUs excludes small machine types, most of which the managed services do not offer.
-const minVCPUs = 4
-
-var (
-	// machineSpecific matches settings that were chosen for a machine type and may not fit another.
-	machineSpecific = regexp.MustCompile(`(?i)(executor|driver)[.-](memory|cores|instances)|num-executors|offHeap|yarn\.(nodemanager|scheduler)|` +
-		`BidPrice|CustomAmi|reservation|local_?ssd|accelerator|min_?cpu_?platform|confidential|photon`)
-	// interchangeable matches families that can replace each other if they agree in the submatches:
-	// the letters for Arm processors and for local disks.
-	interchangeable = regexp.MustCompile(`^(?:[cmr][5-9](?:(g)|[ai])?(d?)\.\d*xlarge|(?:n1|n2|n2d|e2)-(?:standard|highmem)-\d+|Standard_[DE]\d+(?:(p)|a)?(d?)s_v[45])$`)
-)
-
-// hardware returns a key that interchangeable machine types of one cloud share, or "".
-func hardware(machineType string) string {
-	if m := interchangeable.FindStringSubmatch(machineType); m != nil {
-		return strings.Join(m[1:], ",")
-	}
-	return ""
 }

@@ -5,19 +5,50 @@ package definition
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-const maxBytes = 1 << 20
+// format describes one platform's definitions.
+type format struct {
+	read func(*layout, value)
+	// settings lists what does not depend on the machine type; nil if the type never changes.
+	settings *vocabulary
+	// recognises finds the definition among several documents; nil if it must stand alone.
+	recognises func(value) bool
+}
 
-var readers = map[string]func(*layout, value){
-	"emr": (*layout).emr, "databricks": (*layout).databricks, "dataproc": (*layout).dataproc, "glue": (*layout).glue,
-	"emr-serverless": (*layout).emrServerless, "spark-operator": (*layout).sparkApplication, "spark-conf": (*layout).sparkConf,
+var formats = map[string]format{
+	"emr":            {read: (*layout).emr, settings: emrSettings},
+	"databricks":     {read: (*layout).databricks, settings: databricksSettings},
+	"dataproc":       {read: (*layout).dataproc, settings: dataprocSettings},
+	"glue":           {read: (*layout).glue},
+	"emr-serverless": {read: (*layout).emrServerless},
+	"spark-operator": {read: (*layout).sparkApplication, recognises: isSparkApplication},
+	"spark-conf":     {read: (*layout).sparkConf},
+}
+
+// choose returns the document that defines the job.
+func (f format) choose(documents []value) (value, error) {
+	if len(documents) == 1 {
+		return documents[0], nil
+	}
+	if f.recognises == nil {
+		return value{}, errors.New("must be a single JSON or YAML object")
+	}
+	jobs := slices.DeleteFunc(slices.Clone(documents), func(d value) bool { return !f.recognises(d) })
+	if len(jobs) != 1 {
+		return value{}, fmt.Errorf("must hold exactly one application, but has %d; give each its own file", len(jobs))
+	}
+	return jobs[0], nil
 }
 
 // Service implements the DefinitionService.
@@ -25,25 +56,37 @@ type Service struct{ Catalog *catalog.Catalog }
 
 // ResizeDefinition implements the DefinitionService.
 func (s Service) ResizeDefinition(_ context.Context, req *connect.Request[karasuv1.ResizeDefinitionRequest]) (*connect.Response[karasuv1.ResizeDefinitionResponse], error) {
-	source, to, read := req.Msg.GetDefinition(), req.Msg.GetConfiguration(), readers[req.Msg.GetFormat()]
+	source, to := req.Msg.GetDefinition(), req.Msg.GetConfiguration()
+	f, known := formats[req.Msg.GetFormat()]
 	switch {
-	case read == nil:
+	case !known:
 		return nil, &model.FieldError{Field: "format", Problem: "must be emr, emr-serverless, databricks, dataproc, glue, spark-operator or spark-conf"}
-	case len(source) > maxBytes:
+	case len(source) > platform.MaxDefinitionBytes:
 		return nil, &model.FieldError{Field: "definition", Problem: "is larger than 1 MiB"}
 	case to != nil && (to.GetScaleOut() < 1 || to.GetScaleOut() > model.MaxScaleOut):
 		return nil, &model.FieldError{Field: "scale_out", Problem: "is out of range"}
 	}
-	root, err := parse(source)
+	documents, err := parse(source)
 	if err != nil {
 		return nil, &model.FieldError{Field: "definition", Problem: err.Error()}
 	}
-	l := &layout{catalog: s.Catalog, fixedType: machineSpecific.MatchString(source)}
-	read(l, root)
-	l.check()
+	root, err := f.choose(documents)
+	if err != nil {
+		return nil, &model.FieldError{Field: "definition", Problem: err.Error()}
+	}
+	l := readUnambiguous(source, root, func(root value) *layout {
+		l := &layout{catalog: s.Catalog, jobType: req.Msg.GetJobMachineType()}
+		f.read(l, root)
+		l.check()
+		return l
+	})
+	if l.obstacle == "" {
+		l.findFollowers(value{children: documents})
+		l.findTypeTies(source, root, f.settings)
+	}
 	out := &karasuv1.ResizeDefinitionResponse{
 		Definition: source, Reason: l.obstacle, Infrastructure: l.infrastructure,
-		VaryMachineType: l.obstacle == "" && !l.fixedType, SizeIsCeiling: l.ceiling, SizeUnconfirmed: l.unconfirmed,
+		VaryMachineType: l.obstacle == "" && l.typeTie == "", SizeIsCeiling: l.ceiling, SizeUnconfirmed: l.inProperties,
 	}
 	if !l.unknown {
 		out.Present = &karasuv1.Configuration{MachineType: l.machineType, ScaleOut: uint32(l.workers())}
@@ -51,7 +94,7 @@ func (s Service) ResizeDefinition(_ context.Context, req *connect.Request[karasu
 	if to != nil && l.obstacle == "" {
 		var edits []edit
 		edits, out.Applied, out.Reason = l.resize(to)
-		out.Definition = splice(source, edits)
+		out.Definition, out.Edits = splice(source, documents, edits)
 	}
 	return connect.NewResponse(out), nil
 }

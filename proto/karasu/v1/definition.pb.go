@@ -28,12 +28,15 @@ type ResizeDefinitionRequest struct {
 	// emr, emr-serverless, databricks, dataproc, glue, spark-operator, or spark-conf for an object
 	// of Spark properties.
 	Format string `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"`
-	// One JSON or YAML document of at most 1 MiB.
+	// A JSON or YAML object of at most 1 MiB. Other documents may accompany a SparkApplication.
 	Definition string `protobuf:"bytes,2,opt,name=definition,proto3" json:"definition,omitempty"`
 	// Absent only reads the size. An empty machine type keeps the present one.
 	Configuration *Configuration `protobuf:"bytes,3,opt,name=configuration,proto3" json:"configuration,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The machine type or executor shape of the job's runs. It is used where the definition has
+	// none, or one that differs only by the platform's memory overhead.
+	JobMachineType string `protobuf:"bytes,4,opt,name=job_machine_type,json=jobMachineType,proto3" json:"job_machine_type,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ResizeDefinitionRequest) Reset() {
@@ -87,11 +90,19 @@ func (x *ResizeDefinitionRequest) GetConfiguration() *Configuration {
 	return nil
 }
 
+func (x *ResizeDefinitionRequest) GetJobMachineType() string {
+	if x != nil {
+		return x.JobMachineType
+	}
+	return ""
+}
+
 type ResizeDefinitionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The request's text, in which only the values that state the size differ.
 	Definition string `protobuf:"bytes,1,opt,name=definition,proto3" json:"definition,omitempty"`
-	// The size before the change; absent if unknown. A pool's machine type is empty.
+	// The size before the change; absent if unknown. The machine type is empty if only the number
+	// of workers is known, as in a pool.
 	Present *Configuration `protobuf:"bytes,2,opt,name=present,proto3" json:"present,omitempty"`
 	// The requested size, or the nearest that the definition's limits allow. Absent if none was applied.
 	Applied *Configuration `protobuf:"bytes,3,opt,name=applied,proto3" json:"applied,omitempty"`
@@ -102,8 +113,10 @@ type ResizeDefinitionResponse struct {
 	VaryMachineType bool   `protobuf:"varint,6,opt,name=vary_machine_type,json=varyMachineType,proto3" json:"vary_machine_type,omitempty"`
 	SizeIsCeiling   bool   `protobuf:"varint,7,opt,name=size_is_ceiling,json=sizeIsCeiling,proto3" json:"size_is_ceiling,omitempty"`
 	SizeUnconfirmed bool   `protobuf:"varint,8,opt,name=size_unconfirmed,json=sizeUnconfirmed,proto3" json:"size_unconfirmed,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Every value that differs from the request's text, in the order of the text.
+	Edits         []*DefinitionEdit `protobuf:"bytes,9,rep,name=edits,proto3" json:"edits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResizeDefinitionResponse) Reset() {
@@ -192,17 +205,105 @@ func (x *ResizeDefinitionResponse) GetSizeUnconfirmed() bool {
 	return false
 }
 
+func (x *ResizeDefinitionResponse) GetEdits() []*DefinitionEdit {
+	if x != nil {
+		return x.Edits
+	}
+	return nil
+}
+
+// DefinitionEdit is one replaced count or machine type.
+type DefinitionEdit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as Instances.InstanceGroups[1].InstanceCount. The value may be part of a longer string.
+	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// Counted from 1.
+	Line uint32 `protobuf:"varint,2,opt,name=line,proto3" json:"line,omitempty"`
+	// Of old_value in the request's text, in bytes.
+	Offset        uint32 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	OldValue      string `protobuf:"bytes,4,opt,name=old_value,json=oldValue,proto3" json:"old_value,omitempty"`
+	NewValue      string `protobuf:"bytes,5,opt,name=new_value,json=newValue,proto3" json:"new_value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DefinitionEdit) Reset() {
+	*x = DefinitionEdit{}
+	mi := &file_karasu_v1_definition_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DefinitionEdit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DefinitionEdit) ProtoMessage() {}
+
+func (x *DefinitionEdit) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_definition_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DefinitionEdit.ProtoReflect.Descriptor instead.
+func (*DefinitionEdit) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_definition_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *DefinitionEdit) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *DefinitionEdit) GetLine() uint32 {
+	if x != nil {
+		return x.Line
+	}
+	return 0
+}
+
+func (x *DefinitionEdit) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *DefinitionEdit) GetOldValue() string {
+	if x != nil {
+		return x.OldValue
+	}
+	return ""
+}
+
+func (x *DefinitionEdit) GetNewValue() string {
+	if x != nil {
+		return x.NewValue
+	}
+	return ""
+}
+
 var File_karasu_v1_definition_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_definition_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/definition.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\x91\x01\n" +
+	"\x1akarasu/v1/definition.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xbb\x01\n" +
 	"\x17ResizeDefinitionRequest\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x1e\n" +
 	"\n" +
 	"definition\x18\x02 \x01(\tR\n" +
 	"definition\x12>\n" +
-	"\rconfiguration\x18\x03 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\"\xe1\x02\n" +
+	"\rconfiguration\x18\x03 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12(\n" +
+	"\x10job_machine_type\x18\x04 \x01(\tR\x0ejobMachineType\"\x92\x03\n" +
 	"\x18ResizeDefinitionResponse\x12\x1e\n" +
 	"\n" +
 	"definition\x18\x01 \x01(\tR\n" +
@@ -213,7 +314,14 @@ const file_karasu_v1_definition_proto_rawDesc = "" +
 	"\x0einfrastructure\x18\x05 \x01(\tR\x0einfrastructure\x12*\n" +
 	"\x11vary_machine_type\x18\x06 \x01(\bR\x0fvaryMachineType\x12&\n" +
 	"\x0fsize_is_ceiling\x18\a \x01(\bR\rsizeIsCeiling\x12)\n" +
-	"\x10size_unconfirmed\x18\b \x01(\bR\x0fsizeUnconfirmed2p\n" +
+	"\x10size_unconfirmed\x18\b \x01(\bR\x0fsizeUnconfirmed\x12/\n" +
+	"\x05edits\x18\t \x03(\v2\x19.karasu.v1.DefinitionEditR\x05edits\"\x8a\x01\n" +
+	"\x0eDefinitionEdit\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
+	"\x04line\x18\x02 \x01(\rR\x04line\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\x12\x1b\n" +
+	"\told_value\x18\x04 \x01(\tR\boldValue\x12\x1b\n" +
+	"\tnew_value\x18\x05 \x01(\tR\bnewValue2p\n" +
 	"\x11DefinitionService\x12[\n" +
 	"\x10ResizeDefinition\x12\".karasu.v1.ResizeDefinitionRequest\x1a#.karasu.v1.ResizeDefinitionResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
@@ -229,23 +337,25 @@ func file_karasu_v1_definition_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_definition_proto_rawDescData
 }
 
-var file_karasu_v1_definition_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_karasu_v1_definition_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_karasu_v1_definition_proto_goTypes = []any{
 	(*ResizeDefinitionRequest)(nil),  // 0: karasu.v1.ResizeDefinitionRequest
 	(*ResizeDefinitionResponse)(nil), // 1: karasu.v1.ResizeDefinitionResponse
-	(*Configuration)(nil),            // 2: karasu.v1.Configuration
+	(*DefinitionEdit)(nil),           // 2: karasu.v1.DefinitionEdit
+	(*Configuration)(nil),            // 3: karasu.v1.Configuration
 }
 var file_karasu_v1_definition_proto_depIdxs = []int32{
-	2, // 0: karasu.v1.ResizeDefinitionRequest.configuration:type_name -> karasu.v1.Configuration
-	2, // 1: karasu.v1.ResizeDefinitionResponse.present:type_name -> karasu.v1.Configuration
-	2, // 2: karasu.v1.ResizeDefinitionResponse.applied:type_name -> karasu.v1.Configuration
-	0, // 3: karasu.v1.DefinitionService.ResizeDefinition:input_type -> karasu.v1.ResizeDefinitionRequest
-	1, // 4: karasu.v1.DefinitionService.ResizeDefinition:output_type -> karasu.v1.ResizeDefinitionResponse
-	4, // [4:5] is the sub-list for method output_type
-	3, // [3:4] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	3, // 0: karasu.v1.ResizeDefinitionRequest.configuration:type_name -> karasu.v1.Configuration
+	3, // 1: karasu.v1.ResizeDefinitionResponse.present:type_name -> karasu.v1.Configuration
+	3, // 2: karasu.v1.ResizeDefinitionResponse.applied:type_name -> karasu.v1.Configuration
+	2, // 3: karasu.v1.ResizeDefinitionResponse.edits:type_name -> karasu.v1.DefinitionEdit
+	0, // 4: karasu.v1.DefinitionService.ResizeDefinition:input_type -> karasu.v1.ResizeDefinitionRequest
+	1, // 5: karasu.v1.DefinitionService.ResizeDefinition:output_type -> karasu.v1.ResizeDefinitionResponse
+	5, // [5:6] is the sub-list for method output_type
+	4, // [4:5] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_definition_proto_init() }
@@ -260,7 +370,7 @@ func file_karasu_v1_definition_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_definition_proto_rawDesc), len(file_karasu_v1_definition_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -59,6 +59,10 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	if c.Definition == "" && (c.Format == "emr-serverless" || c.Format == "glue") {
 		return cmdutil.Usagef("--format %s needs --definition", c.Format)
 	}
+	definition, err := c.readDefinition()
+	if err != nil {
+		return err
+	}
 	client, err := a.Client()
 	if err != nil {
 		return err
@@ -79,7 +83,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	}
 	a.NotePrices(settings, res.Msg.GetPredictions()...)
 	if c.Definition != "" {
-		return c.printDefinition(a, client, settings, res.Msg)
+		return c.printDefinition(a, client, settings, res.Msg, definition)
 	}
 	if c.Format != "text" {
 		return c.printFormat(a, settings, res.Msg)

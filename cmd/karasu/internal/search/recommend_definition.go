@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"os"
 	"unicode/utf8"
 
@@ -11,41 +12,39 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
 // printDefinition prints the user's definition with the recommended size, or else unchanged.
-func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) error {
-	text, err := os.ReadFile(c.Definition)
+func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, text string) error {
+	own := cmp.Or(cmp.Or(r.GetCurrent(), r.GetLatest()).GetConfiguration().GetMachineType(), r.GetAnalysis().GetMachineType())
+	read, err := c.resize(a, text, own, nil)
 	if err != nil {
 		return err
 	}
-	if !utf8.Valid(text) {
-		return fmt.Errorf("%s: save the definition as UTF-8", c.Definition)
-	}
-	read, err := c.resize(a, text, nil)
-	if err != nil {
-		return err
-	}
-	out, own := read, cmp.Or(r.GetCurrent(), r.GetLatest()).GetConfiguration().GetMachineType()
-	present := read.GetPresent().GetMachineType()
+	out, present := read, read.GetPresent().GetMachineType()
 	_, runsInExecutors := model.ParseExecutorShape(own)
 	if _, executors := model.ParseExecutorShape(present); runsInExecutors && !executors {
 		read.Reason = cmp.Or(read.GetReason(), "the job's machine type is unknown; import its logs with --machine-type")
 	}
-	read.Reason = cmp.Or(read.GetReason(), mixedJob(r))
-	present = cmp.Or(present, own) // a pool does not state it
+	read.Reason = cmp.Or(mixedJob(r), read.GetReason())
+	present = cmp.Or(present, own) // a pool or a variable does not state it
 	if read.GetReason() == "" && own != "" && own != present {
 		a.Note("the definition states %s, but the job runs on %s; check that it belongs to this job", report.Clean(present), report.Clean(own))
 	}
 	for read.GetReason() == "" && len(r.GetPredictions()) > 0 {
+		if reason := notAdvised(settings, r, read); reason != "" {
+			out = &karasuv1.ResizeDefinitionResponse{Definition: text, Reason: reason}
+			break
+		}
 		to := r.GetPredictions()[0].GetConfiguration()
 		if to.GetMachineType() == present {
 			to = &karasuv1.Configuration{ScaleOut: to.GetScaleOut()}
 		}
-		if out, err = c.resize(a, text, to); err != nil {
+		if out, err = c.resize(a, text, own, to); err != nil {
 			return err
 		}
 		if out.GetApplied() != nil || len(settings.GetMachineTypes())+len(settings.GetConfigurations()) > 0 {
@@ -64,21 +63,69 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 	if _, err := advice.WriteTo(a.Stderr); err != nil {
 		return err
 	}
-	if reason := report.Clean(out.GetReason()); out.GetApplied() == nil {
-		a.Note("the definition is unchanged: %s", cmp.Or(reason, "there is no configuration to recommend"))
-	} else if reason != "" {
-		a.Note("%s", reason)
-	}
+	c.noteEdits(a, out)
 	_, err = fmt.Fprint(a.Stdout, out.GetDefinition())
 	return err
 }
 
-func (c RecommendCmd) resize(a *cmdutil.App, text []byte, to *karasuv1.Configuration) (*karasuv1.ResizeDefinitionResponse, error) {
+// notAdvised returns why writing the recommended size into a definition would not follow the
+// advice, or "". That size is relative to the job's runs, which may differ from the definition.
+func notAdvised(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, read *karasuv1.ResizeDefinitionResponse) string {
+	j := r.GetAnalysis()
+	if report.KeepsCurrent(settings, r) || j != nil && !platform.ResizesJob(j) {
+		return "no other size is advised"
+	}
+	ran := cmp.Or(j.GetScaleOut(), cmp.Or(r.GetCurrent(), r.GetLatest()).GetConfiguration().GetScaleOut())
+	to := r.GetPredictions()[0].GetConfiguration().GetScaleOut()
+	if grows := ran > 0 && to >= ran; grows && read.GetSizeIsCeiling() && to <= read.GetPresent().GetScaleOut() {
+		return "its maximum already allows the advised size"
+	}
+	return ""
+}
+
+func (c RecommendCmd) noteEdits(a *cmdutil.App, out *karasuv1.ResizeDefinitionResponse) {
+	for _, e := range out.GetEdits() {
+		a.Note("%s:%d: %s changes from %s to %s", report.Clean(c.Definition), e.GetLine(), report.Clean(e.GetPath()), report.Clean(e.GetOldValue()), report.Clean(e.GetNewValue()))
+	}
+	switch reason := report.Clean(out.GetReason()); {
+	case out.GetApplied() == nil:
+		a.Note("the definition is unchanged: %s", cmp.Or(reason, "there is no configuration to recommend"))
+	case len(out.GetEdits()) == 0:
+		a.Note("the definition is unchanged: %s", cmp.Or(reason, "it already has the advised size"))
+	case reason != "":
+		a.Note("%s", reason)
+	}
+}
+
+// readDefinition returns the text of the file, or "" if none was named.
+func (c RecommendCmd) readDefinition() (string, error) {
+	if c.Definition == "" {
+		return "", nil
+	}
+	f, err := os.Open(c.Definition)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = f.Close() }()
+	text, err := io.ReadAll(io.LimitReader(f, platform.MaxDefinitionBytes+1))
+	switch {
+	case err != nil:
+		return "", err
+	case len(text) > platform.MaxDefinitionBytes:
+		return "", fmt.Errorf("%s is larger than 1 MiB; name the file that defines the cluster or job", c.Definition)
+	case !utf8.Valid(text):
+		return "", fmt.Errorf("%s: save the definition as UTF-8", c.Definition)
+	}
+	return string(text), nil
+}
+
+func (c RecommendCmd) resize(a *cmdutil.App, text, jobMachineType string, to *karasuv1.Configuration) (*karasuv1.ResizeDefinitionResponse, error) {
 	editor, err := cmdutil.Service(a, karasuv1connect.NewDefinitionServiceClient)
 	if err != nil {
 		return nil, err
 	}
-	res, err := editor.ResizeDefinition(a.Ctx, connect.NewRequest(&karasuv1.ResizeDefinitionRequest{Format: c.Format, Definition: string(text), Configuration: to}))
+	request := &karasuv1.ResizeDefinitionRequest{Format: c.Format, Definition: text, Configuration: to, JobMachineType: jobMachineType}
+	res, err := editor.ResizeDefinition(a.Ctx, connect.NewRequest(request))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.Definition, err)
 	}
