@@ -59,7 +59,7 @@ def aws(patch: pytest.MonkeyPatch) -> Iterator[None]:
     serverless.stop_application(applicationId=made["applicationId"])
 
     async def succeed(self: Any) -> Any:  # the real triggers need aiobotocore
-        event = {"status": "success", "job_details": {"job_id": "1"}}
+        event = {"status": "success", "job_id": "1", "job_details": {"job_id": "1"}}
         yield import_module("airflow.triggers.base").TriggerEvent(event)
 
     for name in ("Application", "Job"):

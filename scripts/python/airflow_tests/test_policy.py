@@ -9,6 +9,7 @@ import signal
 from collections.abc import Iterator
 from datetime import datetime, timezone
 from importlib import import_module
+from importlib.metadata import requires, version
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -35,6 +36,9 @@ TASKS = {
     "workflow": ("gcp-dataproc", "n2-standard-4", '"num_instances": 8', '"num_instances": 4'),
     "dataproc": ("gcp-dataproc", "n2-standard-4", '"num_instances": 8', '"num_instances": 4'),
 }
+AIRFLOW_2 = version("apache-airflow").startswith("2.")
+if AIRFLOW_2:
+    del TASKS["emr"]  # Its provider cannot wait for the steps.
 # Per task of the DAG "cases": the task above that it resembles, and its runs.
 CASES = {
     "retried": ("submit", ["4 FAILED", "8 SUCCEEDED"]),
@@ -44,11 +48,11 @@ CASES = {
     "deferred": ("databricks", ["4 SUCCEEDED"]),
     "detached": ("databricks", ["8 UNKNOWN"]),
     "stopped": ("serverless", ["4 SUCCEEDED"]),
-    "failed_step": ("emr", ["4 FAILED"]),
-    "failed_task": ("emr", ["4 FAILED"]),
-    "glue": ("glue", ["4 FAILED"]),
-    "hidden": ("emr", ["8 SUCCEEDED"]),
-    "sensed": ("emr", ["4 SUCCEEDED"]),
+    "failed_step": ("emr_cluster", ["4 FAILED"]),
+    "failed_task": ("emr_cluster", ["4 FAILED"]),
+    "glue": ("glue", ["4 CANCELLED" if AIRFLOW_2 else "4 FAILED"]),
+    "hidden": ("emr_cluster", ["8 SUCCEEDED"]),
+    "sensed": ("emr_cluster", ["4 SUCCEEDED"]),
 }
 
 
@@ -69,7 +73,8 @@ def dags(daemon: Daemon, client: Client) -> Iterator[Any]:
         token = client.call("TokenService/CreateToken", {"name": "airflow", "scopes": ["report"]})
         defaults = {"ReleaseLabel": "emr-7.0.0", "Applications": [{"Name": "Spark"}]}
         for name, value in {
-            "KARASU_TOKEN": token["secret"],
+            "AIRFLOW__KARASU__CONN_ID": "karasu",
+            "AIRFLOW_CONN_KARASU": json.dumps({"password": token["secret"]}),
             "AIRFLOW__KARASU__API": f"http://{daemon.address}",
             "AIRFLOW__KARASU__TUNE": "other.*, pattern.sub*",
             "AIRFLOW_CONN_SPARK_DEFAULT": "spark://yarn",
@@ -131,7 +136,8 @@ def fleet(dags: Any, client: Client) -> None:
         pin(client, f"cases.{task}", like)
     tasks = [t for n in ("observed", "tuned", "cases") for t in dags[n].test().get_task_instances()]
     failed = {f"{t.dag_id}.{t.task_id}" for t in tasks if t.state not in ("success", "skipped")}
-    assert failed == {"cases.glue", "cases.failed_task_add"}
+    # The older Glue operator succeeds although its job was stopped.
+    assert failed == {"cases.failed_task_add", *([] if AIRFLOW_2 else ["cases.glue"])}
 
 
 @pytest.mark.usefixtures("fleet")
@@ -202,3 +208,7 @@ def test_a_backfill_makes_no_trial(dags: Any) -> None:
         dags["tuned"].get_task("submit").prepare_for_execution().execute(context)
     (begin,) = [c.args[2] for c in call.call_args_list if c.args[1].endswith("BeginRun")]
     assert (begin["noTrial"], begin["scheduledUnixMillis"]) == (True, day.timestamp() * 1000)
+
+
+def test_installing_changes_no_other_package() -> None:
+    assert not requires("karasu-client")

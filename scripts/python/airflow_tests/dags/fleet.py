@@ -7,12 +7,19 @@ from airflow.exceptions import AirflowSkipException
 from airflow.providers.amazon.aws.operators import emr
 from airflow.providers.amazon.aws.operators.glue import GlueJobOperator
 from airflow.providers.amazon.aws.sensors.emr import EmrJobFlowSensor
-from airflow.providers.amazon.aws.utils.waiter import WaitPolicy
 from airflow.providers.apache.spark.operators.spark_submit import SparkSubmitOperator
 from airflow.providers.cncf.kubernetes.operators.spark_kubernetes import SparkKubernetesOperator
-from airflow.providers.common.compat.sdk import DAG, task
 from airflow.providers.databricks.operators.databricks import DatabricksSubmitRunOperator
 from airflow.providers.google.cloud.operators import dataproc
+
+try:
+    from airflow.providers.amazon.aws.utils.waiter import WaitPolicy
+    from airflow.sdk import DAG, task
+except ImportError:  # Airflow 2.10, with Amazon's provider 8
+    from airflow import DAG
+    from airflow.decorators import task
+
+    WaitPolicy = None
 
 NAME = "{{ dag.dag_id }}.{{ task.task_id }}"
 ROLE = "arn:aws:iam::123456789012:role/spark"
@@ -34,7 +41,7 @@ spec:
   type: Scala
   sparkVersion: 4.0.0
   mainApplicationFile: {NAME}
-  driver: {{cores: 1}}
+  driver: {{cores: 1, labels: {{team: sales}}}}
   executor: {{instances: 8, cores: 4, memory: 14g}}
 """
 
@@ -88,7 +95,8 @@ def _platforms() -> None:
         get_logs=False,
         reattach_on_restart=False,
     )
-    _emr("emr", _steps("good"), wait_policy=WaitPolicy.WAIT_FOR_STEPS_COMPLETION, retries=1)
+    if WaitPolicy:
+        _emr("emr", _steps("good"), wait_policy=WaitPolicy.WAIT_FOR_STEPS_COMPLETION, retries=1)
     _emr_cluster("emr_cluster")
     _serverless("serverless")
     GlueJobOperator(task_id="glue", job_name="a", script_args={"--name": NAME}, job_poll_interval=0)

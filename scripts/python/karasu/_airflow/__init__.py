@@ -7,10 +7,12 @@ from typing import Any
 
 from airflow.policies import hookimpl
 
-from .._errors import tolerate
-from .attempt import Attempt, setting
+from .._errors import log, tolerate
+from . import host
+from .attempt import Attempt
 from .graph import provider_class
 from .operators import ADAPTERS, CLOSERS
+from .settings import setting
 
 
 def task_policy(task: Any) -> None:
@@ -24,7 +26,10 @@ def task_policy(task: Any) -> None:
             kind.resume_execution = _wrap_resume(kind.resume_execution)
 
 
-hookimpl(task_policy)
+if host.version() >= host.MIN_VERSION:
+    hookimpl(task_policy)
+else:
+    log.warning("karasu: the cluster policy is off: it needs Airflow %d.%d", *host.MIN_VERSION)
 
 
 def _wrap_execute(execute: Any) -> Any:

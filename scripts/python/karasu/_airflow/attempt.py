@@ -13,7 +13,6 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from fnmatch import fnmatchcase
 from functools import cached_property
-from importlib import import_module
 from typing import Any
 
 from .._client import Client
@@ -23,22 +22,16 @@ from .._tuning import MIN_RUNTIME_SECONDS, outcome
 from .cluster import Cluster
 from .graph import mapped_at_runtime, provider_class
 from .operators import ADAPTERS, JOB_LABEL, RUN_LABEL, Adapter
+from .settings import WAIT_SECONDS, client, setting
 
 TUNE_TAG, CLUSTER_TAG, OBSERVE_TAG = "karasu:tune", "karasu:tune-clusters", "karasu:observe"
 SWITCH = "karasu_tuning"
 XCOM_KEY = "karasu_run"
 # The deadline as a share of the time after which the task is killed.
 TIMEOUT_SHARE = 0.8
-# The daemon may take this long before a task, and again after it. Many tasks start at midnight.
-WAIT_SECONDS = 10.0
 
 _OWN_JOB = re.compile(re.escape(JOB_LABEL) + r'(?:": "([^"]+)|=([^\s"\\]+))')
 _active = ContextVar("karasu_active", default=False)
-
-
-def setting(name: str) -> str:
-    """Return an option of the section [karasu] in Airflow's configuration."""
-    return str(import_module("airflow.configuration").conf.get("karasu", name, fallback=""))
 
 
 @contextmanager
@@ -132,15 +125,7 @@ class Attempt:
 
     @cached_property
     def _client(self) -> Client:
-        api = setting("api")
-        return Client(
-            "" if api.startswith("/") else api,
-            home=api if api.startswith("/") else "",
-            token_file=setting("token_file"),
-            ca_file=setting("ca_file"),
-            state_dir=setting("state_dir"),
-            job_timeout=WAIT_SECONDS,
-        )
+        return client()
 
     @cached_property
     def _adapter(self) -> Adapter:

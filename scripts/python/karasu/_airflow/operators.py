@@ -7,6 +7,7 @@ from contextlib import suppress
 from typing import Any
 
 from .._messages import Message
+from . import host
 
 JOB_LABEL, RUN_LABEL = "spark.karasu.job", "spark.karasu.run"
 
@@ -125,7 +126,7 @@ class _Emr(Adapter):
         own, self.base = self.task.job_flow_overrides, {}
         if self.task.emr_conn_id:
             with suppress(AirflowNotFoundException):
-                self.base = self.task.hook.get_connection(self.task.emr_conn_id).extra_dejson
+                self.base = host.connection(self.task.emr_conn_id).extra_dejson
         request = {**self.base, **(ast.literal_eval(own) if isinstance(own, str) else own)}
         names = [a["Name"].lower() for a in request.get("Applications", ())]
         return request if "spark" in names else None
@@ -144,22 +145,32 @@ class _Emr(Adapter):
         _section(spark, "Properties").update(labels)
 
     def waits(self) -> bool:
-        return getattr(self.task.wait_policy, "name", "") == "WAIT_FOR_STEPS_COMPLETION"
+        policy = getattr(self.task, "wait_policy", None)  # Amazon's provider 8 has none.
+        return getattr(policy, "name", "") == "WAIT_FOR_STEPS_COMPLETION"
 
     def limit(self, definition: Any) -> float:
         return _waiter_seconds(self.task) if self.waits() else 0
 
     def confirm(self, result: Any) -> str:
         # A cluster also terminates normally after a failed step, or when someone stops it.
-        pages = self.task.hook.conn.get_paginator("list_steps").paginate(ClusterId=result)
+        pages = self._client().get_paginator("list_steps").paginate(ClusterId=result)
         states = set(pages.search("Steps[].Status.State"))
         if "FAILED" in states:
             return "FAILED"
         return "SUCCEEDED" if states == {"COMPLETED"} else "UNKNOWN"
 
+    def _client(self) -> Any:
+        from airflow.providers.amazon.aws.hooks.emr import EmrHook
+
+        # In older providers, each EMR operator has another name for its hook, or none.
+        account = {name: getattr(self.task, name, None) for name in ("aws_conn_id", "region_name")}
+        return (getattr(self.task, "hook", None) or EmrHook(**account)).conn
+
 
 def _waiter_seconds(task: Any) -> float:
-    return float(task.waiter_delay) * (float(task.waiter_max_attempts) - 1)
+    """Return how long an operator polls, or 0 if its provider does not let it be set."""
+    delay, attempts = getattr(task, "waiter_delay", 0), getattr(task, "waiter_max_attempts", 0)
+    return float(delay) * (float(attempts) - 1) if delay and attempts else 0
 
 
 def _shortest(*limits: float) -> float:
@@ -204,7 +215,7 @@ class _Glue(Adapter):
     format = "glue"
 
     def read(self) -> Any:
-        task, client = self.task, self.task.hook.conn
+        task, client = self.task, self._client()
         job = task.create_job_kwargs or {}
         if not task.update_config:
             with suppress(client.exceptions.EntityNotFoundException):
@@ -227,8 +238,11 @@ class _Glue(Adapter):
 
     def confirm(self, result: Any) -> str:
         # Some versions of the operator also succeed if someone stops the job.
-        run = self.task.hook.conn.get_job_run(JobName=self.task.job_name, RunId=result)["JobRun"]
+        run = self._client().get_job_run(JobName=self.task.job_name, RunId=result)["JobRun"]
         return "SUCCEEDED" if run["JobRunState"] == "SUCCEEDED" else "CANCELLED"
+
+    def _client(self) -> Any:
+        return (getattr(self.task, "hook", None) or self.task.glue_job_hook).conn
 
 
 class _Databricks(Adapter):
