@@ -3,6 +3,7 @@ package node
 import (
 	"github.com/karasu-project/karasu/node/analyze"
 	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/internal/adoption"
 	"github.com/karasu-project/karasu/node/internal/definition"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -14,6 +15,7 @@ func (a *App) mountServices() {
 	analyses := analyze.New(a.private, a.catalog, a.advisor)
 	jobs.LoaderOf(a.advisor.Runs).NameWith(a.private, a.importer.Name)
 	a.server.Mount(karasuv1connect.NewAnalyzeServiceHandler(analyses, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewAdoptionServiceHandler(adoption.New(a.private), a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))

@@ -33,6 +33,7 @@ var procedureScopes = map[string][]Scope{
 	rpc.KarasuServiceGetElasticJobProcedure: {ScopeReport, ScopeRead},
 
 	rpc.DefinitionServiceResizeDefinitionProcedure: {ScopeRead, ScopeReport},
+	rpc.AdoptionServiceAdoptJobProcedure:           {ScopeReport},
 	rpc.TuneServiceBeginRunProcedure:               {ScopeReport},
 	rpc.TuneServiceFinishRunProcedure:              {ScopeReport},
 	rpc.KarasuServiceImportRunsProcedure:           {ScopeReport},

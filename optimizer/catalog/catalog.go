@@ -196,8 +196,12 @@ func (c *Catalog) cloudsOf(infrastructure string) []string {
 	return slices.DeleteFunc(lookupNames(infrastructure), func(name string) bool { return !slices.Contains(c.clouds, name) })
 }
 
+// Unspecified is the machine type of workers of which only the number is known. It has neither
+// resources nor a price.
+const Unspecified = "unspecified"
+
 // Lookup finds a machine type of an infrastructure or cloud; case does not matter. Executor
-// shapes resolve under any infrastructure.
+// shapes and [Unspecified] resolve under any infrastructure.
 // The error wraps [ErrUnknownInfrastructure] or [ErrUnknownMachineType], and the
 // latter names the nearest ones.
 func (c *Catalog) Lookup(infrastructure, name string) (MachineType, error) {
@@ -207,6 +211,9 @@ func (c *Catalog) Lookup(infrastructure, name string) (MachineType, error) {
 	}
 	if m, ok := c.executor(infrastructure, name); ok {
 		return m, nil
+	}
+	if name == Unspecified {
+		return MachineType{Name: Unspecified}, nil
 	}
 	if len(c.cloudsOf(infrastructure)) == 0 {
 		return MachineType{}, c.unknownInfrastructure(infrastructure)

@@ -138,6 +138,9 @@ def _kubernetes(path: str, body: Any) -> Any:
         import_module("jsonschema").Draft7Validator(schema).validate(body)
         REQUESTS.append(body)
         return body
+    if path.endswith("/pods") and body:
+        REQUESTS.append(body)
+        return body
     if "/sparkapplications/" in path:
         return {"status": {"applicationState": {"state": "COMPLETED"}}}
     driver = {"name": "spark-kubernetes-driver", "image": "spark"}

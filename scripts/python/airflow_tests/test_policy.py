@@ -6,6 +6,8 @@ import json
 import os
 import re
 import signal
+import subprocess
+import time
 from collections.abc import Iterator
 from datetime import datetime, timezone
 from importlib import import_module
@@ -18,7 +20,7 @@ from unittest.mock import patch as mock
 import platforms
 import pytest
 
-from conftest import Daemon, broken_server, running_daemon
+from conftest import BINARY, ROOT, Daemon, broken_server, running_daemon
 from karasu import Client
 from karasu._transport import Transport
 
@@ -77,6 +79,8 @@ def dags(daemon: Daemon, client: Client) -> Iterator[Any]:
             "AIRFLOW_CONN_KARASU": json.dumps({"password": token["secret"]}),
             "AIRFLOW__KARASU__API": f"http://{daemon.address}",
             "AIRFLOW__KARASU__TUNE": "other.*, pattern.sub*",
+            "AIRFLOW__KARASU__OBSERVE": "named.bash",
+            "AIRFLOW__KARASU__TARGETS": "guarded.target=1h30m",
             "AIRFLOW_CONN_SPARK_DEFAULT": "spark://yarn",
             "AIRFLOW_CONN_AWS_DEFAULT": "aws://",
             "AIRFLOW_CONN_EMR_DEFAULT": json.dumps({"conn_type": "emr", "extra": defaults}),
@@ -124,7 +128,7 @@ def submitted(job: str) -> list[str]:
     """Return a job's requests, without generated names."""
     texts = [json.dumps(r, sort_keys=True) for r in platforms.REQUESTS]
     texts += Path(os.environ["AIRFLOW_HOME"], "submitted").read_text().splitlines()
-    generated = r"[0-9a-f-]{36}|orders-\w+|manual__[^\"]+"
+    generated = r"airflow-\w+/\w+-\d|[0-9a-f-]{36}|orders-\w+|manual__[^\"]+"
     return [re.sub(generated, "", t) for t in texts if re.search(rf"{re.escape(job)}\b", t)]
 
 
@@ -164,11 +168,6 @@ def test_semantics(client: Client, task: str) -> None:
     assert resized == [run.startswith("4") for run in expected]
 
 
-@pytest.mark.usefixtures("fleet")
-def test_the_deadline_has_a_margin(client: Client) -> None:
-    assert history(client, "tuned.submit")[0]["targetSeconds"] == 800
-
-
 def test_the_switch_and_outages(dags: Any, client: Client) -> None:
     def resized(**environment: str) -> bool:
         with mock.dict(os.environ, environment):
@@ -188,27 +187,115 @@ def test_waiting_does_not_use_up_the_timeout(dags: Any, tmp_path: Path) -> None:
 
     def note_timer(*_: Any) -> Any:
         timers.append(signal.getitimer(signal.ITIMER_REAL)[0] > 0)
-        return {}
+        return {"job": "pattern.submit", "reason": "a stand-in"}
 
     hook = "airflow.providers.apache.spark.hooks.spark_submit.SparkSubmitHook.submit"
     environment = mock.dict(os.environ, AIRFLOW__KARASU__TUNE="", XDG_STATE_HOME=str(tmp_path))
     with environment, mock.object(Transport, "call", note_timer), mock(hook, note_timer):
         assert dags["pattern"].test().state == "success"
-    assert timers == [False, True, False]
+    assert timers == [False, False, True, False]
 
 
 def test_a_backfill_makes_no_trial(dags: Any) -> None:
     day = datetime(2026, 1, 4, tzinfo=timezone.utc)
     context = {
         "ti": SimpleNamespace(dag_id="old", task_id="submit", map_index=-1, try_number=1),
-        "dag_run": SimpleNamespace(run_type="backfill", data_interval_end=day),
+        "dag_run": SimpleNamespace(run_id="a", run_type="backfill", data_interval_end=day),
         "var": {"value": {}},
     }
     with mock.object(Transport, "call", autospec=True, side_effect=Transport.call) as call:
         dags["tuned"].get_task("submit").prepare_for_execution().execute(context)
-    (begin,) = [c.args[2] for c in call.call_args_list if c.args[1].endswith("BeginRun")]
+    begins = [c.args[2] for c in call.call_args_list if c.args[1].endswith("BeginRun")]
+    (begin,) = [request for request in begins if not request.get("dryRun")]
     assert (begin["noTrial"], begin["scheduledUnixMillis"]) == (True, day.timestamp() * 1000)
 
 
 def test_installing_changes_no_other_package() -> None:
     assert not requires("karasu-client")
+
+
+def seed(client: Client, job: str, machine_type: str, seconds: float) -> None:
+    """Store one earlier run on 8 workers."""
+    run = {"job": job, "runId": "seed", "baseline": {"machineType": machine_type, "scaleOut": 8}}
+    start = (time.time() - 86400) * 1000
+    outcome = {"result": "RUN_RESULT_SUCCEEDED", "runtimeSeconds": seconds}
+    client.call("TuneService/FinishRun", {"run": run, "startUnixMillis": start, **outcome})
+
+
+def test_the_macro_tunes_any_operator(dags: Any, client: Client) -> None:
+    expected = {task: ["4 SUCCEEDED"] for task in ("house", "python", "pod")}
+    expected["retried"] = ["4 FAILED", "8 SUCCEEDED"]
+    for task in expected:
+        seed(client, f"macro.{task}", "unspecified", 0.001)
+        client.call("TuneService/UpdateTuning", {"job": f"macro.{task}", "pin": {"scaleOut": 4}})
+    assert dags["macro"].test().state == "success"
+    for task, outcomes in expected.items():
+        assert runs(client, f"macro.{task}") == outcomes
+        sizes = re.findall(r"--num-executors (\d+)", " ".join(submitted(f"macro.{task}")))
+        assert sizes == [outcome.split()[0] for outcome in outcomes]
+
+    with broken_server(b"") as url, mock.dict(os.environ, AIRFLOW__KARASU__API=url):
+        assert dags["macro"].test().state == "success"
+    for task in expected:
+        assert "--num-executors 8" in submitted(f"macro.{task}")[-1]
+
+
+def test_failures_of_named_tasks_and_clusters_are_recorded(dags: Any, client: Client) -> None:
+    assert dags["named"].test().state == "failed"
+    assert [e["result"] for e in history(client, "named.bash")] == ["RUN_RESULT_FAILED"]
+    assert runs(client, "named.cluster") == ["8 FAILED"]
+    assert "named.unnamed" not in json.dumps(client.call("TuneService/ListTunings"))
+
+
+@pytest.fixture(scope="module")
+def guarded(dags: Any, daemon: Daemon, client: Client) -> None:
+    for task in ("tight", "near", "generous", "target"):
+        seed(client, f"guarded.{task}", EXECUTOR, 1000)
+    for task in ("fixed_id", "fresh_id"):
+        pin(client, f"guarded.{task}", "batch")
+    log = ROOT / "scripts/sparklogs/simulated/application_1793494800_0001.gz"
+    subprocess.run([BINARY, "import", "spark", "--home", daemon.home, log], check=True)
+    assert dags["guarded"].test().state == "success"
+
+
+@pytest.mark.usefixtures("guarded")
+def test_a_timeout_is_not_a_target(client: Client) -> None:
+    targets = {"tight": 0, "near": 0.8 * (29 * 60), "generous": 0, "target": 5400}
+    for task, seconds in targets.items():
+        (run,) = history(client, f"guarded.{task}")
+        assert run.get("targetSeconds", 0) == seconds
+        assert run["configuration"]["scaleOut"] <= 8
+        assert (run["state"] == "offline") == (task == "tight")
+
+
+@pytest.mark.usefixtures("guarded")
+def test_no_other_size_without_a_way_back(client: Client) -> None:
+    assert history(client, "guarded.fixed_id")[0]["configuration"]["scaleOut"] == 8
+    assert runs(client, "guarded.fresh_id") == ["4 SUCCEEDED"]
+
+
+@pytest.mark.usefixtures("guarded")
+def test_an_imported_job_is_continued_by_one_task(client: Client) -> None:
+    assert runs(client, "nightly-orders") == ["8 SUCCEEDED"]
+    other = {"job": "other.task", "owner": "other", "application": "nightly-orders"}
+    assert client.call("AdoptionService/AdoptJob", other) == {"job": "other.task"}
+
+
+@pytest.mark.usefixtures("dags")
+def test_the_task_list() -> None:
+    listing = json.loads(subprocess.check_output(["karasu-airflow", "tasks", "--json"]))
+    rows = {row["task"]: row for row in listing["tasks"]}
+    for task, status, text in (
+        ("tuned.serverless", "tuned", "retries=1"),
+        ("tuned.emr_cluster_add", "tuned", "part of the run of tuned.emr_cluster"),
+        ("macro.pod", "tuned", ""),
+        ("macro.python", "tuned", ""),
+        ("observed.submit", "observed", "karasu:tune"),
+        ("cases.hidden", "observed", "all_done"),
+        ("cases.dynamic", "observed", "mapped over"),
+        ("guarded.fixed_id", "observed", "batch_id"),
+        ("named.bash", "observed", "macros.karasu.nodes"),
+        ("named.unnamed", "skipped", "[karasu] observe"),
+    ):
+        assert rows[task]["status"] == status, rows[task]
+        assert text in rows[task]["reason"] + rows[task]["edit"]

@@ -2,36 +2,36 @@
 
 from __future__ import annotations
 
-import copy
+import hashlib
 import json
-import re
 import signal
 import time
-import uuid
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from contextvars import ContextVar
-from fnmatch import fnmatchcase
+from contextlib import contextmanager, suppress
 from functools import cached_property
 from typing import Any
 
-from .._client import Client
 from .._errors import log, tolerate
-from .._messages import Configuration, Message
+from .._messages import Message
 from .._tuning import MIN_RUNTIME_SECONDS, outcome
-from .cluster import Cluster
-from .graph import mapped_at_runtime, provider_class
-from .operators import ADAPTERS, JOB_LABEL, RUN_LABEL, Adapter
-from .settings import WAIT_SECONDS, client, setting
+from . import eligibility, settings
+from .cluster import Cluster, ends_cluster
+from .daemon import Daemon
+from .definition import Definition
+from .eligibility import Obstacle
+from .graph import mapped_at_runtime
+from .operators import JOB_LABEL, RUN_LABEL, adapter_for
 
-TUNE_TAG, CLUSTER_TAG, OBSERVE_TAG = "karasu:tune", "karasu:tune-clusters", "karasu:observe"
-SWITCH = "karasu_tuning"
 XCOM_KEY = "karasu_run"
-# The deadline as a share of the time after which the task is killed.
-TIMEOUT_SHARE = 0.8
+# The catalog's name for workers of an unknown type. They have no price.
+UNSPECIFIED = "unspecified"
 
-_OWN_JOB = re.compile(re.escape(JOB_LABEL) + r'(?:": "([^"]+)|=([^\s"\\]+))')
-_active = ContextVar("karasu_active", default=False)
+# The exceptions after which a try continues later, and those after which there is no retry.
+_PAUSES = ("TaskDeferred", "AirflowRescheduleException")
+_FINAL = ("AirflowFailException", "AirflowSensorTimeout")
+
+# The attempts of this process by run ID. The macro starts one before its operator is called.
+_open: dict[str, Attempt] = {}
 
 
 @contextmanager
@@ -45,239 +45,364 @@ def _harmless(consequence: str) -> Iterator[None]:
         signal.setitimer(signal.ITIMER_REAL, remaining, interval)
 
 
-def _changed(original: Any, before: Any, after: Any) -> Any:
-    """Copy original with the differences between two JSON forms of it, which lack its types."""
-    if before == after:
-        return copy.deepcopy(original)
-    if isinstance(original, dict):
-        values = map(_changed, original.values(), before.values(), after.values())
-        return dict(zip(original, values))
-    return list(map(_changed, original, before, after)) if isinstance(before, list) else after
-
-
-def _timeout(task: Any) -> float:
-    return float(task.execution_timeout.total_seconds()) if task.execution_timeout else 0
+def _digest(*parts: Any) -> str:
+    return hashlib.sha256(json.dumps(parts, default=str).encode()).hexdigest()[:16]
 
 
 class Attempt:
-    """The part of a try that runs in this process. An XCom carries its report to the next."""
+    """The part of a try that runs in this process. An XCom carries its state to the next."""
 
     def __init__(self, task: Any, context: Any) -> None:
-        self.task, self.context = task, context
+        self.task, self.context, self._instance = task, context, context["ti"]
+        self._adapter = adapter_for(task)
         # A FinishRunRequest in the making. A result that is set early is final.
         self.report: Message = {}
-        # The cluster that this task ends.
-        self.ended: Cluster | None = None
-        self.deadline = time.monotonic() + WAIT_SECONDS
+        # The macro's argument and result, once it has been called.
+        self._nodes: tuple[int, int] | None = None
+        # The cluster that this task creates, and the one that it ends or makes fail.
+        self._created: Cluster | None = None
+        self._ended: Cluster | None = None
+        # A subclass has its own execute, which may call the provider's.
+        self._awaits_provider = False
+        # On a retry that may reattach: reports whether the operator has started a job after all.
+        self._started_job: Callable[[], bool] | None = None
+
+    @classmethod
+    def of(cls, task: Any, context: Any) -> Attempt:
+        """Return the attempt that the macro has started for this try, or a new one."""
+        attempt = cls(task, context)
+        with suppress(AttributeError, KeyError):  # Tests of DAGs pass incomplete contexts.
+            return _open.setdefault(attempt._run_id, attempt)
+        return attempt
 
     def around(self, prepare: Callable[[], None], execute: Callable[[], Any]) -> Any:
         """Run the operator. Only its own result or exception comes out."""
-        if _active.get():  # resume_execution may call execute
-            return execute()
         with _harmless("the task runs on its own settings"):
-            if self.task.task_id == self.context["ti"].task_id:  # not called by another operator
-                prepare()
-        token, result, failure = _active.set(True), None, None
+            prepare()
+        result, failure = None, None
         try:
             return (result := execute())
         except BaseException as error:
             failure = error
             raise
         finally:
-            _active.reset(token)
             with _harmless("the run was not reported"):
+                _open.pop(self._run_id, None)
                 if self.report:
                     self._finish(result, failure)
+                elif self._nodes and outcome(failure)[1] in _PAUSES:
+                    self._save()  # The macro must not begin a run when the task resumes.
+            with _harmless("the cluster's failure was not reported"):
+                if failure and self._is_last_try(failure):
+                    self._fail_cluster(failure)
 
-    def begin(self) -> None:
-        """Prepare a task that starts."""
-        if not provider_class(self.task, ADAPTERS):
-            return self.resume(submits=False)
-        if not isinstance(definition := self._adapter.read(), dict):
-            return log.info("karasu: not observed: the task has no Spark definition as a dict")
-        text, ti = json.dumps(definition, default=str, ensure_ascii=False), self.context["ti"]
-        job = f"{ti.dag_id}.{ti.task_id}" + (f".{ti.map_index}" if self._mapped else "")
-        if own := _OWN_JOB.search(text):
-            job = own[1] or own[2]
-        run, edited = {"job": job, "runId": str(uuid.uuid4())}, text
-        self.deadline = time.monotonic() + WAIT_SECONDS
-        with tolerate(f"{job} runs on its own settings"):
-            edited = self._choose(run, definition, text)
-        self._apply(run, definition, text, edited)
+    def begin(self, *, submits: bool) -> None:
+        """Prepare a task that starts. submits is true inside a supported operator's own execute."""
+        definition = None
+        if submits and not self._nodes:
+            with tolerate("cannot read the task's definition"):
+                definition = Definition.of(self._adapter)
+        if self._nodes:
+            self._start_clock()
+        elif definition:
+            self._begin_with(definition)
+        elif not (ends_cluster(self.task) and self._join_cluster()):
+            self._awaits_provider = bool(self._adapter.format) and not submits
+            if eligibility.is_observed_by_name(self.task):
+                self._find_cluster()
+                self._start_report(self._describe(self._job), by_macro=False)
+        if self.report and self._instance.try_number > 1 and self._adapter.reattaches():
+            self._started_job = self._adapter.watch_submission(self.context)
 
     def resume(self, *, submits: bool) -> None:
-        """Continue a deferred task's run, or that of the cluster which this task ends."""
-        ti, owner = self.context["ti"], self.task
-        if not provider_class(self.task, ADAPTERS):
-            if not (cluster := Cluster.ended_by(self.task)):
-                return
-            self.ended, owner = cluster, cluster.creator
-        index = {"map_indexes": ti.map_index} if self._mapped else {}
-        self.report = ti.xcom_pull(task_ids=owner.task_id, key=XCOM_KEY, **index) or {}
-        if submits and self.report and not self.ended:  # it waited before submitting anything
-            resized, self.report["onBaseline"] = not self.report["onBaseline"], True
-            definition = self._adapter.read()
-            text, size = json.dumps(definition, default=str, ensure_ascii=False), {}
+        """Continue a deferred task's run. submits is true if it has submitted nothing yet."""
+        if ends_cluster(self.task) and self._join_cluster():
+            return
+        self._load()
+        if not (submits and self.report) or self._nodes or not self._adapter.format:
+            return
+        if definition := Definition.of(self._adapter):
+            resized, size = not self.report["onBaseline"], {}
+            self.report["onBaseline"] = True
             if resized:
-                size = self._resize(text, {"scaleOut": self.report["configuration"]["scaleOut"]})
-            self._apply(self.report["run"], definition, text, size.get("definition", text))
+                to = {"scaleOut": self.report["configuration"]["scaleOut"]}
+                size = self._daemon.resize(self._adapter.format, definition.text, to)
+            self._submit(definition, self.report["run"], size.get("definition", definition.text))
             self.report["onBaseline"] = "applied" not in size
 
-    @cached_property
-    def _client(self) -> Client:
-        return client()
+    def hand_over(self, operator: Any) -> bool:
+        """Leave the run to a new attempt if a subclass has called its provider's execute."""
+        if operator is not self.task or not self._awaits_provider or self._nodes:
+            return False
+        _open.pop(self._run_id, None)
+        self.report, self._awaits_provider = {}, False
+        return True
+
+    def note_nested(self, operator: Any) -> None:
+        """Take note of a supported operator that the task's code calls."""
+        with _harmless("cannot examine the operator that the task calls"):
+            if not self.report or self._created or adapter_for(operator).waits():
+                return
+            self._created = Cluster.created_by(self.task)
+            if not self._created:
+                self.report.update(result="RUN_RESULT_UNKNOWN", note=eligibility.UNAWAITED.reason)
+
+    def nodes(self, own: Any, machine_type: str, infrastructure: str) -> Any:
+        """Implement the macro. Every call in one try gives the same result."""
+        count = int(str(own))
+        if not self._nodes:
+            self._nodes = (count, count)
+            with _harmless(f"the task runs on its own {count} workers"):
+                if not self._load():  # Templates are rendered again after a deferral.
+                    self._begin_by_macro(count, machine_type, infrastructure)
+        tuned, given = self._nodes
+        if count != tuned:
+            log.warning("karasu: only a task's first number is tuned, so %d stays", count)
+        return given if count == tuned != given else own
 
     @cached_property
-    def _adapter(self) -> Adapter:
-        # A task that ends a cluster has the same hook as its creator.
-        kind = provider_class(self.ended.creator if self.ended else self.task, ADAPTERS)
-        return ADAPTERS[kind.__name__](self.task)
-
-    @cached_property
-    def _created(self) -> Cluster | None:
-        if self.ended or self._mapped or self._adapter.waits():
-            return None
-        return Cluster.created_by(self.task)
+    def _daemon(self) -> Daemon:
+        return Daemon()
 
     @property
     def _mapped(self) -> bool:
-        return self.context["ti"].map_index not in (None, -1)
+        return self._instance.map_index not in (None, -1)
 
-    def _call(self, method: str, request: Message) -> Message:
-        return self._client._transport.call(method, request, self.deadline - time.monotonic())
+    @property
+    def _job(self) -> str:
+        # A task that the user only named may have thousands of indexes, for other work each time.
+        indexed = self._mapped and (self._adapter.format or not mapped_at_runtime(self.task))
+        suffix = f".{self._instance.map_index}" if indexed else ""
+        return f"{self._instance.dag_id}.{self._instance.task_id}{suffix}"
 
-    def _resize(self, text: str, to: Message | None = None) -> Message:
-        request = {"format": self._adapter.format, "definition": text, "configuration": to}
-        return self._call("DefinitionService/ResizeDefinition", request)
+    @property
+    def _owner(self) -> str:
+        instance = self._instance
+        return "airflow-" + _digest(instance.dag_id, instance.task_id, instance.map_index)
 
-    def _choose(self, run: Message, definition: Any, text: str) -> str:
-        """Complete a BeginRunRequest, start the report and return the definition to submit."""
-        size = self._resize(text)
-        known = size.get("present", {}).get("machineType")
-        if not known and not self._adapter.labels_run:
-            log.info("karasu: not observed: %s", size.get("reason", "a pool sets the machine type"))
-            return text
-        self._describe(run, size)
-        self.report = {"run": run, "onBaseline": True, "startUnixMillis": time.time() * 1000}
-        if doubt := self._doubt():
-            self.report.update(result="RUN_RESULT_UNKNOWN", note=doubt)
-        if reason := size.get("reason") or doubt or self._obstacle():
-            log.info("karasu: observing %s: %s", run["job"], reason)
-            return text
-        with tolerate("earlier reports remain queued"):
-            self._client._tuner.flush(WAIT_SECONDS / 3)
-        self._narrow(run, text, TIMEOUT_SHARE * self._adapter.limit(definition))
-        answer = self._call("TuneService/BeginRun", run)
-        to = Configuration.from_json(answer["configuration"])
-        log.info("karasu: %s on %s (%s): %s", run["job"], to, answer["state"], answer.get("reason"))
-        if answer["configuration"] == answer["baseline"]:
-            return text
-        # A log may have corrected the executor shape that the definition implies.
-        same_type = to.machine_type == answer["baseline"]["machineType"]
-        size = self._resize(text, {"scaleOut": to.nodes} if same_type else to.to_json())
-        if "reason" in size:
-            log.info("karasu: %s", size["reason"])
-        if "applied" in size:
-            self.report["configuration"] = {**size["applied"], "machineType": to.machine_type}
-        return str(size["definition"])
-
-    def _describe(self, run: Message, size: Message) -> None:
+    def _run_id_of(self, try_number: int) -> str:
+        """Return an ID that a later try can compute too. Airflow 2 numbers its DAG runs."""
         dag_run = self.context["dag_run"]
-        tasks = (self._created.users or [self._created.closer]) if self._created else [self.task]
+        return f"{self._owner}/{_digest(dag_run.run_id, getattr(dag_run, 'id', 0))}-{try_number}"
+
+    @cached_property
+    def _run_id(self) -> str:
+        return self._run_id_of(self._instance.try_number)
+
+    def _describe(self, job: str) -> Message:
+        """Return a BeginRunRequest without a size."""
+        dag_run = self.context["dag_run"]
+        run = {"job": job, "runId": self._run_id, "clearTarget": True, "targetSeconds": 0}
+        run["noTrial"] = dag_run.run_type == "backfill"
+        with suppress(ValueError):  # An invalid target is reported as an obstacle.
+            run["targetSeconds"] = settings.target_seconds(self.task)
+        if dag_run.run_type in ("scheduled", "backfill") and dag_run.data_interval_end:
+            run["scheduledUnixMillis"] = dag_run.data_interval_end.timestamp() * 1000
+        return run
+
+    def _find_cluster(self) -> None:
+        """Note the cluster that the task creates, unless the task waits for it itself."""
+        if self._adapter.may_create_cluster(by_macro=bool(self._nodes)) and not self._mapped:
+            self._created = Cluster.created_by(self.task)
+
+    def _start_report(self, run: Message, *, by_macro: bool) -> None:
+        self.report = {"run": run, "onBaseline": True}
+        # A command may only submit its job, and a fixed ID may return yesterday's.
+        self.report["mayBeDetached"] = by_macro or bool(self._adapter.fixed_id())
+        self._start_clock()
+        if not eligibility.is_awaited(self._adapter, self._created):
+            self.report.update(result="RUN_RESULT_UNKNOWN", note=eligibility.UNAWAITED.reason)
+        if self._instance.try_number > 1 and not self._awaits_provider:
+            with tolerate("the previous try may remain open"):
+                self._daemon.catch_up()
+                previous = self._run_id_of(self._instance.try_number - 1)
+                self._daemon.close_unreported({**run, "runId": previous})
+
+    def _start_clock(self) -> None:
+        # Each poke of a sensor in the mode reschedule starts afresh, without XComs.
+        rescheduled = getattr(self.task, "reschedule", False) is True
+        start = self._instance.start_date.timestamp() if rescheduled else time.time()
+        if self.report:
+            self.report["startUnixMillis"] = start * 1000
+
+    def _obstacle(self, run: Message, definition: Message) -> Obstacle | None:
+        """Return why this try keeps the task's own settings. Otherwise, run may get a deadline."""
+        found = eligibility.obstacle(self._adapter, self._created, by_macro=bool(self._nodes))
+        if not found and self._instance.try_number > 1:
+            found = Obstacle("a retry runs on the task's own settings")
+        found = found or eligibility.switched_off(
+            self.context["var"]["value"].get(eligibility.SWITCH, "on")
+        )
+        if found:
+            return found
+        self._daemon.catch_up()
+        # One task's timeout says nothing about a cluster that several use.
+        timeout = 0 if self._created else self._adapter.timeout(definition)
+        return self._daemon.respect_limit(run, timeout)
+
+    def _begin_by_macro(self, count: int, machine_type: str, infrastructure: str) -> None:
+        if count < 1:
+            raise ValueError("the number of workers must be positive")
+        self._find_cluster()
+        run = self._describe(self._job)
+        if not machine_type:
+            known = self._daemon.preview(run).get("baseline", {})
+            machine_type = known.get("machineType", UNSPECIFIED)
+        run.update(
+            baseline={"machineType": machine_type, "scaleOut": count}, infrastructure=infrastructure
+        )
+        self._daemon.preview(run)  # A report with an unknown machine type would be rejected.
+        self._start_report(run, by_macro=True)
+        if obstacle := self._obstacle(run, {}):
+            log.info("karasu: observing %s: %s", run["job"], obstacle)
+            return
+        to = self._daemon.begin(run)["configuration"]
+        self.report.update(configuration=to, onBaseline=to["scaleOut"] == count)
+        self._nodes = (count, to["scaleOut"])
+
+    def _begin_with(self, definition: Definition) -> None:
+        self._find_cluster()
+        run, edited = self._describe(definition.own_job() or self._job), definition.text
+        with tolerate(f"{run['job']} runs on its own settings"):
+            edited = self._choose(run, definition)
+        self._submit(definition, run, edited)
+
+    def _choose(self, run: Message, definition: Definition) -> str:
+        """Complete a BeginRunRequest, start the report and return the text to submit."""
+        daemon, form, text = self._daemon, self._adapter.format, definition.text
+        size = daemon.resize(form, text)
+        known = "machineType" in size.get("present", {})
         run.update(
             {key: size.get(key) for key in ("infrastructure", "sizeIsCeiling", "sizeUnconfirmed")},
             framework="spark",
-            baseline=size.get("present"),
+            baseline=size["present"] if known else None,
             # The region or the release may lack a machine type, which only a retry repairs.
             varyMachineType=bool(
                 size.get("varyMachineType") and self.task.retries and not self._created
             ),
-            targetSeconds=TIMEOUT_SHARE * max(map(_timeout, tasks)),
-            clearTarget=True,
-            noTrial=dag_run.run_type == "backfill",
         )
-        if dag_run.run_type in ("scheduled", "backfill") and dag_run.data_interval_end:
-            run["scheduledUnixMillis"] = dag_run.data_interval_end.timestamp() * 1000
-
-    def _narrow(self, run: Message, text: str, limit: float) -> None:
-        """Keep the daemon within the operator's time limit and the definition's machine types."""
-        if limit:  # A generous limit must not relax the default deadline.
-            preview = {**run, "dryRun": True, "varyMachineType": False}
-            if limit < self._call("TuneService/BeginRun", preview).get("targetSeconds", 0):
-                run["targetSeconds"] = limit
+        if not definition.own_job():
+            fixed_size = None if run["sizeIsCeiling"] else run["baseline"]
+            request = {"job": run["job"], "owner": self._owner, "size": fixed_size}
+            run["job"] = daemon.adopt({**request, **self._adapter.identity(definition.value)})
+        self._start_report(run, by_macro=False)
+        if obstacle := eligibility.unreadable(size) or self._obstacle(run, definition.value):
+            log.info("karasu: observing %s: %s", run["job"], obstacle)
+            return text
         if run["varyMachineType"]:
-            answer = self._call("TuneService/BeginRun", {**run, "dryRun": True})
-            run["varyMachineType"] = "applied" in self._resize(text, answer["configuration"])
+            proposed = daemon.preview(run)["configuration"]
+            run["varyMachineType"] = "applied" in daemon.resize(form, text, proposed)
+        answer = daemon.begin(run)
+        to = answer["configuration"]
+        if to == answer["baseline"]:
+            return text
+        # A log may have corrected the executor shape that the definition implies.
+        same_type = to["machineType"] == answer["baseline"]["machineType"]
+        size = daemon.resize(form, text, {"scaleOut": to["scaleOut"]} if same_type else to)
+        for edit in size.get("edits", ()):
+            log.info("karasu: %(path)s changes from %(oldValue)s to %(newValue)s", edit)
+        if "reason" in size:
+            log.info("karasu: %s", size["reason"])
+        if "applied" in size:
+            self.report["configuration"] = {**size["applied"], "machineType": to["machineType"]}
+        return str(size["definition"])
 
-    def _doubt(self) -> str:
-        """Return why the task's outcome and duration may not be the job's, or ""."""
-        if self._created.unawaited() if self._created else not self._adapter.waits():
-            return "no task is known to wait for the job"
-        if self.context["ti"].try_number > 1 and self._adapter.reattaches():
-            return "a retry may have reattached to the previous try's job"
-        return ""
-
-    def _obstacle(self) -> str:
-        """Return why the task keeps its own settings, or ""."""
-        ti, tags = self.context["ti"], set(self.task.dag.tags or ())
-        patterns = setting("tune").replace(",", " ").split()
-        matched = any(fnmatchcase(f"{ti.dag_id}.{ti.task_id}", p) for p in patterns)
-        if OBSERVE_TAG in tags or not (matched or tags & {TUNE_TAG, CLUSTER_TAG}):
-            return "tuning is not turned on for this task"
-        if ti.try_number > 1:
-            return "a retry runs on the task's own settings"
-        if type(self.task).execute is not provider_class(self.task, ADAPTERS).execute:
-            return "a subclass overrides execute"
-        if self._mapped and mapped_at_runtime(self.task):
-            return "the task is mapped over another task's output"
-        if self._created and CLUSTER_TAG not in tags:
-            return f"retried steps would stay on the tuned cluster; the tag {CLUSTER_TAG} allows it"
-        if self._created and self._created.hides_failures():
-            return "the task that ends the cluster needs the trigger rule all_done"
-        if str(self.context["var"]["value"].get(SWITCH, "on")).strip().lower() != "on":
-            return f"the variable {SWITCH} turns tuning off"
-        return ""
-
-    def _apply(self, run: Message, definition: Any, text: str, edited: str) -> None:
-        definition = _changed(definition, json.loads(text), json.loads(edited))
-        labels = {} if _OWN_JOB.search(text) else {JOB_LABEL: run["job"]}
+    def _submit(self, definition: Definition, run: Message, edited: str) -> None:
+        labels = {} if definition.own_job() else {JOB_LABEL: run["job"]}
         if self._adapter.labels_run:
             labels[RUN_LABEL] = run["runId"]
-        if labels and (self._created or self._adapter.waits() or self._adapter.labels_run):
-            self._adapter.label(definition, labels, self._created.steps() if self._created else 0)
-        vars(self.task).update(self._adapter.attributes(definition))
+        elif not (self._created or self._adapter.waits()):
+            labels = {}
+        definition.submit(edited, labels, self._created.steps() if self._created else 0)
         if self.report:
-            self.report.update(onBaseline=edited == text, startUnixMillis=time.time() * 1000)
+            self.report["onBaseline"] = edited == definition.text
+            self._start_clock()
+
+    def _save(self) -> None:
+        state = {"runId": self._run_id, "nodes": self._nodes, "cluster": bool(self._created)}
+        state.update(self._adapter.save())
+        self._instance.xcom_push(key=XCOM_KEY, value={**self.report, "state": json.dumps(state)})
+
+    def _saved(self, task: Any) -> tuple[Message, Message]:
+        """Return the report and the state that a task of this DAG run has saved."""
+        own_index = self._mapped and task is self.task
+        index = {"map_indexes": self._instance.map_index} if own_index else {}
+        saved = self._instance.xcom_pull(task_ids=task.task_id, key=XCOM_KEY, **index)
+        report = dict(saved) if isinstance(saved, dict) else {}
+        return report, json.loads(report.pop("state", "{}"))
+
+    def _load(self) -> bool:
+        """Continue from where this try was deferred, and report whether it was."""
+        report, state = self._saved(self.task)
+        # Release 0.3.0 saved only the report.
+        if not (report or state) or state.get("runId", self._run_id) != self._run_id:
+            return False
+        self.report = report
+        self._nodes = tuple(state["nodes"]) if state.get("nodes") else self._nodes
+        self._adapter.restore(state)
+        if state.get("cluster", True):
+            self._find_cluster()
+        return True
+
+    def _join_cluster(self) -> Cluster | None:
+        """Continue the run of the cluster that this task uses or ends, if there is one."""
+        for cluster in Cluster.around(self.task):
+            report, state = self._saved(cluster.creator)
+            if report and state.get("cluster", True):
+                self.report, self._ended, self._created = report, cluster, None
+                return cluster
+        return None
+
+    def _is_last_try(self, error: BaseException) -> bool:
+        result, note = outcome(error)
+        exhausted = self._instance.try_number > self._instance.max_tries
+        failed = result in ("FAILED", "CANCELLED") and note not in _PAUSES
+        return failed and (exhausted or note in _FINAL)
+
+    def _fail_cluster(self, error: BaseException) -> None:
+        """Report a shared cluster's run if this failure keeps its last task from doing so."""
+        cluster = None if self._ended else self._join_cluster()
+        if cluster and cluster.hides_failures():
+            self._send(*outcome(error))
 
     def _finish(self, value: Any, error: BaseException | None) -> None:
-        seconds = max(time.time() - self.report["startUnixMillis"] / 1000, MIN_RUNTIME_SECONDS)
         result, note = outcome(error)
-        if note in ("TaskDeferred", "AirflowRescheduleException") or (self._created and not error):
-            if not self.ended:
+        if self._started_job and not self._started_job():
+            doubt = "a retry may have reattached to the previous try's job"
+            self.report.update(result="RUN_RESULT_UNKNOWN", note=doubt)
+        if note in _PAUSES or (self._created and not error):
+            if not self._ended:
                 self._check_cluster(value)
-                self.context["ti"].xcom_push(key=XCOM_KEY, value=self.report)
+                self._save()
             return
+        if error and not self.report["onBaseline"] and not self._ended:
+            with tolerate("the trial's job may still be running"):
+                self._adapter.abandon()
         if result == "SUCCEEDED" and "result" not in self.report:
             result = "UNKNOWN"
             with tolerate("cannot confirm the outcome"):
                 result = self._confirm(value)
+        self._send(result, note)
+
+    def _send(self, result: str, note: str) -> None:
+        seconds = max(time.time() - self.report["startUnixMillis"] / 1000, MIN_RUNTIME_SECONDS)
         report = {"result": f"RUN_RESULT_{result}", "note": note, "runtimeSeconds": seconds}
-        self._client._tuner.finish({**report, **self.report})
+        self._daemon.finish({**report, **self.report})
 
     def _check_cluster(self, value: Any) -> None:
         """Dataproc's operator adopts an existing cluster of the same name, whatever its size."""
-        if not isinstance(value, dict) or self.report["onBaseline"]:
+        if not isinstance(value, dict) or "config" not in value or self.report["onBaseline"]:
             return
         groups = [value["config"].get(k, {}) for k in ("worker_config", "secondary_worker_config")]
         workers = sum(g.get("num_instances", 0) for g in groups)
-        if workers != self.report["configuration"]["scaleOut"]:
+        if not self._nodes and workers != self.report["configuration"]["scaleOut"]:
             self.report.update(
                 onBaseline=True, result="RUN_RESULT_UNKNOWN", note="the cluster already existed"
             )
 
     def _confirm(self, value: Any) -> str:
-        if not self.ended:
+        if not self._ended:
             return self._adapter.confirm(value)
-        if (result := self.ended.result(self.context)) != "SUCCEEDED":
+        if (result := self._ended.result(self.context)) != "SUCCEEDED":
             return result
-        return self._adapter.confirm(getattr(self.task, "job_flow_id", None))
+        return self._ended.confirm(self.task)

@@ -6,9 +6,22 @@ from dataclasses import dataclass
 from typing import Any
 
 from .graph import between, provider_class, relatives, states
-from .operators import CLOSERS
+from .operators import ADAPTERS, CLOSERS
 
 _SUBMITTERS = ("EmrAddStepsOperator", "DataprocSubmitJobOperator")
+
+
+def ends_cluster(task: Any) -> bool:
+    """Report whether a task ends a cluster or waits for its end."""
+    if not provider_class(task, CLOSERS):
+        return False
+    return list(getattr(task, "target_states", ["TERMINATED"])) == ["TERMINATED"]
+
+
+def _open_creators(task: Any) -> list[Any]:
+    """Return the providers' operators that have created a cluster which no task has ended since."""
+    creators = relatives(task, CLOSERS.values(), upstream=True)
+    return [c for c in creators if not any(map(ends_cluster, between(c, task)))]
 
 
 @dataclass
@@ -21,25 +34,37 @@ class Cluster:
 
     @classmethod
     def created_by(cls, task: Any) -> Cluster | None:
-        """Return a task's cluster, if exactly one task is the first to end it."""
-        names = [name for name, creator in CLOSERS.items() if provider_class(task, [creator])]
-        ends = [
-            t
-            for t in relatives(task, names, upstream=False)
-            if list(getattr(t, "target_states", ["TERMINATED"])) == ["TERMINATED"]
+        """Return the cluster that a task creates, if exactly one task is the first to end it.
+
+        A task of an unknown class is taken for the creator if no provider's operator is.
+        """
+        known = provider_class(task, CLOSERS.values())
+        names = [
+            name for name, creator in CLOSERS.items() if not known or known.__name__ == creator
         ]
+        ends = [t for t in relatives(task, names, upstream=False) if ends_cluster(t)]
         later = {i for t in ends for i in t.get_flat_relative_ids(upstream=False)}
         ends = [t for t in ends if t.task_id not in later]
-        if len(ends) != 1 or len(relatives(ends[0], CLOSERS.values(), upstream=True)) != 1:
+        if len(ends) != 1:
+            return None
+        creators = [t.task_id for t in _open_creators(ends[0])]
+        if creators != ([task.task_id] if known else []):
             return None
         return cls(task, ends[0], between(task, ends[0]))
 
     @classmethod
-    def ended_by(cls, task: Any) -> Cluster | None:
-        """Return the cluster that a task ends."""
-        creators = relatives(task, CLOSERS.values(), upstream=True)
-        cluster = cls.created_by(creators[0]) if creators else None
-        return cluster if cluster and cluster.closer.task_id == task.task_id else None
+    def around(cls, task: Any) -> list[Cluster]:
+        """Return the clusters that a task may use or end. There is one if a provider creates it."""
+        if not ends_cluster(task) and not relatives(task, CLOSERS, upstream=False):
+            return []
+        creators = _open_creators(task) or task.get_flat_relatives(upstream=True)
+        clusters = filter(None, map(cls.created_by, creators))
+        return [c for c in clusters if task.task_id in {t.task_id for t in (*c.users, c.closer)}]
+
+    @classmethod
+    def containing(cls, task: Any) -> Cluster | None:
+        """Return the cluster of a provider's operator that a task uses or ends."""
+        return next(iter(cls.around(task)), None) if _open_creators(task) else None
 
     def steps(self) -> int:
         """Count the applications that the users submit. An unknown number counts as several."""
@@ -67,3 +92,9 @@ class Cluster:
         if seen & {"skipped", "upstream_failed"}:
             return "EXCUSED"
         return "SUCCEEDED" if seen <= {"success"} else "UNKNOWN"
+
+    def confirm(self, closer: Any) -> str:
+        """Return the RunResult according to the platform. closer is the running last task."""
+        # A task that ends a cluster has the same hook as its creator.
+        adapter = ADAPTERS[CLOSERS[provider_class(closer, CLOSERS).__name__]](closer)
+        return adapter.confirm(getattr(closer, "job_flow_id", None))

@@ -6,13 +6,27 @@ from collections.abc import Collection
 from typing import Any
 
 
-def provider_class(task: Any, names: Collection[str]) -> Any:
-    """Return the named provider class from which a task derives, or None."""
-    kind = getattr(task, "operator_class", type(task))
+def operator_class(task: Any) -> Any:
+    """Return the class that runs a task, also if the task is mapped."""
+    return getattr(task, "operator_class", type(task))
+
+
+def provider_base(kind: Any, names: Collection[str]) -> Any:
+    """Return the named provider class from which a class derives, or None."""
     for base in getattr(kind, "__mro__", ()):
         if base.__name__ in names and base.__module__.startswith("airflow.providers."):
             return base
     return None
+
+
+def provider_class(task: Any, names: Collection[str]) -> Any:
+    """Return the named provider class from which a task derives, or None."""
+    return provider_base(operator_class(task), names)
+
+
+def declared(task: Any) -> Any:
+    """Return a running task as its DAG declares it: unrendered, and mapped if it is."""
+    return task.dag.get_task(task.task_id)
 
 
 def relatives(task: Any, names: Collection[str], *, upstream: bool) -> list[Any]:
@@ -39,6 +53,5 @@ def states(context: Any, tasks: list[Any]) -> set[str]:
 
 def mapped_at_runtime(task: Any) -> bool:
     """Report whether a map index can stand for other work in the next DAG run."""
-    declared = task.dag.get_task(task.task_id)
-    owners = [declared, *declared.iter_mapped_task_groups()]
+    owners = [declared(task), *declared(task).iter_mapped_task_groups()]
     return any(list(getattr(o, "iter_mapped_dependencies", list)()) for o in owners)

@@ -3,13 +3,31 @@
 from __future__ import annotations
 
 import ast
+import re
+from collections.abc import Callable
 from contextlib import suppress
+from types import SimpleNamespace
 from typing import Any
 
 from .._messages import Message
 from . import host
+from .graph import declared, provider_class
 
 JOB_LABEL, RUN_LABEL = "spark.karasu.job", "spark.karasu.run"
+
+# The options of any operator that make it wait for its job, and those that identify the job.
+_WAIT_OPTIONS = ("wait_for_completion", "wait_for_termination")
+_ID_OPTIONS = ("batch_id", "request_id", "idempotency_token", "client_request_token")
+# A random UUID, which an operator makes up whenever its DAG is parsed, and so for each try.
+_GENERATED_ID = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}")
+_PROGRAM_KEYS = ("mainApplicationFile", "entryPoint", "python_file", "main_python_file_uri")
+
+
+def _find(parent: Any, key: str) -> list[Any]:
+    """Return the values of a key at any depth."""
+    if isinstance(parent, dict):
+        return [parent[key]] if key in parent else _find(list(parent.values()), key)
+    return [v for child in parent for v in _find(child, key)] if isinstance(parent, list) else []
 
 
 def _section(parent: Any, *path: str) -> Any:
@@ -20,7 +38,7 @@ def _section(parent: Any, *path: str) -> Any:
 
 
 class Adapter:
-    """One operator, after its templates have been rendered."""
+    """One operator. This class itself serves those whose definition is unknown."""
 
     # As in ResizeDefinitionRequest.
     format = ""
@@ -46,21 +64,110 @@ class Adapter:
         steps is the number of applications that other tasks submit to the cluster.
         """
 
+    def identity(self, definition: Any) -> Message:
+        """Return the application and the program, as in AdoptJobRequest."""
+        names = [*_find(definition, "spark.app.name"), self.application(definition)]
+        programs = [path for key in _PROGRAM_KEYS for path in _find(definition, key)]
+        return {
+            "application": str(names[0] or ""),
+            "program": str(programs[0]) if len(programs) == 1 else "",
+        }
+
+    def application(self, definition: Any) -> str:
+        """Return the name that the platform gives to the application, or ""."""
+        return ""
+
     def waits(self) -> bool:
         """Report whether the task ends with the job."""
-        return True
+        returns_early = any(self._option(name) is False for name in _WAIT_OPTIONS)
+        return bool(self._option("deferrable")) or not (
+            returns_early or self._option("asynchronous")
+        )
+
+    def may_create_cluster(self, *, by_macro: bool) -> bool:
+        """Report whether the task may leave a cluster to later tasks. Any task with a size may."""
+        return not self.waits() if self.format else by_macro
+
+    def fixed_id(self) -> str:
+        """Return the option with which the platform would take a retry for the same job, or ""."""
+        for name in _ID_OPTIONS:
+            if self._id(self.task, name) and "try_number" not in self._id(self._declared(), name):
+                return name
+        return ""
+
+    def resumes(self) -> bool:
+        """Report whether a retry waits for the previous try's job if that is still running."""
+        return any(
+            map(self._option, ("durable", "reattach_on_restart", "resume_glue_job_on_retry"))
+        )
 
     def reattaches(self) -> bool:
-        """Report whether a retry may wait for the previous try's job instead of starting one."""
-        return bool(getattr(self.task, "durable", False))
+        """Report whether a retry may get the previous try's job instead of starting one."""
+        return self.resumes() or bool(self.fixed_id())
+
+    def remedy_for_survival(self) -> str:
+        """Return what to change if a job can outlast its try and hold up the retry, or ""."""
+        if not self.task.execution_timeout or not self.resumes():
+            return ""
+        if self._option("deferrable"):  # Airflow does not call on_kill for a deferred task.
+            return "turn off durable (reattach_on_restart) or deferrable"
+        kept = getattr(self._option("on_kill_action"), "value", "") == "keep_pod"
+        return "set on_kill_action to delete_pod" if kept else ""
+
+    def watch_submission(self, context: Any) -> Callable[[], bool]:
+        """Return a function that reports whether execute has since started a job of its own."""
+        task, key = self.task, self._option("external_id_key")
+        if self.fixed_id():
+            return lambda: False
+        if hasattr(task, "pod_request_obj"):  # A pod that was found is another object.
+            return lambda: task.pod is None or task.pod is task.pod_request_obj
+        store = context.get("task_state_store")
+        if not key or store is None or self._option("deferrable"):
+            return lambda: False
+        before = store.get(key)
+        return lambda: not before or store.get(key) != before
+
+    def timeout(self, definition: Any) -> float:
+        """Return the seconds after which Airflow, the operator or the platform gives up, or 0."""
+        own = self.task.execution_timeout
+        return _shortest(own.total_seconds() if own else 0, self.limit(definition))
 
     def limit(self, definition: Any) -> float:
         """Return the seconds after which the operator or the platform gives up; 0 is never."""
         return 0
 
+    def save(self) -> Message:
+        """Return what abandon needs after a deferral."""
+        return {}
+
+    def restore(self, saved: Message) -> None:
+        """Take what save has returned."""
+
+    def abandon(self) -> None:
+        """Stop the job of a failed try on a tuned size, if the operator does not."""
+
     def confirm(self, result: Any) -> str:
         """Return the RunResult of a job whose task succeeded and returned result."""
         return "SUCCEEDED"
+
+    def _option(self, name: str) -> Any:
+        return getattr(self.task, name, None)
+
+    def _declared(self) -> Any:
+        task = declared(self.task)
+        return SimpleNamespace(**task.partial_kwargs) if hasattr(task, "partial_kwargs") else task
+
+    @staticmethod
+    def _id(task: Any, name: str) -> str:
+        request = getattr(task, "json", None)  # Databricks' options may also be given in there.
+        given = getattr(task, name, None) or (isinstance(request, dict) and request.get(name))
+        return "" if not given or _GENERATED_ID.fullmatch(str(given)) else str(given)
+
+
+def adapter_for(task: Any) -> Adapter:
+    """Return the adapter of a task of any class."""
+    kind = provider_class(task, ADAPTERS)
+    return (ADAPTERS[kind.__name__] if kind else Adapter)(task)
 
 
 class _SparkSubmit(Adapter):
@@ -94,8 +201,15 @@ class _SparkSubmit(Adapter):
             for key, value in (self.task.conf or {}).items()
         )
 
-    def reattaches(self) -> bool:
-        return super().reattaches() and self.hook._connection["deploy_mode"] == "cluster"
+    def identity(self, definition: Any) -> Message:
+        return {**super().identity(definition), "program": str(self.task.application or "")}
+
+    def application(self, definition: Any) -> str:
+        return str(self.task.name or "")
+
+    def resumes(self) -> bool:
+        # Only a driver on the cluster outlasts the task.
+        return super().resumes() and self.task._get_hook()._connection["deploy_mode"] == "cluster"
 
 
 class _SparkKubernetes(Adapter):
@@ -113,8 +227,14 @@ class _SparkKubernetes(Adapter):
     def label(self, definition: Any, labels: Message, steps: int) -> None:
         _section(definition, "spec", "sparkConf").update(labels)
 
-    def reattaches(self) -> bool:
+    def application(self, definition: Any) -> str:
+        return str(definition.get("metadata", {}).get("name", ""))
+
+    def resumes(self) -> bool:
         return bool(self.task.reattach_on_restart)
+
+    def watch_submission(self, context: Any) -> Callable[[], bool]:
+        return lambda: bool(getattr(self._option("launcher"), "spark_obj_spec", None))
 
 
 class _Emr(Adapter):
@@ -143,6 +263,13 @@ class _Emr(Adapter):
         if spark is None:
             sections.append(spark := {"Classification": "spark-defaults"})
         _section(spark, "Properties").update(labels)
+
+    def identity(self, definition: Any) -> Message:
+        steps = _find(definition, "Args")
+        words = [str(word) for word in steps[0]] if len(steps) == 1 else []
+        options = dict(zip(words, words[1:]))
+        scripts = [b for a, b in zip(words, words[1:]) if b.endswith(".py") and "files" not in a]
+        return {"application": options.get("--name", ""), "program": next(iter(scripts), "")}
 
     def waits(self) -> bool:
         policy = getattr(self.task, "wait_policy", None)  # Amazon's provider 8 has none.
@@ -213,6 +340,7 @@ class _Glue(Adapter):
     """Has no labels: a run's --conf argument would replace the job's."""
 
     format = "glue"
+    deferred_run: str | None = None
 
     def read(self) -> Any:
         task, client = self.task, self._client()
@@ -229,8 +357,28 @@ class _Glue(Adapter):
         size = {key: definition[key] for key in ("NumberOfWorkers", "WorkerType")}
         return {"run_job_kwargs": {**self.task.run_job_kwargs, **size}}
 
+    def application(self, definition: Any) -> str:
+        return str(self.task.job_name)
+
     def waits(self) -> bool:
         return bool(self.task.wait_for_completion or self.task.deferrable)
+
+    def remedy_for_survival(self) -> str:
+        # Even without reattaching, a retry cannot start while the trial is the job's one run.
+        gives_up = self.task.execution_timeout or self.task.deferrable
+        stops = self._option("stop_job_run_on_kill")
+        return "set stop_job_run_on_kill=True" if gives_up and not stops else ""
+
+    def save(self) -> Message:
+        return {"jobRunId": self._option("_job_run_id")}
+
+    def restore(self, saved: Message) -> None:
+        self.deferred_run = saved.get("jobRunId")
+
+    def abandon(self) -> None:
+        if self.deferred_run and self._option("stop_job_run_on_kill"):
+            stop = self._client().batch_stop_job_run
+            stop(JobName=self.task.job_name, JobRunIds=[self.deferred_run])
 
     def limit(self, definition: Any) -> float:
         waiter = _waiter_seconds(self.task) if self.task.deferrable else 0
@@ -261,8 +409,14 @@ class _Databricks(Adapter):
         if len(clusters) == 1 and clusters[0] and "policy_id" not in clusters[0]:
             _section(clusters[0], "spark_conf").update(labels)
 
+    def application(self, definition: Any) -> str:
+        return str(definition.get("run_name", ""))
+
     def waits(self) -> bool:
         return bool(self.task.wait_for_termination)
+
+    def resumes(self) -> bool:
+        return super().resumes() and not self.task.deferrable
 
     def limit(self, definition: Any) -> float:
         parts = [definition, *definition.get("tasks", ())]
@@ -280,7 +434,7 @@ class _DataprocCluster(Adapter):
     def waits(self) -> bool:
         return False
 
-    def reattaches(self) -> bool:
+    def resumes(self) -> bool:
         return True
 
 
@@ -294,8 +448,8 @@ class _DataprocWorkflow(_DataprocCluster):
     def waits(self) -> bool:
         return True
 
-    def reattaches(self) -> bool:
-        return bool(self.task.request_id)
+    def resumes(self) -> bool:
+        return False
 
     def limit(self, definition: Any) -> float:
         return _shortest(self.task.timeout or 0, _seconds(definition.get("dag_timeout")))
@@ -309,9 +463,6 @@ class _DataprocBatch(Adapter):
 
     def waits(self) -> bool:
         return not self.task.asynchronous
-
-    def reattaches(self) -> bool:
-        return bool(self.task.batch_id or self.task.request_id)
 
     def limit(self, definition: Any) -> float:
         execution = definition.get("environment_config", {}).get("execution_config", {})

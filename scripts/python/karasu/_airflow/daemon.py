@@ -1,0 +1,95 @@
+"""The requests that precede a task. Together they take at most WAIT_SECONDS."""
+
+from __future__ import annotations
+
+import time
+
+from .._errors import KarasuError, log, tolerate
+from .._messages import Configuration, Message
+from .eligibility import Obstacle
+from .settings import WAIT_SECONDS, client
+
+# A run must end within this share of the time after which it would be killed.
+TIMEOUT_SHARE = 0.8
+# The default deadline is at least 1.5 times the baseline's runtime. A limit of this share of it
+# leaves the baseline 20% to spare; with less, the limit would become a reason to grow.
+MIN_SHARE_OF_DEFAULT = 0.8
+
+_TIGHT = Obstacle("the job already runs close to its time limit", "raise the timeout")
+
+
+class Daemon:
+    """The daemon as one try of a task sees it. run is always a BeginRunRequest."""
+
+    def __init__(self) -> None:
+        self._client = client()
+        self._deadline = time.monotonic() + WAIT_SECONDS
+
+    def resize(self, form: str, text: str, to: Message | None = None) -> Message:
+        """Read or change the size in a definition."""
+        request = {"format": form, "definition": text, "configuration": to}
+        return self._call("DefinitionService/ResizeDefinition", request)
+
+    def adopt(self, request: Message) -> str:
+        """Return the job that a task continues, given an AdoptJobRequest."""
+        try:
+            return str(self._call("AdoptionService/AdoptJob", request)["job"])
+        except KarasuError as error:
+            # Older daemons lack the method, and tell a token that they do not know its scope.
+            if error.code in ("unimplemented", "permission_denied"):
+                return str(request["job"])
+            raise
+
+    def preview(self, run: Message, **changes: object) -> Message:
+        """Return what BeginRun would, without storing anything."""
+        return self._call("TuneService/BeginRun", {**run, **changes, "runId": "", "dryRun": True})
+
+    def begin(self, run: Message) -> Message:
+        """Begin a run and return the BeginRunResponse."""
+        answer = self._call("TuneService/BeginRun", run)
+        to = Configuration.from_json(answer["configuration"])
+        log.info("karasu: %s on %s (%s): %s", run["job"], to, answer["state"], answer.get("reason"))
+        return answer
+
+    def catch_up(self) -> None:
+        """Send the reports that are queued on this worker."""
+        with tolerate("earlier reports remain queued"):
+            self._client._tuner.flush(WAIT_SECONDS / 3)
+
+    def close_unreported(self, run: Message) -> None:
+        """Record that an earlier try ended, in case it was cleared or killed without a report.
+
+        This changes no outcome that is known, and a report that arrives later replaces it.
+        """
+        note = "the try was cleared or killed"
+        report = {"run": run, "result": "RUN_RESULT_UNKNOWN", "note": note}
+        self._call("TuneService/FinishRun", report)
+
+    def respect_limit(self, run: Message, timeout: float) -> Obstacle | None:
+        """Keep a run from shrinking into a timeout, in seconds; 0 is none.
+
+        The timeout may shorten the run's deadline, but never so far that the job would grow.
+        """
+        limit, target = TIMEOUT_SHARE * timeout, run["targetSeconds"]
+        if not limit or 0 < target <= limit:
+            return None
+        free = self.preview(run, targetSeconds=0, varyMachineType=False)
+        default = free.get("targetSeconds", 0)
+        unmeasured = not default  # The run then gets the baseline.
+        if unmeasured or free["state"] == "pinned" or (not target and default <= limit):
+            return None
+        if limit < MIN_SHARE_OF_DEFAULT * default:
+            return _TIGHT
+        limited = self.preview(run, targetSeconds=limit, varyMachineType=False)
+        sizes = (free["baseline"]["scaleOut"], free["configuration"]["scaleOut"])
+        if limited["configuration"]["scaleOut"] > max(sizes):
+            return _TIGHT
+        run.update(targetSeconds=limit, varyMachineType=False)
+        return None
+
+    def finish(self, report: Message) -> None:
+        """Queue a FinishRunRequest and try to send it. This has its own time limit."""
+        self._client._tuner.finish(report)
+
+    def _call(self, method: str, request: Message) -> Message:
+        return self._client._transport.call(method, request, self._deadline - time.monotonic())
