@@ -8,7 +8,6 @@ workers are faster; FRAMEWORK-contends waits longer the more workers there are.
 
 from __future__ import annotations
 
-import os
 import sys
 import tempfile
 import time
@@ -16,12 +15,13 @@ from typing import Any
 
 import torch
 
-from karasu import split_batch
+from karasu import launch_size, split_batch
 
 GLOBAL_BATCH, STEPS = 16, 8
+NODES, DEVICES = launch_size()
+PROCESSES = NODES * DEVICES
 BATCH, ACCUMULATION = split_batch(GLOBAL_BATCH, max_device_batch=4)
 DATA = [{"x": x} for x in torch.randn(GLOBAL_BATCH * STEPS, 4)]
-PROCESSES = int(os.environ["WORLD_SIZE"])
 
 
 class Model(torch.nn.Module):
@@ -77,7 +77,8 @@ def lightning(job: str, model: Model) -> None:
     Trainer(
         accelerator="cpu",
         strategy="ddp",
-        devices=PROCESSES,
+        num_nodes=NODES,
+        devices=DEVICES,
         accumulate_grad_batches=ACCUMULATION,
         max_epochs=1,
         barebones=True,

@@ -6,7 +6,7 @@ Queries raise KarasuError. Client.run and Client.training log problems to the
 
 from ._client import Client
 from ._errors import KarasuError
-from ._fixed import split_batch
+from ._fixed import launch_size, split_batch
 from ._messages import Configuration, Forecast, Prediction, Recommendation
 from ._training import TrainingReporter
 from ._tuning import Run
@@ -20,5 +20,6 @@ __all__ = [
     "Recommendation",
     "Run",
     "TrainingReporter",
+    "launch_size",
     "split_batch",
 ]

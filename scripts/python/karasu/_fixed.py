@@ -3,23 +3,58 @@
 from __future__ import annotations
 
 import atexit
+import math
 import os
 import re
 import uuid
+from contextlib import suppress
 from datetime import timedelta
 
 from ._client import Client
-from ._errors import tolerate
+from ._errors import log, tolerate
 from ._training import TrainingReporter
+
+
+def launch_size() -> tuple[int, int]:
+    """Return the number of nodes and of processes per node, as Lightning's Trainer takes them.
+
+    They come from torchrun, else from `karasu elastic plan --format env`, else from Slurm. Raises
+    ValueError without any of them: a launcher that starts its processes later states no size.
+    """
+    env = os.environ
+    if "LOCAL_WORLD_SIZE" in env and "WORLD_SIZE" in env:
+        per_node = int(env["LOCAL_WORLD_SIZE"])
+        return int(env["WORLD_SIZE"]) // per_node, per_node
+    if "KARASU_NNODES" in env and "KARASU_NPROC_PER_NODE" in env:
+        return int(env["KARASU_NNODES"]), int(env["KARASU_NPROC_PER_NODE"])
+    if "SLURM_NNODES" in env and "SLURM_NTASKS" in env:
+        nodes = int(env["SLURM_NNODES"])
+        return nodes, int(env["SLURM_NTASKS"]) // nodes
+    raise ValueError(
+        "the number of processes is unknown; start the script with torchrun or srun, "
+        "or set KARASU_NNODES and KARASU_NPROC_PER_NODE"
+    )
+
+
+def _processes() -> int:
+    if world := os.getenv("WORLD_SIZE"):
+        return int(world)
+    with suppress(ValueError):
+        return math.prod(launch_size())
+    if tasks := os.getenv("SLURM_NTASKS"):
+        return int(tasks)
+    log.warning("karasu: no launcher states a size, so the batch is split for one process")
+    return 1
 
 
 def split_batch(global_batch: int, max_device_batch: int, processes: int = 0) -> tuple[int, int]:
     """Return the batch per device and the gradient accumulation steps that give global_batch.
 
-    processes defaults to WORLD_SIZE (torchrun), then SLURM_NTASKS, then 1. Raises ValueError if
-    they cannot share the batch equally, since rounding would change what is trained.
+    processes defaults to WORLD_SIZE, then launch_size, then SLURM_NTASKS, then 1 with a warning.
+    Raises ValueError if they cannot share the batch equally, since rounding would change what is
+    trained.
     """
-    processes = processes or int(os.getenv("WORLD_SIZE") or os.getenv("SLURM_NTASKS") or 1)
+    processes = processes or _processes()
     if min(global_batch, max_device_batch, processes) < 1:
         raise ValueError("batch sizes and the number of processes must be positive")
     share, remainder = divmod(global_batch, processes)

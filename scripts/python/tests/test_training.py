@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from conftest import PATIENCE, Daemon, broken_server
-from karasu import Client, TrainingReporter, split_batch
+from karasu import Client, TrainingReporter, launch_size, split_batch
 from karasu._fixed import FixedSizeCallback
 
 JOB: dict[str, Any] = {"infrastructure": "local", "framework": "pytorch", "algorithm": "mlp"}
@@ -112,3 +112,19 @@ def test_split_batch_keeps_the_global_batch(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setenv("WORLD_SIZE", "5")
     with pytest.raises(ValueError, match="5 processes cannot share"):
         split_batch(96, 10)
+
+
+def test_all_ranks_agree_under_a_launcher_that_starts_them_later(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    with pytest.raises(ValueError, match="KARASU_NNODES"):
+        launch_size()
+    assert split_batch(2048, 16) == (16, 128)
+    assert "one process" in caplog.text
+    monkeypatch.setenv("KARASU_NNODES", "1")
+    monkeypatch.setenv("KARASU_NPROC_PER_NODE", "8")
+    assert (launch_size(), split_batch(2048, 16)) == ((1, 8), (16, 16))
+    monkeypatch.setenv("WORLD_SIZE", "8")  # Lightning sets only this, and not yet on rank 0.
+    assert (launch_size(), split_batch(2048, 16)) == ((1, 8), (16, 16))
+    monkeypatch.setenv("LOCAL_WORLD_SIZE", "2")  # torchrun
+    assert launch_size() == (4, 2)
