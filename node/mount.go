@@ -3,6 +3,7 @@ package node
 import (
 	"github.com/karasu-project/karasu/node/analyze"
 	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/internal/adoption"
 	"github.com/karasu-project/karasu/node/internal/browse"
 	"github.com/karasu-project/karasu/node/internal/definition"
 	"github.com/karasu-project/karasu/node/internal/jobs"
@@ -22,6 +23,7 @@ func (a *App) mountServices() {
 	analyses := analyze.New(a.private, a.catalog, a.advisor)
 	jobs.LoaderOf(a.advisor.Runs).NameWith(a.private, a.importer.Name)
 	a.server.Mount(karasuv1connect.NewAnalyzeServiceHandler(analyses, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewAdoptionServiceHandler(adoption.New(a.private), a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active}
 	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, browse.Topics{Commons: a.commons, Signer: a.signer}}, a.server.HandlerOptions()))

@@ -59,7 +59,7 @@ def aws(patch: pytest.MonkeyPatch) -> Iterator[None]:
     serverless.stop_application(applicationId=made["applicationId"])
 
     async def succeed(self: Any) -> Any:  # the real triggers need aiobotocore
-        event = {"status": "success", "job_details": {"job_id": "1"}}
+        event = {"status": "success", "job_id": "1", "job_details": {"job_id": "1"}}
         yield import_module("airflow.triggers.base").TriggerEvent(event)
 
     for name in ("Application", "Job"):
@@ -136,6 +136,9 @@ def _kubernetes(path: str, body: Any) -> Any:
         crd = yaml.load(Path(os.environ["SPARK_OPERATOR_CRD"]).read_text(), yaml.CSafeLoader)
         schema = _closed(crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"])
         import_module("jsonschema").Draft7Validator(schema).validate(body)
+        REQUESTS.append(body)
+        return body
+    if path.endswith("/pods") and body:
         REQUESTS.append(body)
         return body
     if "/sparkapplications/" in path:
