@@ -1,7 +1,10 @@
 // Package ensemble joins what is known of other workloads to what is known of one
 // target workload: the models behind collaborative search.
 //
-// It holds two ensembles. [Ensemble], the evidence-weighted one, is a mixture of
+// [Forecaster] predicts a job that has runs, and is behind every runtime that Karasu
+// states for such a job. Two more ensembles choose the trials of a search.
+//
+// [Ensemble], the evidence-weighted one, is a mixture of
 // Gaussian hypotheses about the target's log runtime over the candidate
 // configurations. Some stand for searching alone: a smooth prior with a trend, at
 // several scales, with and without a memory cliff. Others stand for one support

@@ -79,7 +79,7 @@ func (t *task) applyJob(p *search.Problem, e *search.Evaluation) {
 			}
 		}
 	}
-	modelled := t.job.Runs() > 0 && t.settings.GetMethod() == DefaultMethod
+	modelled := t.forecastByEngine()
 	if modelled {
 		t.job.Describe(p, e)
 	}

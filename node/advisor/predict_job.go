@@ -12,7 +12,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
-	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/deadline"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -77,7 +76,7 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 	if err != nil {
 		return nil, err
 	}
-	f := &predictions{task: t, basis: a.jobBasis(t, p, e, asked)}
+	f := &predictions{task: t, basis: a.jobBasis(t, asked)}
 	for i := range asked {
 		c, q := &p.Candidates[i], &e.Predictions[i]
 		d, err := predict.NewDistribution(math.Log(q.RuntimeSeconds), q.LogSD, predict.MaxFreedom)
@@ -88,7 +87,7 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 			Configuration: c.Configuration, Runtime: d, MeetsDeadline: &q.MeetsTarget,
 			USDPerHour: c.USDPerHour, DriverUSDPerHour: c.DriverUSDPerHour, MinimumSeconds: c.MinimumSeconds,
 		}, q.LowSeconds, q.HighSeconds, limit)
-		if v := t.job.Option(c.Configuration).Objection(rules.Veto); v != nil {
+		if v := t.job.Option(c.Configuration).RuledOut(); v != nil {
 			if f.predictions[i].Veto = v.Reason; len(asked) == 1 {
 				f.basis.Notes = append(f.basis.Notes, "not advised: "+v.Reason)
 			}
@@ -120,7 +119,7 @@ func (a *Advisor) prependCandidates(ctx context.Context, t *task, asked []model.
 }
 
 // jobBasis describes the evidence for a known job's predictions.
-func (a *Advisor) jobBasis(t *task, p *search.Problem, e *search.Evaluation, asked []model.Configuration) *karasuv1.PredictionBasis {
+func (a *Advisor) jobBasis(t *task, asked []model.Configuration) *karasuv1.PredictionBasis {
 	m := t.jobModel()
 	own := &karasuv1.PredictionSource{Origin: ownRuns, Organisation: a.Organisation, Share: 1, Contexts: 1, Runs: m.GetRuns()}
 	b := &karasuv1.PredictionBasis{
@@ -133,36 +132,31 @@ func (a *Advisor) jobBasis(t *task, p *search.Problem, e *search.Evaluation, ask
 	if len(asked) == 1 {
 		b.Notes = append(b.Notes, fmt.Sprintf("the job has no completed run on %s; confirm with a trial run", asked[0]))
 	}
+	used := t.sourcesOf(asked)
 	if t.job.Basis() == forecast.FromStages {
 		b.Summary += ", a replay of its stages"
 	} else if t.job.Tried(t.job.Current()) == t.job.Runs() {
 		b.Summary += ", a generic scaling prior"
 	}
-	if !slices.ContainsFunc(asked, func(c model.Configuration) bool { return t.job.Tried(c) == 0 && t.job.Option(c).Borrows() }) {
-		return b
-	}
-	general, others := t.foreseen, 0
-	if t.models.general != nil {
-		general = t.models.general.basis(a.Organisation).GetSummary()
-	}
-	if general != "" {
-		b.Summary += ", " + general
-	}
-	for _, w := range a.weights(p, e.Weights) {
-		switch {
-		case w.GetShare() < smallWeight:
-		case w.GetOrigin() == ownHistory:
-			others++
-		case w.GetOrigin() == peerRuns:
-			others++
-			own.Share -= w.GetShare()
-			b.Sources = append(b.Sources, &karasuv1.PredictionSource{
-				Origin: peerRuns, Organisation: w.GetOrganisation(), Author: w.GetAuthor(), Share: w.GetShare(), Contexts: 1,
-			})
+	if used.generalShare > 0 {
+		general := t.models.general.basis(a.Organisation)
+		b.Summary += ", " + general.GetSummary()
+		for _, s := range general.GetSources() {
+			if s.GetOrigin() == peerRuns && s.GetShare() > 0 {
+				s.Share *= used.generalShare
+				own.Share -= s.GetShare()
+				b.Sources = append(b.Sources, s)
+			}
 		}
 	}
-	if others > 0 {
-		b.Summary += ", the scaling of " + english.Plural(others, "other job", "")
+	for _, c := range used.credits {
+		if c.Author != "" {
+			own.Share -= c.Share
+			b.Sources = append(b.Sources, &karasuv1.PredictionSource{Origin: peerRuns, Organisation: c.Organisation, Author: c.Author, Share: c.Share, Contexts: 1})
+		}
+	}
+	if len(used.credits) > 0 {
+		b.Summary += ", the scaling of " + english.Plural(len(used.credits), "other job", "")
 	}
 	slices.SortStableFunc(b.Sources, func(x, y *karasuv1.PredictionSource) int { return cmp.Compare(y.GetShare(), x.GetShare()) })
 	return b

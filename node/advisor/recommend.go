@@ -62,7 +62,7 @@ func (a *Advisor) Recommend(ctx context.Context, settings *karasuv1.SearchSettin
 	}
 	blind := lacksEvidence(t, p, len(settings.GetConfigurations())+len(settings.GetScaleOuts()) > 0)
 	out := &karasuv1.RecommendResponse{
-		Weights: a.weights(p, e.Weights), Basis: basis(t, p, e), LevelKnown: levelKnown(t, p),
+		LevelKnown: levelKnown(t, p),
 		NoEvidence: blind, JobModel: t.jobModel(), Notes: t.notes(), Confidence: cmp.Or(p.Confidence, confident),
 	}
 	if i := candidateIndex(p, t.job.Current()); i >= 0 && t.job.Runs() > 0 {
@@ -81,12 +81,13 @@ func (a *Advisor) Recommend(ctx context.Context, settings *karasuv1.SearchSettin
 	for k, i := range order {
 		listed[k] = p.Candidates[i].Configuration
 	}
-	order = slices.DeleteFunc(order, func(i int) bool { return t.job.Option(p.Candidates[i].Configuration).Vetoed() })
+	order = slices.DeleteFunc(order, func(i int) bool { return t.job.Option(p.Candidates[i].Configuration).RuledOut() != nil })
+	ranking := ""
 	if blind {
 		startModestly(p, e, order)
-		out.Basis += fmt.Sprintf(". Sizes follow a rule of thumb: one vCPU per %.0f GB of input, from %d to %d vCPUs", startBytesPerVCPU/1e9, minStartVCPUs, maxStartVCPUs)
+		ranking = fmt.Sprintf(". Sizes follow a rule of thumb: one vCPU per %.0f GB of input, from %d to %d vCPUs", startBytesPerVCPU/1e9, minStartVCPUs, maxStartVCPUs)
 	} else if p.Target > 0 || p.BudgetUSD > 0 {
-		out.Basis += fmt.Sprintf(". Configurations at least %.0f%% likely to meet the %s are ranked by %s, the rest by probability", 100*out.GetConfidence(), limits(p), p.Objective)
+		ranking = fmt.Sprintf(". Configurations at least %.0f%% likely to meet the %s are ranked by %s, the rest by probability", 100*out.GetConfidence(), limits(p), p.Objective)
 	}
 	for _, i := range order[:min(len(order), recommended)] {
 		out.Predictions = append(out.Predictions, predicted(t, p, e, i))
@@ -95,6 +96,15 @@ func (a *Advisor) Recommend(ctx context.Context, settings *karasuv1.SearchSettin
 	if err := a.leadWithAdvice(ctx, t, t.adviceCandidates(settings, listed), out); err != nil {
 		return nil, err
 	}
+	out.Weights, out.Basis = a.weights(p, e.Weights), basis(t, p, e)
+	if t.forecastByEngine() {
+		var shown []model.Configuration
+		for _, q := range out.GetPredictions() {
+			shown = append(shown, jobs.Configuration(q.GetConfiguration()))
+		}
+		out.Weights, out.Basis = a.creditEngine(t, p, shown)
+	}
+	out.Basis += ranking
 	if best := out.GetPredictions(); len(best) > 0 {
 		out.Notes = append(out.Notes, familyNotes(p, best[0].GetConfiguration().GetMachineType())...)
 	}
@@ -230,10 +240,7 @@ func basis(t *task, p *search.Problem, e *search.Evaluation) string {
 			used++
 		}
 	}
-	text := english.Plural(len(t.runs), "own run", "") + " of the job"
-	if t.apart > 0 {
-		text += fmt.Sprintf(" (ignoring %d on machines %s)", t.apart, withOrWithout(!p.Candidates[0].Resources.Accelerated))
-	}
+	text := t.describeRuns(p)
 	if predicted > 0 {
 		text += ", a prediction of its runtimes from " + t.foreseen
 	}
@@ -259,10 +266,23 @@ func basis(t *task, p *search.Problem, e *search.Evaluation) string {
 		}
 		text += fmt.Sprintf(". The runtime is guessed from %sother workloads of the same framework and algorithm, so it is rough", from)
 	}
+	return text + t.includeOtherKind(p)
+}
+
+func (t *task) describeRuns(p *search.Problem) string {
+	text := english.Plural(len(t.runs), "own run", "") + " of the job"
 	if t.apart > 0 {
-		text += fmt.Sprintf(". To include machines %s, use --machine-types", withOrWithout(!p.Candidates[0].Resources.Accelerated))
+		text += fmt.Sprintf(" (ignoring %d on machines %s)", t.apart, withOrWithout(!p.Candidates[0].Resources.Accelerated))
 	}
 	return text
+}
+
+// includeOtherKind says how to use the runs on machines of the other kind, if there are any.
+func (t *task) includeOtherKind(p *search.Problem) string {
+	if t.apart == 0 {
+		return ""
+	}
+	return fmt.Sprintf(". To include machines %s, use --machine-types", withOrWithout(!p.Candidates[0].Resources.Accelerated))
 }
 
 // levelOf says whose level a search has borrowed.

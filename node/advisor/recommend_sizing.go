@@ -16,7 +16,6 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
-	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -53,8 +52,8 @@ func (t *task) adviceCandidates(asked *karasuv1.SearchSettings, listed []model.C
 // leadWithAdvice puts the engine's choice first if the job is in production and the objective is cost.
 func (a *Advisor) leadWithAdvice(ctx context.Context, t *task, candidates []model.Configuration, out *karasuv1.RecommendResponse) (err error) {
 	j := t.job
-	if len(out.GetPredictions()) == 0 && len(candidates) > 0 && j.Option(candidates[0]).Vetoed() {
-		out.Notes = append(out.Notes, fmt.Sprintf("%s is ruled out: %s", candidates[0], j.Option(candidates[0]).Objection(rules.Veto).Reason))
+	if len(out.GetPredictions()) == 0 && len(candidates) > 0 && j.Option(candidates[0]).RuledOut() != nil {
+		out.Notes = append(out.Notes, fmt.Sprintf("%s is ruled out: %s", candidates[0], j.Option(candidates[0]).RuledOut().Reason))
 	}
 	if !j.InProduction() && !j.Logged() {
 		return nil

@@ -209,16 +209,20 @@ func (a *Advisor) weights(p *search.Problem, ws []search.Weight) []*karasuv1.Wei
 			out = append(out, &karasuv1.Weight{Origin: foresight, Topic: s.Summary.Topic.String(), Share: w.Share})
 			continue
 		}
-		origin := "peer"
-		if s.Author == "" {
-			origin = ownHistory
-		}
-		out = append(out, &karasuv1.Weight{
-			Origin: origin, Organisation: s.Organisation, Author: s.Author,
-			Workload: s.Summary.Pseudonym, Topic: s.Summary.Topic.String(), Share: w.Share,
-		})
+		out = append(out, supportWeight(s, w.Share))
 	}
 	return out
+}
+
+func supportWeight(s search.Support, share float64) *karasuv1.Weight {
+	origin := peerRuns
+	if s.Author == "" {
+		origin = ownHistory
+	}
+	return &karasuv1.Weight{
+		Origin: origin, Organisation: s.Organisation, Author: s.Author,
+		Workload: s.Summary.Pseudonym, Topic: s.Summary.Topic.String(), Share: share,
+	}
 }
 
 func (a *Advisor) suggestion(t *task, p *search.Problem, e *search.Evaluation) *karasuv1.Suggestion {

@@ -21,7 +21,7 @@ import (
 // that other jobs have shown.
 func addSwitch(j *sizing.Assessment, a policy.Advice, out *karasuv1.SizingAdvice) {
 	now, to := j.Current(), a.Size
-	if cliff := j.Option(a.Configuration).Cliff(); cliff != forecast.NoCliff && a.Configuration != now {
+	if cliff := j.Option(a.Configuration).Cliff; cliff != forecast.NoCliff && a.Configuration != now {
 		out.Warnings = append(out.Warnings, &karasuv1.AnalysisFinding{Kind: string(report.FindingPeerCliff), Text: "Similar jobs " + cliffWords(cliff) + " with this little memory for their input."})
 	}
 	if a.Action != policy.Switch {

@@ -60,7 +60,9 @@ func PeerEffect(j *sizing.Assessment, now model.Configuration, alone, joined pol
 	if words(alone) == words(joined) {
 		return nil
 	}
-	e := &karasuv1.PeerEffect{Alone: alone.Configuration.String(), Joined: joined.Configuration.String(), Organisations: uint32(j.Organisations())}
+	// Peers can also change a choice by vouching for it, without changing a forecast.
+	organisations := cmp.Or(forecast.CountPeers(j.Credits(alone.Size, joined.Size)), j.Organisations())
+	e := &karasuv1.PeerEffect{Alone: alone.Configuration.String(), Joined: joined.Configuration.String(), Organisations: uint32(organisations)}
 	whose := strings.Replace(report.Counted(e.GetOrganisations(), "organisation")+"'s", "s's", "s'", 1)
 	e.Text = fmt.Sprintf("Alone: %s. With %s %s jobs: %s", words(alone), whose, j.Latest.Workload.Algorithm, words(joined))
 	cost := func(a policy.Advice) *float64 {
@@ -70,7 +72,7 @@ func PeerEffect(j *sizing.Assessment, now model.Configuration, alone, joined pol
 	if before, after := cost(alone), cost(joined); before != nil && after != nil && alone.Release == nil && joined.Release == nil {
 		e.Saving = 1 - *after / *before
 	}
-	if cliff := j.Option(alone.Configuration).Cliff(); cliff != forecast.NoCliff && j.Option(joined.Size).Cliff() == forecast.NoCliff {
+	if cliff := j.Option(alone.Configuration).Cliff; cliff != forecast.NoCliff && j.Option(joined.Size).Cliff == forecast.NoCliff {
 		e.Text += fmt.Sprintf(", because they %s with less memory", cliffWords(cliff))
 	} else if e.GetSaving() >= 0.01 {
 		e.Text += fmt.Sprintf(", about %.0f%% cheaper", math.Round(100*e.GetSaving()))

@@ -40,13 +40,5 @@ func (o Option) Objection(classes ...rules.Class) *rules.Objection {
 // Vetoed reports whether even a search must not try the option.
 func (o Option) Vetoed() bool { return o.Objection(rules.Veto) != nil }
 
-// Cliff returns what related jobs met with as little memory per input byte.
-func (o Option) Cliff() forecast.Cliff {
-	if o.of.Runs() == 0 {
-		return forecast.NoCliff
-	}
-	return o.of.forecasts.Cliff(o.Configuration)
-}
-
-// Borrows reports whether other jobs inform the forecast of an untried configuration.
-func (o Option) Borrows() bool { return o.of.forecasts.Borrows(o.Configuration) }
+// RuledOut returns why no command but a search may propose the option, or nil.
+func (o Option) RuledOut() *rules.Objection { return o.Objection(rules.Veto, rules.Caution) }

@@ -86,9 +86,6 @@ func Assess(r Request) *Assessment {
 	return &Assessment{j, policy.New(j, use, forecasts, tester, checker), r, use, forecasts, tester, checker}
 }
 
-// Request returns the request, to ask a variation of it.
-func (a *Assessment) Request() Request { return a.request }
-
 // Alone returns the assessment without peers' records, or nil if it uses none.
 func (a *Assessment) Alone() *Assessment {
 	if a.Organisations() == 0 {
@@ -104,6 +101,11 @@ func (a *Assessment) Organisations() int { return a.forecasts.Organisations() }
 
 // PeerWeights returns each peer organisation's share of the forecast of how the job scales.
 func (a *Assessment) PeerWeights() map[string]float64 { return a.forecasts.PeerWeights() }
+
+// Credits is [forecast.Forecaster.Credits].
+func (a *Assessment) Credits(configurations ...model.Configuration) []forecast.Credit {
+	return a.forecasts.Credits(configurations...)
+}
 
 // Basis returns the source of forecasts for untried sizes of the current machine type.
 func (a *Assessment) Basis() forecast.Source { return a.forecasts.Basis() }

@@ -2,7 +2,9 @@
 package backtest
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
@@ -90,5 +92,46 @@ func (t *Tester) Punctuality(c model.Configuration) float64 {
 	if t.job.Deadline == 0 || len(t.sample) < params.MinBacktestRuns {
 		return 1
 	}
-	return 1 - float64(seq.Count(t.Replay(c), Replayed.Late))/float64(len(t.job.Cases)+1)
+	replayed := t.Replay(c)
+	late := seq.Count(replayed, Replayed.Late)
+	if late > 0 && len(t.sample) < len(t.job.Cases) {
+		late += t.lateOutsideSample(c, replayed)
+	}
+	return 1 - float64(late)/float64(len(t.job.Cases)+1)
+}
+
+// lateOutsideSample counts the late runs among those that the sample omits. It has each day's
+// heaviest run, so there are none unless it has a late one. Each omitted run is judged like the
+// sampled run on its configuration that is nearest in runtime.
+func (t *Tester) lateOutsideSample(c model.Configuration, replayed []Replayed) (late int) {
+	j, sampled, on := t.job, map[*history.Run]bool{}, map[model.Configuration][]Replayed{}
+	for _, r := range replayed {
+		sampled[r.Run] = true
+		on[r.Run.Configuration] = append(on[r.Run.Configuration], r)
+	}
+	for _, there := range on {
+		slices.SortFunc(there, func(a, b Replayed) int { return cmp.Compare(a.Run.RuntimeSeconds, b.Run.RuntimeSeconds) })
+	}
+	for _, r := range j.Cases {
+		if sampled[r] {
+			continue
+		}
+		var factor float64
+		if there := on[r.Configuration]; len(there) > 0 {
+			like := nearestInRuntime(there, r.RuntimeSeconds)
+			factor = like.Seconds / j.SecondsToday(like.Run)
+		} else {
+			factor, _ = t.forecasts.Slowdown(r, c)
+		}
+		if factor*j.SecondsToday(r) > j.ApplicationSeconds() {
+			late++
+		}
+	}
+	return late
+}
+
+func nearestInRuntime(sorted []Replayed, seconds float64) Replayed {
+	i, _ := slices.BinarySearchFunc(sorted, seconds, func(r Replayed, seconds float64) int { return cmp.Compare(r.Run.RuntimeSeconds, seconds) })
+	neighbours := sorted[max(i-1, 0):min(i+1, len(sorted))]
+	return seq.MinBy(neighbours, func(r Replayed) float64 { return math.Abs(r.Run.RuntimeSeconds - seconds) })
 }

@@ -6,84 +6,110 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/ensemble"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/optimizer/search"
 )
 
-const (
-	// inputSlopeSD is the error of a size's runtime per unit of ln(input) that it is extrapolated over.
-	inputSlopeSD = 0.15
-	maxAnchors   = 128
-	// outlierFactor is beyond the slowdown of a memory cliff.
-	outlierFactor = 50
-	// A cliff is one-sided: less memory never speeds a job up, and more never slows it down. These
-	// are standard deviations of log runtime per unit of vCPUs per GiB.
-	starvedSD, relievedSD = 0.3, 0.7
-	// resizedSD is that of a slowdown, per squared log distance from the node sizes that were tried.
-	resizedSD = 0.05
-)
-
-// own returns the process through the tried configurations.
-func (f *Forecaster) own() *process {
-	if f.count != nil {
-		return f.count
+// newEnsemble gives the ensemble the job's tried sizes and the related jobs. It returns the
+// related jobs too, in the order of the ensemble's indices.
+func (f *Forecaster) newEnsemble() (*ensemble.Forecaster, []search.Support) {
+	j := f.job
+	supports := f.supports()
+	related := seq.Map(supports, func(s search.Support) ensemble.RelatedJob {
+		return ensemble.RelatedJob{Owner: ownerOf(s), Summary: s.Summary}
+	})
+	target := ensemble.Job{
+		Own: f.cluster(j.Own()), Measurements: f.measurements(), InputBytes: j.Input(),
+		SameProgram: !j.CoarselyLabelled(), Processor: search.Processor,
 	}
-	anchors := slices.SortedStableFunc(slices.Values(f.anchors), func(a, b *anchor) int {
-		return cmp.Compare(calc.LogDistance(f.job.Cores(a.on), f.job.Cores(f.job.Own())), calc.LogDistance(f.job.Cores(b.on), f.job.Cores(f.job.Own())))
-	})
-	anchors = anchors[:min(len(anchors), maxAnchors)]
-	distances := seq.Map(anchors, func(a *anchor) float64 {
-		return slices.Min(seq.Map(f.job.On(a.on), func(r *history.Run) float64 { return calc.LogDistance(r.Input(), f.job.Input()) }))
-	})
-	deviations := seq.Map(anchors, func(a *anchor) float64 { return math.Log(a.seconds) - f.prior(f.site(a.on)) })
-	sds, closest, usual := make([]float64, len(anchors)), slices.Min(distances), seq.Median(deviations, func(d float64) float64 { return d })
-	for i, a := range anchors {
-		sds[i] = math.Hypot(max(a.sd, 0.01), inputSlopeSD*(distances[i]-closest))
-		if len(anchors) > 2 { // one hung run must not distort its neighbours
-			sds[i] += max(0, math.Abs(deviations[i]-usual)-math.Log(outlierFactor))
+	e, err := ensemble.NewForecaster(target, related)
+	if err != nil { // it cannot fail for one finite measurement, which leaves the prior through the job's own size
+		target.Measurements = []ensemble.Measurement{{Cluster: target.Own, LogRuntime: math.Log(calc.Possible(j.Latest.RuntimeSeconds)), SD: params.MinMeasurementSD}}
+		e, _ = ensemble.NewForecaster(target, related)
+	}
+	return e, supports
+}
+
+func ownerOf(s search.Support) string { return cmp.Or(s.Owner, s.Author) }
+
+// supports returns the related jobs without the job itself. A runtime model stands in with the
+// runtimes that it predicts for the job.
+func (f *Forecaster) supports() (out []search.Support) {
+	j := f.job
+	w := j.Latest.Workload
+	w.InputBytes = j.Input()
+	for _, s := range f.known.Related {
+		if itself := s.Author == "" && s.Summary.Pseudonym == w.Job; !itself {
+			out = append(out, s.Predicted(w, j.Own(), j.Machine(j.Own()).Resources))
 		}
 	}
-	f.count = newProcess(seq.Map(anchors, func(a *anchor) site { return f.site(a.on) }), deviations, sds)
-	return f.count
+	return out
+}
+
+// measurements returns the tried sizes, nearest to the job's own first. One that has only run with
+// another input is less certain.
+func (f *Forecaster) measurements() []ensemble.Measurement {
+	j := f.job
+	sizeDistance := func(a *anchor) float64 { return calc.LogDistance(j.Cores(a.on), j.Cores(j.Own())) }
+	inputDistance := func(a *anchor) float64 {
+		return slices.Min(seq.Map(j.On(a.on), func(r *history.Run) float64 { return calc.LogDistance(r.Input(), j.Input()) }))
+	}
+	anchors := slices.SortedStableFunc(slices.Values(f.anchors), func(a, b *anchor) int { return cmp.Compare(sizeDistance(a), sizeDistance(b)) })
+	anchors = seq.First(anchors, params.MaxTriedSizes)
+	closest := slices.Min(seq.Map(anchors, inputDistance))
+	return seq.Map(anchors, func(a *anchor) ensemble.Measurement {
+		sd := math.Hypot(max(a.sd, params.MinMeasurementSD), params.InputSlopeSD*(inputDistance(a)-closest))
+		return ensemble.Measurement{Cluster: f.cluster(a.on), LogRuntime: math.Log(a.seconds), SD: sd}
+	})
+}
+
+func (f *Forecaster) cluster(c model.Configuration) ensemble.Cluster {
+	return ensemble.Cluster{Configuration: c, Resources: f.job.Machine(c).Resources}
 }
 
 // extrapolate predicts the median runtime on an untried configuration from the tried ones.
-func (f *Forecaster) extrapolate(c model.Configuration) scaling.Estimate {
-	to := f.site(c)
-	mean, variance := f.own().at(to)
-	return f.withCliffs(c, calc.Widen(calc.Exactly(calc.Possible(math.Exp(f.prior(to)+mean))), calc.Z90*math.Sqrt(variance)))
+func (f *Forecaster) extrapolate(a *anchor, c model.Configuration) (scaling.Estimate, []ensemble.Credit) {
+	e := f.ensemble.Runtime(f.cluster(a.on), f.cluster(c))
+	median := calc.Exactly(calc.Possible(math.Exp(e.Mean)))
+	return f.withCliffs(a, c, calc.Widen(median, calc.Z90*math.Sqrt(e.Variance))), e.Credits
 }
 
-// onType converts an estimate for the machine type of an anchor, at the vCPUs of c, to the type of c.
-func (f *Forecaster) onType(e scaling.Estimate, a *anchor, c model.Configuration) scaling.Estimate {
+// replay predicts the median runtime on an untried configuration from the job's stages. The ensemble
+// adds the slowdown of a memory cliff and the effect of the machine type.
+func (f *Forecaster) replay(a *anchor, c model.Configuration, cliff ensemble.MemoryCliff) (scaling.Estimate, []ensemble.Credit) {
+	withCliff := calc.Widen(f.stages.predict(c), cliff.Slowdown)
+	out := calc.Times(withCliff, math.Exp(cliff.Slowdown)*a.seconds/f.stages.predict(a.on).Seconds)
 	if a.on.MachineType == c.MachineType || f.job.SameExecutorCores(a.on, c) {
-		return e
+		return out, cliff.SlowdownCredits
 	}
-	to := f.site(c)
-	from := f.site(a.on).sized(to.cores)
-	mean, variance, _ := f.own().between(from, to)
-	return f.withCliffs(c, calc.Widen(calc.Times(e, math.Exp(f.prior(to)-f.prior(from)+mean)), calc.Z90*math.Sqrt(variance)))
+	e := f.ensemble.TypeEffect(f.cluster(a.on), f.cluster(c))
+	out = calc.Widen(calc.Times(out, math.Exp(e.Mean)), calc.Z90*math.Sqrt(e.Variance))
+	return f.withCliffs(a, c, out), averageCredits(e.Credits, cliff.SlowdownCredits)
 }
 
 // withCliffs widens one side of an estimate if a configuration has less or more memory per vCPU
 // than all that the job has completed on, or nodes of another size.
-func (f *Forecaster) withCliffs(c model.Configuration, e scaling.Estimate) scaling.Estimate {
-	tried, load := seq.Map(f.anchors, func(a *anchor) float64 { return f.job.CoresPerGiB(a.on) }), f.job.CoresPerGiB(c)
-	if less := load - slices.Max(tried); less > 0 && !f.FitsMemory(c) {
-		e.High = calc.Widen(e, calc.Z90*starvedSD*less).High
+func (f *Forecaster) withCliffs(a *anchor, c model.Configuration, e scaling.Estimate) scaling.Estimate {
+	j := f.job
+	tried, load := seq.Map(j.TriedSizes, j.CoresPerGiB), j.CoresPerGiB(c)
+	if less := load - slices.Max(tried); less > calc.Epsilon && !f.FitsMemory(c) {
+		e.High = calc.Widen(e, calc.Z90*params.StarvedSD*less).High
 	}
-	if far := slices.Min(seq.Map(f.anchors, func(a *anchor) float64 { return calc.LogDistance(f.job.Machine(a.on).VCPUs, f.job.Machine(c).VCPUs) })); far > 0 {
-		e.High = calc.Widen(e, calc.Z90*resizedSD*far*far).High
+	nodeDistance := func(tried model.Configuration) float64 {
+		return calc.LogDistance(j.Machine(tried).VCPUs, j.Machine(c).VCPUs)
 	}
-	if more := slices.Min(tried) - load; more > 0 && (!f.HasStages() || f.memory.Bound()) {
-		from, to := f.site(f.nearest(c).on), f.site(c)
-		more *= 1 - f.vote(func(s sibling) (float64, bool) {
-			_, _, known := s.process.between(from.sized(to.cores), to)
-			return known, known >= minKnown
-		})
-		e.Low = calc.Widen(e, calc.Z90*relievedSD*more).Low
+	if far := slices.Min(seq.Map(j.TriedSizes, nodeDistance)); far > 0 {
+		e.High = calc.Widen(e, calc.Z90*params.ResizedSD*far*far).High
+	}
+	mayBeShort := !f.HasStages() || f.memory.Bound()
+	if more := slices.Min(tried) - load; more > calc.Epsilon && mayBeShort {
+		unknown := 1 - f.ensemble.TypeEffect(f.cluster(a.on), f.cluster(c)).Known
+		e.Low = calc.Widen(e, calc.Z90*params.RelievedSD*more*unknown).Low
 	}
 	return e
 }

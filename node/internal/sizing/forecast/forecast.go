@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/ensemble"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
@@ -43,8 +44,10 @@ type Forecast struct {
 	scaling.Estimate
 	Typical scaling.Estimate
 	// Risk is the probability that the configuration makes the run fail.
-	Risk   float64
-	Source Source
+	Risk    float64
+	Source  Source
+	Cliff   Cliff
+	credits []ensemble.Credit
 }
 
 // Model predicts the job's runtime on a configuration.
@@ -71,8 +74,11 @@ type Forecaster struct {
 	// stages is nil unless the job's stages can be replayed.
 	stages   *stageModel
 	general  func() *General
-	count    *process
-	siblings []sibling
+	ensemble *ensemble.Forecaster
+	// related are the ensemble's related jobs, by its indices.
+	related []search.Support
+	scaling func() []ensemble.Credit
+	alone   func() *Forecaster
 
 	forecasts map[model.Configuration]Forecast
 	costs     map[model.Configuration]float64
@@ -82,11 +88,14 @@ type Forecaster struct {
 func New(j *facts.Job, use memory.Use, known Knowledge) *Forecaster {
 	f := &Forecaster{job: j, memory: use, known: known, forecasts: map[model.Configuration]Forecast{}, costs: map[model.Configuration]float64{}}
 	f.general = sync.OnceValue(f.usableGeneral)
-	if j.Runs() > 0 {
-		f.anchors = seq.Map(j.TriedSizes, f.newAnchor)
-		f.stages = newStageModel(j, f.anchors)
-		f.findSiblings()
+	f.scaling = sync.OnceValue(f.scalingCredits)
+	f.alone = sync.OnceValue(func() *Forecaster { return New(j, use, Knowledge{Parametric: known.Parametric}) })
+	if j.Runs() == 0 {
+		return f
 	}
+	f.anchors = seq.Map(j.TriedSizes, f.newAnchor)
+	f.stages = newStageModel(j, f.anchors)
+	f.ensemble, f.related = f.newEnsemble()
 	return f
 }
 
@@ -119,8 +128,8 @@ func (f *Forecaster) Of(c model.Configuration) Forecast {
 // combine predicts the median run, and then adds the variation between runs.
 func (f *Forecaster) combine(c model.Configuration) Forecast {
 	a := f.nearest(c)
-	slowdown, risk := f.cliff(a.on, c)
-	out, variation := Forecast{Source: f.Basis(), Risk: max(risk, f.profilingRisk(c))}, f.variation(a)
+	cliff := f.ensemble.Cliff(f.cluster(a.on), f.cluster(c))
+	out, variation := Forecast{Source: f.Basis(), Risk: max(cliff.Risk, f.profilingRisk(c)), Cliff: kindOf(cliff)}, f.variation(a)
 	// included is the part of the variation that the typical interval already has.
 	included := scaling.Noise
 	switch tried := a.on == c; {
@@ -130,14 +139,15 @@ func (f *Forecaster) combine(c model.Configuration) Forecast {
 		included = min(calc.Z90*a.sd, variation)
 		out.Typical = calc.Widen(calc.Exactly(a.seconds), included)
 	case f.HasStages():
-		withCliff := calc.Widen(f.stages.predict(c), slowdown)
-		out.Typical = f.onType(calc.Times(withCliff, math.Exp(slowdown)*a.seconds/f.stages.predict(a.on).Seconds), a, c)
+		out.Typical, out.credits = f.replay(a, c, cliff)
 	case f.known.Parametric != nil:
 		d, _ := f.predict(c) // the job has runs and c is valid
 		out.Typical, included = estimateOf(d), variation
 	default:
-		out.Typical, included = f.extrapolate(c), calc.Z90*a.sd
+		out.Typical, out.credits = f.extrapolate(a, c)
+		included = calc.Z90 * a.sd
 	}
+	out.credits = averageCredits(out.credits, cliff.RiskCredits)
 	if a.on == c {
 		out.Source = FromRuns
 	} else {

@@ -58,7 +58,9 @@ func (f *Forecaster) sharpened(c model.Configuration, own Forecast) Forecast {
 	if !morePrecise || !consistent {
 		return own
 	}
-	return Forecast{Estimate: e, Typical: calc.Narrow(e, calc.Z90*f.job.InputSD()), Risk: own.Risk, Source: FromGeneralModel}
+	out := Forecast{Estimate: e, Typical: calc.Narrow(e, calc.Z90*f.job.InputSD()), Risk: own.Risk, Cliff: own.Cliff, Source: FromGeneralModel}
+	out.credits = f.ensemble.Cliff(f.cluster(f.nearest(c).on), f.cluster(c)).RiskCredits
+	return out
 }
 
 // predictGenerally makes the general model pass through the job's current configuration. On machine

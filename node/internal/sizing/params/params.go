@@ -139,6 +139,8 @@ const (
 const (
 	// SeveralOrganisations is how many must vouch for a risky change that the job has not tried.
 	SeveralOrganisations = 3
+	// MaxUnprovenGrowth is the factor by which a job may grow to save money without such evidence.
+	MaxUnprovenGrowth = 2
 	// CoarseWitnesses is how many must have compared a machine type, if jobs share only a class such as sql.
 	CoarseWitnesses = 2
 	// MaxRelatedTypes bounds the machine types that are taken from related jobs.

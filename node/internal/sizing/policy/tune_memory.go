@@ -145,7 +145,8 @@ func (t tuner) keepRaisedMemory(failed, worked *history.Run) bool {
 // neverStarted reports whether a configuration failed without ever running out of memory or
 // completing. The cluster may have no capacity for its executors.
 func (t tuner) neverStarted(c model.Configuration) bool {
-	runs := seq.Filter(t.job.Window, func(r *history.Run) bool { return r.Configuration == c && !r.Forgiven })
+	// Such a run is excused once the baseline fails again, so the job's counted runs lack it.
+	runs := seq.Filter(history.InWindow(history.Chronological(t.job.History.Runs)), func(r *history.Run) bool { return r.Configuration == c && !r.Forgiven })
 	started := func(r *history.Run) bool { return r.Completed() || r.RanOutOfMemory() }
 	return len(runs) > 0 && !slices.ContainsFunc(runs, started)
 }

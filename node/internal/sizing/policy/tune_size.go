@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -174,9 +175,16 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 	}
 	worthwhile := seq.Filter(candidates, func(c model.Configuration) bool {
 		doubled := j.MemoryGiB(c) >= params.ProbeMemory*j.MemoryGiB(from) && j.Cores(c) <= params.ProbeMemory*j.Cores(from)
-		return doubled && t.forecasts.Cost(c) <= params.ProbeCost*t.forecasts.Cost(from) && t.rules.Allowed(c)
+		return doubled && t.cheapEnoughToProbe(from, c) && t.rules.Allowed(c)
 	})
 	return seq.MinBy(worthwhile, func(c model.Configuration) float64 { return -j.MemoryGiB(c) }), len(worthwhile) > 0
+}
+
+// cheapEnoughToProbe believes related jobs only if they would have met the cliff. Those with more
+// memory per input byte scale badly precisely because they are past it.
+func (t tuner) cheapEnoughToProbe(from, to model.Configuration) bool {
+	cheap := func(f *forecast.Forecaster) bool { return f.Cost(to) <= params.ProbeCost*f.Cost(from) }
+	return cheap(t.forecasts) || !t.forecasts.CliffTested(from, to) && cheap(t.forecasts.Alone())
 }
 
 func (t tuner) whyTrial(c model.Configuration) string {

@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -31,7 +32,7 @@ func (k *Checker) deadline(c model.Configuration) string {
 		limit = "the budget"
 	}
 	reason := fmt.Sprintf("it is %.0f%% likely to finish within %s", math.Floor(100*chance), limit)
-	if k.forecasts.Of(c).Risk > 0 {
+	if k.forecasts.Of(c).Cliff == forecast.Failures {
 		reason += "; similar jobs failed with this little memory"
 	}
 	return reason

@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -18,7 +19,7 @@ func (k *Checker) step(c model.Configuration) string {
 	if !k.job.InProduction() || k.job.Proven(c) {
 		return ""
 	}
-	return cmp.Or(k.shrinksTooFar(c), k.growsTooFar(c), k.nearsFailure(c))
+	return cmp.Or(k.shrinksTooFar(c), k.growsTooFar(c), k.growsOnHearsay(c), k.nearsFailure(c))
 }
 
 // workedMemory returns the minimum total memory, in GiB, that has sufficed for the peak input. A
@@ -51,13 +52,37 @@ func (k *Checker) shrinksTooFar(c model.Configuration) string {
 	return ""
 }
 
-// growsTooFar limits growth, unless the user asks about a given input.
+// growsTooFar limits growth, unless the user asks about a given input or a target that the job misses.
+// Tuning acts unattended, so it never goes further.
 func (k *Checker) growsTooFar(c model.Configuration) string {
 	j := k.job
-	if j.Cores(c) > scaling.MaxFactor*j.Cores(j.Own()) && (j.Tuned() || j.InputBytes == 0) {
-		return fmt.Sprintf("it is over %d times the job's own size", scaling.MaxFactor)
+	if j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Own()) {
+		return ""
 	}
-	return ""
+	requested := j.InputBytes > 0 || j.Deadline > 0 && k.Inadequate(j.Own())
+	if requested && !j.Tuned() {
+		return ""
+	}
+	return fmt.Sprintf("it is over %d times the job's own size", scaling.MaxFactor)
+}
+
+// growsOnHearsay keeps one related job with a memory cliff from multiplying this one's size. More
+// than doubling a job to save money needs its own stages, or several organisations.
+func (k *Checker) growsOnHearsay(c model.Configuration) string {
+	j := k.job
+	largest := seq.MinBy(j.TriedSizes, func(tried model.Configuration) float64 { return -j.Cores(tried) })
+	doubled := cluster.Resized(largest, params.MaxUnprovenGrowth*largest.ScaleOut)
+	if j.Cores(c) <= j.Cores(doubled) || k.forecasts.HasStages() {
+		return ""
+	}
+	savesMoney := k.forecasts.Cost(c) < max(k.forecasts.Cost(j.Own()), k.forecasts.Cost(doubled))
+	if !savesMoney || k.forecasts.Witnesses(c) >= params.SeveralOrganisations {
+		return ""
+	}
+	if neededForDeadline := k.Inadequate(j.Own()) && k.Inadequate(doubled); neededForDeadline {
+		return ""
+	}
+	return fmt.Sprintf("it more than doubles the job, which needs a smaller trial first or the runs of %d organisations", params.SeveralOrganisations)
 }
 
 // nearsFailure lets a trial go at most halfway towards a size that failed.

@@ -1,0 +1,195 @@
+package ensemble
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// site is a cluster as a process sees it.
+type site struct {
+	// cores and memory are logarithms of totals, relative to the job's own cluster.
+	cores, memory float64
+	// node is the log of vCPUs per node, and slowness the expected effect of the machine type.
+	node, slowness float64
+	family, series string
+	accelerated    bool
+}
+
+func (f *Forecaster) site(c Cluster) site {
+	s, known := f.sites[c]
+	if !known {
+		s = f.newSite(c)
+		f.sites[c] = s
+	}
+	return s
+}
+
+// newSite expects no executor shape to be faster than another. Those with equal cores are a family.
+func (f *Forecaster) newSite(c Cluster) site {
+	cores, memory := c.totals()
+	ownCores, ownMemory := f.job.Own.totals()
+	name, vcpus := c.Configuration.MachineType, c.Resources.VCPUs
+	s := site{cores: math.Log(cores / ownCores), memory: math.Log(memory / ownMemory), node: math.Log(max(vcpus, 1)), accelerated: c.Resources.Accelerated}
+	if executor, ok := model.ParseExecutorShape(name); ok {
+		s.family = strconv.Itoa(executor.Cores)
+		s.series = s.family
+		return s
+	}
+	family, series, score := f.job.Processor(name)
+	s.family, s.series = cmp.Or(family, name), cmp.Or(series, name)
+	s.slowness = scoreSlope*(cmp.Or(score, typicalScore)-typicalScore) + reservedVCPUs/max(vcpus, 2) + contention*min(vcpus, 32)
+	return s
+}
+
+// totals counts a node of an unknown type as one vCPU and one GiB.
+func (c Cluster) totals() (cores, memoryGiB float64) {
+	n := float64(c.Configuration.ScaleOut)
+	return n * cmp.Or(c.Resources.VCPUs, 1), n * cmp.Or(c.Resources.MemoryGiB, 1)
+}
+
+// withCores returns the same machine type with other total vCPUs.
+func (s site) withCores(cores float64) site {
+	s.cores, s.memory = cores, s.memory+(cores-s.cores)
+	return s
+}
+
+// expected is the prior mean of log runtime, up to a constant.
+func (s site) expected() float64 { return genericSlope*s.cores + s.slowness }
+
+func siteCovariance(a, b *site) float64 {
+	smooth := func(sd, distance float64) float64 { return sd * sd * math.Exp(-distance*distance/2) }
+	cores, memory := a.cores-b.cores, a.memory-b.memory
+	k := levelVariance + slopeSD*slopeSD*a.cores*b.cores + smooth(bendSD, cores) + smooth(memorySD, memory) + smooth(nodeSD, a.node-b.node)
+	k += roughSD * roughSD * math.Exp(-(math.Abs(cores)+math.Abs(memory))/2)
+	if a.accelerated != b.accelerated {
+		k -= acceleratorVariance
+	}
+	if a.series == b.series {
+		k += seriesSD * seriesSD
+	}
+	if a.family == b.family {
+		k += familySD * familySD
+	}
+	return k
+}
+
+// contrast is a weighted sum of the deviations at some sites. The weights add up to 0, so it is
+// independent of a job's level.
+type contrast struct {
+	sites   []site
+	weights []float64
+}
+
+func difference(from, to site) contrast { return contrast{[]site{from, to}, []float64{-1, 1}} }
+
+func (c contrast) minus(other contrast) contrast {
+	out := contrast{slices.Clone(c.sites), slices.Clone(c.weights)}
+	for k, s := range other.sites {
+		if i := slices.Index(out.sites, s); i >= 0 {
+			out.weights[i] -= other.weights[k]
+		} else {
+			out.sites, out.weights = append(out.sites, s), append(out.weights, -other.weights[k])
+		}
+	}
+	return out
+}
+
+// variance is the contrast's prior variance.
+func (c contrast) variance() (v float64) {
+	for i := range c.sites {
+		for k := range c.sites {
+			v += c.weights[i] * c.weights[k] * siteCovariance(&c.sites[i], &c.sites[k])
+		}
+	}
+	return max(v, minVariance)
+}
+
+// siteProcess is a Gaussian process through one job's deviations from the expected log runtime. Its
+// uncertainty vanishes near the sites, so that a tight deadline still admits a small step.
+type siteProcess struct {
+	sites []site
+	// level is the first deviation. centred has all of them minus that, and noise their variances.
+	level          float64
+	centred, noise []float64
+	// factor is the Cholesky factor L of the covariance, and solved is L^-1 centred.
+	factor, solved []float64
+	projections    map[site][]float64
+}
+
+// newProcess takes at least one site, with its deviation and the error of that.
+func newProcess(sites []site, deviations, sds []float64) (*siteProcess, error) {
+	p := &siteProcess{sites: sites, level: deviations[0], projections: map[site][]float64{}}
+	for i, d := range deviations {
+		p.centred, p.noise = append(p.centred, d-p.level), append(p.noise, sds[i]*sds[i])
+	}
+	n := len(sites)
+	p.factor, p.solved = make([]float64, n*n), slices.Clone(p.centred)
+	for i := range n {
+		for l := range i + 1 {
+			p.factor[i*n+l] = siteCovariance(&sites[i], &sites[l])
+		}
+		p.factor[i*n+i] += p.noise[i]
+	}
+	_, err := logDensity(p.factor, p.solved)
+	return p, err
+}
+
+// logDensity returns that of a centred normal vector, up to a constant. It overwrites the covariance
+// with its Cholesky factor L, and y with L^-1 y.
+func logDensity(covariance, y []float64) (float64, error) {
+	logDiagonal, err := factorize(covariance, len(y))
+	if err != nil {
+		return 0, err
+	}
+	forward(covariance, len(y), y)
+	density := -floats.Dot(y, y)/2 - logDiagonal
+	if math.IsNaN(density) || math.IsInf(density, 0) {
+		return 0, fmt.Errorf("%w: a log runtime is not finite", ErrInvalid)
+	}
+	return density, nil
+}
+
+// project returns L^-1 times the covariances of a site with the process's sites. The result is read-only.
+func (p *siteProcess) project(s site) []float64 {
+	v, known := p.projections[s]
+	if !known {
+		v = make([]float64, len(p.sites))
+		for i := range p.sites {
+			v[i] = siteCovariance(&p.sites[i], &s)
+		}
+		forward(p.factor, len(v), v)
+		p.projections[s] = v
+	}
+	return v
+}
+
+// at returns the deviation at a site.
+func (p *siteProcess) at(s site) (mean, variance float64) {
+	v := p.project(s)
+	return p.level + floats.Dot(v, p.solved), max(0, siteCovariance(&s, &s)-floats.Dot(v, v))
+}
+
+// estimate returns the posterior mean of a contrast, and the part of its variance that the sites explain.
+func (p *siteProcess) estimate(c contrast) (mean, explained float64) {
+	v := make([]float64, len(p.sites))
+	for i, s := range c.sites {
+		floats.AddScaled(v, c.weights[i], p.project(s))
+	}
+	return floats.Dot(v, p.solved), floats.Dot(v, v)
+}
+
+// residual returns the error that [siteProcess.at] makes at a site, as a contrast that any job's process can estimate.
+func (p *siteProcess) residual(s site) contrast {
+	weights := slices.Clone(p.project(s))
+	backward(p.factor, len(weights), weights)
+	weights[0] += 1 - floats.Sum(weights) // the level
+	floats.Scale(-1, weights)
+	return contrast{append(slices.Clone(p.sites), s), append(weights, 1)}
+}

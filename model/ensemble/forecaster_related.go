@@ -1,0 +1,192 @@
+package ensemble
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// relative is a related job. Its totals are scaled to the job's input, since a cliff moves with it.
+type relative struct {
+	index  int
+	owner  string
+	points []relativePoint
+	// process is nil if fewer than two points have a runtime.
+	process *siteProcess
+	// fit, up to maxFit, is how well it explains the job's measurements; 1 is no evidence either way.
+	fit float64
+	// relevance, up to 1, falls with the ratio of the inputs. scaled is true if both are known.
+	relevance float64
+	scaled    bool
+}
+
+type relativePoint struct {
+	site
+	machineType string
+	logRuntime  float64
+	failed      bool
+}
+
+// fitRelatives takes each organisation's jobs that are nearest in input, apart from those that the
+// job's measurements contradict. They are ordered by index.
+func (f *Forecaster) fitRelatives(related []RelatedJob) (out []*relative) {
+	order := make([]int, len(related))
+	for i := range order {
+		order[i] = i
+	}
+	distance := func(i int) float64 { return math.Abs(f.logInputRatio(&related[i].Summary)) }
+	slices.SortStableFunc(order, func(a, b int) int {
+		return cmp.Or(cmp.Compare(distance(a), distance(b)), len(related[b].Summary.Points)-len(related[a].Summary.Points))
+	})
+	taken := map[string]int{}
+	for _, i := range order {
+		if taken[related[i].Owner] == jobsPerOwner {
+			continue
+		}
+		if r := f.newRelative(i, &related[i]); len(r.points) > 1 && r.fit >= minFit && r.relevance >= minRelevance {
+			taken[r.owner]++
+			out = append(out, r)
+		}
+	}
+	slices.SortFunc(out, func(a, b *relative) int { return a.index - b.index })
+	return out
+}
+
+// logInputRatio returns ln of the job's input over a related job's; 0 if either is unknown.
+func (f *Forecaster) logInputRatio(s *model.Summary) float64 {
+	if f.job.InputBytes == 0 || s.InputBytes() == 0 {
+		return 0
+	}
+	return math.Log(f.job.InputBytes / s.InputBytes())
+}
+
+func (f *Forecaster) newRelative(index int, job *RelatedJob) *relative {
+	s := &job.Summary
+	shift := f.logInputRatio(s)
+	if s.ExactInputBytes == 0 && math.Abs(shift) <= math.Ln2/2 {
+		shift = 0 // within the rounding of a published size
+	}
+	distance := shift / math.Ln2 / inputScale
+	r := &relative{index: index, owner: job.Owner, fit: 1, relevance: math.Exp(-distance * distance), scaled: f.job.InputBytes > 0 && s.InputBytes() > 0}
+	for _, p := range s.Points {
+		if p.Resources.Validate() != nil || p.Resources.Accelerated != f.job.Own.Resources.Accelerated {
+			continue
+		}
+		at := f.site(Cluster{p.Configuration, p.Resources})
+		failed := !p.Observed() || p.Failed > p.OK+p.Timeout
+		r.points = append(r.points, relativePoint{at.withCores(at.cores + shift), p.Configuration.MachineType, p.LogRuntime, failed})
+	}
+	slices.SortStableFunc(r.points, func(a, b relativePoint) int { return cmp.Compare(math.Abs(a.cores), math.Abs(b.cores)) })
+	r.points = r.points[:min(len(r.points), pointsPerJob)]
+
+	var sites []site
+	var deviations []float64
+	for _, p := range r.points {
+		if !p.failed {
+			sites, deviations = append(sites, p.site), append(deviations, p.logRuntime-p.expected())
+		}
+	}
+	if len(sites) < 2 {
+		return r
+	}
+	sd := math.Hypot(relatedSD, math.Sqrt2*s.NoiseScale) // Laplace noise of scale b has variance 2 b^2
+	if fitted, err := newProcess(sites, deviations, slices.Repeat([]float64{sd}, len(sites))); err == nil {
+		r.process, r.fit = fitted, f.fitOf(fitted)
+	}
+	return r
+}
+
+// fitOf returns the Bayes factor of the job's measurements for two hypotheses: that the job's
+// deviations are correlated with a related job's, and that they are independent.
+func (f *Forecaster) fitOf(related *siteProcess) float64 {
+	n := min(len(f.own.sites), evidenceRuns)
+	if n < 2 {
+		return 1
+	}
+	// Changes from the first measurement are compared, so that neither job's level counts.
+	own, origin, m := f.own, &f.own.sites[0], n-1
+	alone, together := make([]float64, m*m), make([]float64, m*m)
+	changes, unexplained := slices.Clone(own.centred[1:n]), make([]float64, m)
+	projected := make([][]float64, m)
+	for i := range m {
+		a := &own.sites[i+1]
+		projected[i] = floats.SubTo(make([]float64, len(related.sites)), related.project(*a), related.project(*origin))
+		unexplained[i] = changes[i] - likeness*floats.Dot(projected[i], related.solved)
+		for l := range i + 1 {
+			b := &own.sites[l+1]
+			k := siteCovariance(a, b) - siteCovariance(a, origin) - siteCovariance(b, origin) + siteCovariance(origin, origin) + own.noise[0]
+			if l == i {
+				k += own.noise[i+1]
+			}
+			alone[i*m+l] = k
+			together[i*m+l] = k - likeness*likeness*floats.Dot(projected[i], projected[l])
+		}
+	}
+	independent, errIndependent := logDensity(alone, changes)
+	correlated, errCorrelated := logDensity(together, unexplained)
+	if errIndependent != nil || errCorrelated != nil {
+		return 1
+	}
+	return min(math.Exp(correlated-independent), maxFit)
+}
+
+// measured returns the share of a contrast's variance that the related job's runs explain.
+func (r *relative) measured(c contrast) float64 {
+	if r.process == nil {
+		return 0
+	}
+	_, explained := r.process.estimate(c)
+	return min(1, explained/c.variance())
+}
+
+// completed reports whether the related job has completed on a point that matches.
+func (r *relative) completed(matches func(relativePoint) bool) bool {
+	return slices.ContainsFunc(r.points, func(p relativePoint) bool { return !p.failed && matches(p) })
+}
+
+// organisations counts the organisations with a related job that matches.
+func (f *Forecaster) organisations(matches func(*relative) bool) int {
+	owners := map[string]bool{}
+	for _, r := range f.relatives() {
+		if !owners[r.owner] && matches(r) {
+			owners[r.owner] = true
+		}
+	}
+	return len(owners)
+}
+
+// Used returns the indices of the related jobs that can influence a result.
+func (f *Forecaster) Used() (indices []int) {
+	for _, r := range f.relatives() {
+		indices = append(indices, r.index)
+	}
+	return indices
+}
+
+// Compared counts the organisations with a job that completed on a cluster's machine type, and
+// whose runs compare that with the job's own type.
+func (f *Forecaster) Compared(c Cluster) int {
+	to := f.site(c)
+	change := difference(f.site(f.job.Own).withCores(to.cores), to)
+	onType := func(p relativePoint) bool { return p.machineType == c.Configuration.MachineType }
+	return f.organisations(func(r *relative) bool { return r.completed(onType) && r.measured(change) >= minCompared })
+}
+
+// MachineTypes returns up to n machine types on which related jobs have completed most often.
+func (f *Forecaster) MachineTypes(n int) []string {
+	uses := map[string]int{}
+	for _, r := range f.relatives() {
+		for _, p := range r.points {
+			if !p.failed {
+				uses[p.machineType]++
+			}
+		}
+	}
+	names := slices.SortedFunc(maps.Keys(uses), func(a, b string) int { return cmp.Or(uses[b]-uses[a], cmp.Compare(b, a)) })
+	return names[:min(len(names), n)]
+}
