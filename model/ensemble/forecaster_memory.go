@@ -75,11 +75,11 @@ func (f *Forecaster) Managed(c Cluster) int {
 	return f.organisations(func(r *relative) bool { return r.scaled && r.completed(asLittle) })
 }
 
-// Tested reports whether a related job completed with as little memory per input byte as one
-// cluster has, and with as much as another. It would then have met a cliff between them.
-func (f *Forecaster) Tested(small, large Cluster) bool {
-	low, high := f.site(small).memory, f.site(large).memory
-	asLittle := func(p relativePoint) bool { return p.memory <= low+memoryTolerance }
-	asMuch := func(p relativePoint) bool { return p.memory >= high-memoryTolerance }
-	return f.organisations(func(r *relative) bool { return r.scaled && r.completed(asLittle) && r.completed(asMuch) }) > 0
+// Tested reports whether a related job completed with as little memory per input byte as a cluster
+// has, and with more. Its scaling then shows whether it was short of memory there.
+func (f *Forecaster) Tested(c Cluster) bool {
+	limit := f.site(c).memory + memoryTolerance
+	asLittle := func(p relativePoint) bool { return p.memory <= limit }
+	more := func(p relativePoint) bool { return p.memory > limit }
+	return f.organisations(func(r *relative) bool { return r.scaled && r.completed(asLittle) && r.completed(more) }) > 0
 }

@@ -243,7 +243,9 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) int 
 	r, start := a.report, time.Now()
 	// This is what gets reported if the wrapper is killed.
 	r.Result, r.Note, r.StartUnixMillis = karasuv1.RunResult_RUN_RESULT_UNKNOWN, "karasu run was killed", wire.FromTime(start)
+	r.Killed = true
 	e, err := j.Spool.create(r)
+	r.Killed = false
 	defer e.release()
 	argv, logDir := a.command.build(r, e.eventDir())
 	e.LogDir, e.SearchedUnixMillis = logDir, start.Add(-fileTimeSlack).UnixMilli()

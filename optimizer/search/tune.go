@@ -101,6 +101,9 @@ type Decision struct {
 // Tune chooses the configuration of a production job's next run. It is a pure function of
 // its arguments. runs are in order of completion; to reopen tuning after drift, pass only
 // those since the change. Invalid settings wrap [model.ErrInvalid].
+//
+// Deprecated: This policy is frozen, and the daemon does not use it. Use Advisor.Tune of package
+// node/advisor, or the TuneService.
 func (m *Evidence) Tune(p *Problem, runs []TuningRun, t Tuning) (*Decision, error) {
 	if err := t.complete(p); err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -141,7 +140,7 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 		d.Reason += "; to reopen them, including the rejected sizes, use " + resume
 	}
 	for _, e := range l.status.GetHistory() {
-		if cause, paused := strings.CutSuffix(e.GetNote(), pausedNote); paused && d.State == search.TuningPaused {
+		if cause := e.GetPauseCause(); cause != "" && d.State == search.TuningPaused {
 			d.Reason = "tuning is paused; on " + jobs.Start(e).UTC().Format(time.DateOnly) + " " + cause
 		}
 	}

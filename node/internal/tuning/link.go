@@ -125,7 +125,8 @@ func (l *ledger) confirmSize(ctx context.Context, e *karasuv1.TunedRun, all []sp
 	e.MeanScaleOut, e.SizeUnconfirmed = held, e.GetSizeUnconfirmed() && observed != asked
 	switch {
 	case !e.GetOnBaseline() && observed.ScaleOut > asked.ScaleOut && observed.ScaleOut >= int(l.status.GetBaseline().GetScaleOut()) && !e.GetLostNode():
-		e.Note = fmt.Sprintf("the job ignored the size %d and used %d", asked.ScaleOut, observed.ScaleOut) + pausedNote
+		e.PauseCause = fmt.Sprintf("the job ignored the size %d and used %d", asked.ScaleOut, observed.ScaleOut)
+		e.Note = e.GetPauseCause() + ", so tuning was paused"
 		l.assign(e, wire.FromConfiguration(observed), e.GetState())
 		l.status.Paused = true
 	case held == 0 && observed != asked && !e.GetLostNode(): // the cluster granted another number, which is what is billed

@@ -169,7 +169,7 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 	}
 	// The platform's outcome outranks the log's.
 	overrules := e.GetResultFromLog() && r.GetResult() != unknown && !l.onlySubmitted(e, r)
-	duplicate := !overrules && (!unresolved(e) || e.GetResult() == r.GetResult() && e.GetNote() != noResultNote)
+	duplicate := !overrules && (!unresolved(e) || e.GetResult() == r.GetResult() && !e.GetOverdue())
 	if !duplicate {
 		if err := l.record(e, r); err != nil {
 			return nil, err
@@ -243,6 +243,8 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 	e.Forgiven = e.GetForgiven() && e.GetVerdict() != string(harm.Pending) // it was running when tuning was resumed
 	e.StartUnixMillis, e.InputBytes = cmp.Or(r.GetStartUnixMillis(), e.GetStartUnixMillis()), cmp.Or(r.GetInputBytes(), e.GetInputBytes())
 	e.Note = strings.ToValidUTF8(r.GetNote()[:min(len(r.GetNote()), maxNote)], "")
+	e.Killed, e.Overdue = r.GetKilled(), false
+	upgradeNote(e)
 	if l.onlySubmitted(e, r) {
 		e.Result, e.Note = unknown, fmt.Sprintf("the command returned after %s, so it may only have submitted the job", report.Seconds(e.GetRuntimeSeconds()))
 	}

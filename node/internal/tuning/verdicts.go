@@ -16,11 +16,7 @@ import (
 const (
 	// resultWait is how long past its deadline a submitted run may wait for its log. It covers a
 	// daily import.
-	resultWait = 36 * time.Hour
-	// killedNote is what a wrapper leaves in its spool in case it is killed.
-	killedNote     = "karasu run was killed"
-	pausedNote     = ", so tuning was paused"
-	noResultNote   = "no result was reported"
+	resultWait     = 36 * time.Hour
 	incompleteNote = "it ended without doing the job's usual work"
 )
 
@@ -58,7 +54,7 @@ func (l *ledger) judge(j *sizing.Assessment, measured map[string]measurement) (s
 // examine records whether an entry is overdue, incomplete or late.
 func (l *ledger) examine(e *karasuv1.TunedRun, m measurement, lateFactor float64) {
 	if e.GetResult() == running && l.overdue(e, reportDelay) {
-		e.Result, e.Note = unknown, noResultNote
+		e.Result, e.Overdue, e.Note = unknown, true, "no result was reported"
 	}
 	if m.run != nil && (m.run.Log != nil || !e.GetImported()) && m.run.Incomplete != e.GetIncomplete() {
 		if e.Incomplete, e.Result, e.Note = m.run.Incomplete, succeeded, ""; e.GetIncomplete() {
@@ -80,7 +76,7 @@ func (l *ledger) resultOf(e *karasuv1.TunedRun) harm.Result {
 		return harm.Running
 	case result == succeeded || e.GetIncomplete():
 		return harm.Succeeded
-	case result == unknown && e.GetNote() != killedNote && e.GetNote() != noResultNote && !l.overdue(e, resultWait):
+	case result == unknown && !e.GetKilled() && !e.GetOverdue() && !l.overdue(e, resultWait):
 		return harm.Submitted
 	case result == unknown || result == cancelled:
 		return harm.Stopped
@@ -96,21 +92,4 @@ func (l *ledger) overdue(e *karasuv1.TunedRun, grace time.Duration) bool {
 		}
 	}
 	return l.advisor.Now().Sub(jobs.Start(e)) > cmp.Or(duration(deadline), resultWait)+grace
-}
-
-// upgrade adapts the entries that release 0.2.0 wrote, which have no verdict. Their amounts are
-// computed again.
-func (l *ledger) upgrade() {
-	for _, e := range l.status.GetHistory() {
-		if e.GetVerdict() != "" {
-			continue
-		}
-		if e.GetNote() == "the log shows no lack of resources" {
-			e.Result, e.Note = failed, ""
-		}
-		e.Verdict, e.Forgiven = string(harm.Pending), e.GetStartUnixMillis() <= l.state.GetResumedUnixMillis()
-		if e.OutOfMemory = e.GetNote() == memoryNote; e.GetGeneration() == l.state.GetGeneration() {
-			e.CostUsd = nil
-		}
-	}
 }

@@ -65,6 +65,8 @@ type TuneRow struct {
 // completed configuration with 5 past runs and a deadline of 1.25 times its runtime, and
 // pays for 30 more runs. A run without a result costs its cluster until the deadline, plus
 // a rerun on the incumbent. Each seed set has 15 episodes per workload.
+//
+// Deprecated: It replays a frozen policy. karasu bench consortium measures the daemon's.
 func RunTuning(ctx context.Context, c TuneConfig) (*TuneReport, error) {
 	start := time.Now()
 	if !(c.InputSpread >= 0 && c.InputSpread < 1 && c.StartWithin >= 0) {
@@ -176,7 +178,7 @@ func (c *TuneConfig) episode(m search.Method, p *search.Problem, j job, out *Tun
 			}
 		}
 		if runs = append(runs, run); len(runs) >= pastRuns {
-			if d, err = tuner.Tune(p, runs, settings); err != nil {
+			if d, err = tuner.Tune(p, runs, settings); err != nil { //nolint:staticcheck // this replays the deprecated policy
 				return err
 			}
 		}

@@ -442,8 +442,10 @@ type FinishRunRequest struct {
 	Execution *Execution `protobuf:"bytes,10,opt,name=execution,proto3" json:"execution,omitempty"`
 	// The logs of the command's other Spark contexts, at most 63.
 	OtherExecutions []*Execution `protobuf:"bytes,11,rep,name=other_executions,json=otherExecutions,proto3" json:"other_executions,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// With RUN_RESULT_UNKNOWN: the client was killed, so no log is awaited.
+	Killed        bool `protobuf:"varint,12,opt,name=killed,proto3" json:"killed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FinishRunRequest) Reset() {
@@ -551,6 +553,13 @@ func (x *FinishRunRequest) GetOtherExecutions() []*Execution {
 		return x.OtherExecutions
 	}
 	return nil
+}
+
+func (x *FinishRunRequest) GetKilled() bool {
+	if x != nil {
+		return x.Killed
+	}
+	return false
 }
 
 type FinishRunResponse struct {
@@ -1310,6 +1319,11 @@ type TunedRun struct {
 	InputFromLog bool `protobuf:"varint,31,opt,name=input_from_log,json=inputFromLog,proto3" json:"input_from_log,omitempty"`
 	// As in BeginRunResponse.
 	Memory map[string]string `protobuf:"bytes,32,rep,name=memory,proto3" json:"memory,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Why the result is unknown: the client was killed, or its report is overdue.
+	Killed  bool `protobuf:"varint,33,opt,name=killed,proto3" json:"killed,omitempty"`
+	Overdue bool `protobuf:"varint,34,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// Why tuning was paused after this run; empty if it was not.
+	PauseCause string `protobuf:"bytes,35,opt,name=pause_cause,json=pauseCause,proto3" json:"pause_cause,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1570,6 +1584,27 @@ func (x *TunedRun) GetMemory() map[string]string {
 	return nil
 }
 
+func (x *TunedRun) GetKilled() bool {
+	if x != nil {
+		return x.Killed
+	}
+	return false
+}
+
+func (x *TunedRun) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
+func (x *TunedRun) GetPauseCause() string {
+	if x != nil {
+		return x.PauseCause
+	}
+	return ""
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -1621,7 +1656,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf6\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8e\x04\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -1636,7 +1671,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x0fmay_be_detached\x18\t \x01(\bR\rmayBeDetached\x122\n" +
 	"\texecution\x18\n" +
 	" \x01(\v2\x14.karasu.v1.ExecutionR\texecution\x12?\n" +
-	"\x10other_executions\x18\v \x03(\v2\x14.karasu.v1.ExecutionR\x0fotherExecutions\"\x89\x01\n" +
+	"\x10other_executions\x18\v \x03(\v2\x14.karasu.v1.ExecutionR\x0fotherExecutions\x12\x16\n" +
+	"\x06killed\x18\f \x01(\bR\x06killed\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -1695,8 +1731,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xb6\n" +
-	"\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\x89\v\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -1737,7 +1772,11 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"margin_usd\x18\x1d \x01(\x01R\tmarginUsd\x12\x1a\n" +
 	"\bforgiven\x18\x1e \x01(\bR\bforgiven\x12$\n" +
 	"\x0einput_from_log\x18\x1f \x01(\bR\finputFromLog\x127\n" +
-	"\x06memory\x18  \x03(\v2\x1f.karasu.v1.TunedRun.MemoryEntryR\x06memory\x12+\n" +
+	"\x06memory\x18  \x03(\v2\x1f.karasu.v1.TunedRun.MemoryEntryR\x06memory\x12\x16\n" +
+	"\x06killed\x18! \x01(\bR\x06killed\x12\x18\n" +
+	"\aoverdue\x18\" \x01(\bR\aoverdue\x12\x1f\n" +
+	"\vpause_cause\x18# \x01(\tR\n" +
+	"pauseCause\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -11,7 +11,7 @@ import (
 type Cmd struct {
 	Search      benchSearchCmd      `cmd:"" help:"Replay searches over a run table, with and without peers."`
 	Consortium  benchConsortiumCmd  `cmd:"" help:"Measure tuning on real nodes over a run table, alone and with peers."`
-	Tune        benchTuneCmd        `cmd:"" help:"Replay the Go library's tuning policy over a run table, without a daemon."`
+	Tune        benchTuneCmd        `cmd:"" help:"Deprecated: replay the Go library's frozen tuning policy. Use bench consortium."`
 	Pareto      benchParetoCmd      `cmd:"" help:"Replay searches for several objectives."`
 	Calibration benchCalibrationCmd `cmd:"" help:"Replay searches and check the calibration of their probabilities."`
 	Predict     benchPredictCmd     `cmd:"" help:"Compare runtime models on held-out contexts of run tables."`

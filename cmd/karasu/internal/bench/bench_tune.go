@@ -45,7 +45,7 @@ func (c benchTuneCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	report, err := replay.RunTuning(a.Ctx, replay.TuneConfig{Config: config, InputSpread: c.InputSpread, StartWithin: c.StartWithin})
+	report, err := replay.RunTuning(a.Ctx, replay.TuneConfig{Config: config, InputSpread: c.InputSpread, StartWithin: c.StartWithin}) //nolint:staticcheck // this command is deprecated too
 	if err != nil {
 		return unknownValue(err)
 	}

@@ -109,10 +109,8 @@ func (f *Forecaster) Witnesses(c model.Configuration) int {
 	return f.ensemble.Runtime(f.cluster(f.nearest(c).on), f.cluster(c)).Witnesses
 }
 
-// CliffTested reports whether a related job would have met a memory cliff between two configurations.
-func (f *Forecaster) CliffTested(small, large model.Configuration) bool {
-	return f.ensemble.Tested(f.cluster(small), f.cluster(large))
-}
+// CliffTested reports whether a related job ran with as little memory per input byte as a configuration has.
+func (f *Forecaster) CliffTested(c model.Configuration) bool { return f.ensemble.Tested(f.cluster(c)) }
 
 // Cliff is what related jobs met with as little memory per input byte as a configuration has.
 type Cliff int

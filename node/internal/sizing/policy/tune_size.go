@@ -184,7 +184,7 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 // memory per input byte scale badly precisely because they are past it.
 func (t tuner) cheapEnoughToProbe(from, to model.Configuration) bool {
 	cheap := func(f *forecast.Forecaster) bool { return f.Cost(to) <= params.ProbeCost*f.Cost(from) }
-	return cheap(t.forecasts) || !t.forecasts.CliffTested(from, to) && cheap(t.forecasts.Alone())
+	return cheap(t.forecasts) || !t.forecasts.CliffTested(from) && cheap(t.forecasts.Alone())
 }
 
 func (t tuner) whyTrial(c model.Configuration) string {
