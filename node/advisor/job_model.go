@@ -92,7 +92,20 @@ func (t *task) applyJob(p *search.Problem, e *search.Evaluation) {
 			}
 		}
 	}
-	t.job.Explore(p, e, modelled, func(c model.Configuration) bool { return !t.has(c) && !slices.Contains(t.claims, c) })
+	t.job.Explore(p, e, modelled, t.mayTry)
+}
+
+// mayTry reports whether a configuration can be suggested as the next trial.
+func (t *task) mayTry(c model.Configuration) bool {
+	return !t.has(c) && !slices.Contains(t.claims, c) && !t.ruledOut(c)
+}
+
+// ruledOut applies the engine's rules. Only a search may take large steps.
+func (t *task) ruledOut(c model.Configuration) bool {
+	if t.advising {
+		return t.job.Option(c).RuledOut() != nil
+	}
+	return t.job.Option(c).Vetoed()
 }
 
 // answers returns the typical runtime in seconds of each tried candidate that satisfies

@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -24,6 +25,8 @@ const (
 	// confident is the probability of meeting the target from which on only the
 	// objective counts.
 	confident = 0.8
+	// Probabilities from likelierThanNot that differ by less than similarChance count as equal.
+	likelierThanNot, similarChance = 0.5, 0.1
 )
 
 // Recommend answers at once, without a search: from runs of the same workload, if
@@ -81,7 +84,10 @@ func (a *Advisor) Recommend(ctx context.Context, settings *karasuv1.SearchSettin
 	for k, i := range order {
 		listed[k] = p.Candidates[i].Configuration
 	}
-	order = slices.DeleteFunc(order, func(i int) bool { return t.job.Option(p.Candidates[i].Configuration).RuledOut() != nil })
+	order = slices.DeleteFunc(order, func(i int) bool { return t.ruledOut(p.Candidates[i].Configuration) })
+	if t.job.InProduction() {
+		preferCheapAmongUnsure(p, e, order, out.GetConfidence())
+	}
 	ranking := ""
 	if blind {
 		startModestly(p, e, order)
@@ -105,11 +111,18 @@ func (a *Advisor) Recommend(ctx context.Context, settings *karasuv1.SearchSettin
 		out.Weights, out.Basis = a.creditEngine(t, p, shown)
 	}
 	out.Basis += ranking
+	if len(out.GetRuledOut()) > 0 && len(out.GetPredictions()) > 1 {
+		out.Basis += fmt.Sprintf(". A change comes first only if it is needed, or saves over %.0f%% on a machine type that this job or similar ones have run on", 100*scaling.MinSaving)
+	}
 	if best := out.GetPredictions(); len(best) > 0 {
 		out.Notes = append(out.Notes, familyNotes(p, best[0].GetConfiguration().GetMachineType())...)
 	}
 	out.Tried = triedOf(t, out.GetPredictions())
-	return out, a.comparePeers(ctx, t, settings, current, out)
+	err = a.comparePeers(ctx, t, settings, current, out)
+	if t.forecastByEngine() && t.job.InProduction() {
+		a.alignWithPeers(t, out)
+	}
+	return out, err
 }
 
 // triedOf returns the configurations of predictions on which the job has completed.
@@ -208,6 +221,25 @@ func rank(p *search.Problem, e *search.Evaluation) []int {
 		out[i] = en.index
 	}
 	return out
+}
+
+// preferCheapAmongUnsure applies if no candidate is confident to meet the limits. The likeliest is
+// usually the largest, so those that are about as likely are ranked by the objective.
+func preferCheapAmongUnsure(p *search.Problem, e *search.Evaluation, order []int, confidence float64) {
+	if len(order) == 0 {
+		return
+	}
+	best := e.Predictions[order[0]].MeetsTarget
+	if best >= confidence || best < likelierThanNot {
+		return
+	}
+	n := slices.IndexFunc(order, func(i int) bool {
+		return e.Predictions[i].MeetsTarget < best-similarChance || expectedObjectives(p, e, i) == nil
+	})
+	if n < 0 {
+		n = len(order)
+	}
+	slices.SortStableFunc(order[:n], func(i, k int) int { return slices.Compare(expectedObjectives(p, e, i), expectedObjectives(p, e, k)) })
 }
 
 // expectedObjectives are the log objectives at the median runtime; nil where

@@ -25,6 +25,7 @@ import (
 // aimAtAdvice sets the goal of a recommendation. A job with logs gets advice that is based on
 // evidence, unless the user asks about other machine types.
 func (t *task) aimAtAdvice(asked *karasuv1.SearchSettings) {
+	t.advising = true
 	t.settings.TargetSeconds = cmp.Or(t.settings.GetTargetSeconds(), t.past.Deadline)
 	current := t.past.Latest().Configuration.MachineType
 	other := func(name string) bool { return !strings.EqualFold(name, current) }
@@ -103,6 +104,19 @@ func (a *Advisor) comparePeers(ctx context.Context, t *task, asked *karasuv1.Sea
 		out.Peers = advice.PeerEffect(t.job, t.job.Current(), first(alone), first(out))
 	}
 	return err
+}
+
+// alignWithPeers makes the answer without other workloads that of the engine, for a job in production.
+func (a *Advisor) alignWithPeers(t *task, out *karasuv1.RecommendResponse) {
+	if out.GetWithoutOthers() == nil || len(out.GetPredictions()) == 0 {
+		return
+	}
+	out.WithoutOthers = nil
+	if alone, err := model.ParseConfiguration(out.GetPeers().GetAlone()); err == nil {
+		out.WithoutOthers = a.advised(t, alone, &karasuv1.ScalingPoint{MachineType: alone.MachineType})
+	} else if t.job.Organisations() > 0 {
+		out.WithoutOthers = out.GetPredictions()[0]
+	}
 }
 
 // advised converts a proposal of a size, which may come with other executor memory.

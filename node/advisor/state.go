@@ -96,7 +96,7 @@ func runnerUp(t *task, p *search.Problem, e *search.Evaluation) int {
 	best := -1
 	for i := range p.Candidates {
 		c := p.Candidates[i].Configuration
-		if i == e.Next || t.has(c) || t.job.Option(c).Vetoed() || slices.Contains(t.claims, c) {
+		if i == e.Next || !t.mayTry(c) {
 			continue
 		}
 		if best < 0 || e.Predictions[i].Acquisition > e.Predictions[best].Acquisition {
@@ -236,7 +236,7 @@ func (a *Advisor) suggestion(t *task, p *search.Problem, e *search.Evaluation) *
 		}
 		out.Reason = fmt.Sprintf("%s %s been tried", all, has)
 		if slices.ContainsFunc(p.Candidates, func(c search.Candidate) bool {
-			return !t.has(c.Configuration) && t.job.Option(c.Configuration).Vetoed()
+			return !t.has(c.Configuration) && t.ruledOut(c.Configuration)
 		}) {
 			out.Reason += " or ruled out by the job's history"
 		}

@@ -28,6 +28,8 @@ type task struct {
 	// stance is that of the engine's goal, and effect that of untried arguments.
 	stance facts.Stance
 	effect argumentEffect
+	// advising is true for a recommendation, and false for a search.
+	advising bool
 	// reports are the runs reported to a search, in order; importedRuns are the IDs of those
 	// that were also imported.
 	reports      []model.Run

@@ -74,7 +74,7 @@ func PeerEffect(j *sizing.Assessment, now model.Configuration, alone, joined pol
 	}
 	if cliff := j.Option(alone.Configuration).Cliff; cliff != forecast.NoCliff && j.Option(joined.Size).Cliff == forecast.NoCliff {
 		e.Text += fmt.Sprintf(", because they %s with less memory", cliffWords(cliff))
-	} else if e.GetSaving() >= 0.01 {
+	} else if e.GetSaving() >= 0.01 && joined.Configuration != now {
 		e.Text += fmt.Sprintf(", about %.0f%% cheaper", math.Round(100*e.GetSaving()))
 	}
 	e.Text += "."

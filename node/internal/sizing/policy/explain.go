@@ -31,9 +31,12 @@ func (p *Planner) Explain(candidates []model.Configuration, chosen model.Configu
 		if saving <= 0 {
 			break
 		}
-		if o := p.rules.Check(c, rules.Veto, rules.Caution, rules.Goal); o != nil {
+		switch o := p.rules.Check(c, rules.Veto, rules.Caution, rules.Goal); {
+		case o != nil:
 			out = append(out, Rejection{c, o.Rule, o.Reason})
-		} else {
+		case !p.founded(c):
+			out = append(out, Rejection{c, rules.Evidence, rules.UntriedType})
+		default:
 			out = append(out, Rejection{c, smallSaving, fmt.Sprintf("a saving of %.0f%% is not worth the risk of a change", 100*saving)})
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
-	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -23,22 +22,22 @@ func (p *Planner) Prediction(c model.Configuration) search.Prediction {
 	}
 }
 
-// Explore chooses a search's next trial again, without vetoed candidates. With revalue, the forecast
-// of a job with stages gives the expected improvement. open reports whether a candidate is untried.
+// Explore chooses a search's next trial again, among the open candidates. With revalue, the forecast
+// of a job with stages gives the expected improvement.
 func (p *Planner) Explore(problem *search.Problem, e *search.Evaluation, revalue bool, open func(model.Configuration) bool) {
 	if e.Next < 0 {
 		return
 	}
 	improving := len(problem.Objectives) == 0 && e.Reason != search.InitialDesign
 	revalue = revalue && improving && p.forecasts.HasStages()
-	if !revalue && p.rules.Check(problem.Candidates[e.Next].Configuration, rules.Veto) == nil {
+	if !revalue && open(problem.Candidates[e.Next].Configuration) {
 		return
 	}
 	toBeat := valueToBeat(problem, e)
 	e.Next = -1
 	for i := range problem.Candidates {
 		c, q := &problem.Candidates[i], &e.Predictions[i]
-		if !open(c.Configuration) || p.rules.Check(c.Configuration, rules.Veto) != nil {
+		if !open(c.Configuration) {
 			q.Acquisition = 0
 			continue
 		}

@@ -12,6 +12,9 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
+// UntriedType is the reason against a machine type without evidence.
+const UntriedType = "neither the job nor enough similar ones have run on it"
+
 // evidence rejects configurations whose forecast is no basis for a proposal.
 func (k *Checker) evidence(c model.Configuration) string {
 	if c.MachineType != k.job.Own().MachineType {
@@ -39,9 +42,9 @@ func (k *Checker) evidenceForType(c model.Configuration) string {
 		return "it has other executor settings"
 	case j.Tried(c) > 0:
 	case conservative && !k.forecasts.Evidenced(c):
-		return "neither the job nor enough similar ones have run on it"
+		return UntriedType
 	case guardsMemory && k.lessMemoryPerCore(c) && !k.forecasts.FitsMemory(c):
-		return fmt.Sprintf("it has less memory per vCPU, which needs the job's peak memory or the runs of %d organisations", params.SeveralOrganisations)
+		return fmt.Sprintf("it has less memory per vCPU, which needs the job's peak memory or %d organisations that managed with as little", params.SeveralOrganisations)
 	}
 	return ""
 }
