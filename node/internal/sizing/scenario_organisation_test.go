@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strconv"
 	"testing"
@@ -158,10 +159,10 @@ func (o *organisation) importLog(l launch, killed bool) {
 
 // labelled adds the properties by which karasu run names a log.
 func (o *organisation) labelled(x model.Execution, runID string) model.Execution {
-	x.Properties = map[string]string{
+	maps.Copy(x.Properties, map[string]string{
 		naming.PropertyJob: jobName, naming.PropertyRun: runID,
 		naming.PropertyAlgorithm: o.workload.Algorithm, naming.PropertyInfrastructure: o.workload.Infrastructure,
-	}
+	})
 	return x
 }
 

@@ -20,7 +20,7 @@ type program struct {
 	// Below these total vCPUs, the job fails or takes cliff times as long.
 	failsBelow, slowBelow, cliff float64
 
-	name                                    string
+	name, main, maxExecutors                string
 	barrier, heapNeeded, heapPeak           float64
 	cached, spilled, shuffled, garbageShare float64
 }
@@ -31,7 +31,8 @@ func (o *organisation) describeProgram(a arguments) string {
 	o.program = program{
 		serial: a.seconds("serial", 0), work: a.seconds("cpu", 0), input: a.bytes("input", 0),
 		failsBelow: a.number("fails-below-vcpus", 0), slowBelow: a.number("slow-below-vcpus", 0), cliff: a.number("slowdown", 3),
-		name: a.text("name", "main.py"), barrier: a.number("barrier-tasks", 0), heapNeeded: a.bytes("heap-needed", 0), heapPeak: a.bytes("heap-peak", 0),
+		name: a.text("name", "main.py"), main: a.text("main", ""), maxExecutors: a.text("max-executors", ""),
+		barrier: a.number("barrier-tasks", 0), heapNeeded: a.bytes("heap-needed", 0), heapPeak: a.bytes("heap-peak", 0),
 		cached: a.bytes("caches", 0), spilled: a.bytes("spills", 0), shuffled: a.bytes("shuffles", 0), garbageShare: a.number("gc", 0),
 	}
 	for _, words := range a.rows() { // such as "400 tasks of 60s"
@@ -87,13 +88,17 @@ func (p *program) seconds(l launch) float64 {
 func (p *program) log(l launch) model.Execution {
 	memory := l.resources.MemoryGiB * (1 << 30)
 	x := model.Execution{
-		Origin: fmt.Sprint("spark/", l.start.UnixNano()), Framework: "spark", Name: p.name, Start: l.start, Outcome: model.OK, Jobs: 1,
+		Origin: fmt.Sprint("spark/", l.start.UnixNano()), Framework: "spark", Name: p.name, MainClass: p.main, Start: l.start, Outcome: model.OK, Jobs: 1,
 		InputBytes: l.input, Graph: &model.StageGraph{}, BarrierTasks: int(p.barrier), Caches: p.cached > 0,
 		PeakMemory: model.MemoryPeak{HeapBytes: p.heapPeak, StorageBytes: p.cached / float64(l.size.ScaleOut)},
 		Cluster: model.Cluster{
 			Manager: "yarn", MaxExecutors: l.size.ScaleOut, ExecutorCores: int(l.resources.VCPUs), ExecutorMemoryBytes: memory,
 			ExecutorMemory: model.MemoryRequest{HeapBytes: l.heap(), OverheadBytes: memory - l.heap()},
 		},
+	}
+	x.Properties = map[string]string{}
+	if p.maxExecutors != "" {
+		x.Cluster.DynamicAllocation, x.Properties["spark.dynamicAllocation.maxExecutors"] = true, p.maxExecutors
 	}
 	at := p.serial * l.factor
 	for id, s := range p.stages[:l.stages] {
