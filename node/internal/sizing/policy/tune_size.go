@@ -90,8 +90,17 @@ func (t tuner) otherMachines(from model.Configuration) []model.Configuration {
 // day could make a larger size look cheaper.
 func (t tuner) erratic() bool {
 	runs := seq.Last(history.Completed(t.job.On(t.job.Own())), params.RecentRuns)
-	seconds := seq.Map(runs, (*history.Run).AdjustedSeconds)
+	seconds := seq.Map(runs, unexplainedSeconds)
 	return slices.Max(seconds) > params.ErraticSpread*slices.Min(seconds)
+}
+
+// unexplainedSeconds removes the effect of a run's input from its runtime. If the input is unknown,
+// an adjustment was inferred from the runtimes themselves, and may have taken a weekend for a lasting change.
+func unexplainedSeconds(r *history.Run) float64 {
+	if r.Input() == 0 {
+		return r.RuntimeSeconds
+	}
+	return r.Adjusted
 }
 
 // affordable reports whether a trial fits the remaining budget even if it is slow. Its cost is
