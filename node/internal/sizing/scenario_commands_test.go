@@ -20,7 +20,7 @@ import (
 // transcript is the result of a command.
 type transcript struct{ strings.Builder }
 
-func (t *transcript) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
+func (t *transcript) line(format string, args ...any) { _, _ = fmt.Fprintf(t, format+"\n", args...) }
 
 // optional adds a line unless its text is empty.
 func (t *transcript) optional(label, text string) {

@@ -52,6 +52,9 @@ func sizeAdvice(j *karasuv1.JobAnalysis) *karasuv1.SizingAdvice {
 	return &karasuv1.SizingAdvice{Proposed: &karasuv1.ScalingPoint{ScaleOut: j.GetScaleOut(), RuntimeSeconds: j.GetRuntimeSeconds()}}
 }
 
+// largeStep matches the objections of the step constraint, which only a search may skip.
+var largeStep = regexp.MustCompile(`^it (has less than .* of the memory that has worked|is over \d+ times|more than doubles|is over halfway)`)
+
 func TestCommandsAgree(t *testing.T) {
 	trials, vetoes := 0, 0
 	for seed := range uint64(30) {
@@ -72,7 +75,9 @@ func TestCommandsAgree(t *testing.T) {
 				if p.GetVeto() != "" {
 					vetoes++
 				}
-				if proposed && (p.GetVeto() != "" || n <= rejected) {
+				searchTakesLargeStep := command == "search" && largeStep.MatchString(p.GetVeto())
+				ruledOut := p.GetVeto() != "" && !searchTakesLargeStep
+				if proposed && (ruledOut || n <= rejected) {
 					t.Errorf("%s proposes %d executors; %d were rejected; veto %q", command, n, rejected, p.GetVeto())
 				}
 			}

@@ -44,10 +44,13 @@ const (
 	// IncompleteSeconds is the time that must be missing too, so that short jobs are left alone.
 	IncompleteSeconds = 60
 	// A run is incomplete with FewStages of the stages and LittleWork of the task time.
-	FewStages, LittleWork = 0.75, 0.5
+	FewStages  = 0.75
+	LittleWork = 0.5
 	// A run on a tuned size is incomplete with FewStagesTuned of the stages, with FewStagesUnreported
 	// if only its log reports the outcome, or with LittleWorkTuned of the task time.
-	FewStagesTuned, FewStagesUnreported, LittleWorkTuned = 0.8, 0.95, 0.2
+	FewStagesTuned      = 0.8
+	FewStagesUnreported = 0.95
+	LittleWorkTuned     = 0.2
 )
 
 // Peaks.
@@ -68,9 +71,11 @@ const (
 	OrdinarySlowdown = 1.3
 	// TrendRuns is the number of latest runs in which a trend of the input is looked for. Each third of
 	// them must have TrendGrowth times the input of the one before.
-	TrendRuns, TrendGrowth = 21, 1.03
+	TrendRuns   = 21
+	TrendGrowth = 1.03
 	// NotableGrowth is the growth of the input over NotableGrowthDays or more that gets a warning.
-	NotableGrowth, NotableGrowthDays = 1.5, 7
+	NotableGrowth     = 1.5
+	NotableGrowthDays = 7
 )
 
 // Forecasts. Standard deviations are of log runtime.
@@ -86,14 +91,16 @@ const (
 	// A memory cliff is one-sided: less memory never speeds a job up, and more never slows it down.
 	// StarvedSD and RelievedSD apply per unit of vCPUs per GiB. Going from 4 to 2 GiB per vCPU adds
 	// 0.3 × 0.25 to the slow side.
-	StarvedSD, RelievedSD = 0.3, 0.7
+	StarvedSD  = 0.3
+	RelievedSD = 0.7
 	// ResizedSD is that of a slowdown, per squared log distance from the node sizes that were tried.
 	ResizedSD = 0.05
 	// ProfilingFailureRisk is the probability that a job fails with as little memory as a profiling run
 	// that failed. It falls to 0 at the minimum memory that has worked.
 	ProfilingFailureRisk = 0.85
 	// Errors follow Student's t, with heavier tails on untried sizes.
-	TriedFreedom, UntriedFreedom = 10, 5
+	TriedFreedom   = 10
+	UntriedFreedom = 5
 	// GeneralModelRuns is the number of a size's latest runs that a general runtime model sees.
 	GeneralModelRuns = 5
 	// SearchLevelSD is wide because the runs that give a search the job's level are observations too.
@@ -113,13 +120,16 @@ const (
 	MaxExtraLateness = 1.1
 	// A job with more noise than UsualNoise is late from a higher multiple of its usual runtime, by
 	// NoiseAllowance standard deviations and up to MaxLateFactor. At a noise of 0.15 that is 1.74.
-	UsualNoise, NoiseAllowance, MaxLateFactor = 0.1, 3, 2
+	UsualNoise     = 0.1
+	NoiseAllowance = 3
+	MaxLateFactor  = 2
 	// ToleratedFailureRate is the share of bad runs that a tuned size may have: one bad day does not
 	// discard a long record, but a second one does.
 	ToleratedFailureRate = 0.05
 	// A size of the user's is rejected if over MostlyFailing of its runs failed, and over
 	// BackgroundFailureFactor times as many as on the current size.
-	MostlyFailing, BackgroundFailureFactor = 0.5, 2
+	MostlyFailing           = 0.5
+	BackgroundFailureFactor = 2
 	// MaxMemoryStep is the factor by which a trial may reduce the memory that has worked, unless the
 	// job's stages show that it neither caches nor spills.
 	MaxMemoryStep = 2
@@ -130,7 +140,8 @@ const (
 	// DiskMargin allows for shuffle files being spread unevenly.
 	DiskMargin = 1.1
 	// A size was applied if it changed the log runtime by MinResponse and ResponseSDs times the noise.
-	MinResponse, ResponseSDs = 0.1, 3
+	MinResponse = 0.1
+	ResponseSDs = 3
 	// MixedJobRuns is the number of runs of another program that keep a job mixed, however old they are.
 	MixedJobRuns = 3
 )
@@ -166,7 +177,8 @@ const (
 	// TightGCShare is the share of task time in GC from which more heap is worth a trial.
 	TightGCShare = 0.2
 	// MemoryGrowth multiplies a pool that is short, and FatalMemoryGrowth one that made a run fail.
-	MemoryGrowth, FatalMemoryGrowth = 1.5, 2
+	MemoryGrowth      = 1.5
+	FatalMemoryGrowth = 2
 	// MinMemoryGrowth is the increase below which a change is not worth making.
 	MinMemoryGrowth = 1.1
 	// MaxTunedMemoryGrowth bounds what tuning gives an executor, relative to the user's own.
@@ -182,7 +194,8 @@ const (
 	// IdleTimeoutSeconds is the pause after which a session is proposed to end.
 	IdleTimeoutSeconds = 1800
 	// A new executor takes at least ExecutorStartSeconds, and a new machine MachineStartSeconds.
-	ExecutorStartSeconds, MachineStartSeconds = 20, 180
+	ExecutorStartSeconds = 20
+	MachineStartSeconds  = 180
 	// WaitMargin allows for executors arriving later than they did at the start of a run.
 	WaitMargin = 2
 	// MinReleaseLead is the share of the cost that a release must save beyond a plain resize, since
@@ -199,16 +212,19 @@ const (
 	// MinLoggedTasks is the share of its tasks that a log must have for its stages to be replayed.
 	MinLoggedTasks = 0.9
 	// MinDriverShare and MinIdleShare are the shares of time from which driver work and idle slots are reported.
-	MinDriverShare, MinIdleShare = 0.25, 0.3
+	MinDriverShare = 0.25
+	MinIdleShare   = 0.3
 	// MinStageShare is the share of the runtime that a stage must account for.
 	MinStageShare = 0.1
 	// A task is skewed if it takes MinSkew times the mean of the others and MinSkewSeconds longer.
 	// The first task on a cold JVM is often a few seconds slower.
-	MinSkew, MinSkewSeconds = 3, 10
+	MinSkew        = 3
+	MinSkewSeconds = 10
 	// MinSpillBytes is the spill to disk that is worth a mention.
 	MinSpillBytes = 64 * MiB
 	// MinGCShare is where the Spark UI highlights GC time. Below MinGCSeconds in total it is JVM start-up.
-	MinGCShare, MinGCSeconds = 0.1, 30
+	MinGCShare   = 0.1
+	MinGCSeconds = 30
 )
 
 // The bound on harm: of any HarmWindow runs of a job, at most MaxHarmed are lost or late on a size
@@ -227,7 +243,8 @@ const (
 	LastingShare = 0.7
 	// MinTrialGain is the expected saving below which a trial does not pay. MinStepGain applies on
 	// the same machine type, where a small step also opens the way to the next.
-	MinTrialGain, MinStepGain = 0.02, 0.01
+	MinTrialGain = 0.02
+	MinStepGain  = 0.01
 	// MissPenalty is what a late trial is taken to cost, in runs of the baseline.
 	MissPenalty = 2
 	// ConfirmingRuns is how often a size is run before a saving within noise is given up.
@@ -238,7 +255,9 @@ const (
 	RescueChance = 2.0 / 3
 	// A probe for a memory cliff has ProbeMemory times the memory, and costs at most ProbeCost times as
 	// much. It is not needed once ProbedMemory times the memory has been tried.
-	ProbeMemory, ProbeCost, ProbedMemory = 2, 1.25, 1.5
+	ProbeMemory  = 2
+	ProbeCost    = 1.25
+	ProbedMemory = 1.5
 	// UnseenInput is the multiple of the largest input so far from which a run gets the baseline.
 	UnseenInput = 2
 )
@@ -250,7 +269,9 @@ const (
 	MinBaselineRuns = 3
 	// The baseline is measured again after ControlInterval tuned runs. If a size is new, it is after
 	// FirstControl, and after EarlyControl if that size is surprisingly fast.
-	ControlInterval, FirstControl, EarlyControl = 30, 15, 5
+	ControlInterval = 30
+	FirstControl    = 15
+	EarlyControl    = 5
 	// SurprisingSpeed is the share of its usual runtime below which a run suggests that the job has changed.
 	SurprisingSpeed = 0.85
 	// MinMeasuredSaving allows for the best of several tried sizes having been lucky.

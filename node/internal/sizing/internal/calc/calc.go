@@ -8,8 +8,11 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 )
 
-// Z90 and Z95 are percentiles of the standard normal distribution.
-const Z90, Z95 = 1.2815515655446004, 1.645
+// Percentiles of the standard normal distribution.
+const (
+	Z90 = 1.2815515655446004
+	Z95 = 1.645
+)
 
 // Epsilon absorbs rounding in comparisons of quantities that should be equal.
 const Epsilon = 1e-9
