@@ -74,7 +74,7 @@ func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
 }
 
 func printCurves(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
-	fmt.Fprintln(w, "\nScaling, from each workload's smallest size to its largest:")
+	fmt.Fprintln(w, "\nScaling, from each workload's smallest size to its largest. Inputs are rounded to a power of two:")
 	t := report.NewTable("ORGANISATION", "WORKLOAD", "MACHINE TYPE", ">INPUT", ">NODES", ">SPEED-UP", ">OF LINEAR")
 	for _, c := range m.GetCurves() {
 		smallest, largest := c.GetPoints()[0], c.GetPoints()[len(c.GetPoints())-1]

@@ -144,6 +144,7 @@ type importEffect int
 const (
 	rejected importEffect = iota
 	accepted
+	retracted
 	// skipped records are valid, but add nothing.
 	skipped
 )
@@ -154,7 +155,7 @@ func explainResult(r *karasuv1.ImportedRecords) (importEffect, string) {
 	case "accepted":
 		return accepted, "accepted"
 	case "retraction":
-		return accepted, "accepted as retractions"
+		return retracted, "accepted as retractions"
 	case exchange.Duplicate:
 		return skipped, "already stored"
 	case exchange.Stale:
@@ -189,8 +190,11 @@ func countImported(results []*karasuv1.ImportedRecords) map[importEffect]uint32 
 
 func printImport(w *bytes.Buffer, results []*karasuv1.ImportedRecords) {
 	counts := countImported(results)
-	fmt.Fprintf(w, "Accepted %s, skipped %s and rejected %s.\n",
-		report.Counted(counts[accepted], "record"), report.Number(counts[skipped]), report.Number(counts[rejected]))
+	taken := report.Counted(counts[accepted], "record")
+	if counts[retracted] > 0 {
+		taken += " and " + report.Counted(counts[retracted], "retraction")
+	}
+	fmt.Fprintf(w, "Accepted %s, skipped %s and rejected %s.\n", taken, report.Number(counts[skipped]), report.Number(counts[rejected]))
 	t := report.NewTable("ORGANISATION", "ID", ">RECORDS", "RESULT")
 	for _, r := range results {
 		_, text := explainResult(r)
