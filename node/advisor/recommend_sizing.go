@@ -53,8 +53,10 @@ func (t *task) adviceCandidates(asked *karasuv1.SearchSettings, listed []model.C
 // leadWithAdvice puts the engine's choice first if the job is in production and the objective is cost.
 func (a *Advisor) leadWithAdvice(ctx context.Context, t *task, candidates []model.Configuration, out *karasuv1.RecommendResponse) (err error) {
 	j := t.job
-	if len(out.GetPredictions()) == 0 && len(candidates) > 0 && j.Option(candidates[0]).RuledOut() != nil {
-		out.Notes = append(out.Notes, fmt.Sprintf("%s is ruled out: %s", candidates[0], j.Option(candidates[0]).RuledOut().Reason))
+	if len(out.GetPredictions()) == 0 && len(candidates) > 0 {
+		if objection := j.Option(candidates[0]).RuledOut(); objection != nil {
+			out.Notes = append(out.Notes, fmt.Sprintf("%s is ruled out: %s", candidates[0], objection.Reason))
+		}
 	}
 	if !j.InProduction() && !j.Logged() {
 		return nil
@@ -73,7 +75,9 @@ func (a *Advisor) leadWithAdvice(ctx context.Context, t *task, candidates []mode
 		if j.Runs() > 0 {
 			out.RuledOut = advice.RuledOut(j, j.Explain(candidates, chosen.Size))
 		}
-		if j.Memory().Latest != nil && (t.compared.ScaleOut == 0 || t.compared == j.Current()) && (out.GetBacktest() != nil || slices.Contains(candidates, chosen.Size)) {
+		comparesWithCurrent := t.compared.ScaleOut == 0 || t.compared == j.Current()
+		adviceApplies := out.GetBacktest() != nil || slices.Contains(candidates, chosen.Size)
+		if j.Memory().Latest != nil && comparesWithCurrent && adviceApplies {
 			analysis.CostBasis, analysis.Advice.RuledOut = a.costBasis(t, t.workload.Infrastructure, analysis.GetMachineType()), out.GetRuledOut()
 			analysis.Realised = a.jobs.Summary(t.workload.Job).GetStatus().GetSavings()
 			if out.Analysis = analysis; a.Analyze != nil {

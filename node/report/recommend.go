@@ -72,12 +72,18 @@ func KeepsCurrent(settings *karasuv1.SearchSettings, r *karasuv1.RecommendRespon
 		return !ProposesChange(r.GetAnalysis())
 	}
 	now := cmp.Or(r.GetCurrent(), r.GetLatest())
-	if len(r.GetPredictions()) == 0 || now == nil || r.GetNoEvidence() || r.GetJobModel() == nil || !likelyEnough(r, now) {
+	canCompare := len(r.GetPredictions()) > 0 && now != nil
+	hasEvidence := !r.GetNoEvidence() && r.GetJobModel() != nil
+	if !canCompare || !hasEvidence || !likelyEnough(r, now) {
 		return false
 	}
 	first, objective := r.GetPredictions()[0], Primary(settings.GetObjective())
 	before, after := predictedValue(now, objective), predictedValue(first, objective)
-	return before != nil && after != nil && (*after >= *before || !likelyEnough(r, first))
+	if before == nil || after == nil {
+		return false
+	}
+	savesNothing := *after >= *before
+	return savesNothing || !likelyEnough(r, first)
 }
 
 func likelyEnough(r *karasuv1.RecommendResponse, p *karasuv1.Prediction) bool {

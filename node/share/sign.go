@@ -40,7 +40,8 @@ func (p *Publisher) retractionsDatedAhead() map[slot]*commons.Record {
 	}
 	now, organisation := p.Now(), p.Signer.Writer().Organisation
 	for _, h := range p.Held(nil) {
-		if h.Own && h.Author == organisation && h.State == commons.Withdraws && commons.DatedAhead(h.Created, now) {
+		ownRetraction := h.Own && h.Author == organisation && h.State == commons.Withdraws
+		if ownRetraction && commons.DatedAhead(h.Created, now) {
 			slots[slot{h.Topic, h.Key}] = nil
 		}
 	}
