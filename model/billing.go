@@ -1,7 +1,7 @@
 package model
 
-// Billing is what a run's log states about its price, beyond the configuration. The zero value
-// states nothing. It is never published.
+// Billing is what a run's log or definition states about its price, beyond the configuration. The
+// zero value states nothing. It is never published.
 type Billing struct {
 	// DriverType is the driver's machine type. DriverCores and DriverGiB, with overhead, are its request.
 	DriverType             string
@@ -14,11 +14,20 @@ type Billing struct {
 	OnDemandShare float64
 	// Photon and AllPurpose select Databricks rates.
 	Spot, Photon, AllPurpose bool
+	// Drivers is the number of a cluster's primary nodes; 0 is 1. With SpotDriver, they are spot.
+	Drivers    int
+	SpotDriver bool
+	// Flex selects the rate of Glue's execution class FLEX.
+	Flex bool
 }
 
-func (b Billing) validate() error {
+// Validate checks the shares, counts and names. The error wraps [ErrInvalid].
+func (b Billing) Validate() error {
 	if !(b.MeanSize >= 0 && b.MeanSize <= 1 && b.OnDemandShare >= 0 && b.OnDemandShare <= 1) {
 		return invalid("billing shares", "must be between 0 and 1: %g, %g", b.MeanSize, b.OnDemandShare)
+	}
+	if b.Drivers < 0 || b.Drivers > MaxScaleOut {
+		return invalid("drivers", "must be between 0 and %d: %d", MaxScaleOut, b.Drivers)
 	}
 	if err := validateName("driver type", b.DriverType); err != nil {
 		return err

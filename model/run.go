@@ -111,7 +111,7 @@ func (r Run) Validate() error {
 	if !(r.HeldShare >= 0 && r.HeldShare <= 1) {
 		return invalid("held share", "must be between 0 and 1: %g", r.HeldShare)
 	}
-	return cmp.Or(r.Billing.validate(), r.Metrics.Validate())
+	return cmp.Or(r.Billing.Validate(), r.Metrics.Validate())
 }
 
 // ValidateSeconds checks a finite time from [MinRuntime] to [MaxRuntime].

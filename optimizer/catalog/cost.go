@@ -17,20 +17,35 @@ type Rate struct {
 	DriverUSDPerHour float64
 	// MinimumSeconds is the shortest time that a run is billed for.
 	MinimumSeconds float64
+	// Surcharge is nil unless some workers cost more than WorkerUSDPerHour.
+	Surcharge Surcharge
+}
+
+// Surcharge is a price that is not proportional to a cluster's size, such as that of on-demand
+// workers beside spot workers. Implementations must be comparable.
+type Surcharge interface {
+	// USDPerHour returns the surcharge for a whole cluster with a mean number of workers.
+	USDPerHour(workers float64) float64
 }
 
 // Known reports whether the workers have a price.
 func (r Rate) Known() bool { return r.WorkerUSDPerHour > 0 }
 
 // USDPerHour returns the hourly price of a cluster.
-func (r Rate) USDPerHour(workers int) float64 {
-	return r.WorkerUSDPerHour*float64(workers) + r.DriverUSDPerHour
+func (r Rate) USDPerHour(workers int) float64 { return r.hourly(float64(workers)) }
+
+func (r Rate) hourly(workers float64) float64 {
+	usd := r.WorkerUSDPerHour*workers + r.DriverUSDPerHour
+	if r.Surcharge != nil {
+		usd += r.Surcharge.USDPerHour(workers)
+	}
+	return usd
 }
 
 // Cost returns the cost of a run in USD. With dynamic allocation, workers is the mean number
 // held: executor-seconds divided by seconds.
 func (r Rate) Cost(workers, seconds float64) float64 {
-	return (r.WorkerUSDPerHour*workers + r.DriverUSDPerHour) * max(seconds, r.MinimumSeconds) / 3600
+	return r.hourly(workers) * max(seconds, r.MinimumSeconds) / 3600
 }
 
 // bill is a platform's defaults with a log's facts and the user's settings applied.
@@ -38,8 +53,9 @@ type bill struct {
 	platform
 	set    CostSettings
 	logged model.Billing
-	// spot is the discount on workers in percent. ownFee is true if the user set the fee.
-	spot   float64
+	// spot and driverSpot are the discounts on workers and on the driver, and flex is that on both, in percent.
+	spot, driverSpot, flex float64
+	// ownFee is true if the user set the fee.
 	ownFee bool
 }
 
@@ -66,6 +82,12 @@ func (c *Catalog) bill(infrastructure string, logged model.Billing) bill {
 		b.spot = spotPercent
 	}
 	b.spot = valueOr(s.SpotDiscountPercent, b.spot) * (1 - logged.OnDemandShare)
+	if logged.SpotDriver {
+		b.driverSpot = valueOr(s.SpotDiscountPercent, spotPercent)
+	}
+	if logged.Flex {
+		b.flex = flexPercent
+	}
 	return b
 }
 
@@ -129,14 +151,15 @@ func (c *Catalog) LoggedRate(infrastructure string, m MachineType, logged model.
 	if c.byRequest(b, m) {
 		worker = b.container(model.Resources{VCPUs: logged.CoreRequest, MemoryGiB: m.MemoryGiB})
 	}
-	paid := 1 - valueOr(b.set.DiscountPercent, 0)/100
+	paid := (1 - valueOr(b.set.DiscountPercent, 0)/100) * (1 - b.flex/100)
 	r := Rate{
 		WorkerUSDPerHour: (worker.USDPerHour*paid*(1-b.spot/100) + c.feeOf(b, m).usdPerHour(worker)) * cmp.Or(logged.MeanSize, 1),
 		DriverUSDPerHour: valueOr(b.set.ClusterUSDPerHour, 0),
 		MinimumSeconds:   b.minimumSeconds,
 	}
 	if driver, basis := c.driverOf(infrastructure, b, m); basis != "" {
-		r.DriverUSDPerHour += driver.USDPerHour*paid + c.feeOf(b, driver).usdPerHour(driver)
+		each := driver.USDPerHour*paid*(1-b.driverSpot/100) + c.feeOf(b, driver).usdPerHour(driver)
+		r.DriverUSDPerHour += each * float64(max(logged.Drivers, 1))
 	}
 	return r
 }
@@ -168,6 +191,8 @@ func (c *Catalog) LoggedCostBasis(infrastructure string, m MachineType, logged m
 	}
 	if _, driver := c.driverOf(infrastructure, b, m); driver == "" {
 		excluded = "a driver node, " + excluded
+	} else if logged.Drivers > 1 {
+		parts = append(parts, fmt.Sprintf("%d times %s", logged.Drivers, driver))
 	} else {
 		parts = append(parts, driver)
 	}
@@ -186,6 +211,8 @@ func (c *Catalog) LoggedCostBasis(infrastructure string, m MachineType, logged m
 		{b.set.ClusterUSDPerHour, "$%g per cluster-hour"},
 		{b.set.DiscountPercent, "a discount of %g%%"},
 		{&b.spot, "a spot discount of %.3g%% on workers" + assumed(b.set.SpotDiscountPercent == nil)},
+		{&b.driverSpot, "a spot discount of %.3g%% on the driver" + assumed(b.set.SpotDiscountPercent == nil)},
+		{&b.flex, "a discount of %.3g%% for Flex"},
 		{&b.minimumSeconds, "a billing minimum of %g s"},
 	} {
 		if v := valueOr(p.value, 0); v > 0 {

@@ -17,6 +17,8 @@ const (
 	// spotPercent is the discount assumed for workers that a log states to be spot. The medians
 	// over machine types are 66% in AWS us-east-1 (Spot Advisor) and 58% in GCP us-central1.
 	spotPercent = 60
+	// flexPercent is the discount of Glue's execution class FLEX: 0.29 instead of 0.44 USD per DPU-hour.
+	flexPercent = 100 * (1 - 0.29/0.44)
 	// allPurposeUSDPerDBU is the list price of Databricks' Premium tier.
 	allPurposeUSDPerDBU = 0.55
 )

@@ -38,7 +38,7 @@ func (l *layout) emr(root value) {
 	for _, role := range []string{"TASK", "CORE"} {
 		for _, g := range instances.get("InstanceGroups").children {
 			if count := g.get("InstanceCount"); g.get("InstanceRole").text == role && count.text != "0" {
-				l.add(group{minimum: minimum[role]}, count)
+				l.add(group{minimum: minimum[role], spot: isSpotGroup(g)}, count)
 				l.machine(g.get("InstanceType"))
 			}
 		}
@@ -51,6 +51,7 @@ func (l *layout) emr(root value) {
 	if len(instances.find("AutoScalingPolicy")) > 0 {
 		l.unreadable("an instance group has its own scaling rules")
 	}
+	l.emrPricing(root)
 	if limits := root.get("ManagedScalingPolicy", "ComputeLimits"); limits.exists() && len(l.groups) > 0 {
 		g := group{minimum: l.workers(), weight: l.groups[0].weight}
 		if limits.get("UnitType").text == "VCPU" || slices.ContainsFunc(l.groups, func(o group) bool { return o.weight != g.weight }) {
@@ -75,7 +76,9 @@ func (l *layout) emrFleet(fleet value, minimum int) {
 		l.machine(c.get("InstanceType"))
 	}
 	l.keepType("a fleet chooses it")
-	l.add(g, fleet.get("TargetSpotCapacity"))
+	spot := g
+	spot.spot = true
+	l.add(spot, fleet.get("TargetSpotCapacity"))
 	l.add(g, fleet.get("TargetOnDemandCapacity"))
 }
 
@@ -105,6 +108,7 @@ func (l *layout) databricks(root value) {
 		}
 	}
 	l.machine(c.get("node_type_id"))
+	l.databricksPricing(c)
 	if !c.get("driver_node_type_id").exists() {
 		l.keepType("the driver would change too, unless driver_node_type_id is set")
 	}
@@ -128,10 +132,11 @@ func (l *layout) dataproc(root value) {
 	if !primary.get("numInstances").exists() {
 		l.unreadable("workerConfig.numInstances is not stated")
 	}
-	l.add(group{}, secondary.get("numInstances"))
+	l.add(group{spot: isPreemptible(secondary)}, secondary.get("numInstances"))
 	l.add(group{minimum: minimum}, primary.get("numInstances"))
 	l.machine(primary.get("machineTypeUri"))
 	if v := secondary.get("machineTypeUri"); v.exists() {
 		l.machine(v)
 	}
+	l.dataprocPricing(c)
 }

@@ -204,4 +204,5 @@ func (l *layout) glue(root value) {
 		l.ceiling = l.ceiling || on || !ok
 	}
 	l.add(group{extra: 1}, job.get("NumberOfWorkers"))
+	l.gluePricing(job)
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -32,6 +33,8 @@ type layout struct {
 	// inProperties is true if Spark properties state the size. The program, or defaults outside
 	// the definition, may override those.
 	ceiling, inProperties bool
+	// pricing is nil unless the platform's reader sets it.
+	pricing *karasuv1.Pricing
 	// obstacle is why nothing may be changed. If unknown is set, there is no size to report either.
 	obstacle string
 	unknown  bool
@@ -41,6 +44,7 @@ type layout struct {
 type group struct {
 	fields                          []value
 	workers, minimum, weight, extra int
+	spot                            bool
 }
 
 func (l *layout) keep(reason string) { l.obstacle = cmp.Or(l.obstacle, reason) }
@@ -99,6 +103,14 @@ func (l *layout) workers() (n int) {
 	return n
 }
 
+func (l *layout) workerGroups() []*karasuv1.WorkerGroup {
+	out := make([]*karasuv1.WorkerGroup, len(l.groups))
+	for i, g := range l.groups {
+		out[i] = &karasuv1.WorkerGroup{Workers: uint32(g.workers), Minimum: uint32(g.minimum), Spot: g.spot}
+	}
+	return out
+}
+
 // check applies the rules that all platforms share.
 func (l *layout) check() {
 	if n := l.workers(); n < 1 || n > model.MaxScaleOut {
@@ -128,13 +140,13 @@ func (l *layout) resize(to *karasuv1.Configuration) (edits []edit, applied *kara
 		}
 	}
 	present, total := l.workers(), 0
-	change := max(wanted, min(l.minimum, present)) - present
+	allowed := max(wanted, min(l.minimum, present))
 	if l.ceiling {
-		change = min(change, 0)
+		allowed = min(allowed, present)
 	}
-	for _, g := range l.groups {
-		n := max(g.workers+change, g.minimum)
-		change, total = change-(n-g.workers), total+n
+	for i, n := range pricing.Distribute(l.workerGroups(), allowed) {
+		g := l.groups[i]
+		total += n
 		for _, f := range g.fields {
 			edits = append(edits, edit{f, strconv.Itoa(n*g.weight + g.extra)})
 		}

@@ -6,6 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // occurrence selects one of the values of a repeated key.
@@ -25,7 +29,11 @@ func readUnambiguous(source string, root value, read func(value) *layout) *layou
 		return l
 	}
 	resolved, _ = root.without(firstOccurrence)
-	if reflect.DeepEqual(l, read(resolved)) {
+	other := read(resolved)
+	if reflect.DeepEqual(l.withoutPricing(), other.withoutPricing()) {
+		if !proto.Equal(l.pricing, other.pricing) {
+			l.pricing = &karasuv1.Pricing{UnknownReason: "a repeated key affects the price"}
+		}
 		return l
 	}
 	const maxLines = 5

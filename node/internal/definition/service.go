@@ -90,6 +90,7 @@ func (s Service) ResizeDefinition(_ context.Context, req *connect.Request[karasu
 	}
 	if !l.unknown {
 		out.Present = &karasuv1.Configuration{MachineType: l.machineType, ScaleOut: uint32(l.workers())}
+		out.Pricing = l.checkedPricing()
 	}
 	if to != nil && l.obstacle == "" {
 		var edits []edit

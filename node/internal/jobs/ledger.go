@@ -31,6 +31,10 @@ func Start(e *karasuv1.TunedRun) time.Time {
 	return time.UnixMilli(int64(e.GetStartUnixMillis())).UTC()
 }
 
+// ExcludesOverhead reports whether an entry's runtime is that of the job itself, as its log or its
+// platform states it, rather than that of the command that waited for it.
+func ExcludesOverhead(e *karasuv1.TunedRun) bool { return e.GetImported() || e.GetBilled() }
+
 // TuningOf returns what the engine needs of an entry of the ledger.
 func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 	t := history.Tuning{
@@ -62,7 +66,7 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 			if h.Since.IsZero() && state.GetGeneration() > 1 {
 				h.Since = Start(e)
 			}
-			if e.GetImported() && e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED {
+			if ExcludesOverhead(e) && e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED {
 				overheads = append(overheads, e.GetOverheadSeconds())
 			}
 		}

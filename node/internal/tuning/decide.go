@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -19,6 +20,8 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
+
+const observedReason = "the job is only observed, so it keeps its own settings"
 
 // review is a ledger brought up to date, with the engine's view of the job.
 type review struct {
@@ -42,7 +45,8 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*review, error) {
 		t.Pin.MachineType = t.GetBaseline().GetMachineType()
 	}
 	w, _ := l.workload()
-	v := &review{request: sizing.Request{Machines: jobs.Machines(l.advisor.Catalog, w.Infrastructure)}, guard: l.guard(w)}
+	machines := pricing.Apply(given.GetPricing(), jobs.Machines(l.advisor.Catalog, w.Infrastructure))
+	v := &review{request: sizing.Request{Machines: machines}, guard: l.guard(w)}
 	var err error
 	if v.request.Related, err = l.advisor.Related(ctx, w.Topic()); err != nil {
 		return nil, err
@@ -118,6 +122,9 @@ func (l *ledger) guard(w model.Workload) policy.Guard {
 		MinNodes: int(t.GetBounds().GetMinNodes()), MaxNodes: int(t.GetBounds().GetMaxNodes()), MachineTypes: t.GetBounds().GetMachineTypes(),
 	}, Memory: given.GetCanSetMemory() && given.GetTuneMemory(), MaxMemoryBytes: t.GetBounds().GetMaxMemoryBytes()}
 	switch _, err := l.advisor.Catalog.Lookup(w.Infrastructure, t.GetBaseline().GetMachineType()); {
+	case given.GetObserveOnly():
+		g.Obstacle = observedReason
+		g.Pin, g.Memory = model.Configuration{}, false
 	case t.GetBaseline() == nil:
 		g.Obstacle = "the job's size is unknown until its event log is read or a baseline is given"
 	case err != nil:

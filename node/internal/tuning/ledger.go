@@ -206,7 +206,11 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 		l.state.Generation++
 	}
 	proto.Merge(given, r)
+	// These describe the client as it is now, so a request without them clears them.
 	given.CanSetMemory = r.GetCanSetMemory()
+	given.LimitSeconds = r.GetLimitSeconds()
+	given.ObserveOnly = r.GetObserveOnly()
+	given.Pricing = r.GetPricing()
 	if given.VaryMachineType, given.SizeIsCeiling = r.GetVaryMachineType(), r.GetSizeIsCeiling(); r.GetClearTarget() {
 		given.TargetSeconds = r.GetTargetSeconds()
 	}
@@ -242,6 +246,7 @@ func (l *ledger) enter(r *karasuv1.BeginRunRequest, start time.Time) *karasuv1.T
 		RunId: r.GetRunId(), StartUnixMillis: wire.FromTime(start), InputBytes: r.GetInputBytes(), Generation: l.state.GetGeneration(),
 		TargetSeconds: cmp.Or(r.GetTargetSeconds(), l.state.GetSettings().GetTargetSeconds()), SizeUnconfirmed: r.GetSizeUnconfirmed(),
 		SizeIsCeiling: r.GetSizeIsCeiling(), ScheduledUnixMillis: r.GetScheduledUnixMillis(), Verdict: string(harm.Pending),
+		Pricing: r.GetPricing(),
 	}
 	l.status.History = append(l.status.History, e)
 	l.sort()

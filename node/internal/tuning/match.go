@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/pricing"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -147,6 +148,7 @@ func (l *ledger) storeReports() {
 				Workload: w, Configuration: jobs.Configuration(e.GetConfiguration()), RuntimeSeconds: e.GetRuntimeSeconds(), Outcome: outcome,
 				Start: jobs.Start(e), AutoNamed: inferred, Origin: advisor.ReportOrigin + model.OriginID(w.Job+"\x00"+e.GetRunId()),
 			}
+			r.Billing = pricing.Billing(e.GetPricing(), r.Configuration.ScaleOut)
 			e.StoredRunId, l.added, l.runs = r.ID(), append(l.added, r), append(l.runs, r)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
@@ -56,7 +57,15 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 		return w, invalid("budget", "must be a positive number, either of USD or of runs")
 	}
 	_, err := wire.ToTime("scheduled time", r.GetScheduledUnixMillis())
-	return w, cmp.Or(err, w.Validate(), model.ValidateSeconds("target", cmp.Or(r.GetTargetSeconds(), 1)))
+	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkSeconds("limit", r.GetLimitSeconds()), pricing.Validate(r.GetPricing()))
+}
+
+// checkSeconds validates a duration for which 0 means none.
+func checkSeconds(field string, seconds float64) error {
+	if seconds == 0 {
+		return nil
+	}
+	return model.ValidateSeconds(field, seconds)
 }
 
 // BeginRun implements the TuneService.
@@ -142,7 +151,7 @@ func checkFinish(r *karasuv1.FinishRunRequest) (job string, start time.Time, err
 	if r.GetResult() == succeeded {
 		run.Outcome = model.OK
 	}
-	return w.Job, start, cmp.Or(err, run.Validate())
+	return w.Job, start, cmp.Or(err, run.Validate(), checkSeconds("billed time", r.GetBilledSeconds()))
 }
 
 // FinishRun implements the TuneService.
@@ -239,7 +248,8 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 			e.State = string(search.TuningPinned)
 		}
 	}
-	e.Result, e.RuntimeSeconds, e.OverheadSeconds, e.ResultFromLog, e.Incomplete = r.GetResult(), r.GetRuntimeSeconds(), 0, false, false
+	e.Result, e.ResultFromLog, e.Incomplete = r.GetResult(), false, false
+	recordTime(e, r)
 	e.Forgiven = e.GetForgiven() && e.GetVerdict() != string(harm.Pending) // it was running when tuning was resumed
 	e.StartUnixMillis, e.InputBytes = cmp.Or(r.GetStartUnixMillis(), e.GetStartUnixMillis()), cmp.Or(r.GetInputBytes(), e.GetInputBytes())
 	e.Note = strings.ToValidUTF8(r.GetNote()[:min(len(r.GetNote()), maxNote)], "")
@@ -249,10 +259,10 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 		e.Result, e.Note = unknown, fmt.Sprintf("the command returned after %s, so it may only have submitted the job", report.Seconds(e.GetRuntimeSeconds()))
 	}
 	if e.GetResult() == unknown {
-		e.RuntimeSeconds = 0
+		e.RuntimeSeconds, e.OverheadSeconds, e.Billed = 0, 0, false
 	}
 	l.sort()
-	e.MissedDeadline = e.GetResult() == cancelled && l.status.GetTargetSeconds() > 0 && e.GetRuntimeSeconds() > l.status.GetTargetSeconds()
+	e.MissedDeadline = e.GetResult() == cancelled && l.status.GetTargetSeconds() > 0 && wallSeconds(e) > l.status.GetTargetSeconds()
 	return nil
 }
 

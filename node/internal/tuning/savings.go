@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -20,22 +19,19 @@ const ceilingReason = "the size is only a maximum until an event log shows the e
 
 // account prices the runs and adds up the savings.
 func (l *ledger) account(j *sizing.Assessment, measured map[string]measurement) {
-	entries := l.status.GetHistory()
+	entries, bill := l.status.GetHistory(), l.biller(j)
 	total := report.AddSavings(&karasuv1.RealisedSavings{}, l.state.GetArchived())
 	for i, e := range entries {
 		current := e.GetGeneration() == l.state.GetGeneration() && !(e.GetForgiven() && e.GetMissedDeadline() && e.BaselineCostUsd != nil)
 		if e.CostUsd == nil || current && (e.BaselineCostUsd == nil || i >= len(entries)-repricedRuns) {
-			c := jobs.Configuration(e.GetConfiguration())
-			e.CostUsd, e.BaselineCostUsd, e.MarginUsd = j.Price(c, cmp.Or(e.GetMeanScaleOut(), float64(c.ScaleOut)), e.GetRuntimeSeconds()), nil, 0
-			switch m, verdict := measured[e.GetStoredRunId()], harm.Verdict(e.GetVerdict()); {
-			case e.GetOnBaseline() || verdict == harm.Excused || verdict == harm.Idle: // it would have happened without tuning
-				e.BaselineCostUsd = e.CostUsd
-			case verdict == harm.Lost: // it has to be repeated, so it replaced nothing
-				e.BaselineCostUsd = new(float64)
-			case m.BaselineRuns >= params.MinBaselineRuns && current:
-				e.BaselineCostUsd = j.Price(j.History.Baseline, m.Workers, m.Seconds)
-				e.MarginUsd = m.Margin * e.GetBaselineCostUsd()
+			var comparison measurement
+			if current {
+				comparison = measured[e.GetStoredRunId()]
 			}
+			if current && e.GetPricing() == nil { // older clients did not send it
+				e.Pricing = l.state.GetSettings().GetPricing()
+			}
+			bill.price(e, comparison)
 		}
 		if sizeUnknown(e) != "" {
 			e.CostUsd, e.BaselineCostUsd = nil, nil
@@ -75,10 +71,10 @@ func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
 	case e.GetRuntimeSeconds() == 0:
 		out.WithheldReason = "the runtime is unknown"
 	case e.CostUsd == nil:
-		out.WithheldReason = cmp.Or(sizeUnknown(e), "the catalog has no price for the machine type")
+		out.WithheldReason = cmp.Or(sizeUnknown(e), e.GetUnpricedReason(), "the catalog has no price for the machine type")
 	case e.BaselineCostUsd == nil: // leaving out its cost, often a peak's, would overstate the percentage saved
 		out.CostUsd, out.BaselineCostUsd = e.GetCostUsd(), e.GetCostUsd()
-		out.WithheldReason = fmt.Sprintf("a saving needs %d baseline runs with similar input", params.MinBaselineRuns)
+		out.WithheldReason = cmp.Or(e.GetUnpricedReason(), fmt.Sprintf("a saving needs %d baseline runs with similar input", params.MinBaselineRuns))
 	default:
 		out.CostUsd, out.BaselineCostUsd, out.SavedUsd, out.MarginUsd = e.GetCostUsd(), e.GetBaselineCostUsd(), e.GetBaselineCostUsd()-e.GetCostUsd(), e.GetMarginUsd()
 	}

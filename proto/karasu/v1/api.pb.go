@@ -354,7 +354,7 @@ func (x *Run) GetBilling() *RunBilling {
 	return nil
 }
 
-// RunBilling is what a log states about a run's price. Zero values are not stated. Private.
+// RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
 type RunBilling struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	DriverType  string                 `protobuf:"bytes,1,opt,name=driver_type,json=driverType,proto3" json:"driver_type,omitempty"`
@@ -370,6 +370,10 @@ type RunBilling struct {
 	Spot          bool    `protobuf:"varint,7,opt,name=spot,proto3" json:"spot,omitempty"`
 	Photon        bool    `protobuf:"varint,8,opt,name=photon,proto3" json:"photon,omitempty"`
 	AllPurpose    bool    `protobuf:"varint,9,opt,name=all_purpose,json=allPurpose,proto3" json:"all_purpose,omitempty"`
+	// As in Pricing.
+	Drivers       uint32 `protobuf:"varint,10,opt,name=drivers,proto3" json:"drivers,omitempty"`
+	SpotDriver    bool   `protobuf:"varint,11,opt,name=spot_driver,json=spotDriver,proto3" json:"spot_driver,omitempty"`
+	Flex          bool   `protobuf:"varint,12,opt,name=flex,proto3" json:"flex,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -463,6 +467,27 @@ func (x *RunBilling) GetPhoton() bool {
 func (x *RunBilling) GetAllPurpose() bool {
 	if x != nil {
 		return x.AllPurpose
+	}
+	return false
+}
+
+func (x *RunBilling) GetDrivers() uint32 {
+	if x != nil {
+		return x.Drivers
+	}
+	return 0
+}
+
+func (x *RunBilling) GetSpotDriver() bool {
+	if x != nil {
+		return x.SpotDriver
+	}
+	return false
+}
+
+func (x *RunBilling) GetFlex() bool {
+	if x != nil {
+		return x.Flex
 	}
 	return false
 }
@@ -3786,7 +3811,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"auto_named\x18\n" +
 	" \x01(\bR\tautoNamed\x12/\n" +
-	"\abilling\x182 \x01(\v2\x15.karasu.v1.RunBillingR\abilling\"\xa4\x02\n" +
+	"\abilling\x182 \x01(\v2\x15.karasu.v1.RunBillingR\abilling\"\xf3\x02\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +
@@ -3800,7 +3825,12 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x04spot\x18\a \x01(\bR\x04spot\x12\x16\n" +
 	"\x06photon\x18\b \x01(\bR\x06photon\x12\x1f\n" +
 	"\vall_purpose\x18\t \x01(\bR\n" +
-	"allPurpose\"\x0f\n" +
+	"allPurpose\x12\x18\n" +
+	"\adrivers\x18\n" +
+	" \x01(\rR\adrivers\x12\x1f\n" +
+	"\vspot_driver\x18\v \x01(\bR\n" +
+	"spotDriver\x12\x12\n" +
+	"\x04flex\x18\f \x01(\bR\x04flex\"\x0f\n" +
 	"\rStatusRequest\"\x9d\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\"\n" +

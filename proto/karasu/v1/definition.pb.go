@@ -114,7 +114,10 @@ type ResizeDefinitionResponse struct {
 	SizeIsCeiling   bool   `protobuf:"varint,7,opt,name=size_is_ceiling,json=sizeIsCeiling,proto3" json:"size_is_ceiling,omitempty"`
 	SizeUnconfirmed bool   `protobuf:"varint,8,opt,name=size_unconfirmed,json=sizeUnconfirmed,proto3" json:"size_unconfirmed,omitempty"`
 	// Every value that differs from the request's text, in the order of the text.
-	Edits         []*DefinitionEdit `protobuf:"bytes,9,rep,name=edits,proto3" json:"edits,omitempty"`
+	Edits []*DefinitionEdit `protobuf:"bytes,9,rep,name=edits,proto3" json:"edits,omitempty"`
+	// Of the definition before the change, to be passed on in BeginRunRequest. Absent if the size is
+	// unknown or is set by Spark properties, in which case the run's log states the price.
+	Pricing       *Pricing `protobuf:"bytes,10,opt,name=pricing,proto3" json:"pricing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -212,6 +215,13 @@ func (x *ResizeDefinitionResponse) GetEdits() []*DefinitionEdit {
 	return nil
 }
 
+func (x *ResizeDefinitionResponse) GetPricing() *Pricing {
+	if x != nil {
+		return x.Pricing
+	}
+	return nil
+}
+
 // DefinitionEdit is one replaced count or machine type.
 type DefinitionEdit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -296,14 +306,14 @@ var File_karasu_v1_definition_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_definition_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/definition.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xbb\x01\n" +
+	"\x1akarasu/v1/definition.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xbb\x01\n" +
 	"\x17ResizeDefinitionRequest\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x1e\n" +
 	"\n" +
 	"definition\x18\x02 \x01(\tR\n" +
 	"definition\x12>\n" +
 	"\rconfiguration\x18\x03 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12(\n" +
-	"\x10job_machine_type\x18\x04 \x01(\tR\x0ejobMachineType\"\x92\x03\n" +
+	"\x10job_machine_type\x18\x04 \x01(\tR\x0ejobMachineType\"\xc0\x03\n" +
 	"\x18ResizeDefinitionResponse\x12\x1e\n" +
 	"\n" +
 	"definition\x18\x01 \x01(\tR\n" +
@@ -315,7 +325,9 @@ const file_karasu_v1_definition_proto_rawDesc = "" +
 	"\x11vary_machine_type\x18\x06 \x01(\bR\x0fvaryMachineType\x12&\n" +
 	"\x0fsize_is_ceiling\x18\a \x01(\bR\rsizeIsCeiling\x12)\n" +
 	"\x10size_unconfirmed\x18\b \x01(\bR\x0fsizeUnconfirmed\x12/\n" +
-	"\x05edits\x18\t \x03(\v2\x19.karasu.v1.DefinitionEditR\x05edits\"\x8a\x01\n" +
+	"\x05edits\x18\t \x03(\v2\x19.karasu.v1.DefinitionEditR\x05edits\x12,\n" +
+	"\apricing\x18\n" +
+	" \x01(\v2\x12.karasu.v1.PricingR\apricing\"\x8a\x01\n" +
 	"\x0eDefinitionEdit\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04line\x18\x02 \x01(\rR\x04line\x12\x16\n" +
@@ -343,19 +355,21 @@ var file_karasu_v1_definition_proto_goTypes = []any{
 	(*ResizeDefinitionResponse)(nil), // 1: karasu.v1.ResizeDefinitionResponse
 	(*DefinitionEdit)(nil),           // 2: karasu.v1.DefinitionEdit
 	(*Configuration)(nil),            // 3: karasu.v1.Configuration
+	(*Pricing)(nil),                  // 4: karasu.v1.Pricing
 }
 var file_karasu_v1_definition_proto_depIdxs = []int32{
 	3, // 0: karasu.v1.ResizeDefinitionRequest.configuration:type_name -> karasu.v1.Configuration
 	3, // 1: karasu.v1.ResizeDefinitionResponse.present:type_name -> karasu.v1.Configuration
 	3, // 2: karasu.v1.ResizeDefinitionResponse.applied:type_name -> karasu.v1.Configuration
 	2, // 3: karasu.v1.ResizeDefinitionResponse.edits:type_name -> karasu.v1.DefinitionEdit
-	0, // 4: karasu.v1.DefinitionService.ResizeDefinition:input_type -> karasu.v1.ResizeDefinitionRequest
-	1, // 5: karasu.v1.DefinitionService.ResizeDefinition:output_type -> karasu.v1.ResizeDefinitionResponse
-	5, // [5:6] is the sub-list for method output_type
-	4, // [4:5] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	4, // 4: karasu.v1.ResizeDefinitionResponse.pricing:type_name -> karasu.v1.Pricing
+	0, // 5: karasu.v1.DefinitionService.ResizeDefinition:input_type -> karasu.v1.ResizeDefinitionRequest
+	1, // 6: karasu.v1.DefinitionService.ResizeDefinition:output_type -> karasu.v1.ResizeDefinitionResponse
+	6, // [6:7] is the sub-list for method output_type
+	5, // [5:6] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_definition_proto_init() }
@@ -364,6 +378,7 @@ func file_karasu_v1_definition_proto_init() {
 		return
 	}
 	file_karasu_v1_api_proto_init()
+	file_karasu_v1_pricing_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -127,7 +127,15 @@ type BeginRunRequest struct {
 	// The client applies BeginRunResponse.memory.
 	CanSetMemory bool `protobuf:"varint,18,opt,name=can_set_memory,json=canSetMemory,proto3" json:"can_set_memory,omitempty"`
 	// Tune executor memory. Absent keeps the job's choice, which is true unless release 0.2.0 began its tuning.
-	TuneMemory    *bool `protobuf:"varint,19,opt,name=tune_memory,json=tuneMemory,proto3,oneof" json:"tune_memory,omitempty"`
+	TuneMemory *bool `protobuf:"varint,19,opt,name=tune_memory,json=tuneMemory,proto3,oneof" json:"tune_memory,omitempty"`
+	// The time after which the run is killed, such as a task's timeout. It only limits shrinking:
+	// it never relaxes the deadline and never justifies growth. 0 is none, and clears the job's.
+	LimitSeconds float64 `protobuf:"fixed64,20,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
+	// The client does not resize the job. Its runs get the baseline, even if it is pinned, until a
+	// request omits this.
+	ObserveOnly bool `protobuf:"varint,21,opt,name=observe_only,json=observeOnly,proto3" json:"observe_only,omitempty"`
+	// As in ResizeDefinitionResponse, for the baseline. Absent clears the job's.
+	Pricing       *Pricing `protobuf:"bytes,22,opt,name=pricing,proto3" json:"pricing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -295,6 +303,27 @@ func (x *BeginRunRequest) GetTuneMemory() bool {
 	return false
 }
 
+func (x *BeginRunRequest) GetLimitSeconds() float64 {
+	if x != nil {
+		return x.LimitSeconds
+	}
+	return 0
+}
+
+func (x *BeginRunRequest) GetObserveOnly() bool {
+	if x != nil {
+		return x.ObserveOnly
+	}
+	return false
+}
+
+func (x *BeginRunRequest) GetPricing() *Pricing {
+	if x != nil {
+		return x.Pricing
+	}
+	return nil
+}
+
 type BeginRunResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Absent while the baseline is unknown: run the job unchanged.
@@ -443,7 +472,9 @@ type FinishRunRequest struct {
 	// The logs of the command's other Spark contexts, at most 63.
 	OtherExecutions []*Execution `protobuf:"bytes,11,rep,name=other_executions,json=otherExecutions,proto3" json:"other_executions,omitempty"`
 	// With RUN_RESULT_UNKNOWN: the client was killed, so no log is awaited.
-	Killed        bool `protobuf:"varint,12,opt,name=killed,proto3" json:"killed,omitempty"`
+	Killed bool `protobuf:"varint,12,opt,name=killed,proto3" json:"killed,omitempty"`
+	// The part of runtime_seconds that the platform billed, such as Glue's ExecutionTime; 0 is unknown.
+	BilledSeconds float64 `protobuf:"fixed64,13,opt,name=billed_seconds,json=billedSeconds,proto3" json:"billed_seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -560,6 +591,13 @@ func (x *FinishRunRequest) GetKilled() bool {
 		return x.Killed
 	}
 	return false
+}
+
+func (x *FinishRunRequest) GetBilledSeconds() float64 {
+	if x != nil {
+		return x.BilledSeconds
+	}
+	return 0
 }
 
 type FinishRunResponse struct {
@@ -1289,7 +1327,7 @@ type TunedRun struct {
 	TargetSeconds float64 `protobuf:"fixed64,15,opt,name=target_seconds,json=targetSeconds,proto3" json:"target_seconds,omitempty"`
 	// The stored run was imported, and runtime_seconds is its runtime.
 	Imported bool `protobuf:"varint,16,opt,name=imported,proto3" json:"imported,omitempty"`
-	// How much longer the command took than the imported run.
+	// How much longer the command took than the imported run or the billed time.
 	OverheadSeconds float64 `protobuf:"fixed64,17,opt,name=overhead_seconds,json=overheadSeconds,proto3" json:"overhead_seconds,omitempty"`
 	// Average number of nodes held under dynamic allocation; 0 is a fixed size.
 	MeanScaleOut float64 `protobuf:"fixed64,18,opt,name=mean_scale_out,json=meanScaleOut,proto3" json:"mean_scale_out,omitempty"`
@@ -1324,6 +1362,12 @@ type TunedRun struct {
 	Overdue bool `protobuf:"varint,34,opt,name=overdue,proto3" json:"overdue,omitempty"`
 	// Why tuning was paused after this run; empty if it was not.
 	PauseCause string `protobuf:"bytes,35,opt,name=pause_cause,json=pauseCause,proto3" json:"pause_cause,omitempty"`
+	// As in BeginRunRequest.
+	Pricing *Pricing `protobuf:"bytes,36,opt,name=pricing,proto3" json:"pricing,omitempty"`
+	// runtime_seconds is the time that the platform billed.
+	Billed bool `protobuf:"varint,37,opt,name=billed,proto3" json:"billed,omitempty"`
+	// Why pricing leaves the cost or the baseline's cost unknown; empty if it does not.
+	UnpricedReason string `protobuf:"bytes,38,opt,name=unpriced_reason,json=unpricedReason,proto3" json:"unpriced_reason,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1605,6 +1649,27 @@ func (x *TunedRun) GetPauseCause() string {
 	return ""
 }
 
+func (x *TunedRun) GetPricing() *Pricing {
+	if x != nil {
+		return x.Pricing
+	}
+	return nil
+}
+
+func (x *TunedRun) GetBilled() bool {
+	if x != nil {
+		return x.Billed
+	}
+	return false
+}
+
+func (x *TunedRun) GetUnpricedReason() string {
+	if x != nil {
+		return x.UnpricedReason
+	}
+	return ""
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -1616,7 +1681,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\"\xc2\x05\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xb8\x06\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -1641,7 +1706,10 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\fclear_target\x18\x11 \x01(\bR\vclearTarget\x12$\n" +
 	"\x0ecan_set_memory\x18\x12 \x01(\bR\fcanSetMemory\x12$\n" +
 	"\vtune_memory\x18\x13 \x01(\bH\x00R\n" +
-	"tuneMemory\x88\x01\x01B\x0e\n" +
+	"tuneMemory\x88\x01\x01\x12#\n" +
+	"\rlimit_seconds\x18\x14 \x01(\x01R\flimitSeconds\x12!\n" +
+	"\fobserve_only\x18\x15 \x01(\bR\vobserveOnly\x12,\n" +
+	"\apricing\x18\x16 \x01(\v2\x12.karasu.v1.PricingR\apricingB\x0e\n" +
 	"\f_tune_memory\"\x97\x04\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +
@@ -1656,7 +1724,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8e\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb5\x04\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -1672,7 +1740,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\texecution\x18\n" +
 	" \x01(\v2\x14.karasu.v1.ExecutionR\texecution\x12?\n" +
 	"\x10other_executions\x18\v \x03(\v2\x14.karasu.v1.ExecutionR\x0fotherExecutions\x12\x16\n" +
-	"\x06killed\x18\f \x01(\bR\x06killed\"\x89\x01\n" +
+	"\x06killed\x18\f \x01(\bR\x06killed\x12%\n" +
+	"\x0ebilled_seconds\x18\r \x01(\x01R\rbilledSeconds\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -1731,7 +1800,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\x89\v\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xf8\v\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -1776,7 +1845,10 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x06killed\x18! \x01(\bR\x06killed\x12\x18\n" +
 	"\aoverdue\x18\" \x01(\bR\aoverdue\x12\x1f\n" +
 	"\vpause_cause\x18# \x01(\tR\n" +
-	"pauseCause\x12+\n" +
+	"pauseCause\x12,\n" +
+	"\apricing\x18$ \x01(\v2\x12.karasu.v1.PricingR\apricing\x12\x16\n" +
+	"\x06billed\x18% \x01(\bR\x06billed\x12'\n" +
+	"\x0funpriced_reason\x18& \x01(\tR\x0eunpricedReason\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1829,65 +1901,68 @@ var file_karasu_v1_tune_proto_goTypes = []any{
 	nil,                          // 14: karasu.v1.BeginRunResponse.MemoryEntry
 	nil,                          // 15: karasu.v1.TunedRun.MemoryEntry
 	(*Configuration)(nil),        // 16: karasu.v1.Configuration
-	(*Backtest)(nil),             // 17: karasu.v1.Backtest
-	(*PeerEffect)(nil),           // 18: karasu.v1.PeerEffect
-	(*Execution)(nil),            // 19: karasu.v1.Execution
-	(*RealisedSavings)(nil),      // 20: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),             // 21: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),         // 22: karasu.v1.PeerOutcomes
+	(*Pricing)(nil),              // 17: karasu.v1.Pricing
+	(*Backtest)(nil),             // 18: karasu.v1.Backtest
+	(*PeerEffect)(nil),           // 19: karasu.v1.PeerEffect
+	(*Execution)(nil),            // 20: karasu.v1.Execution
+	(*RealisedSavings)(nil),      // 21: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),             // 22: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),         // 23: karasu.v1.PeerOutcomes
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
 	16, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
-	16, // 1: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	16, // 2: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	16, // 3: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	17, // 4: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	14, // 5: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	18, // 6: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
-	1,  // 7: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	16, // 8: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,  // 9: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	19, // 10: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	19, // 11: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	12, // 12: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
-	13, // 13: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	12, // 14: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	20, // 15: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	12, // 16: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	16, // 17: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	11, // 18: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	12, // 19: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	16, // 20: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	16, // 21: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	16, // 22: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	16, // 23: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	11, // 24: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	20, // 25: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	13, // 26: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	16, // 27: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	17, // 28: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	21, // 29: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	18, // 30: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	22, // 31: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	16, // 32: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 33: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	15, // 34: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	18, // 35: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	1,  // 36: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	3,  // 37: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	5,  // 38: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	7,  // 39: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	9,  // 40: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	2,  // 41: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	4,  // 42: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	6,  // 43: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	8,  // 44: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	10, // 45: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	41, // [41:46] is the sub-list for method output_type
-	36, // [36:41] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	17, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
+	16, // 2: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	16, // 3: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	16, // 4: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	18, // 5: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	14, // 6: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	19, // 7: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	1,  // 8: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
+	16, // 9: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,  // 10: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
+	20, // 11: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	20, // 12: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	12, // 13: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
+	13, // 14: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
+	12, // 15: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	21, // 16: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	12, // 17: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	16, // 18: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	11, // 19: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	12, // 20: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	16, // 21: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	16, // 22: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	16, // 23: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	16, // 24: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	11, // 25: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	21, // 26: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	13, // 27: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	16, // 28: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	18, // 29: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	22, // 30: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	19, // 31: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	23, // 32: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	16, // 33: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 34: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	15, // 35: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	17, // 36: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	19, // 37: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	1,  // 38: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	3,  // 39: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	5,  // 40: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	7,  // 41: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	9,  // 42: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	2,  // 43: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	4,  // 44: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	6,  // 45: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	8,  // 46: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	10, // 47: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	43, // [43:48] is the sub-list for method output_type
+	38, // [38:43] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }
@@ -1898,6 +1973,7 @@ func file_karasu_v1_tune_proto_init() {
 	file_karasu_v1_execution_proto_init()
 	file_karasu_v1_job_proto_init()
 	file_karasu_v1_api_proto_init()
+	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_tune_proto_msgTypes[0].OneofWrappers = []any{}
 	file_karasu_v1_tune_proto_msgTypes[8].OneofWrappers = []any{}
 	file_karasu_v1_tune_proto_msgTypes[12].OneofWrappers = []any{}

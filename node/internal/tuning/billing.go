@@ -1,0 +1,97 @@
+package tuning
+
+import (
+	"cmp"
+
+	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/pricing"
+	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	unbilledReason         = "the billed time is unknown, since the run may have waited in a queue"
+	unbilledBaselineReason = "the billed time of the baseline's runs is unknown"
+)
+
+// biller prices the entries of one ledger.
+type biller struct {
+	job *sizing.Assessment
+	// machines has the catalog's rates, before any entry's pricing is applied.
+	machines cluster.Catalog
+	// baselineBilled is true if the baseline's runtime is known to exclude the time in a queue.
+	baselineBilled bool
+}
+
+func (l *ledger) biller(j *sizing.Assessment) biller {
+	w, _ := l.workload()
+	return biller{job: j, machines: jobs.Machines(l.advisor.Catalog, w.Infrastructure), baselineBilled: l.baselineBilled()}
+}
+
+// baselineBilled reports whether at least half of the baseline's recent runs have a billed time.
+// Savings are based on their lower median, which is then one of those.
+func (l *ledger) baselineBilled() bool {
+	var controls []*karasuv1.TunedRun
+	for _, e := range l.current() {
+		if e.GetOnBaseline() && e.GetResult() == succeeded {
+			controls = append(controls, e)
+		}
+	}
+	recent := controls[max(0, len(controls)-params.RecentRuns):]
+	billed := 0
+	for _, e := range recent {
+		if jobs.ExcludesOverhead(e) {
+			billed++
+		}
+	}
+	return 2*billed >= len(recent)
+}
+
+// price sets an entry's cost and what it would have cost on the baseline, or leaves them unknown.
+// m is the entry's comparison with the job's present baseline, or the zero value.
+func (b biller) price(e *karasuv1.TunedRun, m measurement) {
+	stated, verdict := e.GetPricing(), harm.Verdict(e.GetVerdict())
+	e.CostUsd, e.BaselineCostUsd, e.MarginUsd = nil, nil, 0
+	e.UnpricedReason = pricing.Unknown(stated, b.machines)
+	mayIncludeQueue := stated.GetUnbilledQueue() && !jobs.ExcludesOverhead(e)
+	// A lost run is charged for all of its time, since leaving it out would overstate the saving.
+	if mayIncludeQueue && verdict != harm.Lost {
+		e.UnpricedReason = cmp.Or(e.GetUnpricedReason(), unbilledReason)
+	}
+	if e.GetUnpricedReason() != "" {
+		return
+	}
+
+	machines := pricing.Apply(stated, b.machines)
+	cost := func(machineType string, workers, seconds float64) *float64 {
+		return machines(machineType).Billed(b.job.Billing()).Cost(workers, seconds)
+	}
+	c := jobs.Configuration(e.GetConfiguration())
+	e.CostUsd = cost(c.MachineType, cmp.Or(e.GetMeanScaleOut(), float64(c.ScaleOut)), e.GetRuntimeSeconds())
+	switch {
+	case e.GetOnBaseline() || verdict == harm.Excused || verdict == harm.Idle: // it would have happened without tuning
+		e.BaselineCostUsd = e.CostUsd
+	case verdict == harm.Lost: // it has to be repeated, so it replaced nothing
+		e.BaselineCostUsd = new(float64)
+	case stated.GetUnbilledQueue() && !b.baselineBilled:
+		e.UnpricedReason = unbilledBaselineReason
+	case m.BaselineRuns >= params.MinBaselineRuns:
+		e.BaselineCostUsd = cost(b.job.History.Baseline.MachineType, m.Workers, m.Seconds)
+		e.MarginUsd = m.Margin * e.GetBaselineCostUsd()
+	}
+}
+
+// recordTime sets an entry's runtime from its report. Time that was not billed is overhead, which
+// counts towards the deadline but does not depend on the size.
+func recordTime(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) {
+	wall := r.GetRuntimeSeconds()
+	e.Billed = r.GetBilledSeconds() > 0
+	e.RuntimeSeconds = wall
+	if e.GetBilled() {
+		e.RuntimeSeconds = min(r.GetBilledSeconds(), wall)
+	}
+	e.OverheadSeconds = wall - e.GetRuntimeSeconds()
+}
