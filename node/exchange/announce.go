@@ -18,46 +18,52 @@ import (
 )
 
 const (
-	// announcedFor is the lifetime of an announcement. A node renews it at half of it,
-	// so that a topic is forgotten two days after the last node that served it left.
+	// announcedFor is the lifetime of an announcement. A node renews it at half
+	// that age, and a topic is forgotten two days after the last node that served
+	// it leaves.
 	announcedFor = 48 * time.Hour
-	// announceStep rounds the time of an announcement down, so that it does not tell
-	// when exactly a record came.
+	// announceStep rounds the time of an announcement down, so that it does not
+	// reveal exactly when a record arrived.
 	announceStep = time.Hour
-	// announceDelay collects changes.
+	// announceDelay lets several changes go into one announcement.
 	announceDelay = 2 * time.Second
-	// announceChange is by which share a count has to change to be announced anew:
-	// counts are there to choose by, and each announcement goes to every node.
+	// announceChange is the fraction by which a count must change before it is
+	// announced again. Counts only help users to choose topics, and every
+	// announcement goes to every node.
 	announceChange = 0.25
-	// maxFollowed bounds the topics that are joined on one organisation's word alone.
+	// maxFollowed limits the topics that are joined because of a single
+	// organisation's announcements.
 	maxFollowed = 32
-	// maxNames bounds the organisations that are named with a topic.
+	// maxNames limits the organisation names that are listed with a topic.
 	maxNames = 16
-	// maxHeard and maxHeardOf bound what is remembered of others' announcements, of all
-	// and of one organisation, in topics and one more for each announcement: some 150
-	// bytes each. What is above is left out until it is announced anew.
+	// maxHeard and maxHeardOf limit the stored announcements of other nodes, in
+	// total and per organisation. Each announcement and each of its topics is one
+	// entry of about 150 bytes. An announcement over the limit is ignored until
+	// it is renewed.
 	maxHeard   = 1 << 17
 	maxHeardOf = 4 * (commons.MaxServed + 1)
 )
 
-// KnownTopic is a topic that nodes announce, this one included.
+// KnownTopic is a topic that this node or another one announces.
 type KnownTopic struct {
 	Topic model.Topic
-	// Nodes is how many announce it, and Records the most that one of them holds.
+	// Nodes is the number of nodes that announce the topic, and Records is the
+	// largest record count among them.
 	Nodes, Records int
-	// Organisations are display names of those of these nodes, sorted, at most 16.
+	// Organisations are the sorted display names of those nodes' organisations,
+	// at most 16.
 	Organisations []string
-	// Joined says that this node takes part in it.
+	// Joined reports whether this node has joined the topic.
 	Joined bool
 }
 
-// heard is an announcement that counts. Its record is without its body and envelope.
+// heard is a valid announcement. Its record omits the body and the envelope.
 type heard struct {
 	record *commons.Record
 	served []commons.Served
 }
 
-// heardSize says how much is remembered, in all and by author.
+// heardSize counts the stored announcement entries, in total and by author.
 type heardSize struct {
 	all int
 	of  map[peer.ID]int
@@ -72,14 +78,14 @@ func (s *heardSize) fits(h *heard) bool {
 	return s.all+1+len(h.served) <= maxHeard && s.of[h.record.Author]+1+len(h.served) <= maxHeardOf
 }
 
-// announceLoop keeps this node's announcement in step with what it holds, and joins
-// topics that others announce and its patterns select.
+// announceLoop keeps this node's announcement up to date with its records, and
+// joins the announced topics that match its patterns.
 func (e *Exchange) announceLoop() {
 	changed, unsubscribe := e.opts.Store.Subscribe()
 	defer unsubscribe()
 	tick := time.NewTicker(e.opts.AnnounceInterval)
 	defer tick.Stop()
-	var last time.Time // of the own announcement
+	var last time.Time // time of this node's last announcement
 	for {
 		if err := e.hear(); err != nil {
 			e.opts.Logger.Error("cannot read announcements", "error", err)
@@ -106,7 +112,7 @@ func (e *Exchange) announceLoop() {
 	}
 }
 
-// hear reads the announcements that are new, and forgets those that count no more.
+// hear reads new announcements and drops those that are no longer in effect.
 func (e *Exchange) hear() error {
 	entries, err := e.opts.Store.Entries(func(t model.Topic) bool { return t == commons.ControlTopic() })
 	if err != nil {
@@ -131,12 +137,12 @@ func (e *Exchange) hear() error {
 		}
 		r, err := e.opts.Store.Get(entry.ID)
 		if errors.Is(err, commons.ErrNotFound) {
-			continue // replaced since
+			continue // replaced since it was listed
 		}
 		if err != nil {
 			return err
 		}
-		after[entry.ID] = nil // something else, or too much, which need not be read again
+		after[entry.ID] = nil // nil marks another kind of record, or one over the limit, so that it is not read again
 		served, err := commons.DecodeAnnouncement(r)
 		if err != nil {
 			continue
@@ -154,7 +160,7 @@ func (e *Exchange) hear() error {
 	return nil
 }
 
-// announcements returns those that count, by author and host.
+// announcements returns the announcements in effect, sorted by author and host.
 func (e *Exchange) announcements() []*heard {
 	e.mu.Lock()
 	out := slices.DeleteFunc(slices.Collect(maps.Values(e.heard)), func(h *heard) bool { return h == nil })
@@ -166,8 +172,9 @@ func (e *Exchange) announcements() []*heard {
 	return out
 }
 
-// follow joins announced topics that the patterns select, a few for each organisation,
-// and leaves those that nobody announces any more and of which nothing came.
+// follow joins the announced topics that match the patterns, up to maxFollowed
+// per organisation. It leaves topics that are no longer announced and from
+// which no record has arrived.
 func (e *Exchange) follow() {
 	wanted := make(map[model.Topic]bool)
 	followed := make(map[string]int) // by author
@@ -189,7 +196,7 @@ func (e *Exchange) follow() {
 	for _, t := range slices.SortedFunc(maps.Keys(wanted), compareTopics) {
 		fresh, err := e.join(t, announced)
 		if errors.Is(err, ErrTooManyTopics) {
-			break // counted, and the next round tries again
+			break // join has counted the refusal; the next round tries again
 		}
 		if err != nil {
 			return
@@ -211,8 +218,8 @@ func (e *Exchange) follow() {
 	}
 }
 
-// speak announces what this node serves, unless that is known well enough, and says
-// whether it did.
+// speak announces the topics that this node serves, unless its last
+// announcement is recent and still accurate. It reports whether it announced.
 func (e *Exchange) speak(now time.Time) (bool, error) {
 	served := e.opts.Store.Served()
 	for _, h := range e.announcements() {
@@ -226,7 +233,7 @@ func (e *Exchange) speak(now time.Time) (bool, error) {
 		return true, e.announceTopics(now, served)
 	}
 	if len(served) == 0 {
-		return false, nil // nor has it announced anything before
+		return false, nil // nothing to announce, and no earlier announcement to replace
 	}
 	return true, e.announceTopics(now, served)
 }
@@ -247,7 +254,8 @@ func (e *Exchange) announceTopics(now time.Time, served []commons.Served) error 
 	return e.Publish(e.ctx, r)
 }
 
-// alike says whether two lists have the same topics with about the same counts.
+// alike reports whether two lists have the same topics with about the same
+// counts.
 func alike(a, b []commons.Served) bool {
 	b = b[:min(len(b), commons.MaxServed)]
 	return slices.EqualFunc(a, b, func(x, y commons.Served) bool {
@@ -259,8 +267,8 @@ func near(old, now int) bool {
 	return float64(max(old-now, now-old)) <= announceChange*float64(old)
 }
 
-// Known lists the topics that nodes announce, by name. What they say of themselves is
-// not checked beyond its form.
+// Known lists the announced topics, sorted by name. Only the format of an
+// announcement is validated, not its claims.
 func (e *Exchange) Known() []KnownTopic {
 	type topic struct {
 		KnownTopic

@@ -36,8 +36,8 @@ func startAnnouncer(t *testing.T, organisation string, patterns ...string) *node
 	return n
 }
 
-// TestAnnouncements: a topic becomes known to a node that is not connected to anybody
-// who serves it, which takes part in it from then on.
+// TestAnnouncements: a node learns of a topic and joins it, although it is not
+// connected to any node that serves it.
 func TestAnnouncements(t *testing.T) {
 	serves := startAnnouncer(t, "serves")
 	between := startAnnouncer(t, "between", "gcp/*/*")
@@ -50,7 +50,7 @@ func TestAnnouncements(t *testing.T) {
 
 	want := []KnownTopic{
 		{Topic: pagerank, Nodes: 1, Records: 2, Organisations: []string{"serves"}, Joined: true},
-		// The node in between holds what matches its pattern, too.
+		// The node in between also stores the records that match its pattern.
 		{Topic: wordsort, Nodes: 2, Records: 1, Organisations: []string{"between", "serves"}},
 	}
 	eventually(t, "the topics are known, and the wanted one is joined", func() bool { return cmp.Equal(want, wants.ex.Known()) })
@@ -71,7 +71,7 @@ func TestAnnouncements(t *testing.T) {
 			return wants.db.IsOwn(h.record.ID) && alike(h.served, wants.db.Served())
 		})
 	})
-	// Announcements survive a restart, and are no reason for new ones.
+	// Announcements survive a restart, which does not cause new ones.
 	before := wants.db.NextRevision(commons.Writer{Organisation: wants.net.ID()}, commons.ControlTopic(), commons.AnnouncementKey)
 	wants.stop()
 	wants.start()
@@ -83,7 +83,7 @@ func TestAnnouncements(t *testing.T) {
 	}
 }
 
-// said signs an announcement of so many topics.
+// said signs an announcement of the given topics.
 func said(t testing.TB, key crypto.PrivKey, revision uint64, topics ...string) *commons.Record {
 	t.Helper()
 	var m karasuv1.Announcement
@@ -106,9 +106,9 @@ func said(t testing.TB, key crypto.PrivKey, revision uint64, topics ...string) *
 	return r
 }
 
-// TestHostileAnnouncements: who announces what nobody has gets a node to take part in a
-// few topics, and none of those that its user asked for is kept out; once it is silent
-// they are left.
+// TestHostileAnnouncements: announcing topics without records makes a node join
+// only a few of them, and displaces none that its user asked for. The node
+// leaves them when the announcements stop.
 func TestHostileAnnouncements(t *testing.T) {
 	b := startNode(t, func(o *Options) { o.MaxTopics, o.AnnounceInterval = 128, 50*time.Millisecond })
 	m := newHostile(t)
@@ -144,7 +144,7 @@ func TestHostileAnnouncements(t *testing.T) {
 		m.publish(tp, said(t, key, uint64(2+i)).Envelope)
 	}
 	eventually(t, "invented topics are left", func() bool { return len(b.ex.Topics()) == b.opts.MaxTopics+1 })
-	// What is malformed is refused and counted against the sender.
+	// A malformed announcement is rejected and counted against the sender.
 	bad := seal(t, liars[0], pagerank, 1, func(r *karasuv1.Record) {
 		r.Topic, r.Kind, r.Key, r.Body = commons.ControlTopic().String(), karasuv1.RecordKind_RECORD_KIND_ANNOUNCEMENT, commons.AnnouncementKey, []byte{0xff}
 		r.Revision = 99
@@ -153,8 +153,8 @@ func TestHostileAnnouncements(t *testing.T) {
 	eventually(t, "a malformed one is refused", func() bool { return b.ex.Stats().Rejected[BadBody] == 1 })
 }
 
-// TestHeardIsBounded: what is remembered of the announcements of one organisation, and of
-// all together, is bounded; their envelopes are not kept.
+// TestHeardIsBounded: stored announcements are limited per organisation and in
+// total, and their envelopes are not kept.
 func TestHeardIsBounded(t *testing.T) {
 	author := func(i int) peer.ID { return peer.ID(fmt.Sprint("author ", i)) }
 	full := func(i int) *heard {

@@ -12,8 +12,8 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// TestBodiesOfEveryKind: whatever kind a record says that it is, a body that does not
-// decode is refused, however the record comes; a kind of a later version is carried.
+// TestBodiesOfEveryKind: for every kind of record, a body that does not decode
+// is rejected on every path. A kind from a later version is stored.
 func TestBodiesOfEveryKind(t *testing.T) {
 	n := startNode(t, nil)
 	author := newKey(t)
@@ -38,7 +38,7 @@ func TestBodiesOfEveryKind(t *testing.T) {
 	for kind := range karasuv1.RecordKind_name {
 		k := karasuv1.RecordKind(kind)
 		if k == karasuv1.RecordKind_RECORD_KIND_UNSPECIFIED || k == karasuv1.RecordKind_RECORD_KIND_RETRACTION {
-			continue // refused before, or without a body
+			continue // rejected earlier, or has no body
 		}
 		t.Run(k.String(), func(t *testing.T) {
 			if refusal := of(k, "stage/stage-trees/1"); refusal == nil || refusal.Reason != BadBody || refusal.Verdict != Reject || refusal.text() == string(BadBody) {
@@ -69,8 +69,8 @@ func (b *safeBuffer) String() string {
 	return b.b.String()
 }
 
-// TestRefusalsAreSaid: the log has the first model that a peer should not have sent, with
-// what is wrong with it, and the peer's count has all.
+// TestRefusalsAreSaid: the first invalid model from a peer is logged with its
+// error, and all of them are counted.
 func TestRefusalsAreSaid(t *testing.T) {
 	var log safeBuffer
 	topic := commons.StageTopic(pagerank.Infrastructure, pagerank.Framework)

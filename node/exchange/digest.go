@@ -19,37 +19,39 @@ import (
 // DigestProtocol is the stream protocol of [NewDigest].
 const DigestProtocol protocol.ID = "/karasu/sync/1"
 
-// Bounds of one session of the digest exchange. What they leave out comes in the
-// next one.
+// Limits of one digest session. Anything over a limit is left for the next
+// session.
 const (
-	// maxHelloTopics and maxHelloPatterns bound what a peer may say about itself: a
-	// node joins 256 topics and has 64 patterns and one for each topic joined by name.
+	// maxHelloTopics and maxHelloPatterns limit a peer's hello. A node joins 256
+	// topics, and has 64 patterns plus one for each topic that it joined by name.
 	maxHelloTopics   = 4096
 	maxHelloPatterns = 512
-	// maxSessionIDs bounds the ids that one turn lists: 4 MiB.
+	// maxSessionIDs limits the ids listed in one turn to 4 MiB.
 	maxSessionIDs = 1 << 17
-	// maxSessionWants and maxSessionBytes bound the records that one turn carries.
+	// maxSessionWants and maxSessionBytes limit the records sent in one turn.
 	maxSessionWants = 1 << 15
 	maxSessionBytes = 32 << 20
-	// admitBytes is how much is collected before it is validated and stored.
+	// admitBytes is the size of a batch of records that is validated and stored
+	// together.
 	admitBytes = 512 << 10
-	// idsPerFrame keeps a frame of ids, topic and range below maxControlFrame.
+	// idsPerFrame keeps a frame of ids, with its topic and range, below
+	// maxControlFrame.
 	idsPerFrame = 1900
-	// topicsPerFrame and patternsPerFrame likewise: an entry has at most 220 bytes.
+	// topicsPerFrame and patternsPerFrame do the same for entries of at most 220
+	// bytes.
 	topicsPerFrame   = 256
 	patternsPerFrame = 256
 )
 
-// digest compares record ids topic by topic: fingerprints first, the ids of topics
-// that differ second. It costs 32 bytes for each id of such a topic. The proto
-// file says how the turns go.
+// digest compares record ids topic by topic: first the fingerprints, then the
+// ids of the topics that differ, at 32 bytes per id. The proto file describes
+// the turns.
 type digest struct{ timeout time.Duration }
 
 var _ Reconciler = digest{}
 
-// NewDigest returns the reconciler that is simple enough to be right: others are
-// tested and measured against it. Timeout is how long the other side may take for a
-// frame.
+// NewDigest returns a simple reference reconciler, against which others are
+// tested and measured. The timeout is how long the peer may take for a frame.
 //
 // Deprecated: no daemon serves this protocol; use [NewRanges].
 func NewDigest(timeout time.Duration) Reconciler { return digest{timeout} }
@@ -57,13 +59,13 @@ func NewDigest(timeout time.Duration) Reconciler { return digest{timeout} }
 // Protocol returns [DigestProtocol].
 func (digest) Protocol() protocol.ID { return DigestProtocol }
 
-// hello is what the other side said about itself.
+// hello holds the topics and patterns that the peer reported.
 type hello struct {
 	topics   map[model.Topic][sha256.Size]byte
 	patterns []Pattern
 }
 
-// sendHello is the first turn of either side.
+// sendHello sends the first turn of either side.
 func sendHello(f *framer, held *Snapshot, patterns []Pattern) error {
 	topics := make([]*karasuv1.SyncTopic, 0, len(held.topics))
 	for t, set := range held.topics {
@@ -71,7 +73,7 @@ func sendHello(f *framer, held *Snapshot, patterns []Pattern) error {
 			Topic: t.String(), Count: uint64(len(set.ids)), Fingerprint: set.fingerprint[:],
 		})
 	}
-	// Random where there are too many, so that each gets its turn.
+	// Shuffle before truncating, so that every topic is included in some session.
 	rand.Shuffle(len(topics), func(i, j int) { topics[i], topics[j] = topics[j], topics[i] })
 	topics = topics[:min(len(topics), maxHelloTopics)]
 	slices.SortFunc(topics, func(a, b *karasuv1.SyncTopic) int { return cmp.Compare(a.Topic, b.Topic) })
@@ -127,7 +129,7 @@ func readHello(f *framer) (hello, error) {
 	return h, err
 }
 
-// Initiate leads a session.
+// Initiate runs a session as the initiator.
 func (d digest) Initiate(ctx context.Context, s Stream, r Replica) (Result, error) {
 	res := Result{Full: true}
 	f := newFramer(s, d.timeout)
@@ -187,7 +189,7 @@ func (d digest) Initiate(ctx context.Context, s Stream, r Replica) (Result, erro
 	return res, readRecords(ctx, f, r, fetch, nil, &res)
 }
 
-// Respond answers a session.
+// Respond runs a session as the responder.
 func (d digest) Respond(ctx context.Context, s Stream, r Replica) (Result, error) {
 	res := Result{Full: true}
 	f := newFramer(s, d.timeout)
@@ -209,7 +211,7 @@ func (d digest) Respond(ctx context.Context, s Stream, r Replica) (Result, error
 		return res, err
 	}
 
-	// Their want of what we have, and ours of what they have.
+	// Find the records that this node lacks, and those that it can offer.
 	lacking := make(map[model.Topic][]commons.ID)
 	budget := maxSessionIDs
 	offers := make(map[model.Topic][]commons.ID)

@@ -11,7 +11,7 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// sendIDs lists the ids of topics that differ and that one side wants.
+// sendIDs lists the ids of the topics that differ and that either side wants.
 func sendIDs(f *framer, held *Snapshot, theirs hello, patterns []Pattern) (listed map[model.Topic]bool, more bool, err error) {
 	var differ []model.Topic
 	for topic, theirSum := range theirs.topics {
@@ -41,7 +41,8 @@ func sendIDs(f *framer, held *Snapshot, theirs hello, patterns []Pattern) (liste
 		}
 		var low, high []byte
 		if len(ids) > budget {
-			// A random window, whose neighbours bound what the list says.
+			// Send a random window of the ids. Its first and last id delimit the
+			// range that the list covers.
 			from := rand.IntN(len(ids) - budget + 1)
 			ids, more = ids[from:from+budget], true
 			low, high = ids[0][:], ids[len(ids)-1][:]
@@ -65,7 +66,7 @@ func sendIDs(f *framer, held *Snapshot, theirs hello, patterns []Pattern) (liste
 	return listed, more, f.end(more)
 }
 
-// idList is what the initiator holds of a topic from low to high.
+// idList holds the initiator's ids of one topic in the range from low to high.
 type idList struct {
 	ids       []commons.ID
 	low, high commons.ID

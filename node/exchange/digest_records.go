@@ -11,13 +11,14 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// fetchList is what a side has asked for.
+// fetchList holds the records that one side has requested.
 type fetchList struct {
 	ids   []commons.ID
 	topic map[commons.ID]model.Topic
 }
 
-// claim picks from what the other side has, up to the session's limit.
+// claim selects which of the peer's records to fetch, up to the session's
+// limit.
 func claim(r Replica, has map[model.Topic][]commons.ID, res *Result) fetchList {
 	fetch := fetchList{topic: make(map[commons.ID]model.Topic)}
 	for topic, ids := range has {
@@ -62,8 +63,8 @@ func appendWants(wanted *[]commons.ID, m *karasuv1.SyncWant) error {
 	return nil
 }
 
-// sendRecords hands over what the other side wants, within the session's limit.
-// The order is the other side's; ids that are gone are left out.
+// sendRecords sends the requested records in the order of the request, up to
+// the session's limit. It skips records that are no longer stored.
 func sendRecords(f *framer, r Replica, wanted []commons.ID, res *Result) error {
 	var batch [][]byte
 	size, total := 0, 0
@@ -96,7 +97,8 @@ func sendRecords(f *framer, r Replica, wanted []commons.ID, res *Result) error {
 			res.More = true
 			break
 		}
-		// A length and a tag are at most 5 bytes; 16 leave room for the frame's own.
+		// A length and a tag take at most 5 bytes; 16 bytes are reserved for the
+		// frame's own.
 		if size+len(env)+5 > maxControlFrame-16 {
 			if err := flush(); err != nil {
 				return err
@@ -108,9 +110,9 @@ func sendRecords(f *framer, r Replica, wanted []commons.ID, res *Result) error {
 	return flush()
 }
 
-// readRecords takes what was asked for, in batches, so that the disk is waited for
-// once for each. If wanted is not nil, the turn may also say what the other side
-// wants.
+// readRecords receives the requested records and stores them in batches, with
+// one disk sync per batch. If wanted is not nil, the turn may also contain the
+// peer's requests.
 func readRecords(ctx context.Context, f *framer, r Replica, fetch fetchList, wanted *[]commons.ID, res *Result) error {
 	var batch [][]byte
 	left, total, size := len(fetch.ids), 0, 0
@@ -144,7 +146,7 @@ func readRecords(ctx context.Context, f *framer, r Replica, fetch fetchList, wan
 		}
 		return unexpected(frame)
 	})
-	// What has come is good even if the stream broke.
+	// Records that have arrived are usable even if the stream then failed.
 	if aerr := admit(); aerr != nil {
 		return errors.Join(err, aerr)
 	}

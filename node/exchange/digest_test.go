@@ -42,7 +42,7 @@ func (m *memory) put(t model.Topic, ids ...commons.ID) {
 	}
 }
 
-// created is one of three days, which follow from the id.
+// created derives one of three creation days from the id.
 func created(id commons.ID) time.Time { return time.Unix(100*86400, 0).AddDate(0, 0, int(id[31])%3) }
 
 func (m *memory) Peer() peer.ID         { return peer.ID([]byte{m.name}) }
@@ -128,8 +128,8 @@ func id(n int) (out commons.ID) {
 	return out
 }
 
-// TestDigestMakesEqual: after one session both hold the union of what they held,
-// of the topics that each wants, and a second session moves nothing.
+// TestDigestMakesEqual: after one session, both sides hold the union of their
+// records in the topics that they want. A second session transfers nothing.
 func TestDigestMakesEqual(t *testing.T) {
 	topics := []model.Topic{pagerank, kmeans, wordsort}
 	patterns := []string{EveryTopic, "aws-ec2/*/*", "gcp/hadoop/sort", "none/none/none"}
@@ -179,8 +179,8 @@ func union(m, o *memory) map[commons.ID]model.Topic {
 	return out
 }
 
-// TestDigestOfManyRecords needs several sessions, as each is bounded, and gets
-// there.
+// TestDigestOfManyRecords: more records than one session allows converge over
+// several sessions.
 func TestDigestOfManyRecords(t *testing.T) {
 	a, b := newMemory('a'), newMemory('b')
 	const each = 3*maxSessionWants/2 + 1
@@ -201,8 +201,8 @@ func TestDigestOfManyRecords(t *testing.T) {
 	}
 }
 
-// TestDigestBeyondTheIDLimit: two large sets that differ in few records meet
-// although a session cannot list them whole.
+// TestDigestBeyondTheIDLimit: two large sets that differ in a few records
+// converge, although one session cannot list all their ids.
 func TestDigestBeyondTheIDLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("hundreds of thousands of records")

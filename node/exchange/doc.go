@@ -1,14 +1,15 @@
-// Package exchange spreads signed records between nodes and keeps out what does
-// not belong.
+// Package exchange distributes signed records between nodes and rejects invalid
+// ones.
 //
-// Gossip is the fast path: a record goes to everybody who has joined its topic,
-// within a second, unless a queue is full. Reconciliation is the guarantee: two
-// nodes compare what they hold and fetch what they lack, also records of authors
-// that are away. Both pass one [Validator]; what it refuses is counted by reason.
+// Gossip is the fast path: a record reaches every node in its topic within a
+// second, unless a queue is full. Set reconciliation guarantees delivery: two
+// nodes compare their records and fetch the missing ones, including those of
+// authors that are offline. Both paths use the same [Validator], and refusals
+// are counted by reason.
 //
-// Nothing that comes in is trusted, and everything that a peer can make a node
-// do is bounded: bytes, records, topics, streams, rounds and time.
+// No input is trusted, and all work that a peer can cause is limited: bytes,
+// records, topics, streams, rounds and time.
 //
-// The package sees the commons only. It imports nothing that can open the private
-// store, and a test proves that.
+// The package has access to the commons only. It imports nothing that can open
+// the private store, which a test verifies.
 package exchange

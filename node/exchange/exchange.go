@@ -16,19 +16,20 @@ import (
 )
 
 const (
-	// eventBuffer is how many connection events may wait.
+	// eventBuffer is the capacity of the queue of connection events.
 	eventBuffer = 256
 	// maxGossipBatch is the largest batch that is gossiped. Gossip delivers a record about
 	// six times to each node and adds a second signature; reconciliation delivers it once,
 	// but costs several round trips per hop.
 	maxGossipBatch = 16
-	// maxNamedErrors bounds the text of a batch's error.
+	// maxNamedErrors limits the errors that are quoted in a batch's error
+	// message.
 	maxNamedErrors = 5
 )
 
-// Exchange spreads and collects records. Create it with [New], then Start it, and
-// Close it before the network and the commons. All methods are safe for
-// concurrent use.
+// Exchange sends and receives records. Create it with [New], call Start, and
+// call Close before closing the network and the commons. All methods are safe
+// for concurrent use.
 type Exchange struct {
 	opts      Options
 	patterns  []Pattern
@@ -41,13 +42,14 @@ type Exchange struct {
 	unwatch   func()
 	// news wakes spreadLoop.
 	news chan struct{}
-	// received are validated records on their way from gossip to the disk.
+	// received queues validated gossip records for writing to disk.
 	received chan *commons.Record
-	// outbound holds a token for each session that this node leads, full for each of
-	// those that are about everything, refusing for each stream that is being told no.
+	// outbound, full and refusing are semaphores. They limit the sessions that
+	// this node initiates, those of them that compare all records, and the
+	// streams that are being refused.
 	outbound, full, refusing chan struct{}
 
-	// ctx ends when the exchange closes, and work counts all goroutines.
+	// ctx is cancelled when the exchange closes, and work tracks all goroutines.
 	ctx    context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup
@@ -96,7 +98,8 @@ func New(opts Options) (*Exchange, error) {
 	return e, nil
 }
 
-// Start joins the topics of the records that are held and begins to exchange.
+// Start joins the topics of the stored records and starts gossip and
+// reconciliation.
 func (e *Exchange) Start(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -148,8 +151,9 @@ func (e *Exchange) start() error {
 	return nil
 }
 
-// Close stops the exchange and waits for all that it began. What was received
-// and not stored yet is dropped; it comes again. Closing twice is fine.
+// Close stops the exchange and waits for its goroutines. Records that were
+// received but not yet stored are dropped; reconciliation fetches them again.
+// Close is idempotent.
 func (e *Exchange) Close() error {
 	e.mu.Lock()
 	began := e.started && !e.closed
@@ -172,7 +176,8 @@ func (e *Exchange) Close() error {
 	return errors.Join(errs...)
 }
 
-// running says whether the exchange can be used.
+// running returns [ErrNotStarted] unless the exchange is started and not
+// closed.
 func (e *Exchange) running() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -182,18 +187,18 @@ func (e *Exchange) running() error {
 	return nil
 }
 
-// Publish stores an own record and gossips it. It returns once the record is on
-// disk, and so will reach every node that wants it, now or by reconciliation. A
-// record that is held already is gossiped again. Errors wrap [ErrOutdated] where
-// the record is not the newest under its key, and hold a [*RefusalError] where other
-// nodes would refuse it.
+// Publish stores one of this node's records and gossips it. It returns once the
+// record is on disk, from where it reaches every interested node by gossip or
+// by reconciliation. A record that is already stored is gossiped again. The
+// error wraps [ErrOutdated] if the record is not the newest under its key, or a
+// [*RefusalError] if other nodes would refuse it.
 func (e *Exchange) Publish(ctx context.Context, r *commons.Record) error {
 	return e.PublishAll(ctx, []*commons.Record{r})
 }
 
-// PublishAll is [Exchange.Publish] for many records, with few waits for the disk. A
-// record that is refused or outdated keeps no other from being published; the error
-// wraps each. More than 16 records are sent by reconciliation instead of gossip.
+// PublishAll is [Exchange.Publish] for many records, with few disk syncs. A
+// refused or outdated record does not block the others; the error wraps every
+// failure. More than 16 records are sent by reconciliation instead of gossip.
 func (e *Exchange) PublishAll(ctx context.Context, records []*commons.Record) error {
 	if err := e.running(); err != nil {
 		return err
@@ -211,7 +216,7 @@ func (e *Exchange) PublishAll(ctx context.Context, records []*commons.Record) er
 			continue
 		}
 		if refusal == nil {
-			e.validator.Stored(r) // now, so that the rest of the batch is judged by it
+			e.validator.Stored(r) // count it now, so that quotas apply within the batch
 		}
 		accepted = append(accepted, r)
 	}
@@ -246,7 +251,7 @@ func (e *Exchange) PublishAll(ctx context.Context, records []*commons.Record) er
 	return joinFirst(errs)
 }
 
-// joinFirst joins errors into one whose text names only the first few.
+// joinFirst joins errors into one whose message quotes only the first few.
 func joinFirst(errs []error) error {
 	if len(errs) <= maxNamedErrors {
 		return errors.Join(errs...)
@@ -267,7 +272,7 @@ func (e *Exchange) gossip(ctx context.Context, r *commons.Record) error {
 	j := e.topics[r.Topic]
 	e.mu.Unlock()
 	if j == nil || e.opts.Held() {
-		return nil // Too many topics are joined, or sending is on hold; reconciliation has to do.
+		return nil // The topic limit is reached or sending is paused; reconciliation delivers the record.
 	}
 	if peers := e.TopicPeers(r.Topic); len(peers) > 0 {
 		if err := e.opts.Leaving(r, "gossip", peers); err != nil {
@@ -282,7 +287,7 @@ func (e *Exchange) gossip(ctx context.Context, r *commons.Record) error {
 	return nil
 }
 
-// Stats returns what happened so far.
+// Stats returns the counters since the exchange was created.
 func (e *Exchange) Stats() Stats {
 	s := e.counters.stats()
 	s.Topics = len(e.Topics())

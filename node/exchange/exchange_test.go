@@ -63,7 +63,7 @@ func TestSyncServesBothDirections(t *testing.T) {
 	a.connect(b)
 	connected(t, a, b)
 	syncNow(t, a)
-	// The session that greets may be fetching the same at the time.
+	// The session that starts on connection may be fetching the same records.
 	eventually(t, "both hold both", func() bool { return a.holds(rb) && b.holds(ra) })
 	if s := b.ex.Stats(); s.SyncBytesIn == 0 || s.SyncBytesOut == 0 {
 		t.Errorf("stats: %+v", s)
@@ -142,7 +142,7 @@ func TestPublishRefusesWhatOthersWould(t *testing.T) {
 	}
 }
 
-// TestPublishAllReportsEach: a refused record keeps no other from being published.
+// TestPublishAllReportsEach: a refused record does not block the others.
 func TestPublishAllReportsEach(t *testing.T) {
 	n := startNode(t, nil)
 	old := seal(t, n.key, pagerank, 1, func(r *karasuv1.Record) { r.Created, r.NotAfter = 1000, 2000 })
@@ -159,8 +159,8 @@ func TestPublishAllReportsEach(t *testing.T) {
 	}
 }
 
-// TestRetractionReachesLateJoiners: what was withdrawn is not used by a node that
-// only ever met a third one.
+// TestRetractionReachesLateJoiners: a retraction reaches a node that never
+// connects to its author.
 func TestRetractionReachesLateJoiners(t *testing.T) {
 	a, b := startNode(t, nil), startNode(t, nil)
 	a.connect(b)
@@ -186,7 +186,8 @@ func TestRetractionReachesLateJoiners(t *testing.T) {
 	}
 }
 
-// TestHealedPartition: what both sides wrote meanwhile is everywhere at the end.
+// TestHealedPartition: records written on either side of a partition reach all
+// nodes after it heals.
 func TestHealedPartition(t *testing.T) {
 	nodes := []*node{startNode(t, nil), startNode(t, nil), startNode(t, nil), startNode(t, nil)}
 	nodes[0].connect(nodes[1])
@@ -203,7 +204,7 @@ func TestHealedPartition(t *testing.T) {
 	}
 }
 
-// TestTapSeesAllThatIsSent is what a privacy test builds on.
+// TestTapSeesAllThatIsSent verifies the tap that the privacy tests rely on.
 func TestTapSeesAllThatIsSent(t *testing.T) {
 	var (
 		mu   sync.Mutex
@@ -240,7 +241,7 @@ func TestPeriodicSyncFindsWhatGossipLost(t *testing.T) {
 	a, b := startNode(t, fast), startNode(t, fast)
 	a.connect(b)
 	connected(t, a, b)
-	// Stored behind the exchange's back, so that nobody is told.
+	// Store it directly, so that the exchange notifies no peer.
 	r := seal(t, a.key, pagerank, 1, nil)
 	if _, err := a.db.Put(t.Context(), r, true); err != nil {
 		t.Fatal(err)

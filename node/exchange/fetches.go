@@ -10,35 +10,39 @@ import (
 )
 
 const (
-	// claimIdle is how long a session that gets nothing keeps others from fetching
-	// the same records.
+	// claimIdle is how long a session keeps its claims on records while it
+	// receives nothing.
 	claimIdle = 10 * time.Second
-	// maxRefused bounds the memory of refused records.
+	// maxRefused limits the refused record ids that are remembered.
 	maxRefused = 1 << 16
-	// unreliableTime is how long a peer that did not send what it had offered cannot
-	// keep others from being asked, and maxUnreliable bounds how many are remembered.
+	// unreliableTime is how long the claims of a session are ignored after its
+	// peer failed to send what it offered. maxUnreliable limits how many such
+	// peers are remembered.
 	unreliableTime = 10 * time.Minute
 	maxUnreliable  = 4096
 )
 
-// fetches keeps sessions from fetching one record twice: what one of them is
-// fetching, and what was refused a while ago. It is safe for concurrent use.
+// fetches prevents sessions from fetching a record twice. It tracks the records
+// that are being fetched and those that were recently refused. It is safe for
+// concurrent use.
 type fetches struct {
 	mu         sync.Mutex
 	claims     map[commons.ID]*fetcher
 	validating map[*fetcher]bool
-	refused    map[commons.ID]time.Time // until when
-	// unreliable peers offer records that they do not send. If their claims counted,
-	// they could keep a record from coming from anybody else.
-	unreliable map[peer.ID]time.Time // until when
+	refused    map[commons.ID]time.Time // when each entry expires
+	// unreliable holds the peers that offered records and did not send them. If
+	// claims on their offers were honoured, they could stop a record from being
+	// fetched from anyone else.
+	unreliable map[peer.ID]time.Time // when each entry expires
 }
 
-// fetcher is one session. Its fields but the peer are guarded by fetches.mu.
+// fetcher is the fetch state of one session. All fields except peer are guarded
+// by fetches.mu.
 type fetcher struct {
 	peer   peer.ID
 	active time.Time
 	ids    []commons.ID
-	// arrived counts the records that came, good or bad.
+	// arrived counts the received records, valid or not.
 	arrived int
 }
 
@@ -49,7 +53,8 @@ func newFetches() *fetches {
 	}
 }
 
-// claim reserves what is not held, not refused and not being fetched.
+// claim reserves the ids that are not stored, not recently refused and not
+// being fetched.
 func (s *fetches) claim(f *fetcher, ids []commons.ID, held func(commons.ID) bool, now time.Time) (got []commons.ID, busy int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +102,7 @@ func (s *fetches) validate(f *fetcher) (done func()) {
 	}
 }
 
-// progress notes that a session is getting what it asked for.
+// progress records that a session has received some of its requested records.
 func (s *fetches) progress(f *fetcher, arrived int, now time.Time) {
 	s.mu.Lock()
 	f.active = now
@@ -105,7 +110,7 @@ func (s *fetches) progress(f *fetcher, arrived int, now time.Time) {
 	s.mu.Unlock()
 }
 
-// release ends a session's claims.
+// release drops a session's claims.
 func (s *fetches) release(f *fetcher, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +128,7 @@ func (s *fetches) release(f *fetcher, now time.Time) {
 	f.ids = nil
 }
 
-// refuse remembers that a record was not taken.
+// refuse remembers a refused record until the given time.
 func (s *fetches) refuse(id commons.ID, until, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

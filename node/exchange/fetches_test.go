@@ -46,7 +46,7 @@ func TestFetches(t *testing.T) {
 		s.progress(a, 1, now.Add(claimIdle))
 		claim(t, s, b, now.Add(2*claimIdle-1), 0, 3)
 		claim(t, s, b, now.Add(2*claimIdle), 3, 0)
-		s.release(a, now) // Must not release what is b's by now.
+		s.release(a, now) // This must not release the claims that b has taken over.
 		claim(t, s, &fetcher{peer: "c"}, now.Add(2*claimIdle), 0, 3)
 	})
 	t.Run("who does not send cannot block again", func(t *testing.T) {

@@ -18,23 +18,25 @@ import (
 )
 
 const (
-	// maxControlFrame bounds a frame that carries no records, and a records frame
-	// that carries more than one, in bytes.
+	// maxControlFrame is the maximum size in bytes of any frame, except one that
+	// carries a single record.
 	maxControlFrame = 64 << 10
-	// maxRecordFrame bounds a frame with one record: the field tags and lengths of
-	// two messages around an envelope need less than 32 bytes.
+	// maxRecordFrame is the maximum size of a frame with a single record. The
+	// tags and lengths of the two messages around the envelope take less than 32
+	// bytes.
 	maxRecordFrame = commons.MaxEnvelope + 32
-	// minRate is what a session has to move on average after its grace, in bytes a
-	// second; a peer that feeds byte by byte is cut off.
+	// minRate is the minimum average rate of a session after its grace period, in
+	// bytes per second. It disconnects a peer that trickles data.
 	minRate = 32 << 10
-	// graceFrames is the grace in frame timeouts: room for the work of the other side
-	// in its turns.
+	// graceFrames is the grace period, in frame timeouts. It allows for the
+	// peer's processing between turns.
 	graceFrames = 2
-	// maxSession bounds a session whatever it moves: 32 MiB at 55 KiB/s.
+	// maxSession limits the duration of any session. It is enough for 32 MiB at
+	// 55 KiB/s.
 	maxSession = 10 * time.Minute
 )
 
-// framer reads and writes the frames of one session within its time.
+// framer reads and writes the frames of one session and enforces its deadlines.
 type framer struct {
 	stream  Stream
 	in      *bufio.Reader
@@ -52,7 +54,7 @@ func newFramer(s Stream, timeout time.Duration) *framer {
 	}
 }
 
-// deadline returns when the operation that begins now must have ended.
+// deadline returns the deadline for a read or write that starts now.
 func (f *framer) deadline() time.Time {
 	earned := graceFrames*f.timeout + time.Duration(float64(f.moved)/minRate*float64(time.Second))
 	return earliest(
@@ -71,8 +73,8 @@ func earliest(first time.Time, rest ...time.Time) time.Time {
 	return first
 }
 
-// read returns the next frame. What was written is flushed first, as the other
-// side may be waiting for it.
+// read returns the next frame. It flushes pending writes first, since the peer
+// may be waiting for them.
 func (f *framer) read() (*karasuv1.SyncFrame, error) {
 	if err := f.flush(); err != nil {
 		return nil, err
@@ -85,9 +87,9 @@ func (f *framer) read() (*karasuv1.SyncFrame, error) {
 	return frame, err
 }
 
-// decodeFrame reads one frame. It never allocates more than the largest frame
-// before the bytes are there. Errors wrap [ErrProtocol] or [ErrTooSlow], or are the
-// stream's.
+// decodeFrame reads one frame, and never allocates more than the maximum frame
+// size in advance. The error wraps [ErrProtocol], [ErrTooSlow] or the stream's
+// error.
 func decodeFrame(in protodelim.Reader) (*karasuv1.SyncFrame, int, error) {
 	frame := new(karasuv1.SyncFrame)
 	err := protodelim.UnmarshalOptions{MaxSize: maxRecordFrame}.UnmarshalFrom(in, frame)
@@ -131,7 +133,7 @@ func (f *framer) write(frame *karasuv1.SyncFrame) error {
 	return nil
 }
 
-// flush sends what is queued.
+// flush sends the queued frames.
 func (f *framer) flush() error {
 	if f.out.Buffered() == 0 {
 		return nil
@@ -152,13 +154,14 @@ func writeError(err error) error {
 	return fmt.Errorf("sync write: %w", err)
 }
 
-// isTimeout knows the timeouts of all transports: some have errors of their own.
+// isTimeout recognises a timeout of any transport; some have their own error
+// types.
 func isTimeout(err error) bool {
 	var t interface{ Timeout() bool }
 	return errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &t) && t.Timeout()
 }
 
-// end ends a turn.
+// end sends the frame that ends a turn.
 func (f *framer) end(more bool) error {
 	if err := f.write(&karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_End{End: &karasuv1.SyncEnd{More: more}}}); err != nil {
 		return err
@@ -166,8 +169,9 @@ func (f *framer) end(more bool) error {
 	return f.flush()
 }
 
-// turn reads frames until the other side's turn ends and returns whether it has
-// more. Frame handles each; frames that a turn may not hold are its error.
+// turn passes each frame of the peer's turn to handle, which must return an
+// error for an unexpected frame. It reports whether the peer has more for
+// another session.
 func (f *framer) turn(handle func(*karasuv1.SyncFrame) error) (more bool, err error) {
 	for {
 		frame, err := f.read()
@@ -189,7 +193,8 @@ func (f *framer) turn(handle func(*karasuv1.SyncFrame) error) (more bool, err er
 	}
 }
 
-// unexpected is the error for a frame that has no place in a turn.
+// unexpected returns the error for a frame that is not allowed in the current
+// turn.
 func unexpected(frame *karasuv1.SyncFrame) error {
 	return fmt.Errorf("%w: unexpected frame %T", ErrProtocol, frame.GetFrame())
 }

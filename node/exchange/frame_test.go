@@ -18,8 +18,8 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// FuzzDecodeFrame: whatever comes, the decoder returns, within its bounds, and what
-// it accepts can be written again.
+// FuzzDecodeFrame: for any input the decoder returns within its limits, and an
+// accepted frame can be encoded again.
 func FuzzDecodeFrame(f *testing.F) {
 	for _, m := range []*karasuv1.SyncFrame{
 		{},
@@ -92,7 +92,7 @@ func FuzzTurns(f *testing.F) {
 	})
 }
 
-// scripted is a stream whose other side says what is given and hears nothing.
+// scripted is a stream that reads fixed input and discards writes.
 type scripted struct{ io.Reader }
 
 func (*scripted) Write(b []byte) (int, error)      { return len(b), nil }
@@ -124,8 +124,8 @@ func TestFrameBounds(t *testing.T) {
 	}
 }
 
-// TestSlowPeerIsCut: a peer that feeds byte by byte, always within the timeout of
-// a frame's beginning, does not hold a session longer than its grace.
+// TestSlowPeerIsCut: a peer that trickles data within each frame's timeout
+// cannot hold a session beyond the grace period.
 func TestSlowPeerIsCut(t *testing.T) {
 	a, b := net.Pipe()
 	defer func() { _, _ = a.Close(), b.Close() }()

@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	// subscriptionBuffer is how many messages of a topic may wait for the disk. What
-	// does not fit is dropped, and comes by reconciliation.
+	// subscriptionBuffer is how many messages of a topic may wait to be stored.
+	// Further messages are dropped and arrive later by reconciliation.
 	subscriptionBuffer = 256
 	// storeBatch is how many received records are written at once.
 	storeBatch = 256
-	// topicValidations bounds concurrent validations of a topic.
+	// topicValidations limits concurrent validations per topic.
 	topicValidations = 64
 )
 
-// joined is a topic that the node takes part in.
+// joined is a topic that the node subscribes to.
 type joined struct {
 	topic *pubsub.Topic
 	sub   *pubsub.Subscription
@@ -32,22 +32,27 @@ type joined struct {
 	why   interest
 }
 
-// interest is why a topic was joined; the strongest reason counts.
+// interest is the reason why a topic was joined. If several apply, the highest
+// is kept.
 type interest int
 
 const (
-	// announced: others say that they serve it, and a pattern selects it.
+	// announced means that other nodes announce the topic and a pattern matches
+	// it.
 	announced interest = iota
-	// learned: records of it came, and a pattern selects it.
+	// learned means that records of the topic have arrived and a pattern matches
+	// it.
 	learned
-	// published: own records are in it.
+	// published means that this node has published records in the topic.
 	published
-	// byName: the node's user asked for it, whatever the patterns say.
+	// byName means that the user joined the topic explicitly, regardless of the
+	// patterns.
 	byName
 )
 
-// room is how many topics a node joins for a reason. What others can bring about does
-// not take the place of what the user wants.
+// room reports whether another topic can be joined for the given reason. Topics
+// that peers cause the node to join have a separate limit, so they cannot
+// displace the user's own.
 func (e *Exchange) room(why interest) bool {
 	asked, brought, followed := 0, 0, 0
 	for t, j := range e.topics {
@@ -71,8 +76,8 @@ func (e *Exchange) room(why interest) bool {
 	return brought < e.opts.MaxTopics
 }
 
-// Join takes part in a topic, whatever the patterns say: its records are wanted
-// from now on. Joining twice is fine. The error wraps [ErrTooManyTopics].
+// Join subscribes to a topic, regardless of the patterns, and fetches its
+// records from now on. It is idempotent. The error wraps [ErrTooManyTopics].
 func (e *Exchange) Join(topic model.Topic) error {
 	if err := topic.Validate(); err != nil {
 		return err
@@ -84,7 +89,7 @@ func (e *Exchange) Join(topic model.Topic) error {
 	return err
 }
 
-// join says whether the topic was not joined before.
+// join subscribes to a topic and reports whether its records are newly wanted.
 func (e *Exchange) join(topic model.Topic, why interest) (fresh bool, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -135,13 +140,13 @@ func (e *Exchange) leave(topic model.Topic, j *joined) error {
 	j.peers.Cancel()
 	err := errors.Join(closeTopic(j.topic), e.opts.PubSub.UnregisterTopicValidator(topic.String()))
 	if errors.Is(err, context.Canceled) {
-		return nil // The gossip layer was closed before.
+		return nil // The gossip layer is already closed.
 	}
 	return err
 }
 
-// closeTopic closes a topic whose subscription was cancelled just before: the
-// gossip layer takes a moment to notice, and refuses until then.
+// closeTopic closes a topic whose subscription was just cancelled. It retries,
+// because the gossip layer refuses until it has processed the cancellation.
 func closeTopic(t *pubsub.Topic) error {
 	err := t.Close()
 	for i := 0; i < 100 && err != nil && !errors.Is(err, context.Canceled); i++ {
@@ -151,8 +156,8 @@ func closeTopic(t *pubsub.Topic) error {
 	return err
 }
 
-// welcome reconciles with peers that join a topic: what was gossiped before they
-// did has passed them by.
+// welcome reconciles with peers that join a topic, since they missed the
+// earlier gossip.
 func (e *Exchange) welcome(events *pubsub.TopicEventHandler) {
 	for {
 		ev, err := events.NextPeerEvent(e.ctx)
@@ -165,8 +170,8 @@ func (e *Exchange) welcome(events *pubsub.TopicEventHandler) {
 	}
 }
 
-// validate judges a gossiped message. An accepted record travels to receive as
-// the message's validator data.
+// validate is the topic validator. It passes an accepted record to receive as
+// the message's ValidatorData.
 func (e *Exchange) validate(topic model.Topic, from peer.ID, m *pubsub.Message) pubsub.ValidationResult {
 	if from == e.self {
 		return pubsub.ValidationAccept // Publish has stored it.
@@ -198,11 +203,11 @@ func (e *Exchange) receive(sub *pubsub.Subscription) {
 	for {
 		m, err := sub.Next(e.ctx)
 		if err != nil {
-			return // Cancelled, or the gossip layer is closed.
+			return // The subscription was cancelled, or the gossip layer is closed.
 		}
 		r, ok := m.ValidatorData.(*commons.Record)
 		if !ok {
-			continue // Our own.
+			continue // This node published it.
 		}
 		select {
 		case e.received <- r:
@@ -212,7 +217,7 @@ func (e *Exchange) receive(sub *pubsub.Subscription) {
 	}
 }
 
-// writeLoop stores gossiped records, as many at once as have come.
+// writeLoop stores gossiped records, batching those that are already queued.
 func (e *Exchange) writeLoop() {
 	for {
 		var batch []*commons.Record
@@ -232,13 +237,14 @@ func (e *Exchange) writeLoop() {
 			}
 		}
 		if _, err := e.store(e.ctx, batch); err != nil && e.ctx.Err() == nil {
-			// They come again by reconciliation.
+			// Reconciliation fetches them again.
 			e.opts.Logger.Error("cannot store gossiped records", "records", len(batch), "error", err)
 		}
 	}
 }
 
-// joinLearned joins topics of which records have come, or are held at the start.
+// joinLearned joins the topics of received or stored records, if a pattern
+// matches them.
 func (e *Exchange) joinLearned(topics []model.Topic) {
 	for _, t := range topics {
 		if !matchAny(e.patterns, t) {
@@ -258,7 +264,8 @@ func (e *Exchange) joinLearned(topics []model.Topic) {
 	}
 }
 
-// interests are the patterns and the topics that were joined by name.
+// interests returns the configured patterns plus the topics that were joined by
+// name.
 func (e *Exchange) interests() []Pattern {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -271,7 +278,7 @@ func (e *Exchange) interests() []Pattern {
 	return out
 }
 
-// Topics lists the joined topics by name, but for the control topic.
+// Topics lists the joined topics, sorted by name and without the control topic.
 func (e *Exchange) Topics() []model.Topic {
 	e.mu.Lock()
 	defer e.mu.Unlock()

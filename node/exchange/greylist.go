@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// maxOffences is how many rejects within greylistTime put a peer on the list:
-	// enough for a bug or two, few enough that a flood costs little.
+	// maxOffences is the number of rejections within greylistTime that greylists
+	// a peer. It tolerates an occasional bug, yet keeps the cost of a flood low.
 	maxOffences = 64
-	// greylistTime is how long nothing is taken from it then.
+	// greylistTime is how long all input from a greylisted peer is ignored.
 	greylistTime = 10 * time.Minute
-	// maxWatched bounds the peers that are watched.
+	// maxWatched limits the peers whose offences are tracked.
 	maxWatched = 4096
 )
 
-// greylist remembers peers that sent what is their own fault. An honest peer
-// validates before it passes anything on, and so never gets here. It is safe for
+// greylist tracks peers that sent invalid data. An honest peer validates
+// records before it forwards them, so it is never listed. It is safe for
 // concurrent use.
 type greylist struct {
 	mu    sync.Mutex
@@ -30,25 +30,27 @@ type greylist struct {
 type offender struct {
 	offences int
 	since    time.Time
-	// reasons adds up to offences.
+	// reasons breaks offences down by reason.
 	reasons map[Reason]uint64
 	last    string
 }
 
-// Offender is a peer that sent what is its own fault.
+// Offender is a peer that sent invalid data.
 type Offender struct {
 	ID peer.ID
-	// Greylisted is how much longer nothing is taken from it; 0 is not greylisted.
+	// Greylisted is the remaining time on the greylist, or 0 if the peer is not
+	// on it.
 	Greylisted time.Duration
-	// Refused counts what was its fault lately, by reason.
+	// Refused counts the peer's recent offences by reason.
 	Refused map[Reason]uint64
-	// Last says what was wrong with the last of it, in words that may quote the peer.
+	// Last describes the latest offence. It may quote text from the peer.
 	Last string
 }
 
 func newGreylist() *greylist { return &greylist{peers: make(map[peer.ID]*offender)} }
 
-// offence notes one reject, and says whether it is the first of its reason lately.
+// offence records one rejection and reports whether it is the peer's first
+// recent one for that reason.
 func (g *greylist) offence(id peer.ID, refusal *RefusalError, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -67,12 +69,12 @@ func (g *greylist) offence(id peer.ID, refusal *RefusalError, now time.Time) boo
 	o.reasons[refusal.Reason]++
 	o.last = refusal.text()
 	if o.offences == maxOffences {
-		o.since = now // The time on the list counts from here.
+		o.since = now // The time on the greylist starts now.
 	}
 	return o.reasons[refusal.Reason] == 1
 }
 
-// left is how much longer nothing is taken from a peer.
+// left returns the peer's remaining time on the greylist.
 func (o *offender) left(now time.Time) time.Duration {
 	if o == nil || o.offences < maxOffences {
 		return 0
@@ -80,14 +82,14 @@ func (o *offender) left(now time.Time) time.Duration {
 	return max(o.since.Add(greylistTime).Sub(now), 0)
 }
 
-// listed says whether nothing is taken from a peer.
+// listed reports whether a peer is greylisted.
 func (g *greylist) listed(id peer.ID, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.peers[id].left(now) > 0
 }
 
-// all lists peers with recent offences, by id.
+// all lists the peers with recent offences, sorted by id.
 func (g *greylist) all(now time.Time) []Offender {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -100,7 +102,8 @@ func (g *greylist) all(now time.Time) []Offender {
 	return out
 }
 
-// pardon forgets all offences and says how many peers were on the list.
+// pardon clears all offences and returns the number of peers that were
+// greylisted.
 func (g *greylist) pardon(now time.Time) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -114,7 +117,8 @@ func (g *greylist) pardon(now time.Time) int {
 	return n
 }
 
-// evict makes room: what is over, or else anyone. The caller holds the lock.
+// evict removes expired entries or, if there are none, the peer with the fewest
+// offences. The caller holds the lock.
 func (g *greylist) evict(now time.Time) {
 	var any peer.ID
 	for id, o := range g.peers {
@@ -129,20 +133,20 @@ func (g *greylist) evict(now time.Time) {
 	}
 }
 
-// offence notes one reject, and logs the first of each reason of a peer: an honest one
-// makes none, and many would fill the log.
+// offence records one rejection. It logs only a peer's first for each reason:
+// an honest peer causes none, and a malicious one could fill the log.
 func (e *Exchange) offence(id peer.ID, refusal *RefusalError, now time.Time) {
 	if e.greylist.offence(id, refusal, now) {
 		e.opts.Logger.Warn("rejected data from a peer; karasu peers counts further rejections", "peer", id, "reason", refusal.Reason, "error", refusal.text())
 	}
 }
 
-// Offenders lists peers that sent what is their own fault in the last minutes.
+// Offenders lists the peers that sent invalid data in the last few minutes.
 func (e *Exchange) Offenders() []Offender { return e.greylist.all(e.opts.Now()) }
 
-// Greylisted says whether nothing is taken from a peer at the moment, as it sent too
-// much that is its own fault.
+// Greylisted reports whether a peer is currently ignored because it sent too
+// much invalid data.
 func (e *Exchange) Greylisted(id peer.ID) bool { return e.greylist.listed(id, e.opts.Now()) }
 
-// Pardon takes all peers off the greylist and says how many there were.
+// Pardon removes all peers from the greylist and returns how many there were.
 func (e *Exchange) Pardon() int { return e.greylist.pardon(e.opts.Now()) }

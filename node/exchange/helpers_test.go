@@ -26,7 +26,7 @@ var (
 	wordsort = model.Topic{Infrastructure: "gcp", Framework: "hadoop", Algorithm: "sort"}
 )
 
-// node is a whole node but for the API: network, commons and exchange.
+// node is a complete node without the API: network, commons and exchange.
 type node struct {
 	t    *testing.T
 	key  crypto.PrivKey
@@ -81,7 +81,7 @@ func (n *node) start() {
 	}
 }
 
-// stop stops the node; a stopped one stays so.
+// stop stops the node. It is idempotent.
 func (n *node) stop() {
 	if n.net == nil {
 		return
@@ -120,7 +120,7 @@ func (n *node) holds(records ...*commons.Record) bool {
 	return true
 }
 
-// seal signs the summary of workload i; change may spoil it.
+// seal signs the summary of workload i; change may make it invalid.
 func seal(t testing.TB, key crypto.PrivKey, topic model.Topic, i int, change func(*karasuv1.Record)) *commons.Record {
 	t.Helper()
 	r, err := commons.Seal(key, draft(t, topic, i, change))

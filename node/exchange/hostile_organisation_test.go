@@ -39,7 +39,7 @@ func signerOf(t testing.TB, organisation, host crypto.PrivKey, change func(*comm
 	return s
 }
 
-// consentOf is a host's word that an organisation may delegate to it.
+// consentOf returns a host's consent to a delegation from an organisation.
 func consentOf(t testing.TB, organisation, host crypto.PrivKey) *commons.Consent {
 	t.Helper()
 	now := time.Now()
@@ -59,8 +59,9 @@ func idOfKey(t testing.TB, key crypto.PrivKey) peer.ID {
 	return id
 }
 
-// TestHostileAuthors: a peer that says it is somebody else's, whose delegation ended, or
-// that is in no circle. Nothing of it is stored or travels, and the reason is counted.
+// TestHostileAuthors: records with a false organisation, an expired delegation
+// or an author outside the circle are neither stored nor forwarded, and the
+// reason is counted.
 func TestHostileAuthors(t *testing.T) {
 	organisation, host, thief, outsider, claimer := newKey(t), newKey(t), newKey(t), newKey(t), newKey(t)
 	var members sync.Map
@@ -183,8 +184,8 @@ func (*rawDelegation) Codec() []byte                    { return []byte(commons.
 func (r *rawDelegation) MarshalRecord() ([]byte, error) { return r.b, nil }
 func (*rawDelegation) UnmarshalRecord([]byte) error     { return nil }
 
-// TestEndedDelegation: once an organisation has rotated, what its hosts of before create
-// is refused, and what they created is gone everywhere.
+// TestEndedDelegation: after a rotation, new records of the earlier hosts are
+// refused and their stored ones are deleted on every node.
 func TestEndedDelegation(t *testing.T) {
 	a, b := startNode(t, nil), startNode(t, nil)
 	a.connect(b)
@@ -226,8 +227,8 @@ func TestEndedDelegation(t *testing.T) {
 	}
 }
 
-// TestTwoFacedAuthor: an author that tells different nodes different things under one
-// revision is found out by all of them, and none uses either.
+// TestTwoFacedAuthor: if an author sends different bodies under one revision to
+// different nodes, all nodes detect it and use neither.
 func TestTwoFacedAuthor(t *testing.T) {
 	a, b := startNode(t, nil), startNode(t, nil)
 	liar := newKey(t)
@@ -255,7 +256,7 @@ func TestTwoFacedAuthor(t *testing.T) {
 			return author.Equivocations == 1 && author.Usable == 0 && author.Records == 2
 		})
 	}
-	// A third body is no news.
+	// A third body changes nothing.
 	third := says(3)
 	if _, err := a.ex.Introduce(t.Context(), third); err != nil {
 		t.Fatal(err)
@@ -265,8 +266,8 @@ func TestTwoFacedAuthor(t *testing.T) {
 	}
 }
 
-// TestHostsOfOneOrganisation: what another host of the organisation shares is received,
-// counts on the same quota, and never competes with this one's.
+// TestHostsOfOneOrganisation: records from another host of the organisation are
+// received, use the same quota, and never replace this host's.
 func TestHostsOfOneOrganisation(t *testing.T) {
 	organisation := newKey(t)
 	var nodes []*node

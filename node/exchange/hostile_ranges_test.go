@@ -40,7 +40,8 @@ func offerFrame(t model.Topic, ids ...commons.ID) *karasuv1.SyncFrame {
 // today is the day of the tests' records.
 func today() uint32 { return uint32(commons.DayOf(time.Now())) }
 
-// TestHostileRanges: each breach of the range exchange ends the stream and is counted.
+// TestHostileRanges: each violation of the range protocol ends the stream and
+// is counted.
 func TestHostileRanges(t *testing.T) {
 	author := newKey(t)
 	bad := seal(t, author, pagerank, 1, func(r *karasuv1.Record) { r.Body = []byte("\xff") })
@@ -96,7 +97,7 @@ func TestHostileRanges(t *testing.T) {
 	})
 }
 
-// endOfTurn reads a turn of the node and says whether it came to its end.
+// endOfTurn reads one of the node's turns and reports whether it was complete.
 func endOfTurn(s network.Stream) bool {
 	for {
 		frame := new(karasuv1.SyncFrame)
@@ -109,8 +110,8 @@ func endOfTurn(s network.Stream) bool {
 	}
 }
 
-// TestEndlessComparison: a peer whose fingerprints differ in every turn, at the same
-// range for ever, is cut off after so many turns as an honest one can need.
+// TestEndlessComparison: a peer that keeps reporting a difference in the same
+// range is cut off after the maximum number of turns that an honest peer needs.
 func TestEndlessComparison(t *testing.T) {
 	b := startNode(t, nil)
 	for i := range 2 * commons.Leaf {
@@ -143,8 +144,9 @@ func TestEndlessComparison(t *testing.T) {
 	}
 }
 
-// TestLyingResponder: a peer that never agrees, offers ids of records that it never
-// sends, and always has more, does not keep a node from others.
+// TestLyingResponder: a peer that never agrees, offers records that it never
+// sends, and always claims to have more does not stop a node from syncing with
+// others.
 func TestLyingResponder(t *testing.T) {
 	a, b := startNode(t, nil), startNode(t, nil)
 	a.publish(kmeans, 7) // so that there is something to compare
@@ -159,7 +161,8 @@ func TestLyingResponder(t *testing.T) {
 	m.host.SetStreamHandler(RangeProtocol, func(s network.Stream) {
 		defer s.Close() //nolint:errcheck // the liar does not care
 		sessions <- struct{}{}
-		// Its opening; offers in place of an answer; nothing more to say; no records.
+		// The peer sends its opening, then offers instead of a reply, then an empty
+		// turn and no records.
 		for _, turn := range [][]*karasuv1.SyncFrame{{openFrame(), more}, {offerFrame(pagerank, ids...), more}, {more}, {more}} {
 			if !endOfTurn(s) {
 				return
@@ -173,7 +176,7 @@ func TestLyingResponder(t *testing.T) {
 		_, _ = io.Copy(io.Discard, s)
 	})
 	m.connect(a)
-	syncNow(t, a) // Ends, although the liar always has more.
+	syncNow(t, a) // This returns although the malicious peer always claims to have more.
 	if len(sessions) == 0 {
 		t.Fatal("the liar was not asked")
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// gossipProtocol is what a raw stream of gossip speaks.
+// gossipProtocol is the protocol id of a raw gossip stream.
 const gossipProtocol protocol.ID = "/meshsub/1.1.0"
 
 // stream opens a raw stream to a node.
@@ -48,8 +48,8 @@ func streamsOf(n *node, h *hostile, p protocol.ID) int {
 	return count
 }
 
-// TestSlowLorisGossip: a peer that opens gossip streams, promises messages and sends a
-// byte now and then holds one stream at most, and holds up nobody.
+// TestSlowLorisGossip: a peer that opens gossip streams and trickles partial
+// messages holds at most one stream and delays nobody.
 func TestSlowLorisGossip(t *testing.T) {
 	a, b := startNode(t, nil), startNode(t, nil)
 	a.connect(b)
@@ -67,7 +67,7 @@ func TestSlowLorisGossip(t *testing.T) {
 		if _, err := s.Write(promise); err != nil {
 			break
 		}
-		_, _ = s.Write([]byte{0}) // a stream that was replaced meanwhile takes none
+		_, _ = s.Write([]byte{0}) // fails if the stream has been replaced
 	}
 	after := a.publish(pagerank, 1)
 	eventually(t, "an honest record passes meanwhile", func() bool { return b.holds(after) })
@@ -97,11 +97,11 @@ func TestOversizeGossip(t *testing.T) {
 	}
 }
 
-// TestTopicsOfOnePeer: of the topics that a peer subscribes to, a node remembers as many
-// as an honest one has at most, names of other networks not at all.
+// TestTopicsOfOnePeer: a node tracks a limited number of a peer's topics, and
+// no topics of other networks.
 func TestTopicsOfOnePeer(t *testing.T) {
 	b := startNode(t, nil)
-	// Without a gossip layer, whose own stream would take the place of the raw one.
+	// The host has no gossip layer, whose stream would replace the raw one.
 	h, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableMetrics())
 	if err != nil {
 		t.Fatal(err)
@@ -142,8 +142,8 @@ func TestTopicsOfOnePeer(t *testing.T) {
 	}
 }
 
-// TestRecordsInAThousandTopics: genuine records of one author in more topics than it may
-// have are refused by sync, whose sender is not blamed for them.
+// TestRecordsInAThousandTopics: genuine records beyond their author's topic
+// quota are refused in a sync, without penalising the sender.
 func TestRecordsInAThousandTopics(t *testing.T) {
 	quota := func(o *Options) { o.Quotas = Quotas{TopicsPerAuthor: 5} }
 	b := startNode(t, quota)
@@ -163,7 +163,7 @@ func TestRecordsInAThousandTopics(t *testing.T) {
 	held := func() int { return b.db.Authors()[records[0].Author].Records }
 	eventually(t, "five topics come", func() bool { return held() == 5 })
 	eventually(t, "the others are refused", func() bool { return b.ex.Stats().Rejected[QuotaTopics] >= 35 })
-	// More of a topic that it has is fine.
+	// Further records in the author's existing topics are accepted.
 	first := ""
 	for _, s := range b.db.Served() {
 		first = s.Topic.Algorithm
@@ -180,7 +180,8 @@ func TestRecordsInAThousandTopics(t *testing.T) {
 	}
 }
 
-// TestSlowLorisClock: who asks for the time and never closes costs nothing that stays.
+// TestSlowLorisClock: a peer that requests the time and never closes the stream
+// holds no resources.
 func TestSlowLorisClock(t *testing.T) {
 	const clock protocol.ID = "/karasu/clock/1"
 	b := startNode(t, nil)
@@ -189,7 +190,7 @@ func TestSlowLorisClock(t *testing.T) {
 	for range 200 {
 		s, err := m.stream(b, clock)
 		if err != nil {
-			break // the resource manager has had enough
+			break // the resource manager's limit is reached
 		}
 		_, _ = s.Write(bytes.Repeat([]byte{1}, 10))
 	}

@@ -78,7 +78,8 @@ func ended(t testing.TB, s network.Stream) {
 	}
 }
 
-// TestHostileDigest: each breach of the digest exchange ends the stream and is counted.
+// TestHostileDigest: each violation of the digest protocol ends the stream and
+// is counted.
 func TestHostileDigest(t *testing.T) {
 	lie := &karasuv1.SyncTopic{Topic: pagerank.String(), Count: 1, Fingerprint: make([]byte, 32)}
 	author := newKey(t)
@@ -103,15 +104,15 @@ func TestHostileDigest(t *testing.T) {
 	breach(t, b, cases)
 }
 
-// script is what a hostile peer says on a stream, whatever it hears, and what that is
-// refused as.
+// script holds the frames that a malicious peer sends, and the expected reason
+// for refusing them.
 type script struct {
 	frames []*karasuv1.SyncFrame
 	reason Reason
 }
 
-// breach plays scripts to a node that holds nothing. Each must end the stream, be
-// counted, and leave nothing behind.
+// breach replays scripts against an empty node. Each must end the stream, be
+// counted, and store nothing.
 func breach(t *testing.T, b *node, cases map[string]script) {
 	t.Helper()
 	before, err := b.db.Entries(nil)
@@ -155,7 +156,7 @@ func TestCensorshipByWrongTopic(t *testing.T) {
 	eventually(t, "the record from an honest peer", func() bool { return b.holds(r) })
 }
 
-// TestRawBytesOnTheSyncStream: what is no frame at all.
+// TestRawBytesOnTheSyncStream sends bytes that are not a frame.
 func TestRawBytesOnTheSyncStream(t *testing.T) {
 	b := startNode(t, nil)
 	m := newHostile(t)
@@ -169,7 +170,7 @@ func TestRawBytesOnTheSyncStream(t *testing.T) {
 			t.Fatal(err)
 		}
 		ended(t, s)
-		// The next stream would be refused as busy while this one is being put away.
+		// The next stream would be refused as busy while this one is being closed.
 		eventually(t, "the session is over", func() bool {
 			b.ex.mu.Lock()
 			defer b.ex.mu.Unlock()
@@ -179,8 +180,8 @@ func TestRawBytesOnTheSyncStream(t *testing.T) {
 	eventually(t, "failed sessions", func() bool { return b.ex.Stats().SyncsFailed == 3 })
 }
 
-// TestSlowLoris: a peer that says nothing, or a byte now and then, is cut, and does
-// not keep others out meanwhile.
+// TestSlowLoris: a silent or trickling peer is disconnected and does not block
+// others in the meantime.
 func TestSlowLoris(t *testing.T) {
 	a := startNode(t, nil)
 	// Long enough for a second stream to come meanwhile, on a busy machine, too.

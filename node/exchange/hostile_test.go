@@ -61,7 +61,7 @@ func (h *hostile) connect(n *node) {
 	}
 }
 
-// join returns a topic once somebody is known to take part in it.
+// join returns a topic once another peer is known to have joined it.
 func (h *hostile) join(topic string) *pubsub.Topic {
 	h.t.Helper()
 	tp, err := h.ps.Join(topic)
@@ -166,7 +166,7 @@ func TestHostileGossip(t *testing.T) {
 	}
 	after := a.publish(pagerank, 100)
 	eventually(t, "an honest record passes", func() bool { return b.holds(after) })
-	// What is refused does not travel: A is one hop further.
+	// Refused records are not forwarded to A, which is one hop further.
 	for reason, n := range a.ex.Stats().Rejected {
 		if reason != Duplicate && reason != Busy && n > 0 {
 			t.Errorf("A saw %d of %s", n, reason)
@@ -236,8 +236,8 @@ func TestFloodOfForgeries(t *testing.T) {
 	eventually(t, "an honest record passes", func() bool { return b.holds(after) })
 }
 
-// TestFloodOfValidRecords: an author with nothing else to do is held to its rate
-// and to its quota.
+// TestFloodOfValidRecords: an author that floods valid records is held to its
+// rate limit and its quota.
 func TestFloodOfValidRecords(t *testing.T) {
 	quotas := func(o *Options) { o.Quotas = Quotas{Burst: 40, RecordsPerSecond: 0.001, RecordsPerAuthor: 30} }
 	a, b := startNode(t, quotas), startNode(t, quotas)
@@ -259,7 +259,7 @@ func TestFloodOfValidRecords(t *testing.T) {
 	eventually(t, "records above the quota are refused", func() bool {
 		return b.ex.Stats().Rejected[QuotaCount] == 30
 	})
-	// New revisions of what is held fit the quota and meet the rate.
+	// New revisions of stored records fit the quota but hit the rate limit.
 	for i := range 30 {
 		m.publish(tp, seal(t, m.key, pagerank, i, func(r *karasuv1.Record) { r.Revision = 2 }).Envelope)
 	}
@@ -311,8 +311,8 @@ func TestEquivocation(t *testing.T) {
 	}
 }
 
-// TestEnvelopeInOtherBytes: anybody can add to an envelope what no signature
-// covers. That makes another message, but no other record.
+// TestEnvelopeInOtherBytes: anyone can change the unsigned bytes of an
+// envelope. The result is a new message, but not a new record.
 func TestEnvelopeInOtherBytes(t *testing.T) {
 	a, b := startNode(t, nil), startNode(t, nil)
 	a.connect(b)
@@ -324,7 +324,7 @@ func TestEnvelopeInOtherBytes(t *testing.T) {
 	// Field 100, varint 1.
 	m.publish(tp, append(bytes.Clone(genuine.Envelope), 0xa0, 0x06, 0x01))
 	eventually(t, "padding is refused", func() bool { return b.ex.Stats().Rejected[Malformed] > 0 })
-	// The first field behind the others.
+	// Move the first field to the end.
 	_, _, n := protowire.ConsumeField(genuine.Envelope)
 	m.publish(tp, append(bytes.Clone(genuine.Envelope[n:]), genuine.Envelope[:n]...))
 	eventually(t, "known by its id", func() bool { return b.ex.Stats().Rejected[Duplicate] > 0 })
@@ -333,8 +333,7 @@ func TestEnvelopeInOtherBytes(t *testing.T) {
 	}
 }
 
-// TestManyTopics: names of topics cost a peer nothing to invent, and us nothing to
-// ignore.
+// TestManyTopics: invented topic names cost the node nothing.
 func TestManyTopics(t *testing.T) {
 	b := startNode(t, func(o *Options) { o.MaxTopics = 8 })
 	m := newHostile(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Imported is what became of one envelope in [Exchange.Import].
+// Imported is the result for one envelope of [Exchange.Import].
 type Imported struct {
 	// Record is nil if the envelope could not be opened.
 	Record *commons.Record
@@ -17,14 +17,16 @@ type Imported struct {
 	Refusal *RefusalError
 }
 
-// Import validates and stores envelopes that came without a connection, as reconciliation would,
-// and offers the new records to peers. It returns one result for each envelope, and keeps the
-// envelopes. After an error some may be stored; importing them again is harmless.
+// Import validates and stores envelopes that arrived offline, as reconciliation
+// would, and offers the new records to peers. It returns one result per
+// envelope and retains the envelopes. After an error some may be stored;
+// importing them again is harmless.
 func (e *Exchange) Import(ctx context.Context, envelopes [][]byte) ([]Imported, error) {
 	if err := e.running(); err != nil {
 		return nil, err
 	}
-	// Nothing retries an import, so revisions that were replaced a moment ago must not count.
+	// An import is not retried, so recount now: revisions that were just replaced
+	// must not use up quota.
 	e.validator.usage.countNow(e.opts.Now())
 	wanted := e.interests()
 	results := make([]Imported, len(envelopes))
@@ -40,7 +42,7 @@ func (e *Exchange) Import(ctx context.Context, envelopes [][]byte) ([]Imported, 
 		}
 		results[i] = Imported{r, refusal}
 		if refusal == nil {
-			e.validator.Stored(r) // now, so that the rest of the batch is judged by it
+			e.validator.Stored(r) // count it now, so that quotas apply within the batch
 			accepted, pending[r] = append(accepted, r), &results[i]
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Introduce stores a record that somebody else signed and gossips it, as if it had come
-// from a peer, and says whether it was new. The error holds a [*RefusalError] where it is
-// refused.
+// Introduce stores and gossips a record signed by someone else, as if a peer
+// had sent it, and reports whether it was new. If the record is refused, the
+// error wraps a [*RefusalError].
 func (e *Exchange) Introduce(ctx context.Context, r *commons.Record) (fresh bool, err error) {
 	if err := e.running(); err != nil {
 		return false, err
@@ -37,8 +37,8 @@ func (e *Exchange) Introduce(ctx context.Context, r *commons.Record) (fresh bool
 	return true, nil
 }
 
-// Reconsider asks all connected peers again for what was refused: whose records are
-// taken has changed.
+// Reconsider requests refused records again from all connected peers. Call it
+// when the set of accepted authors has changed.
 func (e *Exchange) Reconsider() {
 	if e.running() != nil {
 		return
@@ -49,7 +49,7 @@ func (e *Exchange) Reconsider() {
 	}
 }
 
-// reconsider forgets what was refused.
+// reconsider forgets which records were refused.
 func (s *fetches) reconsider() {
 	s.mu.Lock()
 	clear(s.refused)

@@ -11,8 +11,8 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// TestNothingLeavesUnnoted: a record of the node's own that cannot be noted goes neither
-// by gossip nor in a sync. It goes once it can be.
+// TestNothingLeavesUnnoted: a node's own record is not gossiped or synced until
+// it can be written to the audit log.
 func TestNothingLeavesUnnoted(t *testing.T) {
 	var full atomic.Bool
 	full.Store(true)
@@ -37,7 +37,7 @@ func TestNothingLeavesUnnoted(t *testing.T) {
 	if err := a.ex.Publish(t.Context(), r); !errors.Is(err, noDisk) || !strings.Contains(err.Error(), "stored, but not gossiped") {
 		t.Errorf("published with %v", err)
 	}
-	_ = a.ex.SyncNow(t.Context()) // fails, unless another session is at it
+	_ = a.ex.SyncNow(t.Context()) // fails, unless another session is already running
 	if b.holds(r) {
 		t.Error("a record has left that could not be noted")
 	}

@@ -16,15 +16,16 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Errors that callers tell apart.
+// Errors that callers test for with errors.Is.
 var (
-	// ErrOptions is wrapped by complaints about [Options].
+	// ErrOptions is wrapped by every error about invalid [Options].
 	ErrOptions = errors.New("exchange options")
-	// ErrPattern means that a topic pattern cannot be read.
+	// ErrPattern means that a topic pattern cannot be parsed.
 	ErrPattern = errors.New("topic pattern")
-	// ErrTooManyTopics means that the node has joined as many topics as it may.
+	// ErrTooManyTopics means that the node has reached its limit of joined
+	// topics.
 	ErrTooManyTopics = errors.New("too many topics joined")
-	// ErrNotStarted means that the exchange does not run: not yet, or no more.
+	// ErrNotStarted means that the exchange has not been started, or is closed.
 	ErrNotStarted = errors.New("exchange is not running")
 	// ErrOutdated means that the commons hold a newer record, or another one of the
 	// same revision, under the same key.
@@ -34,61 +35,68 @@ var (
 // Defaults of [Options].
 const (
 	// DefaultSyncInterval is how often a node reconciles with a random peer. Two
-	// nodes in sync pay one message of some hundred bytes; with n nodes a record
-	// that gossip lost spreads in about log2(n) intervals.
+	// nodes that are in sync exchange one message of a few hundred bytes. With n
+	// nodes, a record that gossip lost spreads in about log2(n) intervals.
 	DefaultSyncInterval = 30 * time.Second
-	// DefaultMaxTopics bounds joined topics: each costs a mesh of up to 12 peers
-	// and a control message a second.
+	// DefaultMaxTopics limits the joined topics. Each costs a mesh of up to 12
+	// peers and one control message per second.
 	DefaultMaxTopics = 256
 	// DefaultFrameTimeout is how long a peer may take for one frame of a sync
-	// stream, its own disk included. A frame of 256 KiB needs 9 KiB/s.
+	// stream, including its disk access. A frame of 256 KiB needs 9 KiB/s.
 	DefaultFrameTimeout = 30 * time.Second
-	// DefaultAnnounceInterval is the least time between two announcements of a node.
-	// Each is a record of some hundred bytes that goes to every node.
+	// DefaultAnnounceInterval is the minimum time between two announcements of a
+	// node. Each is a record of a few hundred bytes that goes to every node.
 	DefaultAnnounceInterval = time.Minute
 )
 
-// Store is what the exchange needs of the commons. [commons.DB] is one. It must be
-// safe for concurrent use.
+// Store is the part of the commons that the exchange uses; [commons.DB]
+// implements it. It must be safe for concurrent use.
 type Store interface {
-	// Put stores a record that was validated; what it returns as stored is durable.
+	// Put stores a validated record. A record that it reports as stored is
+	// durable.
 	Put(ctx context.Context, r *commons.Record, own bool) (commons.Outcome, error)
-	// PutAll stores a batch and returns the outcomes of a prefix of it.
+	// PutAll stores a batch. After an error, the outcomes cover only a prefix of
+	// the batch.
 	PutAll(ctx context.Context, records []*commons.Record, own bool) ([]commons.Outcome, error)
 	// Get returns a record by id; the error wraps [commons.ErrNotFound].
 	Get(id commons.ID) (*commons.Record, error)
-	// Has says whether a record is held.
+	// Has reports whether a record is stored.
 	Has(id commons.ID) bool
-	// NextRevision is one above the highest revision under a key.
+	// NextRevision returns the highest revision under a key, plus one.
 	NextRevision(by commons.Writer, topic model.Topic, key string) uint64
-	// Withdrawable says whether something that is not withdrawn is held under a key.
+	// Withdrawable reports whether a key holds a record that has not been
+	// retracted.
 	Withdrawable(by commons.Writer, topic model.Topic, key string) bool
-	// Entries lists what is offered to others. A nil match takes every topic.
+	// Entries lists the records that are offered to peers. A nil match selects
+	// every topic.
 	Entries(match func(model.Topic) bool) ([]commons.Entry, error)
-	// IsOwn says whether a held record was put as this node's.
+	// IsOwn reports whether a record was stored as this node's own.
 	IsOwn(id commons.ID) bool
-	// Ended says whether a record's organisation has ended its delegation.
+	// Ended reports whether the organisation has revoked the delegation that a
+	// record was signed under.
 	Ended(r *commons.Record) bool
-	// Served counts what is held by topic.
+	// Served counts the stored records by topic.
 	Served() []commons.Served
-	// Index arranges the same.
+	// Index returns the range index of those records.
 	Index() *commons.Index
-	// Authors says how much is held of each author.
+	// Authors returns the number and size of the stored records of each author.
 	Authors() map[peer.ID]commons.AuthorInfo
 	// AuthorTopics lists the topics of each author.
 	AuthorTopics() map[peer.ID][]model.Topic
-	// Subscribe signals changes. The function ends the subscription.
+	// Subscribe returns a channel that signals changes, and a function that
+	// unsubscribes.
 	Subscribe() (<-chan struct{}, func())
 }
 
-// Options are what an exchange is made of. Host, PubSub and Store are needed, all
-// else has defaults.
+// Options configure an exchange. Host, PubSub and Store are required; the other
+// fields have defaults.
 type Options struct {
-	// Host and PubSub are the network's. The exchange closes neither.
+	// Host and PubSub belong to the network. The exchange closes neither.
 	Host   host.Host
 	PubSub *pubsub.PubSub
 	Store  Store
-	// Patterns select the topics whose records are wanted. Empty is [EveryTopic].
+	// Patterns select the topics whose records are wanted. Empty means
+	// [EveryTopic].
 	Patterns []string
 	// MaxTopics overrides [DefaultMaxTopics].
 	MaxTopics int
@@ -96,16 +104,16 @@ type Options struct {
 	SyncInterval time.Duration
 	// FrameTimeout overrides [DefaultFrameTimeout].
 	FrameTimeout time.Duration
-	// Self says in whose name the node signs, which may change. It must be safe for
-	// concurrent use. Nil is the host's own.
+	// Self returns the identity under which the node signs, which may change. It
+	// must be safe for concurrent use. Nil means the host's own identity.
 	Self func() commons.Writer
-	// Admit says why a record of others is not taken although it is sound: its author is
-	// not in the circle. It must be safe for concurrent use. Nil takes everybody's.
+	// Admit returns an error for a valid record whose author is not in the
+	// circle. It must be safe for concurrent use. Nil accepts every author.
 	Admit func(*commons.Record) error
-	// Quotas bound what is taken from one author.
+	// Quotas limit what is accepted from one author.
 	Quotas Quotas
-	// Seal signs a record in this node's name; it sets what is missing: the revision
-	// and the organisation's name. Nil announces no topics.
+	// Seal signs a record as this node, filling in the revision and the
+	// organisation's name. If it is nil, the node announces no topics.
 	Seal func(draft *karasuv1.Record) (*commons.Record, error)
 	// AnnounceInterval overrides [DefaultAnnounceInterval].
 	AnnounceInterval time.Duration
@@ -113,16 +121,17 @@ type Options struct {
 	TopicScore *pubsub.TopicScoreParams
 	// Reconciler overrides [NewRanges].
 	Reconciler Reconciler
-	// Tap, if set, sees all that the exchange sends: the topic and the envelope of
-	// a published record, the protocol and the bytes of a sync frame. It must be
-	// safe for concurrent use and must not keep data.
+	// Tap, if set, receives everything that the exchange sends: the topic and
+	// envelope of a published record, or the protocol and bytes of a sync frame.
+	// It must be safe for concurrent use and must not retain data.
 	Tap func(channel string, data []byte)
-	// Leaving, if set, is told of a record of this node before it is sent to peers, by
-	// "gossip" or in a "sync". An error keeps it from being sent. It must be safe for
-	// concurrent use.
+	// Leaving, if set, is called before one of this node's records is sent to
+	// peers; via is "gossip" or "sync". If it returns an error, the record is not
+	// sent. It must be safe for concurrent use.
 	Leaving func(r *commons.Record, via string, peers []peer.ID) error
-	// Held, if set, reports that records are only received: none is sent or forwarded. It must be
-	// safe for concurrent use.
+	// Held, if set, reports whether sending is paused. Records are then still
+	// received, but none is sent or forwarded. It must be safe for concurrent
+	// use.
 	Held func() bool
 	// Superseded, if set, receives this node's records that a peer still offers although a higher
 	// revision is stored here. It must be safe for concurrent use.

@@ -1,4 +1,5 @@
 package exchange
 
-// Partners is how many connected peers are known to speak the sync protocol.
+// Partners returns the number of connected peers that are known to support the
+// sync protocol.
 func (e *Exchange) Partners() int { return len(e.speakers()) }

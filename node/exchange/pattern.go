@@ -11,9 +11,9 @@ import (
 const (
 	// Wildcard matches any segment of a topic.
 	Wildcard = "*"
-	// EveryTopic is the pattern of a node that takes all there is.
+	// EveryTopic is the pattern that matches all topics.
 	EveryTopic = "*/*/*"
-	// MaxPatterns bounds the patterns of one node.
+	// MaxPatterns limits the patterns of one node.
 	MaxPatterns = 64
 )
 
@@ -28,7 +28,8 @@ func ParsePattern(s string) (Pattern, error) {
 		return Pattern{}, fmt.Errorf("%w %q: want <infrastructure>/<framework>/<algorithm>, each a name or *", ErrPattern, model.Clip(s))
 	}
 	p := Pattern{parts[0], parts[1], parts[2]}
-	// A wildcard stands for a slug, so the rest is valid if it is with one in place.
+	// Replace each wildcard with a valid slug, so that the rest can be validated
+	// as a topic.
 	t := model.Topic{Infrastructure: p.Infrastructure, Framework: p.Framework, Algorithm: p.Algorithm}
 	for _, seg := range []*string{&t.Infrastructure, &t.Framework, &t.Algorithm} {
 		if *seg == Wildcard {
@@ -41,7 +42,7 @@ func ParsePattern(s string) (Pattern, error) {
 	return p, nil
 }
 
-// ParsePatterns reads several; none means [EveryTopic].
+// ParsePatterns parses a list of patterns. An empty list means [EveryTopic].
 func ParsePatterns(in []string) ([]Pattern, error) {
 	if len(in) == 0 {
 		in = []string{EveryTopic}
@@ -65,7 +66,7 @@ func (p Pattern) String() string {
 	return p.Infrastructure + "/" + p.Framework + "/" + p.Algorithm
 }
 
-// Match says whether the pattern selects a topic.
+// Match reports whether the pattern selects a topic.
 func (p Pattern) Match(t model.Topic) bool {
 	return matchSegment(p.Infrastructure, t.Infrastructure) &&
 		matchSegment(p.Framework, t.Framework) &&
@@ -74,7 +75,7 @@ func (p Pattern) Match(t model.Topic) bool {
 
 func matchSegment(pattern, s string) bool { return pattern == Wildcard || pattern == s }
 
-// matchAny says whether one of the patterns selects a topic.
+// matchAny reports whether any of the patterns selects a topic.
 func matchAny(patterns []Pattern, t model.Topic) bool {
 	return slices.ContainsFunc(patterns, func(p Pattern) bool { return p.Match(t) })
 }

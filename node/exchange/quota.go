@@ -15,43 +15,48 @@ import (
 
 // Defaults of [Quotas].
 const (
-	// DefaultRecordsPerAuthor: two records a workload, so 4,096 recurring jobs.
+	// DefaultRecordsPerAuthor allows 4,096 recurring jobs at two records per
+	// workload.
 	DefaultRecordsPerAuthor = 8192
-	// DefaultBytesPerAuthor is 4 KB for each of these records on average.
+	// DefaultBytesPerAuthor allows an average of 4 KB for each of those records.
 	DefaultBytesPerAuthor = 32 << 20
-	// DefaultTopicsPerAuthor: an organisation's algorithms on its infrastructures. Half
-	// of what a node joins, so that no author can fill that.
+	// DefaultTopicsPerAuthor covers an organisation's algorithms on all its
+	// infrastructures. It is half of a node's topic limit, so that no single
+	// author can exhaust that limit.
 	DefaultTopicsPerAuthor = 128
-	// DefaultAuthors bounds how many authors an open network may bring.
+	// DefaultAuthors limits the number of authors in an open network.
 	DefaultAuthors = 16384
-	// DefaultTotalBytes bounds the commons as a whole.
+	// DefaultTotalBytes limits the total size of the commons.
 	DefaultTotalBytes = 2 << 30
-	// DefaultBurst and DefaultRecordsPerSecond bound what one author may gossip: all
-	// it has when it starts, then a record every other second. What is above comes
-	// by reconciliation, where only the newest revision of each key counts.
+	// DefaultBurst and DefaultRecordsPerSecond limit one author's gossip: a burst
+	// for all its records at start-up, then one record every two seconds. The
+	// excess arrives by reconciliation, which transfers only the newest revision
+	// of each key.
 	DefaultBurst            = 1024
 	DefaultRecordsPerSecond = 0.5
 )
 
 const (
-	// usageInterval is how often usage is counted anew. In between it only grows,
-	// so that a revision that replaces another counts twice for that long.
+	// usageInterval is how often usage is recounted. Between recounts it only
+	// grows, so a revision and the one it replaces are both counted until the
+	// next.
 	usageInterval = 30 * time.Second
-	// bucketIdle is when an author's rate is forgotten: a bucket is full by then.
+	// bucketIdle is the idle time after which an author's token bucket is
+	// dropped. It has refilled by then.
 	bucketIdle = 2 * DefaultBurst / DefaultRecordsPerSecond * time.Second
 )
 
-// Quotas bound what is taken from others. Zero fields take the defaults.
+// Quotas limit what is accepted from other nodes. Zero fields use the defaults.
 type Quotas struct {
-	// RecordsPerAuthor and BytesPerAuthor bound what is held of one author.
+	// RecordsPerAuthor and BytesPerAuthor limit the stored records of one author.
 	RecordsPerAuthor int
 	BytesPerAuthor   int64
-	// TopicsPerAuthor bounds the topics of one author's records.
+	// TopicsPerAuthor limits the topics of one author's records.
 	TopicsPerAuthor int
-	// Authors and TotalBytes bound what is held of all.
+	// Authors and TotalBytes limit the commons as a whole.
 	Authors    int
 	TotalBytes int64
-	// Burst and RecordsPerSecond bound what one author may gossip.
+	// Burst and RecordsPerSecond limit the rate of one author's gossip.
 	Burst            int
 	RecordsPerSecond float64
 }
@@ -84,12 +89,11 @@ func (q Quotas) withDefaults() (Quotas, error) {
 	return q, nil
 }
 
-// usage keeps account of what is held of each author. It is safe for concurrent
-// use.
+// usage tracks each author's use of the quotas. It is safe for concurrent use.
 type usage struct {
 	quotas Quotas
 	store  Store
-	// self is the author whose records are this node's own.
+	// self returns the identity under which this node publishes.
 	self func() commons.Writer
 
 	mu      sync.Mutex
@@ -102,13 +106,14 @@ type usage struct {
 type account struct {
 	records int
 	bytes   int64
-	// topics are those of what is held; nil is none.
+	// topics are those of the author's stored records; the map may be nil.
 	topics map[model.Topic]struct{}
 	bucket *rate.Limiter
 	used   time.Time
 }
 
-// has says whether a topic takes no place: the control topic never does.
+// has reports whether a topic needs no further quota: it is already counted, or
+// it is the control topic.
 func (a *account) has(t model.Topic) bool {
 	_, ok := a.topics[t]
 	return ok || t == commons.ControlTopic()
@@ -128,10 +133,11 @@ func newUsage(q Quotas, store Store, self func() commons.Writer) *usage {
 	return &usage{quotas: q, store: store, self: self, authors: make(map[peer.ID]*account), dirty: true}
 }
 
-// check says whether one more record fits. Gossip also takes from the author's
-// rate. What the others bring is no reason to refuse this node's own records, which
-// are only held to what other nodes hold each author to. A retraction of something
-// that is held always fits: it frees more than it takes, and works once a record.
+// check returns a refusal if a record exceeds a quota. A gossiped record is
+// also charged to its author's rate limit. This node's own records are subject
+// only to the per-author quotas, which peers enforce too, so other authors
+// cannot crowd them out. A retraction of a stored record always passes: it
+// frees more than it uses, and only one is possible per record.
 func (u *usage) check(r *commons.Record, gossip bool, now time.Time) *RefusalError {
 	replaces := u.store.NextRevision(r.By(), r.Topic, r.Key) > 1
 	withdraws := r.Kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION && u.store.Withdrawable(r.By(), r.Topic, r.Key)
@@ -161,7 +167,8 @@ func (u *usage) check(r *commons.Record, gossip bool, now time.Time) *RefusalErr
 	case !own && u.total+size > u.quotas.TotalBytes:
 		return ignore(QuotaTotal, nil)
 	}
-	// Taken now, so that the rest of a batch is judged by it; counting anew corrects it.
+	// Count the topic now, so that the quota applies within a batch. The next
+	// recount corrects any error.
 	a.add(r.Topic)
 	if own || !gossip {
 		return nil
@@ -175,7 +182,7 @@ func (u *usage) check(r *commons.Record, gossip bool, now time.Time) *RefusalErr
 	return nil
 }
 
-// stored notes a record that is now held.
+// stored charges a newly stored record to its author.
 func (u *usage) stored(r *commons.Record) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -191,14 +198,15 @@ func (u *usage) stored(r *commons.Record) {
 	u.dirty = true
 }
 
-// prepare counts what is held.
+// prepare counts the stored records.
 func (u *usage) prepare(now time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.recount(now)
 }
 
-// countNow counts what is held, however recently that was done.
+// countNow recounts the stored records, regardless of when they were last
+// counted.
 func (u *usage) countNow(now time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -206,8 +214,8 @@ func (u *usage) countNow(now time.Time) {
 	u.recount(now)
 }
 
-// recount replaces the estimates by what the store says, now and then. The caller
-// holds the lock.
+// recount replaces the estimates with the store's figures, at most once per
+// usageInterval. The caller holds the lock.
 func (u *usage) recount(now time.Time) {
 	if !u.dirty && len(u.authors) < u.quotas.Authors || now.Sub(u.counted) < usageInterval {
 		return

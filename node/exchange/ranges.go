@@ -16,38 +16,44 @@ import (
 // RangeProtocol is the stream protocol of [NewRanges].
 const RangeProtocol protocol.ID = "/karasu/sync/2"
 
-// Bounds of one session of the range exchange. What they leave out comes in the next.
+// Limits of one range-based session. Anything over a limit is left for the next
+// session.
 const (
-	// maxTurns bounds the turns in which ranges are compared: each goes down by a level
-	// at least, and a list, what lacks of it, an offer and an empty turn end it.
+	// maxTurns limits the turns that compare ranges. Each descends at least one
+	// level of the tree, and the last ones carry a list, the ids missing from it,
+	// an offer and an empty turn.
 	maxTurns = commons.MaxDepth + 8
-	// maxTurnRanges and maxSessionRanges bound the ranges that are spoken of. Each takes
-	// at most 200 bytes, so that a turn has 3 MiB and a session 13 MiB.
+	// maxTurnRanges and maxSessionRanges limit the ranges that are sent. Each
+	// takes at most 200 bytes, so a turn is limited to 3 MiB and a session to 13
+	// MiB.
 	maxTurnRanges    = 1 << 14
 	maxSessionRanges = 1 << 16
-	// maxList bounds the ids of a list. A list has those of a leaf; only as deep as can
-	// be may there be more, where 2^64 trials are needed for each.
+	// maxList limits the ids in a list. A list normally holds one leaf's ids. It
+	// can be longer only at the maximum depth, where each additional id takes
+	// 2^64 hash trials to produce.
 	maxList = 8 * commons.Leaf
-	// maxDays bounds the days of a topic, 11 bytes each, so that they fit a frame.
-	// Records live for 400 days.
+	// maxDays limits the days of a topic, at 11 bytes each, so that they fit in a
+	// frame. Records live for at most 400 days.
 	maxDays = 4096
 )
 
-// ranges compares fingerprints of ranges of records, from the whole down to lists of
-// a few ids, so that nodes that agree pay one small message and the others by what
-// differs. docs/design/reconciliation.md explains it, and the proto file how the turns go.
+// ranges implements range-based set reconciliation. It compares fingerprints of
+// ever smaller ranges of records, down to lists of a few ids. Nodes that are in
+// sync exchange one small message; otherwise the cost depends on the size of
+// the difference. See docs/design/reconciliation.md for the method and the
+// proto file for the turns.
 type ranges struct{ timeout time.Duration }
 
 var _ Reconciler = ranges{}
 
-// NewRanges returns the reconciler that nodes use. Timeout is how long the other side
-// may take for a frame.
+// NewRanges returns the reconciler that nodes use. The timeout is how long the
+// peer may take for a frame.
 func NewRanges(timeout time.Duration) Reconciler { return ranges{timeout} }
 
 // Protocol returns [RangeProtocol].
 func (ranges) Protocol() protocol.ID { return RangeProtocol }
 
-// Initiate leads a session.
+// Initiate runs a session as the initiator.
 func (g ranges) Initiate(ctx context.Context, s Stream, r Replica) (Result, error) {
 	var res Result
 	w := newWalk(newFramer(s, g.timeout), r, &res)
@@ -77,7 +83,7 @@ func (g ranges) Initiate(ctx context.Context, s Stream, r Replica) (Result, erro
 	return res, w.transfer(ctx, last)
 }
 
-// Respond answers a session.
+// Respond runs a session as the responder.
 func (g ranges) Respond(ctx context.Context, s Stream, r Replica) (Result, error) {
 	var res Result
 	w := newWalk(newFramer(s, g.timeout), r, &res)
@@ -112,19 +118,19 @@ func (g ranges) Respond(ctx context.Context, s Stream, r Replica) (Result, error
 	return res, w.transfer(ctx, last)
 }
 
-// begin makes the key and notes what both sides want.
+// begin derives the session's tag key and stores the patterns of both sides.
 func (w *walk) begin(mine, theirs opening, initiator, responder [nonceSize]byte) {
 	w.key = newTagKey(initiator, responder)
 	w.mine, w.theirs = mine.patterns, theirs.patterns
 }
 
-// numberHeld gives a number to every topic that is held and that anybody wants, and
-// returns their tags.
+// numberHeld numbers the stored topics that either side wants, and returns
+// their tags.
 func (w *walk) numberHeld() []*karasuv1.SyncTopicTag {
 	var out []*karasuv1.SyncTopicTag
 	held := w.index.Topics(w.since)
 	if len(held) > maxHelloTopics {
-		// Random ones, so that each gets its turn.
+		// Shuffle, so that every topic is included in some session.
 		rand.Shuffle(len(held), func(i, j int) { held[i], held[j] = held[j], held[i] })
 	}
 	for _, p := range held {
@@ -141,8 +147,8 @@ func (w *walk) numberHeld() []*karasuv1.SyncTopicTag {
 	return out
 }
 
-// compareTopics prepares the initiator's first turn: what differs from the responder's
-// topics, and those that it does not hold.
+// compareTopics prepares the initiator's first turn. It covers the topics whose
+// tags differ and those that only one side has.
 func (w *walk) compareTopics(theirs []topicTag) {
 	listed := make(map[model.Topic]uint64, len(theirs))
 	for _, t := range theirs {
@@ -177,7 +183,8 @@ func (w *walk) compareTopics(theirs []topicTag) {
 	}
 }
 
-// converse takes turns until one is empty, and says whether that was this side's.
+// converse alternates turns until one is empty, and reports whether this side
+// sent the empty one.
 func (w *walk) converse(speak bool) (last bool, err error) {
 	for range maxTurns {
 		var empty bool
@@ -194,8 +201,8 @@ func (w *walk) converse(speak bool) (last bool, err error) {
 	return false, fmt.Errorf("%w: range comparison does not terminate", ErrProtocol)
 }
 
-// transfer moves records, once both sides know what they lack. The side that did not
-// have the last word begins.
+// transfer exchanges records once both sides know which they lack. The side
+// that received the final empty turn sends its requests first.
 func (w *walk) transfer(ctx context.Context, last bool) error {
 	if w.offersSent == 0 && w.offersRead == 0 {
 		return nil

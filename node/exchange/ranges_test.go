@@ -25,7 +25,7 @@ func (c counted) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// measure runs one session of the range exchange and says how many bytes it took.
+// measure runs one range-based session and returns the bytes transferred.
 func measure(t testing.TB, a, b *memory) (ra, rb Result, bytes int) {
 	t.Helper()
 	ca, cb := net.Pipe()
@@ -67,8 +67,9 @@ func crowded(n int) commons.ID {
 	return out
 }
 
-// TestRangesAgreeWithTheOracle: whatever two nodes hold and want, the range exchange
-// brings them to where the digest exchange does, and then moves nothing.
+// TestRangesAgreeWithTheOracle: for any records and patterns, the range
+// protocol gives the same result as the digest protocol, and a second session
+// transfers nothing.
 func TestRangesAgreeWithTheOracle(t *testing.T) {
 	topics := []model.Topic{pagerank, kmeans, wordsort}
 	patterns := []string{EveryTopic, "aws-ec2/*/*", "gcp/hadoop/sort", "none/none/none"}
@@ -108,8 +109,8 @@ func TestRangesAgreeWithTheOracle(t *testing.T) {
 	})
 }
 
-// TestRangesWithinAScope: a session about recent days moves what was created since,
-// and leaves the rest alone.
+// TestRangesWithinAScope: a session that covers recent days transfers only the
+// records created on them.
 func TestRangesWithinAScope(t *testing.T) {
 	a, b := newMemory('a'), newMemory('b')
 	for n := range 300 {
@@ -137,8 +138,8 @@ func TestRangesWithinAScope(t *testing.T) {
 	}
 }
 
-// TestRangesCost: two nodes in sync pay a small message each, and others by what
-// differs, not by what they hold.
+// TestRangesCost: two nodes in sync send one small message each. Otherwise the
+// cost depends on the difference, not on the number of records.
 func TestRangesCost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("hundreds of thousands of records")
@@ -168,16 +169,16 @@ func TestRangesCost(t *testing.T) {
 		if len(a.held) != len(b.held) {
 			t.Fatalf("%d and %d records", len(a.held), len(b.held))
 		}
-		// The records of this test are their ids: 32 bytes, beside as many for an offer
-		// and a want each.
+		// A record in this test is its id of 32 bytes. The offer and the request
+		// take 32 bytes each as well.
 		if most := 3000 + differ*1000; bytes > most {
 			t.Errorf("%d differ: %d bytes, at most %d", differ, bytes, most)
 		}
 	}
 }
 
-// TestRangesOfANewcomer: sessions are bounded, and so many as it takes bring
-// everything, in either direction.
+// TestRangesOfANewcomer: each session is limited, and repeated sessions
+// transfer everything in either direction.
 func TestRangesOfANewcomer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("tens of thousands of records")

@@ -10,8 +10,8 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// walk is one side of a comparison. Ranges are looked up anew in every turn: what
-// changes meanwhile is found now or in the next session.
+// walk is one side's state in a range comparison. Ranges are looked up again in
+// every turn, so concurrent changes are found in this session or the next.
 type walk struct {
 	f     *framer
 	r     Replica
@@ -24,15 +24,15 @@ type walk struct {
 	topics       []model.Topic // by number
 	numbers      map[model.Topic]uint32
 
-	// out is what the next turn says.
+	// out is the content of the next turn.
 	out utterance
-	// offered is what the other side has and this one lacks.
+	// offered holds the ids that the peer has and this node lacks.
 	offered map[model.Topic][]commons.ID
-	// What was said so far.
+	// These count the ranges and offered ids of the session so far.
 	rangesSent, rangesRead, offersSent, offersRead int
 }
 
-// utterance is what one turn says.
+// utterance is the content of one turn.
 type utterance struct {
 	topics []*karasuv1.SyncTopicTag
 	ranges []*karasuv1.SyncRange
@@ -47,7 +47,7 @@ func newWalk(f *framer, r Replica, res *Result) *walk {
 	}
 }
 
-// relevant says whether anybody wants a topic.
+// relevant reports whether either side wants a topic.
 func (w *walk) relevant(t model.Topic) bool { return matchAny(w.mine, t) || matchAny(w.theirs, t) }
 
 // number gives the next number to a topic.
@@ -56,10 +56,10 @@ func (w *walk) number(t model.Topic) {
 	w.topics = append(w.topics, t)
 }
 
-// answer prepares what to say about ranges of the other side.
+// answer prepares the replies to the peer's ranges.
 func (w *walk) answer(heard []heardRange) {
-	// In random order, so that what a full turn or session leaves out is not always
-	// the same.
+	// Shuffle, so that a full turn or session does not always omit the same
+	// ranges.
 	rand.Shuffle(len(heard), func(i, j int) { heard[i], heard[j] = heard[j], heard[i] })
 	for _, h := range heard {
 		if w.full() {
@@ -79,7 +79,7 @@ func (w *walk) answer(heard []heardRange) {
 	}
 }
 
-// full says whether a turn or the session has as many ranges as it may.
+// full reports whether the turn or the session has reached its limit of ranges.
 func (w *walk) full() bool {
 	return len(w.out.ranges) >= maxTurnRanges || w.rangesSent+len(w.out.ranges) >= maxSessionRanges
 }
@@ -126,8 +126,8 @@ func (w *walk) answerParts(h heardRange) {
 	}
 }
 
-// descend goes on with a range below a topic that differs. What the other side has
-// nothing of is offered at once.
+// descend continues the comparison in a differing range below topic level. If
+// the peer has no records in the range, this node's are offered immediately.
 func (w *walk) descend(r commons.Range, theirs bool) {
 	count, parts := w.index.Parts(r)
 	switch {
@@ -147,7 +147,8 @@ func (w *walk) descend(r commons.Range, theirs bool) {
 	}
 }
 
-// answerList offers what a list lacks and asks for what is in it and not held.
+// answerList offers the records that are missing from the peer's list, and asks
+// for the listed ones that this node lacks.
 func (w *walk) answerList(h heardRange) {
 	theirs := make(map[uint64]struct{}, len(h.tags))
 	for _, tag := range h.tags {
@@ -158,8 +159,9 @@ func (w *walk) answerList(h heardRange) {
 	if !matchAny(w.mine, h.at.Topic) {
 		return
 	}
-	// Of a range that is too large to look at all of it, some of these may be held. They
-	// are few, and what is held is not fetched.
+	// If the range was too large to scan completely, some of these may be stored
+	// already. That is harmless: they are few, and stored records are not
+	// fetched.
 	m := w.wire(karasuv1.SyncRange_KIND_LACK, h.at)
 	for _, tag := range h.tags {
 		if _, lacking := theirs[tag]; lacking {
@@ -171,8 +173,9 @@ func (w *walk) answerList(h heardRange) {
 	}
 }
 
-// offerSome offers the records of a range whose tags are not among the other side's,
-// up to the session's limit, and deletes from these what is held too.
+// offerSome offers the records of a range whose tags are not in theirs, up to
+// the session's limit. It deletes from theirs the tags of records that both
+// sides have.
 func (w *walk) offerSome(r commons.Range, count int, theirs map[uint64]struct{}) {
 	room := 0
 	wanted := matchAny(w.theirs, r.Topic)
@@ -202,7 +205,7 @@ func (w *walk) offerSome(r commons.Range, count int, theirs map[uint64]struct{})
 	}
 }
 
-// answerLack offers what the other side lacks of a list.
+// answerLack offers the records of a list that the peer reported missing.
 func (w *walk) answerLack(h heardRange) {
 	for _, id := range w.index.IDs(h.at, 0, maxList) {
 		if slices.Contains(h.tags, w.key.ofID(id)) {
@@ -220,11 +223,11 @@ func (w *walk) offer(t model.Topic, id commons.ID) {
 	w.out.offers[t] = append(w.out.offers[t], id)
 }
 
-// sayDays speaks of the days of a topic.
+// sayDays queues the tag of each day of a topic.
 func (w *walk) sayDays(r commons.Range) {
 	days := w.index.Days(r.Topic, w.since)
 	if len(days) > maxDays {
-		days = days[len(days)-maxDays:] // The others have expired long ago.
+		days = days[len(days)-maxDays:] // Older days expired long ago.
 	}
 	m := w.wire(karasuv1.SyncRange_KIND_PARTS, r)
 	for _, p := range days {
@@ -234,7 +237,7 @@ func (w *walk) sayDays(r commons.Range) {
 	w.say(m)
 }
 
-// sayList lists the ids of a range with few of them.
+// sayList queues the tags of all ids in a small range.
 func (w *walk) sayList(r commons.Range) {
 	m := w.wire(karasuv1.SyncRange_KIND_LIST, r)
 	for _, id := range w.index.IDs(r, 0, maxList) {
@@ -243,7 +246,7 @@ func (w *walk) sayList(r commons.Range) {
 	w.say(m)
 }
 
-// say adds a range to the next turn if there is room.
+// say adds a range to the next turn unless a limit is reached.
 func (w *walk) say(m *karasuv1.SyncRange) {
 	if w.full() {
 		w.res.More = true
@@ -252,7 +255,7 @@ func (w *walk) say(m *karasuv1.SyncRange) {
 	w.out.ranges = append(w.out.ranges, m)
 }
 
-// speak takes a turn and says whether it was empty.
+// speak sends a turn and reports whether it was empty.
 func (w *walk) speak() (empty bool, err error) {
 	out := w.out
 	w.out = utterance{offers: make(map[model.Topic][]commons.ID)}
@@ -271,8 +274,8 @@ func (w *walk) speak() (empty bool, err error) {
 	return len(out.ranges)+len(out.offers) == 0, w.f.end(w.res.More)
 }
 
-// listen reads a turn of the other side, prepares the answer, and says whether it was
-// empty.
+// listen reads the peer's turn, prepares the reply, and reports whether the
+// turn was empty.
 func (w *walk) listen() (empty bool, err error) {
 	var heard []heardRange
 	offers := 0

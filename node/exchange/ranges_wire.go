@@ -15,10 +15,10 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// nonceSize is the length of what each side adds to the key, in bytes.
+// nonceSize is the length in bytes of each side's contribution to the tag key.
 const nonceSize = 16
 
-// tagKey makes the tags of one session.
+// tagKey is the per-session key that shortens fingerprints to 64-bit tags.
 type tagKey [nonceSize]byte
 
 func newTagKey(initiator, responder [nonceSize]byte) tagKey {
@@ -38,7 +38,7 @@ func (k tagKey) of(f commons.Fingerprint) uint64 {
 
 func (k tagKey) ofID(id commons.ID) uint64 { return k.of(commons.Fingerprint(id)) }
 
-// opening is what a side says about itself.
+// opening is the first message of either side.
 type opening struct {
 	root     commons.Fingerprint
 	nonce    [nonceSize]byte
@@ -46,14 +46,14 @@ type opening struct {
 	since    commons.Day
 }
 
-// newOpening describes this side within the scope of the session.
+// newOpening builds this side's opening for the days that the session covers.
 func newOpening(w *walk, patterns []Pattern) opening {
 	o := opening{root: w.index.Root(w.since), patterns: patterns[:min(len(patterns), maxHelloPatterns)]}
 	_, _ = rand.Read(o.nonce[:]) // never fails
 	return o
 }
 
-// send says it; since is the scope.
+// send writes the opening; since is the first day that the session covers.
 func (o opening) send(f *framer, since commons.Day) error {
 	m := &karasuv1.SyncOpen{Nonce: o.nonce[:], SinceDay: uint32(since)}
 	if o.root != (commons.Fingerprint{}) {
@@ -65,13 +65,13 @@ func (o opening) send(f *framer, since commons.Day) error {
 	return f.write(&karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Open{Open: m}})
 }
 
-// topicTag is a topic that the other side holds.
+// topicTag is one of the peer's topics with the tag of its fingerprint.
 type topicTag struct {
 	topic model.Topic
 	tag   uint64
 }
 
-// readOpening reads the first turn of the other side, and numbers its topics.
+// readOpening reads the peer's first turn and numbers its topics.
 func (w *walk) readOpening() (o opening, tags []topicTag, err error) {
 	opened := false
 	more, err := w.f.turn(func(frame *karasuv1.SyncFrame) error {
@@ -137,7 +137,7 @@ func readTopics(m *karasuv1.SyncTopicTags) ([]topicTag, error) {
 	return out, nil
 }
 
-// numberHeard numbers topics of the other side.
+// numberHeard numbers the topics that the peer sent.
 func (w *walk) numberHeard(tags []topicTag) error {
 	for _, t := range tags {
 		if _, twice := w.numbers[t.topic]; twice {
@@ -161,14 +161,14 @@ func (w *walk) sendTopics(tags []*karasuv1.SyncTopicTag) error {
 	return nil
 }
 
-// wire returns the message about a range, without its tags.
+// wire returns the message for a range, without its tags.
 func (w *walk) wire(kind karasuv1.SyncRange_Kind, r commons.Range) *karasuv1.SyncRange {
 	return &karasuv1.SyncRange{
 		Kind: kind, Topic: w.numbers[r.Topic], Depth: uint32(r.Depth), Day: uint32(r.Day), Prefix: r.Prefix,
 	}
 }
 
-// sendRanges fills frames up to their bound.
+// sendRanges packs ranges into frames of at most maxControlFrame bytes.
 func (w *walk) sendRanges(ranges []*karasuv1.SyncRange) error {
 	var part []*karasuv1.SyncRange
 	size := 0
@@ -181,7 +181,8 @@ func (w *walk) sendRanges(ranges []*karasuv1.SyncRange) error {
 		return err
 	}
 	for _, r := range ranges {
-		// A tag and a length are at most 4 bytes; 16 leave room for the frame's own.
+		// A tag and a length take at most 4 bytes; 16 bytes are reserved for the
+		// frame's own.
 		n := proto.Size(r) + 4
 		if size+n > maxControlFrame-16 {
 			if err := flush(); err != nil {
@@ -205,16 +206,17 @@ func sendOffer(f *framer, topic model.Topic, ids []commons.ID) error {
 	return nil
 }
 
-// heardRange is what the other side said about a range.
+// heardRange is a decoded range message from the peer.
 type heardRange struct {
 	kind karasuv1.SyncRange_Kind
 	at   commons.Range
-	days []commons.Day // of the parts of a topic, rising
-	mask uint32        // of the parts of another range
+	days []commons.Day // a topic's parts, in ascending order
+	mask uint32        // the non-empty parts of any other range
 	tags []uint64
 }
 
-// readRange checks what came about a range. The error wraps [ErrProtocol].
+// readRange decodes and validates a range message. The error wraps
+// [ErrProtocol].
 func (w *walk) readRange(m *karasuv1.SyncRange) (heardRange, error) {
 	if int64(m.GetTopic()) >= int64(len(w.topics)) {
 		return heardRange{}, fmt.Errorf("%w: topic number %d of %d", ErrProtocol, m.GetTopic(), len(w.topics))
@@ -257,7 +259,8 @@ func (h heardRange) validate() error {
 	return nil
 }
 
-// rising says whether days are in order, none twice, and none too late.
+// rising reports whether days are strictly ascending and none exceeds
+// [commons.MaxDay].
 func rising(days []commons.Day) bool {
 	for i, d := range days {
 		if d > commons.MaxDay || i > 0 && d <= days[i-1] {

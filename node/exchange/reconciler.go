@@ -15,25 +15,25 @@ import (
 
 // Errors that end a session.
 var (
-	// ErrProtocol means that the other side broke the protocol.
+	// ErrProtocol means that the peer violated the protocol.
 	ErrProtocol = errors.New("sync protocol violation")
-	// ErrTooSlow means that the other side took too long.
+	// ErrTooSlow means that the peer missed a deadline.
 	ErrTooSlow = errors.New("sync peer is too slow")
-	// ErrRefused means that the other side would not start a session.
+	// ErrRefused means that the peer declined to start a session.
 	ErrRefused = errors.New("sync refused by the peer")
 )
 
-// Reconciler makes two nodes hold the same records of the topics that they want,
-// in sessions over a stream. It keeps no state between sessions and must be safe
+// Reconciler synchronises two nodes' records in the topics that they want, in
+// sessions over a stream. It keeps no state between sessions and must be safe
 // for concurrent use.
 //
-// Errors wrap [ErrProtocol] for what is the other side's fault, [ErrTooSlow] for
-// time that ran out and [ErrRefused] for a polite no. Both sides return as soon
-// as the stream fails.
+// Errors wrap [ErrProtocol] if the peer is at fault, [ErrTooSlow] after a
+// timeout, and [ErrRefused] if the peer declines. Both sides return as soon as
+// the stream fails.
 type Reconciler interface {
 	// Protocol names the stream protocol, version included.
 	Protocol() protocol.ID
-	// Initiate leads a session, and Respond answers one.
+	// Initiate and Respond run the two sides of a session.
 	Initiate(ctx context.Context, s Stream, r Replica) (Result, error)
 	Respond(ctx context.Context, s Stream, r Replica) (Result, error)
 }
@@ -46,48 +46,51 @@ type Stream interface {
 	SetWriteDeadline(time.Time) error
 }
 
-// Result says what a session did.
+// Result is the outcome of a session.
 type Result struct {
-	// Stored records were new here, Refused ones were not taken, Sent were handed
-	// to the other side.
+	// Stored counts the new records, Refused those that were not accepted, and
+	// Sent those that were sent to the peer.
 	Stored, Refused, Sent int
-	// Wants is what the other side said it wants.
+	// Wants are the peer's patterns.
 	Wants []Pattern
-	// Busy are ids that another session was fetching at the time.
+	// Busy counts the ids that were skipped because another session was fetching
+	// them.
 	Busy int
-	// More is set if the session's limits left something out.
+	// More is set if the session's limits left work for another session.
 	More bool
-	// Full is set if the session was about all that either side wants, and not only
-	// about what is recent.
+	// Full is set if the session compared all wanted records, not only recent
+	// ones.
 	Full bool
 }
 
-// Replica is what a session sees of the node. A replica serves one session; the
-// node behind it serves many at once.
+// Replica is a session's view of the node. Each session has its own replica;
+// the node serves many sessions at once.
 type Replica interface {
-	// Peer is the other side.
+	// Peer returns the id of the other side.
 	Peer() peer.ID
-	// Snapshot returns what is held now. It is shared and must not be changed.
+	// Snapshot returns the ids that are stored now. It is shared and must not be
+	// modified.
 	Snapshot() (*Snapshot, error)
-	// Index arranges what is held now, and is read while it changes.
+	// Index returns the range index of the stored records. It may change during
+	// the session.
 	Index() *commons.Index
-	// Since is the day from which on a session that is led here is about what was
-	// created; 0 is all.
+	// Since returns the earliest creation day that an outbound session covers; 0
+	// means all days.
 	Since() commons.Day
-	// Patterns select what is wanted.
+	// Patterns returns the patterns of the wanted topics.
 	Patterns() []Pattern
-	// Claim reserves records that are to be fetched. Of the ids it returns those
-	// that are lacking, were not refused a while ago and are not being fetched in
-	// another session; busy counts the last.
+	// Claim reserves records for fetching. It returns the ids that are not
+	// stored, not recently refused and not being fetched by another session. busy
+	// counts those that another session is fetching.
 	Claim(ids []commons.ID) (fetch []commons.ID, busy int)
-	// Envelope returns a record to send. The error wraps [commons.ErrNotFound] if it
-	// is not held or should not be sent any more.
+	// Envelope returns a record to send. The error wraps [commons.ErrNotFound] if
+	// the record is not stored or must no longer be sent.
 	Envelope(id commons.ID) ([]byte, error)
-	// Admit validates and stores what was fetched. Asked has the topic under which
-	// each id was asked for; Admit deletes what arrives. The error wraps
-	// [ErrProtocol] when the other side sent what was not asked for, or too much
-	// that is its fault; else it is our own.
+	// Admit validates and stores fetched records. asked maps each requested id to
+	// its topic, and Admit deletes the ids that arrive. The error wraps
+	// [ErrProtocol] if the peer sent an unrequested record or too many invalid
+	// ones; any other error is local.
 	Admit(ctx context.Context, asked map[commons.ID]model.Topic, envelopes [][]byte) (stored, refused int, err error)
-	// Sent notes that n records were handed over.
+	// Sent counts n records as sent.
 	Sent(n int)
 }

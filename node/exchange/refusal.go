@@ -7,52 +7,52 @@ import (
 	"time"
 )
 
-// Reason says why a record or a stream was refused. Reasons are stable: metrics
-// and `karasu peers` name them.
+// Reason is why a record or a stream was refused. The values are stable,
+// because metrics and `karasu peers` show them.
 type Reason string
 
-// The reasons.
+// Reasons for refusing a record.
 const (
 	Malformed   Reason = "malformed"    // does not parse, or a field is out of bounds
 	Oversize    Reason = "oversize"     // above commons.MaxEnvelope
 	Forged      Reason = "forged"       // the signature is not the author's
-	Undelegated Reason = "undelegated"  // the host may not sign that for the organisation
-	Ended       Reason = "ended"        // the organisation has ended the delegation
+	Undelegated Reason = "undelegated"  // the delegation does not allow the host to sign this record
+	Ended       Reason = "ended"        // the organisation has revoked the delegation
 	NotMember   Reason = "not_member"   // the organisation is not in the circle
 	WrongTopic  Reason = "wrong_topic"  // the record is bound to another topic
 	BadBody     Reason = "bad_body"     // the body does not fit its kind or key
 	Version     Reason = "version"      // another major version
-	FarFuture   Reason = "far_future"   // created more than a day ahead
-	Future      Reason = "future"       // created more than ten minutes ahead
+	FarFuture   Reason = "far_future"   // dated more than a day ahead
+	Future      Reason = "future"       // dated more than ten minutes ahead
 	Expired     Reason = "expired"      // not_after has passed
-	Duplicate   Reason = "duplicate"    // is held already
-	Stale       Reason = "stale"        // a newer revision is held
-	QuotaCount  Reason = "quota_count"  // the author has as many records as it may
-	QuotaBytes  Reason = "quota_bytes"  // the author has as many bytes as it may
-	QuotaTopics Reason = "quota_topics" // the author has records in as many topics as it may
+	Duplicate   Reason = "duplicate"    // the record is already stored
+	Stale       Reason = "stale"        // a newer revision is stored
+	QuotaCount  Reason = "quota_count"  // the author has reached its record quota
+	QuotaBytes  Reason = "quota_bytes"  // the author has reached its byte quota
+	QuotaTopics Reason = "quota_topics" // the author has reached its topic quota
 	QuotaTotal  Reason = "quota_total"  // the commons are full
-	QuotaAuthor Reason = "quota_author" // there are as many authors as there may be
+	QuotaAuthor Reason = "quota_author" // the maximum number of authors is reached
 	Rate        Reason = "rate"         // the author publishes too fast
 	Unwanted    Reason = "unwanted"     // no pattern selects the topic
-	Unasked     Reason = "unasked"      // sent on a sync stream without having been asked for
-	Greylisted  Reason = "greylisted"   // the peer sent too much that is its fault
-	TopicLimit  Reason = "topic_limit"  // a topic was not joined, as there are too many
-	StoreFailed Reason = "store_failed" // our own disk
-	// Of sync streams.
+	Unasked     Reason = "unasked"      // sent on a sync stream without a request
+	Greylisted  Reason = "greylisted"   // the peer sent too much invalid data
+	TopicLimit  Reason = "topic_limit"  // a topic was not joined because the limit is reached
+	StoreFailed Reason = "store_failed" // writing to the local disk failed
+	// Reasons for refusing a sync stream.
 	Protocol Reason = "protocol"  // the peer broke the protocol
 	TooSlow  Reason = "too_slow"  // the peer took too long
 	Busy     Reason = "busy"      // too many streams at once
 	TooOften Reason = "too_often" // too many streams in a row
 )
 
-// Verdict is what to do with a record's sender.
+// Verdict decides whether a refusal counts against the sender.
 type Verdict int
 
 const (
 	// Ignore drops the record; it may not be the sender's fault.
 	Ignore Verdict = iota
-	// Reject drops the record and holds it against the sender: an honest node never
-	// passes such a thing on.
+	// Reject drops the record and penalises the sender, since an honest node
+	// never forwards such a record.
 	Reject
 )
 
@@ -72,7 +72,7 @@ func (r *RefusalError) Error() string {
 	return "refused: " + string(r.Reason) + ": " + r.Err.Error()
 }
 
-// text is the details, or else the reason, cut to what a table or a log takes.
+// text returns the details, or else the reason, truncated for a table or a log.
 func (r *RefusalError) text() string {
 	const limit = 200
 	if r.Err == nil {
@@ -88,22 +88,23 @@ func (r *RefusalError) Unwrap() error { return r.Err }
 func reject(reason Reason, err error) *RefusalError { return &RefusalError{reason, Reject, err} }
 func ignore(reason Reason, err error) *RefusalError { return &RefusalError{reason, Ignore, err} }
 
-// Stats count what happened since the exchange was made.
+// Stats are the counters since the exchange was created.
 type Stats struct {
-	// RecordsIn were new to the commons and RecordsOut were sent: published or
-	// handed over in a sync, once for each peer.
+	// RecordsIn counts the received records that were new. RecordsOut counts
+	// those that were gossiped, plus those sent in a sync, once per peer.
 	RecordsIn, RecordsOut uint64
 	// Rejected counts refusals by reason; reasons that did not occur are absent.
 	Rejected map[Reason]uint64
 	// SyncBytesIn and SyncBytesOut are the payload of sync streams.
 	SyncBytesIn, SyncBytesOut uint64
-	// SyncRounds are turns of sync streams: something was sent, and something came back.
+	// SyncRounds counts the round trips on sync streams.
 	SyncRounds uint64
-	// Syncs are sessions that ended well, SyncsFailed the others, both directions.
+	// Syncs and SyncsFailed count the successful and the failed sessions, in both
+	// directions.
 	Syncs, SyncsFailed uint64
-	// LastSync is when the last session ended well; zero is never.
+	// LastSync is when the last successful session ended; zero means never.
 	LastSync time.Time
-	// Topics are joined at the moment.
+	// Topics is the number of topics that are currently joined.
 	Topics int
 }
 

@@ -13,29 +13,31 @@ import (
 )
 
 const (
-	// maxSessionOffences ends a session.
+	// maxSessionOffences is the number of rejected records above which a session
+	// is aborted.
 	maxSessionOffences = 8
-	// snapshotAge is when a snapshot is taken anew although nothing changed: records
-	// expire without a sign.
+	// snapshotAge is the maximum age of a snapshot. It is needed because the
+	// store does not signal when records expire.
 	snapshotAge = time.Minute
 )
 
-// How long a refused record is not fetched again. Quotas and clocks change soon;
-// what is stale, of another version or wrong stays so.
+// These are the delays before a refused record is fetched again. The short one
+// is for quotas and clocks, which change soon. The long one is for stale,
+// incompatible and invalid records.
 const (
 	refusedShort = time.Minute
 	refusedLong  = time.Hour
 )
 
-// replica is the node as one session sees it.
+// replica implements [Replica] for one session.
 type replica struct {
 	e        *Exchange
 	peer     peer.ID
 	fetcher  fetcher
 	offences int
 	learned  map[model.Topic]struct{}
-	// since is the scope of a session that this node leads, and oldest the first day of
-	// what the session brought.
+	// since is the first day that an outbound session covers, and oldest is the
+	// earliest creation day of the records received.
 	since, oldest commons.Day
 }
 
@@ -97,8 +99,9 @@ func (r *replica) Admit(ctx context.Context, asked map[commons.ID]model.Topic, e
 				r.e.opts.Superseded(ctx, rec)
 			}
 			if refusal != nil && refusal.Reason != WrongTopic {
-				// The fault is in the record, so it need not be fetched again soon. A wrong
-				// topic is the peer's: others may offer the record under its own.
+				// The record itself was refused, so do not fetch it again soon. A wrong
+				// topic is excluded because it is the peer's fault: others may offer
+				// the record under the correct topic.
 				r.e.fetches.refuse(rec.ID, now.Add(refusal.pause()), now)
 			}
 		}
@@ -127,7 +130,7 @@ func (r *replica) refuse(refusal *RefusalError, now time.Time) {
 	}
 }
 
-// pause is how long a refused record is not fetched again.
+// pause returns the delay before a refused record is fetched again.
 func (r *RefusalError) pause() time.Duration {
 	switch r.Reason {
 	case QuotaCount, QuotaBytes, QuotaTopics, QuotaTotal, QuotaAuthor, Future, Duplicate:
@@ -136,7 +139,8 @@ func (r *RefusalError) pause() time.Duration {
 	return refusedLong
 }
 
-// store puts records that were validated, tells the validator and counts.
+// store writes validated records, charges them to the quotas and updates the
+// counters.
 func (e *Exchange) store(ctx context.Context, records []*commons.Record) (stored int, err error) {
 	return e.put(ctx, records, func(r *commons.Record, outcome commons.Outcome) {
 		switch outcome {
@@ -187,7 +191,7 @@ func (e *Exchange) put(ctx context.Context, records []*commons.Record, done func
 	return stored, nil
 }
 
-// snapshots keeps the latest snapshot until the store changes. It is safe for
+// snapshots caches the latest snapshot until the store changes. It is safe for
 // concurrent use.
 type snapshots struct {
 	store   Store

@@ -19,31 +19,32 @@ import (
 )
 
 const (
-	// answerDelay is how long the node with the higher id leaves it to the other to
-	// begin after a connection; a session serves both.
+	// answerDelay is how long, after connecting, the node with the higher id
+	// waits for the other to start a session. One session updates both.
 	answerDelay = 2 * time.Second
-	// nudgeDelay collects news before peers are told, and nudgeGap is the least time
-	// between two sessions with one peer for that purpose.
+	// nudgeDelay lets changes accumulate before peers are notified. nudgeGap is
+	// the minimum time between two such sessions with one peer.
 	nudgeDelay = 200 * time.Millisecond
 	nudgeGap   = time.Second
-	// maxNudged bounds the peers that one piece of news is told to directly.
+	// maxNudged limits the peers that are notified directly of one change.
 	maxNudged = 16
-	// recentDays is what most sessions are about: today and yesterday, UTC, as records
-	// are dated by the day.
+	// recentDays is the period that most sessions cover: today and yesterday in
+	// UTC, since records are dated by day.
 	recentDays = 2
-	// fullEvery is after how many intervals a peer is compared with about everything
-	// again, if its turn comes: what is old is found where it came by a peer that was
-	// away for long.
+	// fullEvery is the number of sync intervals after which the next session with
+	// a peer compares all records again. That finds old records brought in by a
+	// peer that was offline for a long time.
 	fullEvery = 20
-	// maxFull bounds the sessions about everything that a node leads at once: one that
-	// joins fetches from two peers, and is shown by the others what is recent. Those are
-	// compared with about everything fullWait later, when there is little to it.
+	// maxFull limits the concurrent outbound sessions that compare all records. A
+	// new node thus fetches everything from two peers and only recent records
+	// from the rest. It compares all records with the rest fullWait later, when
+	// little is missing.
 	maxFull  = 2
 	fullWait = 5 * time.Second
 )
 
-// eventLoop schedules a session with every peer that has connected and speaks the
-// protocol.
+// eventLoop schedules a session with every newly connected peer that supports
+// the protocol.
 func (e *Exchange) eventLoop(sub event.Subscription) {
 	for {
 		select {
@@ -76,18 +77,18 @@ func (e *Exchange) greet(id peer.ID) {
 	if e.self < id {
 		e.schedule(id, 0, time.Time{}, e.scope(id))
 	} else {
-		// Nothing to do if the other side has begun by then.
+		// The session is skipped if the peer has run one by then.
 		e.schedule(id, answerDelay, time.Now(), e.scope(id))
 	}
 }
 
-// recent is the day from which on most sessions compare.
+// recent returns the first day that most sessions cover.
 func (e *Exchange) recent() commons.Day {
 	return commons.DayOf(e.opts.Now().AddDate(0, 0, 1-recentDays))
 }
 
-// scope is the day from which on a session with a peer compares when it is due: 0,
-// which is everything, unless that was done not long ago.
+// scope returns the first day that the next regular session with a peer covers.
+// It is 0, meaning all days, unless a full comparison was done recently.
 func (e *Exchange) scope(id peer.ID) commons.Day {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -97,7 +98,8 @@ func (e *Exchange) scope(id peer.ID) commons.Day {
 	return 0
 }
 
-// forget drops the state of a peer that has left, unless a session still ends.
+// forget drops the state of a disconnected peer, unless a session is still
+// running or scheduled.
 func (e *Exchange) forget(id peer.ID) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -106,7 +108,7 @@ func (e *Exchange) forget(id peer.ID) {
 	}
 }
 
-// prune forgets peers that left in the middle of something.
+// prune drops the state of peers that disconnected during a session.
 func (e *Exchange) prune() {
 	e.mu.Lock()
 	ids := slices.Collect(maps.Keys(e.peers))
@@ -118,9 +120,9 @@ func (e *Exchange) prune() {
 	}
 }
 
-// schedule runs a session about what was created since a day, after a delay; one that
-// is scheduled already serves both. If unless is set, a session that ended after it
-// makes this one superfluous.
+// schedule starts a session after a delay, covering the records created since
+// the given day. If one is already scheduled, the two are merged. If unless is
+// not zero, the session is skipped when another has ended after that time.
 func (e *Exchange) schedule(id peer.ID, delay time.Duration, unless time.Time, since commons.Day) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -156,9 +158,9 @@ func (e *Exchange) schedule(id peer.ID, delay time.Duration, unless time.Time, s
 	})
 }
 
-// awaitInbound waits while the peer leads a session, which may well make another one
-// small: up to the time in which an honest one ends. It reports false when the exchange
-// closes.
+// awaitInbound waits for the peer's inbound session to end, since that may
+// leave little to reconcile. It waits no longer than an honest session takes,
+// and returns false if the exchange closes.
 func (e *Exchange) awaitInbound(id peer.ID) bool {
 	for begin := time.Now(); time.Since(begin) < graceFrames*e.opts.FrameTimeout; {
 		e.mu.Lock()
@@ -174,7 +176,7 @@ func (e *Exchange) awaitInbound(id peer.ID) bool {
 	return e.ctx.Err() == nil
 }
 
-// periodicLoop reconciles with a random peer now and then.
+// periodicLoop reconciles with a random peer about once per sync interval.
 func (e *Exchange) periodicLoop() {
 	for sleep(e.ctx, jitter(e.opts.SyncInterval)) {
 		e.prune()
@@ -186,8 +188,9 @@ func (e *Exchange) periodicLoop() {
 	}
 }
 
-// nudge tells peers that have not joined a topic that there is something in it, or
-// asks what they have of it: a session shows, of what was created since a day. Those that said that they do not want it are spared.
+// nudge schedules sessions with peers that have not joined a topic, so that
+// either side learns of the other's records in it since the given day. It skips
+// peers whose patterns exclude the topic.
 func (e *Exchange) nudge(topic model.Topic, since commons.Day) {
 	peers := e.speakers()
 	in := e.TopicPeers(topic)
@@ -208,7 +211,8 @@ func (e *Exchange) nudge(topic model.Topic, since commons.Day) {
 	}
 }
 
-// speakers lists connected peers that are known to speak the protocol.
+// speakers lists the connected peers that are known to support the sync
+// protocol.
 func (e *Exchange) speakers() []peer.ID {
 	var out []peer.ID
 	for _, id := range e.opts.Host.Network().Peers() {
@@ -219,9 +223,9 @@ func (e *Exchange) speakers() []peer.ID {
 	return out
 }
 
-// SyncNow reconciles everything with all connected peers, some at a time, and returns when
-// that is done. Peers that do not speak the protocol are left out; the errors of
-// the others are joined.
+// SyncNow reconciles all records with all connected peers, a few at a time, and
+// waits for the result. It skips peers that do not support the protocol, and
+// joins the errors of the others.
 func (e *Exchange) SyncNow(ctx context.Context) error {
 	if err := e.running(); err != nil {
 		return err
@@ -256,7 +260,7 @@ func (e *Exchange) SyncNow(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// sleep waits and reports false when the context ends first.
+// sleep waits for d. It returns false if the context is done first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
@@ -271,5 +275,5 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// jitter spreads d over half to one and a half of it.
+// jitter returns a random duration between 0.5 and 1.5 times d.
 func jitter(d time.Duration) time.Duration { return d/2 + rand.N(d+1) }

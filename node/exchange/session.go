@@ -22,45 +22,46 @@ import (
 )
 
 const (
-	// maxInbound and maxOutbound bound sessions at once. Each may hold some MiB of
-	// ids and a batch of records.
+	// maxInbound and maxOutbound limit concurrent sessions. Each may hold a few
+	// MiB of ids and a batch of records.
 	maxInbound  = 16
 	maxOutbound = 8
-	// maxInboundPerPeer leaves the other slots to others if one peer hangs.
+	// maxInboundPerPeer prevents one stalled peer from occupying several slots.
 	maxInboundPerPeer = 1
-	// A peer may open sessionBurst sessions at once and one every sessionEvery after;
-	// a late joiner of a large network needs some in a row.
+	// A peer may open a burst of sessionBurst sessions, then one per
+	// sessionEvery. A node that joins a large network needs several in a row.
 	sessionBurst = 32
 	sessionEvery = time.Second
-	// maxRounds bounds the sessions of one catch-up in a row.
+	// maxRounds limits the consecutive sessions of one catch-up.
 	maxRounds = 256
-	// retryWait is how long to wait at first for another session that fetches what
-	// this one lacks, or for a peer that is busy; each time twice as long, and
-	// maxRetries times at most: 8 s in all.
+	// retryWait is the initial delay when the peer is busy or another session is
+	// fetching the missing records. It doubles on each of at most maxRetries
+	// retries, for a total of 8 s.
 	retryWait  = 250 * time.Millisecond
 	maxRetries = 5
-	// refuseTimeout bounds telling a peer no, and maxRefusing how many are told at
-	// once; the others are just cut off.
+	// refuseTimeout limits the time for sending a refusal, and maxRefusing limits
+	// concurrent refusals. Further streams are reset without one.
 	refuseTimeout = 5 * time.Second
 	maxRefusing   = 16
 )
 
-// peerState is what is remembered of a peer while it is connected.
+// peerState is the sync state of a connected peer.
 type peerState struct {
 	inbound  int
 	bucket   *rate.Limiter
 	outbound chan struct{} // holds a token while a session runs
 	pending  bool          // a session is scheduled
-	force    bool          // and has to run
-	since    commons.Day   // and is about what was created since then
+	force    bool          // the scheduled session cannot be skipped
+	since    commons.Day   // first day that the scheduled session covers
 	last     time.Time     // when the last session ended, either direction
-	full     time.Time     // when the last one about everything did, leaving nothing out
-	wants    []Pattern     // what it said it wants; nil is unknown
+	full     time.Time     // when the last complete comparison of all records ended
+	wants    []Pattern     // the peer's patterns; nil if unknown
 	behind   time.Time     // since when it may lack records; zero if it lacks none
-	lacks    commons.Day   // the day of the oldest of these
+	lacks    commons.Day   // creation day of the oldest record that it may lack
 }
 
-// state returns what is remembered of a peer. The caller holds e.mu.
+// state returns a peer's state, creating it if necessary. The caller holds
+// e.mu.
 func (e *Exchange) state(id peer.ID) *peerState {
 	s := e.peers[id]
 	if s == nil {
@@ -73,7 +74,7 @@ func (e *Exchange) state(id peer.ID) *peerState {
 	return s
 }
 
-// handleStream answers a session. libp2p calls it in a goroutine of its own.
+// handleStream serves an inbound session. libp2p calls it in a new goroutine.
 func (e *Exchange) handleStream(s network.Stream) {
 	id := s.Conn().RemotePeer()
 	e.mu.Lock()
@@ -122,7 +123,7 @@ func (e *Exchange) handleStream(s network.Stream) {
 	}
 }
 
-// refuseStream says no, politely and briefly.
+// refuseStream sends a refusal frame and closes the stream.
 func (e *Exchange) refuseStream(s network.Stream, reason Reason) {
 	defer s.Reset() //nolint:errcheck // there is nobody left to tell
 	if s.SetDeadline(time.Now().Add(refuseTimeout)) != nil {
@@ -132,7 +133,8 @@ func (e *Exchange) refuseStream(s network.Stream, reason Reason) {
 	if _, err := protodelim.MarshalTo(&tapped{Stream: s, e: e}, frame); err != nil || s.CloseWrite() != nil {
 		return
 	}
-	// Wait until the peer has read it and closes, or a reset would overtake it.
+	// Wait until the peer closes its side; otherwise the reset could arrive
+	// before the refusal.
 	var scrap [1 << 10]byte
 	for range maxControlFrame / len(scrap) {
 		if _, err := s.Read(scrap[:]); err != nil {
@@ -141,7 +143,8 @@ func (e *Exchange) refuseStream(s network.Stream, reason Reason) {
 	}
 }
 
-// run drives one session over an open stream, in either role. Since is for the leader.
+// run drives one session over an open stream, in either role. Only the
+// initiator uses since.
 func (e *Exchange) run(ctx context.Context, s network.Stream, since commons.Day, role func(context.Context, Stream, Replica) (Result, error)) (Result, error) {
 	id := s.Conn().RemotePeer()
 	stop := context.AfterFunc(ctx, func() { _ = s.Reset() })
@@ -165,7 +168,7 @@ func (e *Exchange) run(ctx context.Context, s network.Stream, since commons.Day,
 	return res, err
 }
 
-// account notes how a session ended.
+// account records the outcome of a session.
 func (e *Exchange) account(id peer.ID, res Result, err error) {
 	switch {
 	case errors.Is(err, ErrProtocol):
@@ -195,9 +198,10 @@ func (e *Exchange) account(id peer.ID, res Result, err error) {
 	}
 }
 
-// syncWith catches up with one peer on what was created since a day: sessions in a row
-// until nothing is left out. Where another session was fetching some of the records, it
-// tries again, or in the background queues a later session, which other news can share.
+// syncWith reconciles the records created since a day with one peer, repeating
+// sessions until nothing is left over. If another session was fetching some of
+// the records, it retries. In the background it queues a later session instead,
+// which can be merged with others.
 func (e *Exchange) syncWith(ctx context.Context, id peer.ID, since commons.Day, background bool) error {
 	e.mu.Lock()
 	st := e.state(id)
@@ -226,7 +230,7 @@ func (e *Exchange) syncWith(ctx context.Context, id peer.ID, since commons.Day, 
 	return nil
 }
 
-// session leads one session with a connected peer.
+// session initiates one session with a connected peer.
 func (e *Exchange) session(ctx context.Context, id peer.ID, since commons.Day) (Result, error) {
 	if err := acquire(ctx, e.outbound); err != nil {
 		return Result{}, err
@@ -248,17 +252,19 @@ func (e *Exchange) session(ctx context.Context, id peer.ID, since commons.Day) (
 	return res, nil
 }
 
-// notSpoken says whether a peer does not know the protocol at all.
+// notSpoken reports whether an error means that the peer does not support the
+// protocol.
 func notSpoken(err error) bool {
 	var unsupported multistream.ErrNotSupported[protocol.ID]
 	return errors.As(err, &unsupported)
 }
 
-// tapped counts a stream's bytes and shows what is written to the tap.
+// tapped counts a stream's bytes and copies its writes to [Options.Tap].
 type tapped struct {
 	network.Stream
 	e *Exchange
-	// wrote is set between a write and the next read, which ends a round.
+	// wrote is set by a write and cleared by the next read, which completes a
+	// round trip.
 	wrote atomic.Bool
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Snapshot is what a node offers at one moment.
+// Snapshot holds the ids of the records that a node offers at one moment.
 type Snapshot struct {
 	topics map[model.Topic]*idSet
 }
@@ -21,7 +21,7 @@ type idSet struct {
 	fingerprint [sha256.Size]byte
 }
 
-// NewSnapshot arranges entries by topic. Equal ids of one topic count once.
+// NewSnapshot groups entries by topic and removes duplicate ids.
 func NewSnapshot(entries []commons.Entry) *Snapshot {
 	s := &Snapshot{topics: make(map[model.Topic]*idSet)}
 	for _, e := range entries {
@@ -48,8 +48,8 @@ func (s *Snapshot) ids(t model.Topic) []commons.ID {
 	return nil
 }
 
-// fingerprint is SHA-256 over sorted ids. Sums that can be kept up to date would
-// be cheaper, but an author that tries many records can make such sums collide.
+// fingerprint is the SHA-256 of sorted ids. An incrementally updated sum would
+// be cheaper, but an author could find collisions by trying many records.
 func fingerprint(sorted []commons.ID) [sha256.Size]byte {
 	h := sha256.New()
 	for i := range sorted {
@@ -60,7 +60,7 @@ func fingerprint(sorted []commons.ID) [sha256.Size]byte {
 
 func compareIDs(a, b commons.ID) int { return bytes.Compare(a[:], b[:]) }
 
-// within returns the part of sorted ids from low to high, both inside.
+// within returns the sorted ids from low to high, inclusive.
 func within(sorted []commons.ID, low, high commons.ID) []commons.ID {
 	from, _ := slices.BinarySearchFunc(sorted, low, compareIDs)
 	to, found := slices.BinarySearchFunc(sorted, high, compareIDs)
@@ -87,7 +87,7 @@ func without(a, b []commons.ID) []commons.ID {
 	return out
 }
 
-// packIDs puts ids one after the other.
+// packIDs concatenates ids.
 func packIDs(ids []commons.ID) []byte {
 	out := make([]byte, 0, len(ids)*len(commons.ID{}))
 	for i := range ids {

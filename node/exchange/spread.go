@@ -12,9 +12,10 @@ import (
 // spreadWait is how long a slow peer can delay the others in spreadLoop.
 const spreadWait = 3 * time.Second
 
-// spread passes on records that gossip does not carry: large batches, and what arrived by
-// reconciliation. It queues a session, about the days since oldest, with every other peer
-// that wants one of the topics. A peer that is up to date costs one small message.
+// spread forwards the records that gossip does not carry: large batches, and
+// records received by reconciliation. It queues a session, covering the days
+// since oldest, with every other peer that wants one of the topics. A peer that
+// is up to date costs one small message.
 func (e *Exchange) spread(from peer.ID, topics map[model.Topic]struct{}, oldest commons.Day) {
 	if len(topics) == 0 {
 		return
@@ -29,7 +30,8 @@ func (e *Exchange) spread(from peer.ID, topics map[model.Topic]struct{}, oldest 
 	}
 }
 
-// scheduleSoon queues a session with a peer about the records created since a day.
+// scheduleSoon queues a session with a peer for the records created since a
+// day.
 func (e *Exchange) scheduleSoon(id peer.ID, since commons.Day) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -53,8 +55,8 @@ func (st *peerState) wantsAny(topics map[model.Topic]struct{}) bool {
 	return false
 }
 
-// spreadLoop leads the queued sessions one after another. In parallel, each would be
-// offered the records that another is already fetching.
+// spreadLoop runs the queued sessions one after another. In parallel, each
+// would be offered the records that another is already fetching.
 func (e *Exchange) spreadLoop() {
 	var again <-chan time.Time
 	for {
@@ -112,9 +114,9 @@ func (e *Exchange) spreadTo(id peer.ID, since commons.Day) {
 	}
 }
 
-// awaitFetches delays a session while others are fetching in bulk, since it would be offered
-// the same records. It waits for peers at most patience, and for this node's own validation
-// at most half of the time that a peer allows for a frame.
+// awaitFetches delays a session while others are fetching in bulk, since it
+// would be offered the same records. It waits up to patience for peers to
+// deliver, and up to half the frame timeout for local validation.
 func (e *Exchange) awaitFetches(patience time.Duration) {
 	for begin := time.Now(); time.Since(begin) < e.opts.FrameTimeout/2; {
 		claimed, validating := e.fetches.pending()

@@ -8,22 +8,23 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// maxSkew is how far ahead a record may be before it is the sender's fault: a
-// clock in the wrong time zone is, by ignoring it, not punished.
+// maxSkew is how far in the future a record may be dated before its sender is
+// penalised. Smaller offsets, as from a wrong time zone, only cause the record
+// to be ignored.
 const maxSkew = 24 * time.Hour
 
-// Source says which way a record came.
+// Source is the path by which a record arrived.
 type Source int
 
 const (
-	// Gossip is subject to its author's rate.
+	// Gossip records are subject to their author's rate limit.
 	Gossip Source = iota
-	// Sync was asked for, and so has a bound already.
+	// Sync records were requested, so the session's limits already apply.
 	Sync
 )
 
-// Validator decides whether a record that came from outside is taken. The same one
-// serves gossip and reconciliation. It is safe for concurrent use.
+// Validator decides whether a received record is accepted. Gossip and
+// reconciliation share one. It is safe for concurrent use.
 type Validator struct {
 	store Store
 	self  func() commons.Writer
@@ -32,9 +33,9 @@ type Validator struct {
 	now   func() time.Time
 }
 
-// NewValidator returns a validator for records that go into the store of a node. The
-// quotas about all authors are not for the node's own records, nor is admit, which says
-// whose records a circle takes; nil takes everybody's.
+// NewValidator returns a validator for a node's store. admit decides which
+// authors a circle accepts; nil accepts all. The node's own records are exempt
+// from admit and from the quotas on the commons as a whole.
 func NewValidator(store Store, self func() commons.Writer, admit func(*commons.Record) error, quotas Quotas, now func() time.Time) (*Validator, error) {
 	quotas, err := quotas.withDefaults()
 	if err != nil {
@@ -49,8 +50,8 @@ func NewValidator(store Store, self func() commons.Writer, admit func(*commons.R
 	return &Validator{store: store, self: self, admit: admit, usage: newUsage(quotas, store, self), now: now}, nil
 }
 
-// Check returns the record in an envelope that came under a topic, or why it is
-// refused. It keeps the envelope. Cheap checks come first.
+// Check opens an envelope that was received in a topic, and returns its record
+// or the refusal. It retains the envelope. Cheap checks come first.
 func (v *Validator) Check(topic model.Topic, envelope []byte, from Source) (*commons.Record, *RefusalError) {
 	r, refusal := v.open(envelope)
 	if refusal == nil {
@@ -62,7 +63,7 @@ func (v *Validator) Check(topic model.Topic, envelope []byte, from Source) (*com
 	return r, nil
 }
 
-// open checks what can be checked without knowing where the record belongs.
+// open runs the checks that need only the envelope.
 func (v *Validator) open(envelope []byte) (*commons.Record, *RefusalError) {
 	r, err := commons.Open(envelope)
 	switch {
@@ -80,7 +81,7 @@ func (v *Validator) open(envelope []byte) (*commons.Record, *RefusalError) {
 	return r, nil
 }
 
-// judge decides on a record whose author is proved.
+// judge validates a record whose signature has been verified.
 func (v *Validator) judge(r *commons.Record, topic model.Topic, from Source) *RefusalError {
 	if r.Topic != topic {
 		return reject(WrongTopic, nil)
@@ -117,8 +118,9 @@ func (v *Validator) judge(r *commons.Record, topic model.Topic, from Source) *Re
 	return v.usage.check(r, from == Gossip, now)
 }
 
-// prepare counts what is held before the first record comes, which would wait for it.
+// prepare counts the stored records in advance, so that the first received
+// record need not wait for that.
 func (v *Validator) prepare() { v.usage.prepare(v.now()) }
 
-// Stored tells the validator that a record that it let pass is now held.
+// Stored charges a validated record to the quotas once it is stored.
 func (v *Validator) Stored(r *commons.Record) { v.usage.stored(r) }
