@@ -20,48 +20,51 @@ import (
 )
 
 const (
-	// AuditRecipients is how many peers are noted of one record: who got it first. From
-	// then on it may be with anybody.
+	// AuditRecipients is the number of first recipients that are logged per
+	// record. After that, any node may have it.
 	AuditRecipients = 8
-	// auditFile is the newest file of the log; audit.1.jsonl is the one before, up to
-	// auditFiles in all. An entry has some 300 bytes, so that 4 x 8 MiB hold about
-	// 100,000.
+	// auditFile is the newest file of the log, audit.1.jsonl the previous one,
+	// and so on, up to auditFiles files. An entry takes about 300 bytes, so 4 x 8
+	// MiB hold about 100,000.
 	auditFile      = "audit.jsonl"
 	auditFiles     = 4
 	auditFileBytes = 8 << 20
-	// auditSync is how often the log is forced to disk while it is written to. What a
-	// power cut takes is of the last moments; a killed process loses nothing.
+	// auditSync is how often the log is synced to disk while it is being written.
+	// A power failure loses only the last moments, and a killed process loses
+	// nothing.
 	auditSync = time.Second
 	// viaExport marks the entries of [AuditLog.Exporting]. Their recipient is exportRecipient, since
 	// earlier releases cannot read an entry without one.
 	viaExport, exportRecipient = "export", "file"
-	// maxAuditLine bounds a line that is read: 8 peers and a long topic have 1 KB.
+	// maxAuditLine limits the length of a line when reading. An entry with 8
+	// peers and a long topic takes 1 KB.
 	maxAuditLine = 64 << 10
 )
 
-// AuditEntry says that an own record was sent to peers that had not been sent it before.
+// AuditEntry records that one of this node's records was sent to new
+// recipients.
 type AuditEntry struct {
 	Time time.Time `json:"time"`
-	// ID is the record's, in hex.
+	// ID is the record's id in hexadecimal.
 	ID       string `json:"id"`
 	Topic    string `json:"topic"`
 	Kind     string `json:"kind"`
 	Key      string `json:"key"`
 	Revision uint64 `json:"revision"`
-	// Bytes of the signed envelope.
+	// Bytes is the size of the signed envelope.
 	Bytes int `json:"bytes"`
 	// Via is "gossip", "sync" or "export".
 	Via   string   `json:"via"`
 	Peers []string `json:"peers"`
 }
 
-// AuditLog notes what leaves, in files of mode 0600 that only grow until the oldest is
-// dropped. It holds no private name: records do not either. It is safe for concurrent
-// use.
+// AuditLog logs the records that this node sends. Its files have mode 0600 and
+// are append-only; the oldest is deleted on rotation. Like the records, it
+// contains no private names. It is safe for concurrent use.
 type AuditLog struct {
 	dir string
 	now func() time.Time
-	// most bytes of one file.
+	// most is the maximum size of one file, in bytes.
 	most int64
 
 	mu     sync.Mutex
@@ -74,8 +77,8 @@ type AuditLog struct {
 	exported map[string]bool
 }
 
-// OpenAuditLog opens the log in a folder, or begins it. It drops a last line that a
-// power cut tore.
+// OpenAuditLog opens or creates the log in a folder. It drops an incomplete
+// last line, as left by a power failure.
 func OpenAuditLog(dir string, now func() time.Time) (*AuditLog, error) {
 	a := &AuditLog{dir: dir, now: now, most: auditFileBytes, sent: make(map[string][]string), exported: make(map[string]bool)}
 	_, _, err := a.read(func(e AuditEntry) {
@@ -94,8 +97,8 @@ func OpenAuditLog(dir string, now func() time.Time) (*AuditLog, error) {
 	return a, nil
 }
 
-// open opens the newest file behind its last whole line. The caller holds the lock, or
-// nobody else has the log yet.
+// open opens the newest file and truncates it after its last complete line. The
+// caller holds the lock or has exclusive access.
 func (a *AuditLog) open() error {
 	f, err := os.OpenFile(a.path(0), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -115,7 +118,7 @@ func (a *AuditLog) open() error {
 	return nil
 }
 
-// lastLine returns where the last whole line of a file ends.
+// lastLine returns the offset at which a file's last complete line ends.
 func lastLine(f *os.File) (int64, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -129,10 +132,10 @@ func lastLine(f *os.File) (int64, error) {
 	if i := bytes.LastIndexByte(tail, '\n'); i >= 0 {
 		return from + int64(i) + 1, nil
 	}
-	return from, nil // nothing, or no line of ours
+	return from, nil // the file is empty, or its tail is not an audit entry
 }
 
-// path of the file that is n files old.
+// path returns the path of the file that has been rotated n times.
 func (a *AuditLog) path(n int) string {
 	if n == 0 {
 		return filepath.Join(a.dir, auditFile)
@@ -140,9 +143,9 @@ func (a *AuditLog) path(n int) string {
 	return filepath.Join(a.dir, fmt.Sprintf("audit.%d.jsonl", n))
 }
 
-// Leaving notes that a record is about to be sent to peers, by gossip or in a sync. It
-// notes only the first [AuditRecipients] of a record. What cannot be noted must not be
-// sent.
+// Leaving logs that a record is about to be sent to peers, by gossip or in a
+// sync. Only the first [AuditRecipients] of a record are logged. If it returns
+// an error, the record must not be sent.
 func (a *AuditLog) Leaving(r *commons.Record, via string, peers []peer.ID) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -167,8 +170,9 @@ func (a *AuditLog) Leaving(r *commons.Record, via string, peers []peer.ID) error
 	return nil
 }
 
-// Exporting notes that records are about to be written to a file. It notes only the first export
-// of each, so that a daily export does not displace the rest of the log.
+// Exporting logs that records are about to be written to a file. Only the first
+// export of each is logged, so that a daily export does not displace the rest
+// of the log.
 func (a *AuditLog) Exporting(records []*commons.Record) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -220,7 +224,7 @@ func (a *AuditLog) append(e AuditEntry) error {
 		}
 	}
 	if n, err := a.f.Write(line); err != nil {
-		// Half a line would spoil the next one.
+		// Remove a partial line, which would corrupt the next one.
 		if n > 0 {
 			err = errors.Join(err, a.f.Truncate(a.size))
 			_, serr := a.f.Seek(a.size, io.SeekStart)
@@ -236,7 +240,7 @@ func (a *AuditLog) append(e AuditEntry) error {
 	return nil
 }
 
-// rotate begins a new file. The caller holds the lock.
+// rotate starts a new file. The caller holds the lock.
 func (a *AuditLog) rotate() error {
 	if err := errors.Join(a.f.Sync(), a.f.Close()); err != nil {
 		return err
@@ -250,8 +254,9 @@ func (a *AuditLog) rotate() error {
 	return a.open()
 }
 
-// Entries returns what left since a time, oldest first, when the log begins (zero where
-// it is empty), and how many lines are none of its own.
+// Entries returns the entries since a time, oldest first. It also returns the
+// time of the log's first entry (zero if there is none) and the number of
+// unreadable lines.
 func (a *AuditLog) Entries(since time.Time) (entries []AuditEntry, begins time.Time, unreadable int, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -307,7 +312,7 @@ func parseAudit(line []byte) (e AuditEntry, ok bool) {
 	return e, err == nil && e.ID != "" && !e.Time.IsZero() && e.Bytes >= 0 && len(e.Peers) > 0
 }
 
-// Close ends the log. What leaves after it cannot be noted.
+// Close closes the log. Logging fails afterwards.
 func (a *AuditLog) Close() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -319,7 +324,7 @@ func (a *AuditLog) Close() error {
 	return err
 }
 
-// Wire is the entry as the API has it.
+// Wire returns the entry as an API message.
 func (e AuditEntry) Wire() *karasuv1.AuditEntry {
 	return &karasuv1.AuditEntry{
 		UnixMillis: e.Time.UnixMilli(), Id: e.ID, Topic: e.Topic, Kind: karasuv1.RecordKind(karasuv1.RecordKind_value[e.Kind]),

@@ -17,7 +17,7 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// sent is a record as far as the log looks at it.
+// sent returns a record with only the fields that the log uses.
 func sent(n byte) *commons.Record {
 	return &commons.Record{
 		ID: commons.ID{n}, Topic: model.Topic{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "sort"},
@@ -38,7 +38,7 @@ func somePeers(t *testing.T, n int) []peer.ID {
 	return out
 }
 
-// clock ticks by a minute with every look.
+// clock advances by a minute on every reading.
 type clock struct{ at time.Time }
 
 func (c *clock) now() time.Time {
@@ -72,8 +72,8 @@ func entries(t *testing.T, a *AuditLog, since time.Time) []AuditEntry {
 	return out
 }
 
-// TestAuditNotesFirstRecipients: each of them once, at most eight of a record, also
-// across restarts.
+// TestAuditNotesFirstRecipients: each of a record's first eight recipients is
+// logged once, even across restarts.
 func TestAuditNotesFirstRecipients(t *testing.T) {
 	dir, c, peers := t.TempDir(), &clock{time.Unix(1_700_000_000, 0)}, somePeers(t, 12)
 	a := openAudit(t, dir, c)
@@ -139,8 +139,8 @@ func TestAuditRotates(t *testing.T) {
 	}
 }
 
-// TestAuditAfterAPowerCut: a torn line is dropped, and what follows is whole. What others
-// wrote into the log is counted and keeps nobody from reading the rest.
+// TestAuditAfterAPowerCut: a partial line is dropped and later lines are
+// intact. Foreign lines are counted and do not prevent reading the rest.
 func TestAuditAfterAPowerCut(t *testing.T) {
 	dir, c, peers := t.TempDir(), &clock{time.Unix(1_700_000_000, 0)}, somePeers(t, 1)
 	a := openAudit(t, dir, c)

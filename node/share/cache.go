@@ -66,7 +66,8 @@ func (s *StoredSummary) Matches(runs int, lookup MachineLookup) bool {
 	return s.Runs == runs && s.Machines.unchanged(s.Summary.Topic.Infrastructure, lookup)
 }
 
-// storedDrafts are the drafts of a workload, with all that they depend on besides its runs.
+// storedDrafts are the cached drafts of a workload, with the inputs that they
+// depend on other than its runs.
 type storedDrafts struct {
 	Settings string
 	Machines machineSet

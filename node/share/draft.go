@@ -14,14 +14,14 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Draft is a record that the policy lets out, before it is signed.
+// Draft is an unsigned record that the policy allows to be published.
 type Draft struct {
 	Topic model.Topic
 	Kind  karasuv1.RecordKind
 	Key   string
-	// Body is the deterministic encoding of what is set below.
+	// Body is the deterministic encoding of the message below.
 	Body []byte
-	// Exactly one is set.
+	// Exactly one of these is set.
 	Summary    *karasuv1.RunSummary
 	Model      *karasuv1.SupportModel
 	Runtime    *karasuv1.RuntimeModel
@@ -30,27 +30,28 @@ type Draft struct {
 
 	// of is the workload; nil for a record about a whole topic.
 	of *model.Workload
-	// basis counts the runs or jobs behind the draft, and configurations those that the
-	// workload has a runtime for.
+	// basis counts the runs or jobs that the draft is based on, and
+	// configurations counts the workload's configurations with a runtime.
 	basis, configurations int
 	// expires, if set, caps the record's lifetime so that it frees its place in the quota.
 	expires time.Time
 }
 
-// Withheld is a workload of which nothing leaves, or less than the policy allows. One
-// without a job stands for all of its topic.
+// Withheld is a workload that is not published, or only in part. A workload
+// without a job stands for its whole topic.
 type Withheld struct {
 	Workload model.Workload
 	Reason   string
-	// Err is why it could not be made ready; nil where the policy keeps it.
+	// Err is why preparing the workload failed. It is nil if the policy withholds
+	// the workload.
 	Err error
 }
 
 const reasonOff = "sharing is off for its topic"
 
-// Prepare applies the policy to all runs of the organisation. Both results are in
-// the order of the workloads. It depends on nothing but its arguments. Each workload
-// stands for itself: one that cannot leave keeps no other from leaving.
+// Prepare applies the policy to all runs of the organisation. It is a pure
+// function, and both results are in workload order. A workload that cannot be
+// published does not block the others.
 func Prepare(runs []model.Run, policy Policy, p Pseudonymizer, lookup MachineLookup) ([]Draft, []Withheld) {
 	return prepareWith(runs, policy, p, func(g Group) (model.Summary, bool) { return Summarize(g, p, lookup) })
 }
@@ -83,12 +84,13 @@ func prepareWith(runs []model.Run, policy Policy, p Pseudonymizer, summarize fun
 	return drafts, withheld
 }
 
-// unfit withholds a workload for an error.
+// unfit withholds a workload because of an error.
 func unfit(w model.Workload, err error) Withheld {
 	return Withheld{Workload: w, Reason: err.Error(), Err: err}
 }
 
-// draft returns what can leave of a workload. An error says what cannot.
+// draft returns the publishable records of a workload, and an error for those
+// that could not be built.
 func draft(s model.Summary, mode Mode, policy Policy, p Pseudonymizer) ([]Draft, error) {
 	addNoise(&s, p, policy.NoiseScale())
 	if policy.Epsilon > 0 {
@@ -96,7 +98,8 @@ func draft(s model.Summary, mode Mode, policy Policy, p Pseudonymizer) ([]Draft,
 	}
 	fit(&s)
 	quantiseSummary(&s)
-	// A level that no node would accept stays here; the shape is as good as ever.
+	// Omit a mean log runtime that peers would reject. The relative runtimes
+	// remain valid.
 	if !policy.Absolute || !(math.Abs(s.Level) <= model.MaxLevel) {
 		s.Absolute, s.Level = false, 0
 	}

@@ -101,10 +101,10 @@ func TestNoise(t *testing.T) {
 	}
 }
 
-// TestNoiseIsDrawnForWhatItIsFor: with one draw for two values or two scales, what leaves
-// would tell the runtimes exactly.
+// TestNoiseIsDrawnForWhatItIsFor: reusing one draw for two values or two scales
+// would reveal the exact runtimes.
 func TestNoiseIsDrawnForWhatItIsFor(t *testing.T) {
-	// leaves is the log runtime of 8xm4.xlarge as it leaves.
+	// leaves returns the published log runtime of 8xm4.xlarge.
 	leaves := func(runs []model.Run, epsilon float64) float64 {
 		policy := share.DefaultPolicy()
 		policy.Epsilon, policy.Absolute = epsilon, true
@@ -175,7 +175,8 @@ func TestPolicyValidate(t *testing.T) {
 	}
 }
 
-// TestExactSizesAreAChoice: without it only the power of two of an input size leaves.
+// TestExactSizesAreAChoice: without ExactSizes, an input size is published only
+// as a power of two.
 func TestExactSizesAreAChoice(t *testing.T) {
 	const bytes = 20_123_456_789
 	var runs []model.Run

@@ -13,18 +13,19 @@ import (
 )
 
 const (
-	// maxBody is what an envelope leaves for the body: topic, key and organisation
-	// have at most 160 + 128 + 64 bytes, public key, type and signature some 130,
-	// numbers and lengths some 60.
+	// maxBody is the space in an envelope that remains for the body. Topic, key
+	// and organisation take at most 160 + 128 + 64 bytes; public key, type and
+	// signature about 130; numbers and lengths about 60.
 	maxBody = commons.MaxEnvelope - 1<<10
-	// configurationsField is the number of RunSummary.configurations.
+	// configurationsField is the field number of RunSummary.configurations.
 	configurationsField = protowire.Number(3)
-	// summaryRest bounds the bytes of a summary beside its configurations.
+	// summaryRest is the maximum size in bytes of a summary without its
+	// configurations.
 	summaryRest = 128
 )
 
-// fit makes a summary small enough for a record: without metrics, and where that
-// does not do with the configurations that have most runs.
+// fit shrinks a summary to the record size limit. It drops the metrics first
+// and, if that is not enough, the configurations with the fewest runs.
 func fit(s *model.Summary) {
 	if proto.Size(commons.EncodeSummary(*s)) <= maxBody {
 		return
@@ -55,9 +56,9 @@ func dropMetrics(s *model.Summary) {
 	}
 }
 
-// keepMost keeps the points with most runs, by name among equals, for as long as
-// fits says so, and leaves them in the order of their names. Each call has the number
-// of points before it.
+// keepMost orders the points by descending run count, then by name, and keeps
+// them until fits returns false. i is the number of points kept so far. The
+// result is sorted by name.
 func keepMost(s *model.Summary, fits func(i int, p model.Point) bool) {
 	runs := func(p model.Point) int { return p.OK + p.Timeout + p.Failed }
 	points := slices.Clone(s.Points)

@@ -9,26 +9,30 @@ import (
 	"github.com/karasu-project/karasu/model/runtime"
 )
 
-// NoiseScale is the scale of the Laplace noise on every shared log runtime: ln 2 over
-// epsilon; 0 is none.
+// NoiseScale is the scale of the Laplace noise on every shared log runtime. It
+// is ln 2 divided by epsilon, or 0 without noise.
 //
-// What is shared of a configuration is the median of its log runtimes. A run that took
-// up to twice or half as long moves that median by at most ln 2, which is its
-// sensitivity, and no other median. So what leaves is at most e^epsilon times as likely
-// for one runtime as for the other: metric differential privacy (Chatzikokolakis et al.
-// 2013), where a factor of f between runtimes counts as log2 f of these steps. Centring,
-// the level and the support model are made of the noisy medians and cost nothing more.
+// The shared value of a configuration is the median of its log runtimes.
+// Doubling or halving one run's runtime moves that median by at most ln 2, its
+// sensitivity, and moves no other median. A published value is therefore at
+// most e^epsilon times as likely under one runtime as under the other. This is
+// metric differential privacy (Chatzikokolakis et al. 2013), in which a factor
+// of f between runtimes is a distance of log2 f. Centring, the mean log runtime
+// and the support model are computed from the noisy medians and use no further
+// privacy budget.
 //
-// It is a promise about one value in one revision, and no more than that:
+// The guarantee covers only one value in one revision:
 //
-//   - A median that changed is drawn anew, so k revisions spend k epsilon. One that did
-//     not keeps its draw: publishing it again tells nothing.
-//   - A runtime model has draws of its own, and spends epsilon once more.
-//   - A workload's runs together are spread over its configurations; that all of them
-//     took longer is hidden by the shape, which has no level, and not by the noise.
-//   - Which configurations ran, how often and with what outcome, input sizes, arguments
-//     and days carry no noise. That a run exists is therefore not hidden. Utilisation
-//     does not leave at all while epsilon is above 0.
+//   - A median that changes gets new noise, so k revisions spend k times
+//     epsilon. An unchanged median keeps its noise, so publishing it again
+//     reveals nothing.
+//   - A runtime model has its own noise and spends epsilon again.
+//   - The noise does not hide that all runs of a workload, across its
+//     configurations, took longer. That is hidden by publishing only relative
+//     runtimes.
+//   - There is no noise on the configurations that ran, run counts, outcomes,
+//     input sizes, arguments or days, so the existence of a run is not hidden.
+//     Utilisation is not published while epsilon is above 0.
 func (p Policy) NoiseScale() float64 {
 	if p.Epsilon == 0 {
 		return 0
@@ -36,18 +40,20 @@ func (p Policy) NoiseScale() float64 {
 	return math.Ln2 / p.Epsilon
 }
 
-// laplace returns a draw of the unit Laplace distribution that is always the same
-// for the same labels, so that republishing does not average the noise away.
+// laplace returns a draw from the unit Laplace distribution. The same labels
+// always give the same draw, so that republishing does not average the noise
+// away.
 func (p Pseudonymizer) laplace(labels ...string) float64 {
 	bits := binary.BigEndian.Uint64(p.mac(append([]string{"noise"}, labels...)...)[:8]) >> 11
 	u := (float64(bits)+0.5)/(1<<53) - 0.5 // uniform in (-1/2, 1/2)
 	return -math.Copysign(math.Log1p(-2*math.Abs(u)), u)
 }
 
-// noise returns the noise for a log runtime. Its draw depends on all that it is for: the
-// scale, or two policies would tell the value by the ratio of their noise; and the value
-// itself, or two values would tell their difference exactly. Values count as equal to
-// six digits, so that the last digit of a sum draws no new noise.
+// noise returns the noise for a log runtime. The draw depends on the scale,
+// because otherwise two policies would reveal the value through the ratio of
+// their noise. It also depends on the value, because otherwise two publications
+// would reveal their exact difference. The value is rounded to six decimals, so
+// that floating-point error does not cause a new draw.
 func (p Pseudonymizer) noise(scale, logRuntime float64, labels ...string) float64 {
 	return scale * p.laplace(append(labels, fmt.Sprintf("%.9g %.6f", scale, logRuntime))...)
 }
@@ -67,9 +73,9 @@ func addNoise(s *model.Summary, p Pseudonymizer, scale float64) {
 	center(s)
 }
 
-// blur replaces the runs of each context and scale-out by their median with the
-// policy's noise on its logarithm, as many as there were. The same runs always get
-// the same noise. Without noise nothing changes.
+// blur replaces each run by the median of its context and scale-out, with the
+// policy's noise added in log space. The same runs always get the same noise.
+// With a scale of 0 it does nothing.
 func blur(history []predict.History, topic model.Topic, p Pseudonymizer, scale float64) {
 	if scale == 0 {
 		return

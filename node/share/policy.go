@@ -1,8 +1,8 @@
-// Package share decides what may leave an organisation and in which form.
+// Package share decides what an organisation publishes, and in which form.
 //
 // It turns private runs into aggregated summaries and small models under a
-// [Policy], signs them and hands them to the commons. It is the only package that
-// sees both private runs and shared records.
+// [Policy], signs them and passes them to the commons. It is the only package
+// that handles both private runs and shared records.
 package share
 
 import (
@@ -16,7 +16,7 @@ import (
 // ErrPolicy is wrapped by every error about an unusable policy.
 var ErrPolicy = errors.New("share policy")
 
-// Mode says which kinds of record leave.
+// Mode selects the kinds of record that are published.
 type Mode string
 
 // The modes.
@@ -35,46 +35,51 @@ func (m Mode) models() bool    { return m == Models || m == Both }
 
 // Defaults of a policy.
 const (
-	// DefaultMinimumRuns is how many runs with a runtime a workload needs before
-	// anything of it leaves. A shape has no meaning below three.
+	// DefaultMinimumRuns is the number of runs with a runtime that a workload
+	// needs before it is published. Relative runtimes are meaningless with fewer
+	// than three.
 	DefaultMinimumRuns = 3
 	// DefaultValidFor is how long a shared record lives without renewal.
 	DefaultValidFor = 180 * 24 * time.Hour
 	// DefaultBatchInterval matches the resolution of a record's date, so that the time at
 	// which a revision arrives reveals no more than its contents.
 	DefaultBatchInterval = 24 * time.Hour
-	// maxValidFor keeps below the 400 days that every node accepts.
+	// maxValidFor stays below the maximum of 400 days that nodes accept.
 	maxValidFor = 365 * 24 * time.Hour
 )
 
-// Policy says what leaves. The zero value shares nothing.
+// Policy decides what is published. The zero value shares nothing.
 type Policy struct {
 	Mode Mode
-	// MinimumRuns of a workload before anything of it leaves; at least 3.
+	// MinimumRuns is the number of runs that a workload needs before it is
+	// published, at least 3.
 	MinimumRuns int
-	// Absolute adds the level to summaries, so that peers learn runtimes in seconds.
-	// Without it they learn only shapes.
+	// Absolute adds the mean log runtime to summaries, so that peers learn
+	// runtimes in seconds. Without it they learn only relative runtimes.
 	Absolute bool
 	// ExactSizes adds input sizes in bytes. Without it peers learn the power of two.
 	ExactSizes bool
-	// Runtimes shares a general runtime model of each topic whose mode shares models.
-	// It tells runtimes in seconds, whatever Absolute says.
+	// Runtimes publishes a general runtime model for each topic whose mode
+	// includes models. Such a model reveals runtimes in seconds, regardless of
+	// Absolute.
 	Runtimes bool
-	// Stages shares a general predictor of stages of each infrastructure and framework,
-	// from the topics whose mode shares models. It tells seconds and bytes.
+	// Stages publishes a general stage model for each infrastructure and
+	// framework, trained on the topics whose mode includes models. It reveals
+	// seconds and bytes.
 	Stages bool
-	// Throughput shares what finished training jobs teach, of topics whose mode shares
-	// models. It tells their sizes, speeds and memory.
+	// Throughput publishes summaries of finished training jobs, for the topics
+	// whose mode includes models. They reveal the jobs' sizes, speeds and memory
+	// use.
 	Throughput bool
-	// Epsilon, if above 0, adds Laplace noise to every log runtime; see [Policy.NoiseScale]
-	// for what it promises.
+	// Epsilon, if above 0, adds Laplace noise to every log runtime; see
+	// [Policy.NoiseScale] for the guarantee.
 	Epsilon float64
 	// ValidFor is the lifetime of a record.
 	ValidFor time.Duration
 	// BatchInterval is the time between batches of revisions, aligned to midnight UTC.
 	// With 0 every revision is published immediately. See [Publisher.Update].
 	BatchInterval time.Duration
-	// Overrides change the mode by topic; the first that matches counts.
+	// Overrides change the mode by topic. The first match takes effect.
 	Overrides []Override
 }
 
@@ -83,11 +88,13 @@ type Override struct {
 	// Match reports whether the override is for the topic.
 	Match func(model.Topic) bool
 	Mode  Mode
-	// Retraction keeps the override in a trial of another policy, too.
+	// Retraction marks an override that also applies when another policy is
+	// previewed.
 	Retraction bool
 }
 
-// DefaultPolicy shares shapes and models of every workload with enough runs.
+// DefaultPolicy shares the relative runtimes and the support model of every
+// workload with enough runs.
 func DefaultPolicy() Policy {
 	return Policy{Mode: Both, MinimumRuns: DefaultMinimumRuns, ValidFor: DefaultValidFor, BatchInterval: DefaultBatchInterval}
 }
@@ -131,11 +138,14 @@ func (p Policy) ModeFor(t model.Topic) Mode {
 	return p.Mode
 }
 
-// sharesRuntimes says whether a general runtime model of the topic may leave.
+// sharesRuntimes reports whether a general runtime model of the topic may be
+// published.
 func (p Policy) sharesRuntimes(t model.Topic) bool { return p.Runtimes && p.ModeFor(t).models() }
 
-// sharesStages says whether a stage model may learn from runs of the topic, or leave under it.
+// sharesStages reports whether a stage model may be trained on the topic's
+// runs, or published under the topic.
 func (p Policy) sharesStages(t model.Topic) bool { return p.Stages && p.ModeFor(t).models() }
 
-// sharesThroughput says whether what training jobs of the topic teach may leave.
+// sharesThroughput reports whether summaries of the topic's training jobs may
+// be published.
 func (p Policy) sharesThroughput(t model.Topic) bool { return p.Throughput && p.ModeFor(t).models() }

@@ -11,9 +11,9 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Preview is what leaves now, and what does not.
+// Preview lists the records that would be published now, and what is withheld.
 type Preview struct {
-	// Policy is what it is under.
+	// Policy is the policy that was applied.
 	Policy   Policy
 	Records  []PreviewedRecord
 	Withheld []Withheld
@@ -21,13 +21,13 @@ type Preview struct {
 	Orphaned []*commons.Record
 }
 
-// PreviewedRecord is a record as it is, or would be, signed.
+// PreviewedRecord is a signed record that is, or would be, published.
 type PreviewedRecord struct {
 	Draft  Draft
 	Record *commons.Record
 	// Wire is the record's decoded form.
 	Wire *karasuv1.Record
-	// Shared says that the commons holds exactly this body.
+	// Shared reports whether the commons already holds exactly this body.
 	Shared bool
 	// Replaces is the published record that this one will replace, if any.
 	Replaces *commons.Record
@@ -35,17 +35,17 @@ type PreviewedRecord struct {
 
 // Trial changes the policy of a preview. The zero value changes nothing.
 type Trial struct {
-	// Mode becomes that of every topic.
+	// Mode replaces the mode of every topic.
 	Mode Mode
-	// Runtimes shares runtime models, Stages stage models, Throughput what training jobs
-	// teach, too.
+	// Runtimes, Stages and Throughput enable the [Policy] fields of the same
+	// names.
 	Runtimes, Stages, Throughput bool
-	// Epsilon above 0 replaces that of the policy.
+	// Epsilon, if above 0, replaces the policy's epsilon.
 	Epsilon float64
 }
 
-// Preview shows exactly the records that leave for these runs, or those that would
-// leave under another policy. It stores nothing.
+// Preview returns exactly the records that would be published for these runs,
+// under the current policy as modified by trial. It stores nothing.
 func (p *Publisher) Preview(ctx context.Context, runs []model.Run, trial Trial) (*Preview, error) {
 	return p.PreviewSource(ctx, newRunSource(runs), trial)
 }
@@ -67,7 +67,8 @@ func (p *Publisher) PreviewSource(ctx context.Context, source Source, trial Tria
 	if err := policy.Validate(); err != nil {
 		return nil, err
 	}
-	// A copy: the preview of another policy or source must not affect the next update.
+	// Use a copy, so that previewing another policy or source does not affect the
+	// next update.
 	cache := p.summaries
 	in, err := p.load(ctx, source, policy, &cache)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Commons is what the publisher needs of the store of shared records.
+// Commons is the part of the shared store that the publisher uses.
 type Commons interface {
 	All(match func(model.Topic) bool) ([]*commons.Record, error)
 	NextRevision(by commons.Writer, topic model.Topic, key string) uint64
@@ -27,17 +27,18 @@ type Commons interface {
 	SetSource(source []byte) error
 }
 
-// Publisher signs what the policy lets out and keeps the commons in step with the
-// private runs. It is safe for concurrent use.
+// Publisher signs the records that the policy allows and keeps the commons up
+// to date with the private runs. It is safe for concurrent use.
 type Publisher struct {
 	Signer       *commons.Signer
 	Organisation string
 	Policy       Policy
 	Pseudonyms   Pseudonymizer
 	Lookup       MachineLookup
-	// Stages is what stage models are trained on; nil makes none.
+	// Stages supplies the training data for stage models. If it is nil, none are
+	// built.
 	Stages StageSource
-	// Training has the training jobs that teach others; nil has none.
+	// Training supplies the finished training jobs. It may be nil.
 	Training TrainingSource
 	Commons  Commons
 	// Held describes the stored records, including retractions, as [commons.DB.Held] does. If it
@@ -46,7 +47,7 @@ type Publisher struct {
 	// Publish stores own records in the commons and gossips them.
 	Publish func(ctx context.Context, records []*commons.Record) error
 	Now     func() time.Time
-	// Logger is told what cannot be shared; nil is silence.
+	// Logger reports workloads that cannot be shared. It may be nil.
 	Logger *slog.Logger
 	// Quota limits what is published; nil is no limit.
 	Quota *Quota
@@ -61,22 +62,24 @@ type Publisher struct {
 	// trainer and stages keep the models that were trained last.
 	trainer runtimeTrainer
 	stages  stageTrainer
-	// said has what was logged of each workload at the last refresh.
+	// said holds the reason that was logged for each workload at the last
+	// refresh.
 	said map[string]string
-	// saidLost is set once it was logged that the private database is another one.
+	// saidLost is set once a mismatch with the private database has been logged.
 	saidLost bool
 }
 
-// Refreshed counts the records that a refresh published; of a batch with an error none
-// counts.
+// Refreshed counts the records that a refresh published. A batch that fails is
+// not counted.
 type Refreshed struct {
-	// Shared are new or renewed records, Withdrawn the retractions of others.
+	// Shared counts new or renewed records, and Withdrawn counts retractions.
 	Shared, Withdrawn int
 }
 
-// lost says whether the current records are from another private database than the
-// one at hand: then that they have no runs does not mean that they were deleted, and
-// only the policy withdraws them. Once there are none left the one at hand takes over.
+// lost reports whether the published records came from a different private
+// database. In that case missing runs do not imply deletion, so only the policy
+// can retract the records. Once none are left, the current database becomes the
+// source.
 func (p *Publisher) lost(ctx context.Context, current map[slot]*commons.Record) (bool, error) {
 	here := p.Pseudonyms.Source()
 	source, err := p.Commons.Source()
@@ -96,8 +99,9 @@ func (p *Publisher) lost(ctx context.Context, current map[slot]*commons.Record) 
 	return true, nil
 }
 
-// retract withdraws the current records that are not wanted, in order, before and
-// apart from all else: nothing must keep a withdrawal from leaving.
+// retract publishes retractions of the current records that are not wanted, in
+// sorted order. They form a separate, earlier batch, so that no other failure
+// can block a retraction.
 func (p *Publisher) retract(ctx context.Context, current map[slot]*commons.Record, wanted map[slot]bool) (int, error) {
 	return p.retractAs(ctx, p.Signer, current, wanted)
 }
@@ -120,7 +124,7 @@ func (p *Publisher) retractAs(ctx context.Context, signer *commons.Signer, curre
 	return n, errors.Join(append(errs, err)...)
 }
 
-// publish returns how many records that was.
+// publish publishes records and returns their number.
 func (p *Publisher) publish(ctx context.Context, records []*commons.Record) (int, error) {
 	if len(records) == 0 {
 		return 0, nil
@@ -131,8 +135,8 @@ func (p *Publisher) publish(ctx context.Context, records []*commons.Record) (int
 	return len(records), nil
 }
 
-// report logs what cannot be shared, each time for another reason once. Names of jobs
-// are for the preview.
+// report logs each workload that cannot be shared, once per reason. It logs
+// pseudonyms; job names appear only in the preview.
 func (p *Publisher) report(ctx context.Context, withheld []Withheld) {
 	said := make(map[string]string)
 	for _, w := range withheld {
@@ -159,13 +163,14 @@ func (s slot) compare(o slot) int {
 	return cmp.Or(compareTopics(s.topic, o.topic), cmp.Compare(s.key, o.key))
 }
 
-// current returns the own records that count, by where they stand.
+// current returns this node's published records that are in effect, by slot.
 func (p *Publisher) current() (map[slot]*commons.Record, error) {
 	return p.currentOf(p.Signer.Writer())
 }
 
-// withdrawFormer retracts what this host shared as an organisation of its own, before it
-// signed for another: what counts twice would weigh twice.
+// withdrawFormer retracts what this host published under its own identity
+// before it was delegated to sign for an organisation. Otherwise peers would
+// weight the same runs twice.
 func (p *Publisher) withdrawFormer(ctx context.Context) (int, error) {
 	if p.Signer.Delegation() == nil {
 		return 0, nil

@@ -90,7 +90,8 @@ func odd(infrastructure, name string) (model.Resources, bool, bool) {
 	return machines(infrastructure, name)
 }
 
-// TestOneBadWorkload: it keeps neither others nor retractions from leaving.
+// TestOneBadWorkload: an invalid workload blocks neither other workloads nor
+// retractions.
 func TestOneBadWorkload(t *testing.T) {
 	p := newPublisher(t)
 	p.Lookup = odd
@@ -159,8 +160,9 @@ func TestRetractionsLeaveAlone(t *testing.T) {
 	}
 }
 
-// TestLargeWorkload: a workload with very many configurations leaves without metrics
-// and, where that does not do, with those that have most runs.
+// TestLargeWorkload: a workload with very many configurations is published
+// without metrics and, if still too large, with only the configurations that
+// have the most runs.
 func TestLargeWorkload(t *testing.T) {
 	used := &model.Percentiles{P10: 0.1, P50: 0.5, P90: 0.9}
 	for _, c := range []struct {
@@ -218,8 +220,8 @@ func TestLevelOutOfRangeStays(t *testing.T) {
 	}
 }
 
-// TestLostPrivateDatabase: what a database shared that is gone stays, as does what a
-// restored one shared, until the policy withdraws it.
+// TestLostPrivateDatabase: records from a lost or restored private database
+// stay published until the policy retracts them.
 func TestLostPrivateDatabase(t *testing.T) {
 	p := newPublisher(t)
 	p.refresh(t, threeRuns())
@@ -251,7 +253,8 @@ func TestLostPrivateDatabase(t *testing.T) {
 	}
 }
 
-// TestRestoredPrivateDatabase: what was shared meanwhile goes, the rest goes on.
+// TestRestoredPrivateDatabase: records published after the backup are
+// retracted, and the others continue.
 func TestRestoredPrivateDatabase(t *testing.T) {
 	p := newPublisher(t)
 	p.refresh(t, threeRuns())

@@ -38,7 +38,8 @@ func roundTo(v, step float64) float64 {
 
 func quantiseLog(v float64) float64 { return roundTo(v, LogStep) }
 
-// quantiseAmount rounds seconds or bytes on the log scale; zero and unknown values stay.
+// quantiseAmount rounds seconds or bytes on the log scale. Zero and unknown
+// values are unchanged.
 func quantiseAmount(v float64) float64 {
 	if !(v > 0) {
 		return v
@@ -67,7 +68,7 @@ func quantiseSummary(s *model.Summary) {
 		}
 		if p.Observed() {
 			p.LogRuntime = quantiseLog(s.Level + p.LogRuntime)
-			steps += math.Round(p.LogRuntime / LogStep) // whole numbers add up alike in any order
+			steps += math.Round(p.LogRuntime / LogStep) // a sum of integers does not depend on their order
 			observed++
 		}
 	}

@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	// reserveShare: the last eighth of the quota is closed to the least informative records.
-	// Retracting them later would not help, as a retraction holds its place for a year.
+	// reserveShare closes the last eighth of the quota to the least informative
+	// records. Retracting them later would not help, as a retraction occupies its
+	// slot for a year.
 	reserveShare = 8
-	// headroomShare: the last 1/64 stays free for announcements, membership lists and
-	// revisions that grow.
+	// headroomShare keeps the last 1/64 of the quota free for announcements,
+	// membership lists and revisions that grow.
 	headroomShare = 64
 	// envelopeBytes bounds what signing adds to a body.
 	envelopeBytes = commons.MaxEnvelope - maxBody
@@ -75,9 +76,9 @@ func (d *Draft) information() int {
 	return d.configurations
 }
 
-// admit gives the free places to the most informative drafts and returns the admitted ones
-// in their original order. Published records always stay, but for each withheld draft one
-// that is less informative is left to expire.
+// admit gives the remaining quota to the most informative drafts and returns
+// the admitted ones in their original order. Published records always stay, but
+// for each withheld draft, a less informative record is left to expire.
 func (b *budget) admit(drafts []Draft, current map[slot]*commons.Record) (admitted []Draft, excess []Withheld) {
 	if b.quota == nil || len(drafts) == 0 {
 		return drafts, nil

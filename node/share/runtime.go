@@ -18,23 +18,24 @@ import (
 )
 
 const (
-	// MinimumContexts is how many contexts (machine type, input size and arguments) a
-	// topic needs before a general model of it leaves: with one or two, the points that
-	// lie between contexts would tell their runtimes.
+	// MinimumContexts is the number of contexts (machine type, input size and
+	// arguments) that a topic needs before its general model is published. With
+	// only one or two, the model's points between contexts would reveal their
+	// runtimes.
 	MinimumContexts = 3
-	// maxContexts bounds what is trained on: the model itself uses 1,000 medians.
+	// maxContexts limits the training data. The model itself uses 1,000 medians.
 	maxContexts = 1000
 )
 
-// runtimeTrainer makes general models of topics. It keeps each for as long as what it
-// was trained on is the same: training takes a second or two.
+// runtimeTrainer trains the general model of each topic. Training takes a
+// second or two, so a model is cached until its training data changes.
 type runtimeTrainer struct {
 	made map[model.Topic]trained
 }
 
 type trained struct {
-	// version identifies the runs, and of the quantised history made from them: most new
-	// runs change only the former.
+	// version identifies the runs, and the hash in of identifies their quantised
+	// history. Most new runs change only the version.
 	version  string
 	of       [sha256.Size]byte
 	drafts   []Draft
@@ -81,7 +82,7 @@ func (p *Publisher) runtimeModel(ctx context.Context, topic model.Topic, runs []
 	}
 	plain := slices.DeleteFunc(runs, func(r model.Run) bool {
 		m, _, _ := p.Lookup(r.Workload.Infrastructure, r.Configuration.MachineType)
-		return m.Accelerated // a model knows machines by their cores and memory
+		return m.Accelerated // the model describes machines only by cores and memory
 	})
 	if len(plain) == 0 {
 		return withhold("all runs are on machines with GPUs, which it cannot describe")
@@ -114,9 +115,9 @@ func (p *Publisher) runtimeModel(ctx context.Context, topic model.Topic, runs []
 	return trained{of: of, withheld: []Withheld{unfit(topicWorkload(topic), fmt.Errorf("its runtime model cannot be fitted: %w", err))}}
 }
 
-// withEnough returns the runs of the workloads that have at least so many completed
-// ones on known machine types, as summaries need them, and how many runs like that the
-// others have.
+// withEnough returns the completed runs on known machine types of the workloads
+// that have at least minimum such runs, as summaries require. left counts such
+// runs of the other workloads.
 func withEnough(runs []model.Run, minimum int, lookup MachineLookup) (kept []model.Run, left int) {
 	counts := func(r model.Run) bool {
 		_, _, known := lookup(r.Workload.Infrastructure, r.Configuration.MachineType)
@@ -140,7 +141,7 @@ func withEnough(runs []model.Run, minimum int, lookup MachineLookup) (kept []mod
 	return kept, left
 }
 
-// trainRuntime fits the default model and makes sure that peers can use it.
+// trainRuntime fits the default model and verifies that peers can load it.
 func trainRuntime(ctx context.Context, topic model.Topic, history []predict.History) (Draft, error) {
 	general, err := structured.New("default", structured.Options{}).Fit(ctx, history)
 	if err != nil {

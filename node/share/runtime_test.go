@@ -20,8 +20,9 @@ import (
 
 const kindRuntime = karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL
 
-// contexts are runs of two jobs of one algorithm: so many input sizes, two machine
-// types, three scale-outs, one argument of either kind.
+// contexts returns runs of two jobs of one algorithm, with the given number of
+// input sizes, two machine types, three scale-outs and one argument of each
+// kind.
 func contexts(sizes int) []model.Run {
 	var runs []model.Run
 	for i := range sizes {
@@ -54,7 +55,7 @@ func runtimePublisher(t *testing.T) *published {
 	return p
 }
 
-// ofKind are the records of runtime models, or their retractions.
+// runtimesOf selects the records of runtime models and their retractions.
 func runtimesOf(records []*commons.Record) []*commons.Record {
 	var out []*commons.Record
 	for _, r := range records {
@@ -86,7 +87,7 @@ func TestRuntimeModelsFollowTheRuns(t *testing.T) {
 	if again := p.refresh(t, runs); len(again) != 0 {
 		t.Errorf("published %d records of the same runs", len(again))
 	}
-	// A new run makes a new revision; a failed one tells nothing.
+	// A new run causes a new revision, but a failed one does not.
 	failed := run("m4.large", 2, 100, model.Failed)
 	failed.Workload = runs[0].Workload
 	if records := runtimesOf(p.refresh(t, append(runs, failed))); len(records) != 0 {
@@ -97,7 +98,7 @@ func TestRuntimeModelsFollowTheRuns(t *testing.T) {
 	if records := runtimesOf(p.refresh(t, append(runs, more))); len(records) != 1 || records[0].Revision != 2 {
 		t.Errorf("published %+v for another run", records)
 	}
-	// What has no longer enough contexts is withdrawn.
+	// A model that no longer has enough contexts is retracted.
 	if records := runtimesOf(p.refresh(t, contexts(1))); len(records) != 1 || records[0].Kind != karasuv1.RecordKind_RECORD_KIND_RETRACTION {
 		t.Errorf("published %+v with two contexts left", records)
 	}
@@ -147,7 +148,8 @@ func TestRuntimeModelsLeaveByChoice(t *testing.T) {
 	}
 }
 
-// Switching off withdraws; a trial shows what would leave and changes nothing.
+// Disabling runtime models retracts them. A trial shows what would be published
+// and changes nothing.
 func TestRuntimeModelsOnTrial(t *testing.T) {
 	p := newPublisher(t)
 	runs := contexts(3)
@@ -176,7 +178,8 @@ func TestRuntimeModelsOnTrial(t *testing.T) {
 	}
 }
 
-// TestRuntimeModelsTellNoSecrets looks for names, texts and exact numbers in what leaves.
+// TestRuntimeModelsTellNoSecrets searches the published records for names,
+// strings and exact numbers.
 func TestRuntimeModelsTellNoSecrets(t *testing.T) {
 	p := runtimePublisher(t)
 	runs := contexts(3)
@@ -201,7 +204,7 @@ func TestRuntimeModelsTellNoSecrets(t *testing.T) {
 	}
 }
 
-// Noise is the policy's, repeats, and comes before training.
+// The noise follows the policy, is repeatable, and is added before training.
 func TestRuntimeModelNoise(t *testing.T) {
 	body := func(epsilon float64) []byte {
 		p := runtimePublisher(t)
@@ -238,7 +241,7 @@ func TestRuntimeModelsLeaveOutWorkloadsWithFewRuns(t *testing.T) {
 	}
 }
 
-// Noise that is too large for the history is said to be the reason.
+// If the noise is too large for the history, the reason says so.
 func TestRuntimeModelWithTooMuchNoise(t *testing.T) {
 	p := runtimePublisher(t)
 	p.Policy.Epsilon = .1
@@ -252,7 +255,7 @@ func TestRuntimeModelWithTooMuchNoise(t *testing.T) {
 	}
 }
 
-// A model that peers would refuse stays, and says why once.
+// A model that peers would reject is withheld, and the reason is logged once.
 func TestRuntimeModelThatPeersRefuse(t *testing.T) {
 	p := runtimePublisher(t)
 	runs := contexts(3)

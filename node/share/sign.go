@@ -8,21 +8,22 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// renewAfter is the share of its lifetime after which an unchanged record is signed
-// anew, so that a daemon that runs at all keeps its records alive.
+// renewAfter is the fraction of its lifetime after which an unchanged record is
+// signed again. Even a daemon that runs only occasionally thus keeps its
+// records alive.
 const renewAfter = 0.5
 
-// Adopt signs under another delegation from now on: what is under way ends first. The error
-// is that of [commons.Signer.Adopt].
+// Adopt switches to another delegation, after waiting for any running update.
+// The error is that of [commons.Signer.Adopt].
 func (p *Publisher) Adopt(d *commons.Delegation) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.Signer.Adopt(d)
 }
 
-// outdated says whether a record is signed under an earlier delegation than its successor
-// would be. A rotation or a revocation may end the earlier one, which this host may not
-// have heard of. A record that was signed while the clock was ahead is outdated too.
+// outdated reports whether a record must be signed again. That is the case if
+// it was signed under an earlier delegation, which may have been rotated or
+// revoked without this host's knowledge, or while the clock was ahead.
 func (p *Publisher) outdated(r *commons.Record) bool {
 	if commons.DatedAhead(r.Created, p.Now()) {
 		return true
@@ -48,16 +49,16 @@ func (p *Publisher) retractionsDatedAhead() map[slot]*commons.Record {
 	return slots
 }
 
-// old says whether a record is past half of its life, and a new one would live longer: a
-// delegation may not let it.
+// old reports whether a record is past half its lifetime and renewal would
+// extend it. The delegation's expiry may prevent an extension.
 func (p *Publisher) old(r *commons.Record) bool {
 	life := r.NotAfter.Sub(r.Created)
 	next := p.Signer.Until(p.today().Add(p.Policy.ValidFor))
 	return p.Now().After(r.Created.Add(time.Duration(renewAfter*float64(life)))) && next.Sub(r.NotAfter) >= 24*time.Hour
 }
 
-// today is the time that records are created at: rounded to the day, so that a record
-// does not tell when a job ran. A day's start is never in the future.
+// today returns the creation time of new records. It is rounded down to the
+// day, so that it does not reveal when a job ran and is never in the future.
 func (p *Publisher) today() time.Time { return p.Now().UTC().Truncate(24 * time.Hour) }
 
 func (p *Publisher) sign(d Draft) (*commons.Record, error) { return p.signAs(p.Signer, d) }
@@ -73,8 +74,8 @@ func (p *Publisher) signAs(signer *commons.Signer, d Draft) (*commons.Record, er
 		until = d.expires
 	}
 	if d.Kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION {
-		// A retraction has to outlive what it withdraws, or a peer that missed it
-		// could bring that back.
+		// A retraction must outlive the record that it withdraws; otherwise a peer
+		// that missed it could bring the record back.
 		until = created.Add(maxValidFor)
 	}
 	return signer.Seal(&karasuv1.Record{

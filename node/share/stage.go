@@ -15,34 +15,36 @@ import (
 )
 
 const (
-	// MinimumQueries is how many queries, or programs where there is no SQL, a stage model
-	// needs: its errors are measured on queries that it did not learn from, in five parts.
+	// MinimumQueries is the number of queries, or programs without SQL, that a
+	// stage model needs. Its errors are measured by five-fold cross-validation
+	// over queries.
 	MinimumQueries = 5
-	// maxStageJobs bounds the executions that are read for one model, the latest first;
-	// it learns from at most [stage.MaxStages] stages of them.
+	// maxStageJobs limits the executions that are read for one model, newest
+	// first. At most [stage.MaxStages] of their stages are used for training.
 	maxStageJobs = 2000
 )
 
-// StageSource reads the executions that runs were made of.
+// StageSource reads the executions that runs were derived from.
 type StageSource interface {
-	// Executions returns, by the ID of the run, what changes whenever its execution does.
+	// Executions maps each run's ID to a version that changes whenever its
+	// execution does.
 	Executions(ctx context.Context) (map[string]string, error)
 	// StageJob returns the stages of a run's execution. It wraps [stage.ErrInput] where
 	// there are none.
 	StageJob(ctx context.Context, runID string) (stage.Job, error)
 }
 
-// stageTrainer makes stage models, one of each infrastructure and framework: a predictor
-// for queries never seen needs many queries, so one of a single algorithm would know too
-// little and tell too much of it. It keeps each for as long as what it was trained on is
-// the same.
+// stageTrainer trains one stage model per infrastructure and framework.
+// Predicting unseen queries takes many training queries, so a model of a single
+// algorithm would be inaccurate and reveal too much about that algorithm. A
+// model is cached until its training data changes.
 type stageTrainer struct {
 	made map[model.Topic]stageTrained
 	runs map[workloadKey]stageRuns
 }
 
 type stageTrained struct {
-	// of is a hash of all that the outcome depends on.
+	// of is a hash of all inputs of the result.
 	of [sha256.Size]byte
 	// reason is why there is no draft.
 	reason string
@@ -83,7 +85,7 @@ func (p *Publisher) stageModels(ctx context.Context, in *input) ([]Draft, []With
 	return drafts, withheld, nil
 }
 
-// train makes the model of a topic from its completed runs, unless it is made already.
+// train fits the model of a topic to its completed runs, unless it is cached.
 func (t *stageTrainer) train(ctx context.Context, topic model.Topic, runs []stageRun, policy Policy, source StageSource) (stageTrained, error) {
 	h := sha256.New()
 	h.Write(fmt.Appendf(nil, "%d %g\n", policy.MinimumRuns, policy.Epsilon))
@@ -118,8 +120,9 @@ func (t *stageTrainer) train(ctx context.Context, topic model.Topic, runs []stag
 	return m, nil
 }
 
-// stageJobs reads the stages behind runs, which are the oldest first, of workloads that
-// have at least so many with stages, and counts those of the others. Names are left out.
+// stageJobs reads the stages of runs, which must be sorted oldest first, and
+// removes their names. It keeps the workloads with at least minimum runs that
+// have stages; left counts the runs of the others.
 func stageJobs(ctx context.Context, runs []stageRun, minimum int, source StageSource) (jobs []stage.Job, left int, err error) {
 	type one struct {
 		job      stage.Job
@@ -134,13 +137,13 @@ func stageJobs(ctx context.Context, runs []stageRun, minimum int, source StageSo
 		}
 		j, err := source.StageJob(ctx, r.ID)
 		if errors.Is(err, stage.ErrInput) {
-			continue // it tells nothing of stages
+			continue // the execution has no stages
 		}
 		if err != nil {
 			return nil, 0, err
 		}
 		if len(j.Graph.Stages) > stage.MaxStages {
-			continue // a stream of weeks, which would be all that counts
+			continue // a streaming job that ran for weeks would dominate the model
 		}
 		if stages += len(j.Graph.Stages); stages > stage.MaxStages {
 			break
@@ -163,7 +166,7 @@ func stageJobs(ctx context.Context, runs []stageRun, minimum int, source StageSo
 	return jobs, left, nil
 }
 
-// queries counts the groups of jobs.
+// queries counts the distinct queries among jobs.
 func queries(jobs []stage.Job) int {
 	groups := make(map[string]bool)
 	for _, j := range jobs {
@@ -172,7 +175,7 @@ func queries(jobs []stage.Job) int {
 	return len(groups)
 }
 
-// trainStages fits a model and makes sure that peers can use it.
+// trainStages fits a model and verifies that peers can load it.
 func trainStages(ctx context.Context, topic model.Topic, jobs []stage.Job) (Draft, error) {
 	general, err := stage.Fit(ctx, jobs, stage.Options{})
 	if err != nil {

@@ -23,7 +23,8 @@ type stageRun struct {
 	identity    string
 }
 
-// stageRuns are the newest of the Total such runs of a workload or topic.
+// stageRuns holds the newest stage runs of a workload or topic. Total counts
+// the older ones too.
 type stageRuns struct {
 	Runs    []stageRun
 	Total   int

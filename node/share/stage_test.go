@@ -40,7 +40,8 @@ func (a *applications) StageJob(_ context.Context, runID string) (stage.Job, err
 	return stage.FromExecution(&e)
 }
 
-// queriesOf are n applications of so many queries of one algorithm, each a run.
+// queriesOf returns n applications of one algorithm, spread over the given
+// number of queries, with one run each.
 func queriesOf(n, queries int) (*applications, []model.Run) {
 	a := &applications{executions: make(map[string]model.Execution)}
 	var runs []model.Run
@@ -100,7 +101,8 @@ func TestStageModelsFollowTheExecutions(t *testing.T) {
 	if again := p.refresh(t, runs); len(again) != 0 || a.reads != reads {
 		t.Errorf("published %d records of the same executions, and read %d of them again", len(again), a.reads-reads)
 	}
-	// The same amounts under a new version make the same record, other ones another.
+	// The same values under a new version give the same record; different values
+	// give a new one.
 	a.version = "2"
 	if again := p.refresh(t, runs); len(again) != 0 || a.reads == reads {
 		t.Errorf("published %d records of executions that were read again as they were", len(again))
@@ -114,7 +116,7 @@ func TestStageModelsFollowTheExecutions(t *testing.T) {
 	if again := stagesOf(p.refresh(t, runs)); len(again) != 1 || again[0].Revision != 2 {
 		t.Errorf("published %+v of changed executions", again)
 	}
-	// What has no longer enough queries is withdrawn.
+	// A model that no longer has enough queries is retracted.
 	if last := stagesOf(p.refresh(t, runs[:4])); len(last) != 1 || last[0].Kind != karasuv1.RecordKind_RECORD_KIND_RETRACTION {
 		t.Errorf("published %+v with four queries left", last)
 	}
@@ -193,7 +195,7 @@ func TestPreviewOfStageModels(t *testing.T) {
 	}
 }
 
-// A store that cannot be read withdraws nothing, and keeps nothing else from leaving.
+// An unreadable store causes no retraction and blocks no other record.
 func TestStageModelsOfABrokenStore(t *testing.T) {
 	a, runs := queriesOf(16, 8)
 	p := stagePublisher(t, a)

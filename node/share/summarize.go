@@ -15,11 +15,13 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// maxShownDeviation keeps a shared log runtime within what every node accepts.
+// maxShownDeviation keeps a shared log runtime within the range that nodes
+// accept.
 const maxShownDeviation = 12
 
-// MachineLookup returns what one node of a machine type has, and whether its name
-// is public knowledge (a provider's) and not the organisation's own.
+// MachineLookup returns the resources of one node of a machine type. public
+// reports whether the name is a provider's, as opposed to the organisation's
+// own.
 type MachineLookup func(infrastructure, machineType string) (r model.Resources, public, ok bool)
 
 // Pseudonymizer turns private names into names that only the organisation can trace.
@@ -33,11 +35,11 @@ func (p Pseudonymizer) Workload(w model.Workload) string {
 	return hex.EncodeToString(p.mac("workload", w.Identity())[:16])
 }
 
-// Source identifies the secret without telling it, and so the private database that
-// holds it.
+// Source identifies the secret, and thus the private database that holds it,
+// without revealing it.
 func (p Pseudonymizer) Source() []byte { return p.mac("source")[:commons.SourceSize] }
 
-// machine hides the name of a machine type that is the organisation's own.
+// machine returns the pseudonym of one of the organisation's own machine types.
 func (p Pseudonymizer) machine(name string) string {
 	return "custom-" + hex.EncodeToString(p.mac("machine", name)[:6])
 }
@@ -55,7 +57,8 @@ func (p Pseudonymizer) mac(parts ...string) []byte {
 
 // Group is one workload with its runs.
 type Group struct {
-	// Workload of the first run; the input size is the median over runs that know it.
+	// Workload is that of the first run, with the median of the known input
+	// sizes.
 	Workload model.Workload
 	Runs     []model.Run
 }
@@ -96,10 +99,12 @@ func medianInput(runs []model.Run) float64 {
 	return stats.Median(known)
 }
 
-// Summarize aggregates the runs of one workload: the median log runtime a
-// configuration, centred, without any name. Runtimes are first adjusted to the group's
-// input size and to the time after the job's last change point. Runs on machine types that lookup does
-// not know are left out. The result keeps its level and exact input size; ok is false where no run is left.
+// Summarize aggregates the runs of one workload into a centred median log
+// runtime per configuration, without private names. Runtimes are first adjusted
+// to the group's input size and to the period after the job's last change
+// point. Runs on machine types that lookup does not know are skipped. The
+// result still contains the mean log runtime and the exact input size. ok is
+// false if no run remains.
 func Summarize(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
 	w := g.Workload
 	s = model.Summary{Topic: w.Topic(), Pseudonym: p.Workload(w), InputSizeLog2: w.InputSizeLog2(), ExactInputBytes: w.InputBytes}
@@ -160,7 +165,8 @@ func point(c model.Configuration, r model.Resources, runs []model.Run) model.Poi
 	return pt
 }
 
-// center moves the mean log runtime over observed points into the level.
+// center subtracts the mean log runtime from the observed points and adds it to
+// s.Level.
 func center(s *model.Summary) {
 	var logs []float64
 	for _, p := range s.Points {
@@ -171,8 +177,8 @@ func center(s *model.Summary) {
 	if len(logs) == 0 {
 		return
 	}
-	// The order of points may be that of keyed hashes, and the last digit of a sum would
-	// be, too.
+	// Sort before summing. The order of the points may depend on keyed hashes,
+	// and so would the sum's rounding error.
 	slices.Sort(logs)
 	sum := 0.0
 	for _, v := range logs {

@@ -16,20 +16,20 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// TrainedJob is what a finished training job tells: descriptors and coefficients, no name.
-// Its Jobs is not read.
+// TrainedJob holds the descriptors and coefficients of a finished training job,
+// without its name. Its Jobs field is ignored.
 type TrainedJob struct {
 	Topic model.Topic
 	commons.TrainingSummary
 }
 
-// TrainingSource lists the training jobs that have finished and taught something.
+// TrainingSource lists the finished training jobs that yielded measurements.
 type TrainingSource interface {
 	Trained(ctx context.Context) ([]TrainedJob, error)
 }
 
-// taught is what one record tells of: the jobs of a topic whose workers have GPUs, or those
-// of the others.
+// taught identifies the jobs that one record summarises: a topic's jobs with
+// GPU workers, or those without.
 type taught struct {
 	model.Topic
 	family string
@@ -42,8 +42,9 @@ func (j TrainedJob) family() string {
 	return commons.ThroughputFamily
 }
 
-// throughputs returns what the policy lets out of training jobs, one draft a family and topic,
-// and the topics of which nothing or not all leaves. The error is the source's.
+// throughputs returns one draft of training job summaries per family and topic,
+// as the policy allows, and the topics that are fully or partly withheld. Any
+// error comes from the source.
 func (p *Publisher) throughputs(ctx context.Context, in *input) ([]Draft, []Withheld, error) {
 	policy, source := in.policy, p.Training
 	if source == nil {
@@ -110,8 +111,8 @@ func draftThroughput(topic model.Topic, t *commons.Throughput) (Draft, error) {
 	return d, d.encode(m)
 }
 
-// hide replaces the name of a machine type that is the organisation's own, and takes
-// figures out that no node would accept.
+// hide replaces the name of one of the organisation's own machine types with a
+// pseudonym, and removes values that peers would reject.
 func (j TrainedJob) hide(p Pseudonymizer, lookup MachineLookup) TrainedJob {
 	if j.MachineType != "" {
 		// Training jobs need no catalog entry, so a new built-in name may have been private so far.
@@ -134,9 +135,9 @@ func (j TrainedJob) hide(p Pseudonymizer, lookup MachineLookup) TrainedJob {
 	return j
 }
 
-// aggregate makes one summary of the jobs of each description that has at least so many,
-// and counts the others. Where there are too many descriptions for a record, those with
-// the most jobs leave.
+// aggregate returns one summary per description that has at least minimum jobs;
+// left counts the other jobs. If there are too many descriptions for one
+// record, it keeps those with the most jobs.
 func aggregate(jobs []TrainedJob, minimum int) (out []commons.TrainingSummary, left int) {
 	slices.SortStableFunc(jobs, func(a, b TrainedJob) int { return a.Compare(&b.TrainingSummary) })
 	for len(jobs) > 0 {
@@ -162,8 +163,8 @@ func aggregate(jobs []TrainedJob, minimum int) (out []commons.TrainingSummary, l
 	return out, left
 }
 
-// summarizeJobs aggregates jobs of one description. A figure that fewer than so many of
-// them have stays out.
+// summarizeJobs aggregates the jobs of one description. It omits a value that
+// fewer than minimum jobs have.
 func summarizeJobs(jobs []TrainedJob, minimum int) commons.TrainingSummary {
 	s := jobs[0].TrainingSummary
 	figures := func(of func(*TrainedJob) float64) []float64 {
@@ -199,19 +200,21 @@ func summarizeJobs(jobs []TrainedJob, minimum int) commons.TrainingSummary {
 	return s
 }
 
-// spread is what leaves of positive figures, within what nodes accept.
+// spread returns the published centre and standard deviation of positive
+// values, within the limits that nodes accept.
 func spread(figures []float64, sd float64) (middle, total float64) {
 	middle, total = throughput.Spread(figures, sd)
 	return middle, min(total, commons.MaxLogSD)
 }
 
-// largest of bytes is what leaves of the memory that pods used.
+// largest returns the published maximum of the pods' memory use, in bytes.
 func largest(bytes []float64) float64 {
 	return min(throughput.Most(bytes), commons.MaxTrainingMemory)
 }
 
-// machineFactors are what servers of machine types take beside each other, from all jobs
-// of a framework on machine types that have at least so many.
+// machineFactors estimates the relative capacity of parameter servers by
+// machine type. It uses all of a framework's jobs on the machine types that
+// have at least minimum jobs.
 func machineFactors(jobs []TrainedJob, minimum int) []throughput.Factor {
 	type at struct {
 		mode        throughput.Mode
@@ -234,7 +237,7 @@ func machineFactors(jobs []TrainedJob, minimum int) []throughput.Factor {
 	for _, mode := range slices.Sorted(maps.Keys(caps)) {
 		factors := throughput.FitCaps(mode, caps[mode]).Factors()
 		if len(factors) < 2 {
-			continue // one alone means nothing
+			continue // a factor is only meaningful relative to another
 		}
 		for _, f := range factors {
 			if f.SD = min(throughput.Significant(f.SD), commons.MaxLogSD); math.Abs(f.Log) <= commons.MaxLogFactor {

@@ -83,8 +83,8 @@ func TestThroughputFollowsTheJobs(t *testing.T) {
 	if got.Jobs[0].MachineType == public {
 		s = got.Jobs[0]
 	}
-	// Medians, with the spread of the jobs in the standard deviation, in coarse steps; the
-	// most memory, rounded up.
+	// Values are coarsely rounded medians, and their standard deviations include
+	// the spread between jobs. Memory is the maximum, rounded up.
 	if s.MachineType != public || s.Knee != 2.18 || s.Cap != 22.6 || s.Workers != 5 || s.Servers != 1 || s.WorkerCores != 8 || s.Jobs != 4 || s.Reports != 256 {
 		t.Errorf("%+v", s)
 	}
@@ -101,7 +101,8 @@ func TestThroughputFollowsTheJobs(t *testing.T) {
 	if again := throughputsOf(p.refresh(t, nil)); len(again) != 1 || again[0].Revision != 2 {
 		t.Errorf("published %+v of more jobs", again)
 	}
-	// What has no longer enough jobs is withdrawn; what cannot be read is not.
+	// A record that no longer has enough jobs is retracted, but a read error
+	// retracts nothing.
 	source.fail = errors.New("broken disk")
 	p.records = nil
 	if _, err := p.Refresh(t.Context(), threeRuns()); !errors.Is(err, source.fail) || len(throughputsOf(p.records)) != 0 || len(p.records) == 0 {
@@ -113,7 +114,8 @@ func TestThroughputFollowsTheJobs(t *testing.T) {
 	}
 }
 
-// TestJobsWithGPUsLeaveApart: so that nobody who does not know of GPUs takes them for others.
+// TestJobsWithGPUsLeaveApart: GPU jobs get a separate record, so that releases
+// without GPU support do not mistake them for CPU jobs.
 func TestJobsWithGPUsLeaveApart(t *testing.T) {
 	jobs := trainedOn("cnn", "m4.large", 6, 20)
 	for i := range jobs[:3] {
@@ -179,8 +181,8 @@ func TestThroughputLeavesByChoice(t *testing.T) {
 	}
 }
 
-// A figure that fewer jobs have than the policy asks for stays out, and so does one that
-// no node would accept.
+// A value is omitted if fewer jobs have it than the policy requires, or if
+// peers would reject it.
 func TestThroughputOfFewFigures(t *testing.T) {
 	jobs := trainedOn("cnn", "m4.large", 4, 20)
 	for i := range jobs[:2] {
@@ -199,9 +201,9 @@ func TestThroughputOfFewFigures(t *testing.T) {
 	}
 }
 
-// Factors are of all jobs of the framework, on machine types with enough of them, whatever
-// their batches: one record tells how machine types differ where no description of a job
-// occurs often enough.
+// Factors use all of the framework's jobs on machine types with enough of them,
+// regardless of batch size. A record can thus compare machine types even if no
+// job description is frequent enough.
 func TestThroughputFactors(t *testing.T) {
 	var jobs []share.TrainedJob
 	for i, algorithm := range []string{"cnn", "cnn", "cnn", "rnn", "rnn", "rnn"} {
@@ -210,7 +212,7 @@ func TestThroughputFactors(t *testing.T) {
 			cap  float64
 		}{{"m4.large", 10}, {"m4.xlarge", 40}} {
 			j := trainedOn(algorithm, m.name, 1, m.cap*float64(1+i/3))
-			j[0].Batch = 16 + i // each another
+			j[0].Batch = 16 + i // all different
 			jobs = append(jobs, j...)
 		}
 	}
@@ -234,7 +236,8 @@ func TestThroughputFactors(t *testing.T) {
 	}
 }
 
-// More descriptions than a record holds: those with the most jobs leave.
+// If there are more descriptions than fit in a record, those with the most jobs
+// are published.
 func TestThroughputIsBounded(t *testing.T) {
 	var jobs []share.TrainedJob
 	for i := range commons.MaxTrainingSummaries + 10 {

@@ -27,18 +27,19 @@ const (
 
 // batches decides which revisions are published now.
 type batches struct {
-	// next is the time of each producer's next batch; an absent one is due.
+	// next is the time of each producer's next batch. A producer without an entry
+	// is due now.
 	next map[string]time.Time
-	// basis is the number of runs last seen behind each record.
+	// basis is the number of runs that each record was last based on.
 	basis map[slot]int
-	// due are the records to bring up to date; they stay until that has succeeded.
+	// due marks the records to update. A mark stays until the update succeeds.
 	due map[slot]bool
 	// settled reports that the last update succeeded.
 	settled bool
 }
 
-// noteDeletions makes drafts due that are based on fewer runs than before: deleting a run
-// is a retraction.
+// noteDeletions marks drafts as due if they are based on fewer runs than
+// before, because deleting a run must retract it without delay.
 func (b *batches) noteDeletions(drafts []Draft) {
 	for _, d := range drafts {
 		if d.basis < b.basis[d.slot()] {
