@@ -8,22 +8,23 @@ import (
 )
 
 const (
-	// maxAdverts bounds the adverts that a node keeps for others in the DHT, some 300
-	// bytes each. A lookup walks through all of them.
+	// maxAdverts limits the DHT provider records (adverts) that a node stores for
+	// others, at about 300 bytes each. A lookup scans all of them.
 	maxAdverts = 1 << 15
-	// maxPeerAdverts bounds those of one peer: it advertises the topics that it joins,
-	// and itself.
+	// maxPeerAdverts limits the adverts of one peer: one per joined topic and one
+	// for the peer itself.
 	maxPeerAdverts = MaxPeerTopics + 1
 )
 
-// adverts keep who advertises which name: keys end in the peer's id. The DHT takes
-// adverts of any name from anybody for two days, so what is above the bounds is left
-// out, without an error, which would cost the others of its batch. Renewals always fit.
-// It is not safe for concurrent use.
+// adverts stores which peer advertises which name; keys end in the peer's id.
+// The DHT accepts any name from any peer for two days, so adverts over the
+// limits are dropped. They are dropped silently, because an error would fail
+// the rest of the batch. Renewals are always accepted. It is not safe for
+// concurrent use.
 type adverts struct {
 	*datastore.MapDatastore
 	all int
-	of  map[string]int // by peer, as the key writes it
+	of  map[string]int // by peer id, as encoded in the key
 }
 
 // newAdverts returns a datastore for the DHT's provider records.
@@ -31,7 +32,7 @@ func newAdverts() datastore.Batching {
 	return dssync.MutexWrap(&adverts{MapDatastore: datastore.NewMapDatastore(), of: make(map[string]int)})
 }
 
-// Put keeps an advert if there is room.
+// Put stores an advert unless a limit is reached.
 func (a *adverts) Put(ctx context.Context, key datastore.Key, value []byte) error {
 	known, err := a.Has(ctx, key)
 	if err != nil {
@@ -62,7 +63,7 @@ func (a *adverts) Delete(ctx context.Context, key datastore.Key) error {
 	return a.MapDatastore.Delete(ctx, key)
 }
 
-// Batch returns changes that go through Put and Delete.
+// Batch returns a batch that applies its changes through Put and Delete.
 func (a *adverts) Batch(context.Context) (datastore.Batch, error) {
 	return datastore.NewBasicBatch(a), nil
 }

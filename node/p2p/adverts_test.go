@@ -9,8 +9,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// TestAdvertsOfOnePeer: whoever advertises any number of names in the DHT takes no more
-// room than a node with all its topics, and none of the others'.
+// TestAdvertsOfOnePeer: a peer that advertises any number of names gets no more
+// capacity than a node with all its topics, and displaces no other peer.
 func TestAdvertsOfOnePeer(t *testing.T) {
 	n := start(t, newKey(t), func(c *Config) { c.DHT, c.Role = true, Hub })
 	other, flooder := start(t, newKey(t), nil), start(t, newKey(t), nil)
@@ -25,7 +25,7 @@ func TestAdvertsOfOnePeer(t *testing.T) {
 	for i := range 4 * maxPeerAdverts {
 		add(name(i), flooder)
 	}
-	// Written in batches of 256, so that the last are not yet held.
+	// Adverts are written in batches of 256, so the last ones are not stored yet.
 	for i := range 256 {
 		add(name(i), other)
 	}

@@ -15,9 +15,10 @@ import (
 // hubTag protects connections to a circle's hubs from being trimmed.
 const hubTag = "karasu-hub"
 
-// Restrict makes the node talk only to peers that a circle permits, too, and keeps
-// connections to its hubs. It disconnects whom the circle no longer permits, and is to be
-// called again when its answers change. permit must be safe for concurrent use.
+// Restrict additionally limits the node to the peers that a circle permits, and
+// protects connections to the circle's hubs. It disconnects peers that are no
+// longer permitted, so call it again when the membership changes. permit must
+// be safe for concurrent use.
 func (n *Network) Restrict(permit func(peer.ID) bool, hubs []peer.ID) error {
 	n.gater.permit.Store(&permit)
 	for _, id := range n.host.Peerstore().Peers() {
@@ -41,11 +42,12 @@ func (n *Network) disconnectStrangers() error {
 	return errors.Join(errs...)
 }
 
-// TurnedAway lists peers that called and were kept out, at most 256.
+// TurnedAway lists the peers whose inbound connections were denied, at most
+// 256.
 func (n *Network) TurnedAway() []TurnedAway { return n.gater.callers() }
 
-// ParsePSK reads the key of a private network: the file that `karasu members psk`
-// writes, which is the form that other libp2p programs use, too.
+// ParsePSK parses the key of a private network, in libp2p's standard format, as
+// written by `karasu members psk`.
 func ParsePSK(file []byte) (pnet.PSK, error) {
 	key, err := pnet.DecodeV1PSK(bytes.NewReader(file))
 	if err != nil {
@@ -54,8 +56,8 @@ func ParsePSK(file []byte) (pnet.PSK, error) {
 	return key, nil
 }
 
-// checkPrivate refuses what a private network cannot do: its key encrypts streams of
-// TCP, and QUIC has none.
+// checkPrivate rejects UDP addresses in a private network. The pre-shared key
+// encrypts TCP streams and does not work with QUIC.
 func (c Config) checkPrivate(field string, addrs []ma.Multiaddr) error {
 	for _, a := range addrs {
 		if s := a.String(); len(c.PSK) > 0 && strings.Contains(s, "/udp/") {

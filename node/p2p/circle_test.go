@@ -13,8 +13,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// TestStrangerToTheCircle: a raw libp2p host on no list gets no further than the
-// handshake, and is remembered as kept out.
+// TestStrangerToTheCircle: a raw libp2p host that is on no list gets no further
+// than the handshake, and is remembered as denied.
 func TestStrangerToTheCircle(t *testing.T) {
 	n := start(t, newKey(t), nil)
 	member := start(t, newKey(t), nil)
@@ -62,8 +62,8 @@ func TestStrangerToTheCircle(t *testing.T) {
 	eventually(t, "the former member is disconnected", func() bool { return !connected(n, member) })
 }
 
-// TestRemovedWhileConnecting: who is let in and taken from the circle before the connection
-// stands is disconnected, too.
+// TestRemovedWhileConnecting: a peer that is removed from the circle while its
+// connection is being established is disconnected too.
 func TestRemovedWhileConnecting(t *testing.T) {
 	n, member := start(t, newKey(t), nil), start(t, newKey(t), nil)
 	var removed atomic.Bool
@@ -83,7 +83,7 @@ func TestRemovedWhileConnecting(t *testing.T) {
 	eventually(t, "it is disconnected", func() bool { return removed.Load() && !connected(n, member) && !connected(member, n) })
 }
 
-// TestTurnedAwayIsBounded: a thousand strangers cost no more than 256.
+// TestTurnedAwayIsBounded: of a thousand denied peers, only 256 are remembered.
 func TestTurnedAwayIsBounded(t *testing.T) {
 	g := newGater([]peer.ID{"member"})
 	now := time.Unix(1, 0)
@@ -102,7 +102,7 @@ func TestTurnedAwayIsBounded(t *testing.T) {
 
 const pskFile = "/key/swarm/psk/1.0.0/\n/base16/\n000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
 
-// TestPrivateNetwork: who has the key connects, who has none or another does not.
+// TestPrivateNetwork: only a peer with the same pre-shared key can connect.
 func TestPrivateNetwork(t *testing.T) {
 	with := func(file string) *Network {
 		return start(t, newKey(t), func(c *Config) {

@@ -17,39 +17,41 @@ import (
 )
 
 const (
-	// clockProtocol answers a stream with the time: milliseconds since 1970 UTC in 8
-	// bytes, big endian. Records are refused by their time, so a clock that is off
-	// cuts a node off without a sign.
+	// clockProtocol returns the time as milliseconds since 1970 UTC, in 8
+	// big-endian bytes. Records are validated by their dates, so a wrong clock
+	// silently isolates a node.
 	clockProtocol protocol.ID = "/karasu/clock/1"
 	clockBytes                = 8
 	clockTimeout              = 5 * time.Second
-	// maxClocks bounds the peers that one diagnosis asks.
+	// maxClocks limits the peers that one diagnosis queries.
 	maxClocks = 16
-	// latestClock is the year 2242. What is later, or before 1970, is no time.
+	// latestClock is in the year 2242. Later times, and times before 1970, are
+	// invalid.
 	latestClock = 1 << 43
 )
 
 var errClock = errors.New("response contains no valid time")
 
-// Clock is what a peer's clock showed.
+// Clock is the offset of a peer's clock.
 type Clock struct {
 	Peer peer.ID
-	// Ahead is how far the peer's clock is ahead of this node's, negative if behind, to
-	// half of the round trip.
+	// Ahead is how far the peer's clock is ahead of this node's, or negative if
+	// it is behind. It is accurate to half the round-trip time.
 	Ahead time.Duration
 }
 
-// tell answers with the time. Nothing is read, so a peer cannot keep it waiting.
+// tell responds with the current time. It reads nothing, so a peer cannot stall
+// it.
 func tell(s network.Stream) {
 	if s.SetWriteDeadline(time.Now().Add(clockTimeout)) != nil {
-		_ = s.Reset() // closing all the same
+		_ = s.Reset() // the stream is abandoned either way
 		return
 	}
 	if _, err := s.Write(encodeClock(time.Now())); err != nil {
 		_ = s.Reset()
 		return
 	}
-	_ = s.Close() // the peer has what it asked for, or has left
+	_ = s.Close() // the peer has the response or has disconnected
 }
 
 func encodeClock(t time.Time) []byte {

@@ -17,9 +17,9 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Errors that callers tell apart.
+// Errors that callers test for with errors.Is.
 var (
-	// ErrConfig is wrapped by every complaint about a [Config].
+	// ErrConfig is wrapped by every error about an invalid [Config].
 	ErrConfig = errors.New("network configuration")
 	// ErrNotAllowed means that a peer is not on the allowlist, or not in the circle.
 	ErrNotAllowed = errors.New("peer is not on the allowlist or not in the circle")
@@ -33,7 +33,7 @@ var (
 
 // Defaults of a [Config].
 const (
-	// DefaultListenTCP and DefaultListenQUIC take any free port on all interfaces.
+	// DefaultListenTCP and DefaultListenQUIC use any free port on all interfaces.
 	DefaultListenTCP  = "/ip4/0.0.0.0/tcp/0"
 	DefaultListenQUIC = "/ip4/0.0.0.0/udp/0/quic-v1"
 	// DefaultMDNSService keeps our announcements apart from other libp2p networks'.
@@ -41,40 +41,44 @@ const (
 	// DefaultRendezvous is the namespace under which nodes find each other in the
 	// DHT; 1 is the major wire version.
 	DefaultRendezvous = "/karasu/1"
-	// DefaultRedialInterval is how often unconnected bootstrap and good peers are
-	// dialled. Each round waits between half and one and a half of it, so that
-	// nodes that start together do not dial together.
+	// DefaultRedialInterval is how often unconnected bootstrap peers and
+	// remembered peers are dialled. Each round waits 0.5 to 1.5 times as long, so
+	// that nodes that start together do not dial together.
 	DefaultRedialInterval = 15 * time.Second
-	// DefaultDiscoveryInterval is how often the DHT is asked for peers. A lookup
-	// costs some tens of messages, so minutes, not seconds.
+	// DefaultDiscoveryInterval is how often the DHT is queried for peers. It is
+	// minutes long because a lookup costs tens of messages.
 	DefaultDiscoveryInterval = 2 * time.Minute
-	// DefaultVersion stands in the user agent where the caller gives none.
+	// DefaultVersion is used in the user agent if the caller sets no version.
 	DefaultVersion = "dev"
 )
 
-// Config says how a node takes part in the network. The zero value is a public
-// node on free ports that knows nobody: no discovery, no bootstrap peers.
+// Config configures a node's networking. The zero value is a public node on
+// free ports, with no discovery and no bootstrap peers.
 type Config struct {
 	// Version is part of the user agent, "karasu/<version>".
 	Version string
-	// Role is what the node does for others; empty is [Leaf].
+	// Role selects the services that the node offers to others; empty means
+	// [Leaf].
 	Role Role
-	// Listen are multiaddresses. Empty means TCP and QUIC on all IPv4 interfaces.
+	// Listen lists multiaddresses. Empty means TCP and QUIC on all IPv4
+	// interfaces.
 	Listen []string
-	// DialOnly listens nowhere: the node is reached through its relays, if at all.
+	// DialOnly disables listening. The node can then be reached only through its
+	// relays.
 	DialOnly bool
-	// Announce replaces the addresses that others are told. Empty announces what
-	// the host listens on.
+	// Announce replaces the addresses that are advertised to peers. Empty
+	// advertises the listen addresses.
 	Announce []string
-	// Bootstrap are multiaddresses that end in /p2p/<peer id>, or names of communities
-	// (see [ParseName]). They are dialled again and again until they are connected.
+	// Bootstrap lists multiaddresses that end in /p2p/<peer id>, or community
+	// names (see [ParseName]). They are redialled until they are connected.
 	Bootstrap []string
 	// Hubs remembers the hubs behind those names.
 	Hubs HubFile
-	// Resolver looks those names up; nil is the system's.
+	// Resolver resolves those names; nil means the system's resolver.
 	Resolver *net.Resolver
-	// Relays are hubs, as in Bootstrap, through which others reach this node. It is
-	// for a node that cannot be dialled, so a hub has none.
+	// Relays lists the hubs, in the format of Bootstrap, through which peers
+	// reach this node. Only a node that cannot be dialled needs them, so a hub
+	// has none.
 	Relays []string
 	// MDNS finds peers on the local network.
 	MDNS bool
@@ -84,17 +88,19 @@ type Config struct {
 	DHT bool
 	// Rendezvous overrides [DefaultRendezvous].
 	Rendezvous string
-	// Allowlist holds the peer ids of a consortium. Empty is an open network.
+	// Allowlist holds the peer ids of a consortium. Empty means an open network.
 	Allowlist []string
-	// PSK is the key of a private network, which is TCP only; see [ParsePSK]. Empty is none.
+	// PSK is the optional key of a private network, which is TCP only; see
+	// [ParsePSK].
 	PSK pnet.PSK
 	// TLS has the certificate for listening on /tls/ws addresses.
 	TLS *tls.Config
-	// GoodPeersPath is the file of peers that were reached before. Empty keeps none.
+	// GoodPeersPath is the file that remembers peers across restarts. Empty
+	// disables it.
 	GoodPeersPath string
 	// RedialInterval and DiscoveryInterval override the defaults.
 	RedialInterval, DiscoveryInterval time.Duration
-	// Limits bound what the network may use.
+	// Limits cap the network's resource use.
 	Limits Limits
 	// Bandwidth, if set, counts the bytes of all streams.
 	Bandwidth metrics.Reporter
@@ -200,7 +206,7 @@ func (c Config) parse() (settings, error) {
 	return s, nil
 }
 
-// parsePeers reads addresses of peers, one entry a peer.
+// parsePeers parses peer addresses and returns one entry per peer.
 func parsePeers(field string, in []string) ([]peer.AddrInfo, error) {
 	addrs := make([]ma.Multiaddr, 0, len(in))
 	for _, a := range in {
@@ -233,8 +239,8 @@ func parseAddrs(field string, in []string) ([]ma.Multiaddr, error) {
 	return out, nil
 }
 
-// example is a host and port as a multiaddress, if that is what was given, or else
-// any.
+// example returns a multiaddress for an error message: the input converted, if
+// it is a host and port, or else a fixed example.
 func example(given string) ma.Multiaddr {
 	if addr, err := netip.ParseAddrPort(given); err == nil {
 		if m, err := manet.FromNetAddr(net.TCPAddrFromAddrPort(addr)); err == nil {

@@ -11,40 +11,44 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// Diagnosis says how the network does at the moment.
+// Diagnosis describes the current state of the network.
 type Diagnosis struct {
 	Role Role
-	// Listening are the addresses of the sockets, Announced what others are told.
+	// Listening holds the socket addresses, and Announced those that are
+	// advertised to peers.
 	Listening, Announced []ma.Multiaddr
-	// Reachability is whether others can dial this node, as far as peers have tried:
-	// they do so only over public addresses.
+	// Reachability is whether peers could dial this node when they tried. They
+	// try public addresses only.
 	Reachability network.Reachability
 	Peers        []PeerInfo
-	// TopicPeers counts the connected peers in each topic that the node takes part in.
+	// TopicPeers counts the connected peers in each joined topic.
 	TopicPeers map[string]int
 	Relays     []RelayState
-	// DHT says that it is on, and DHTPeers how many nodes its routing table has.
+	// DHT reports whether the DHT is enabled, and DHTPeers is the size of its
+	// routing table.
 	DHT      bool
 	DHTPeers int
 	// TurnedAway are the non-members whose connections were rejected.
 	TurnedAway []TurnedAway
-	// Clocks are those of some connected peers.
+	// Clocks are the clock offsets of some connected peers.
 	Clocks []Clock
 	// Names are the communities among the bootstrap peers.
 	Names []NameState
 }
 
-// RelayState is how a relay of the configuration does.
+// RelayState is the state of a configured relay.
 type RelayState struct {
 	ID peer.ID
-	// Connected, and Reserved: others reach this node through it.
+	// Connected reports a connection to the relay, and Reserved that peers can
+	// reach this node through it.
 	Connected, Reserved bool
-	// LastError is why there is no place on it; empty while there is.
+	// LastError is why the node has no reservation; it is empty while the node
+	// has one.
 	LastError string
 }
 
-// Diagnose looks at everything once; asking peers for the time takes some seconds at
-// most.
+// Diagnose collects a [Diagnosis]. Querying the peers' clocks takes a few
+// seconds at most.
 func (n *Network) Diagnose(ctx context.Context) Diagnosis {
 	d := Diagnosis{
 		Role: n.settings.Role, Announced: n.Addrs(), Peers: n.Peers(),
@@ -81,7 +85,7 @@ func (n *Network) Diagnose(ctx context.Context) Diagnosis {
 	return d
 }
 
-// watchReachability keeps what peers found out.
+// watchReachability records the results of peers' attempts to dial this node.
 func (n *Network) watchReachability(sub event.Subscription) {
 	for {
 		select {
@@ -99,9 +103,8 @@ func (n *Network) watchReachability(sub event.Subscription) {
 	}
 }
 
-// WaitForNamed returns once all peers that the configuration names are connected or
-// have failed, the relays among them have granted a place, and at the latest after a
-// time.
+// WaitForNamed waits, up to the given time, until every configured peer has
+// connected or failed, and the relays among them have granted a reservation.
 func (n *Network) WaitForNamed(ctx context.Context, most time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()

@@ -18,11 +18,12 @@ const (
 	dhtPrefix protocol.ID = "/karasu"
 )
 
-// startDiscovery starts what the configuration asks for. Callers hold n.mu.
+// startDiscovery starts the configured discovery services. The caller holds
+// n.mu.
 func (n *Network) startDiscovery() error {
 	if n.settings.DHT {
-		// Every node serves unless it knows that nobody can dial it: in a private
-		// network there is nobody else to do it.
+		// Every node is a DHT server unless it knows that it cannot be dialled,
+		// because a private network has no other servers.
 		mode := dht.ModeAutoServer
 		switch {
 		case n.settings.Role == Hub:
@@ -77,12 +78,12 @@ func (f found) HandlePeerFound(info peer.AddrInfo) {
 		return
 	}
 	f.active <- struct{}{}
-	_ = f.dial(info) // logged there
+	_ = f.dial(info) // dial logs the error
 	<-f.active
 	<-f.pending
 }
 
-// dial connects to a peer unless that is so already.
+// dial connects to a peer unless it is already connected.
 func (n *Network) dial(info peer.AddrInfo) error {
 	switch {
 	case info.ID == n.host.ID():
@@ -101,10 +102,10 @@ func (n *Network) dial(info peer.AddrInfo) error {
 	return nil
 }
 
-// sleep waits and reports false when the network closes.
+// sleep waits for d. It returns false if the network closes first.
 func (n *Network) sleep(d time.Duration) bool { return n.sleepOr(d, nil) }
 
-// sleepOr is sleep that a signal ends early.
+// sleepOr is like sleep, but a signal ends the wait early.
 func (n *Network) sleepOr(d time.Duration, signal <-chan struct{}) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -118,7 +119,7 @@ func (n *Network) sleepOr(d time.Duration, signal <-chan struct{}) bool {
 	}
 }
 
-// jitter spreads d over half to one and a half of it.
+// jitter returns a random duration between 0.5 and 1.5 times d.
 func jitter(d time.Duration) time.Duration {
 	return d/2 + rand.N(d+1)
 }

@@ -20,7 +20,7 @@ import (
 // ErrNoHubs means that DNS answered, but lists no hub for a community's name.
 var ErrNoHubs = errors.New("no hub is listed in DNS")
 
-// Bounds of what DNS can make a node do for one name.
+// Limits on the work that the DNS records of one name can cause.
 const (
 	resolveTimeout = 15 * time.Second
 	// maxLookups allows a name that refers to one further name for each hub.
@@ -30,8 +30,8 @@ const (
 	maxHostName     = 253
 )
 
-// hostName needs two labels, and a last one that begins with a letter, so that neither a typo nor
-// an IP address is taken for a name.
+// hostName requires two labels, the last beginning with a letter, so that
+// neither a typo nor an IP address is mistaken for a name.
 var hostName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 // ParseName reads a community's name: karasu.example.org or /dnsaddr/karasu.example.org. It returns
@@ -91,7 +91,7 @@ func (r rootedResolver) LookupTXT(ctx context.Context, name string) ([]string, e
 	return r.Resolver.LookupTXT(ctx, strings.TrimSuffix(name, ".")+".")
 }
 
-// hubsAmong groups the addresses that can be dialled directly by their peer.
+// hubsAmong groups the directly diallable addresses by peer.
 func hubsAmong(addrs []ma.Multiaddr) []peer.AddrInfo {
 	var hubs []peer.AddrInfo
 	for _, full := range addrs {

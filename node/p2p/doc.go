@@ -1,12 +1,13 @@
-// Package p2p is a node's place in the network: its libp2p host, how it finds
-// other nodes, whom it talks to, and the gossip layer it speaks. It moves bytes
-// and knows nothing of records; package exchange gives the bytes their meaning.
+// Package p2p provides a node's libp2p host, peer discovery, access control and
+// gossip layer. It transports bytes and knows nothing about records, which
+// package exchange interprets.
 //
-// A [Network] finds peers in four ways that work side by side: addresses given in
-// the configuration, the last good peers of earlier starts, multicast DNS on the
-// local network, and a rendezvous in a Kademlia DHT of its own. With an allowlist
-// it is a consortium: a stranger is refused when dialled and, once its key is
-// known, when it dials.
+// A [Network] finds peers in four independent ways: configured addresses, peers
+// remembered from earlier starts, multicast DNS on the local network, and a
+// rendezvous in Karasu's own Kademlia DHT. With an allowlist the network is a
+// consortium: other peers are not dialled, and their inbound connections are
+// denied once the handshake reveals their key.
 //
-// It cannot reach private runs: it imports nothing of the store.
+// The package cannot access private runs, because it imports nothing from the
+// store.
 package p2p

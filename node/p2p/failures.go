@@ -21,13 +21,14 @@ const closeDelay = 100 * time.Millisecond
 // errSelf means that a node was about to dial itself.
 var errSelf = errors.New("is this node's own address")
 
-// dialFailures remembers why peers could not be dialled last.
+// dialFailures remembers the last dial error of each peer.
 type dialFailures struct {
 	mu     sync.Mutex
 	reason map[peer.ID]string
 }
 
-// set says whether the reason is another than before.
+// set stores a peer's error and reports whether it differs from the previous
+// one.
 func (f *dialFailures) set(id peer.ID, reason string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -59,13 +60,13 @@ func (f *dialFailures) reset() {
 	clear(f.reason)
 }
 
-// isRelay says whether the configuration names a peer as a relay.
+// isRelay reports whether a peer is a configured relay.
 func (n *Network) isRelay(id peer.ID) bool {
 	return slices.ContainsFunc(n.settings.relays, func(r peer.AddrInfo) bool { return r.ID == id })
 }
 
-// dialNamed is dial that tells [ErrRejected] from an unreachable peer. Calls for the same peer
-// must not overlap.
+// dialNamed is like dial, but distinguishes [ErrRejected] from an unreachable
+// peer. Calls for the same peer must not overlap.
 func (n *Network) dialNamed(info peer.AddrInfo) error {
 	n.gater.handshakes.Store(info.ID, false)
 	err := n.dial(info)
@@ -83,8 +84,8 @@ func (n *Network) dialNamed(info peer.AddrInfo) error {
 	return err
 }
 
-// noteDial keeps how dialling a bootstrap peer or relay ended, and warns of a failure
-// once, and again where the reason changes.
+// noteDial records the result of dialling a bootstrap peer or relay. It logs a
+// warning on the first failure and whenever the reason changes.
 func (n *Network) noteDial(t peer.AddrInfo, err error) {
 	kind := "bootstrap peer"
 	if n.isRelay(t.ID) {
@@ -102,7 +103,8 @@ func (n *Network) noteDial(t peer.AddrInfo, err error) {
 	}
 }
 
-// dialReason puts why a dial failed into one line: each address with its reason.
+// dialReason formats a dial error as one line, with the reason for each
+// address.
 func dialReason(err error) string {
 	var all *swarm.DialError
 	if !errors.As(err, &all) || len(all.DialErrors) == 0 {
@@ -116,7 +118,8 @@ func dialReason(err error) string {
 	return strings.Join(slices.Compact(parts), "; ")
 }
 
-// cause is what the system said, where it was the system that failed.
+// cause returns a short description of an error, preferring the operating
+// system's own.
 func cause(err error) string {
 	var errno syscall.Errno
 	switch {

@@ -27,8 +27,8 @@ func (l *log) count(text string) int {
 	return strings.Count(l.b.String(), text)
 }
 
-// TestUnreachableBootstrap: the operator is told once, and sees why; the connection is
-// told, too, once it comes about, and its end.
+// TestUnreachableBootstrap: the failure is logged once, with its reason. The
+// later connection and disconnection are logged too.
 func TestUnreachableBootstrap(t *testing.T) {
 	key := newKey(t)
 	gone := start(t, key, fixed)

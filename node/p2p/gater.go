@@ -14,12 +14,13 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// maxTurnedAway bounds the peers that are remembered as kept out.
+// maxTurnedAway limits the denied peers that are remembered.
 const maxTurnedAway = 256
 
-// gater refuses peers that are not on the allowlist or that a circle does not permit:
-// before they are dialled, and on an inbound connection as soon as the handshake has
-// proved who calls. Without either it lets everybody in. It is safe for concurrent use.
+// gater denies peers that are not on the allowlist or not permitted by the
+// circle. It checks before dialling and, for an inbound connection, as soon as
+// the handshake has authenticated the peer. Without an allowlist or a circle it
+// accepts everyone. It is safe for concurrent use.
 type gater struct {
 	allow   atomic.Pointer[map[peer.ID]struct{}]
 	permit  atomic.Pointer[func(peer.ID) bool]
@@ -34,7 +35,7 @@ type gater struct {
 
 var _ connmgr.ConnectionGater = (*gater)(nil)
 
-// TurnedAway is a peer that called and was kept out.
+// TurnedAway is a peer whose inbound connection was denied.
 type TurnedAway struct {
 	ID    peer.ID
 	Times uint64
@@ -56,7 +57,7 @@ func (g *gater) set(allow []peer.ID) {
 	g.allow.Store(&m)
 }
 
-// allowed says whether the node talks to a peer.
+// allowed reports whether the node may communicate with a peer.
 func (g *gater) allowed(id peer.ID) bool {
 	if m := *g.allow.Load(); len(m) > 0 {
 		if _, ok := m[id]; !ok {
@@ -81,7 +82,8 @@ func (g *gater) check(id peer.ID) bool {
 	return false
 }
 
-// note remembers a caller that was kept out; the one that called longest ago makes room.
+// note remembers a denied peer. At the limit, it evicts the peer whose last
+// attempt is oldest.
 func (g *gater) note(id peer.ID, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -103,7 +105,7 @@ func (g *gater) note(id peer.ID, now time.Time) {
 	t.Last = now
 }
 
-// callers lists whom note remembers and who would still be kept out, by id.
+// callers lists the remembered peers that would still be denied, sorted by id.
 func (g *gater) callers() []TurnedAway {
 	g.mu.Lock()
 	out := make([]TurnedAway, 0, len(g.turnedAway))
@@ -116,16 +118,18 @@ func (g *gater) callers() []TurnedAway {
 	return out
 }
 
-// InterceptPeerDial refuses to dial strangers.
+// InterceptPeerDial denies dials to peers that are not allowed.
 func (g *gater) InterceptPeerDial(id peer.ID) bool { return g.check(id) }
 
-// InterceptAddrDial lets every address pass: peers are judged, not addresses.
+// InterceptAddrDial accepts every address, since access depends only on the
+// peer id.
 func (g *gater) InterceptAddrDial(peer.ID, ma.Multiaddr) bool { return true }
 
-// InterceptAccept lets every address pass: who calls is not known yet.
+// InterceptAccept accepts every address, since the peer id is not known yet.
 func (g *gater) InterceptAccept(network.ConnMultiaddrs) bool { return true }
 
-// InterceptSecured refuses strangers that have proved their identity.
+// InterceptSecured denies authenticated peers that are neither allowed nor
+// guests.
 func (g *gater) InterceptSecured(d network.Direction, id peer.ID, _ network.ConnMultiaddrs) bool {
 	if d == network.DirOutbound {
 		g.handshakes.CompareAndSwap(id, false, true)
@@ -139,5 +143,6 @@ func (g *gater) InterceptSecured(d network.Direction, id peer.ID, _ network.Conn
 	return false
 }
 
-// InterceptUpgraded lets pass what was secured.
+// InterceptUpgraded accepts every connection that InterceptSecured has
+// accepted.
 func (g *gater) InterceptUpgraded(network.Conn) (bool, control.DisconnectReason) { return true, 0 }

@@ -17,17 +17,18 @@ import (
 	"github.com/karasu-project/karasu/node/internal/atomicfile"
 )
 
-// Bounds of the file of good peers.
+// Limits of the file of remembered peers.
 const (
-	// MaxGoodPeers is enough to find back into a network after most have moved.
+	// MaxGoodPeers is enough to rejoin a network after most peers have changed
+	// their addresses.
 	MaxGoodPeers     = 64
 	maxGoodPeerAddrs = 8
 	maxGoodPeersFile = 1 << 20
 	goodPeersVersion = 1
 )
 
-// goodPeers remembers peers that were reached, the latest first, in a JSON file
-// that is replaced as a whole. It is safe for concurrent use.
+// goodPeers remembers the peers that were reached, most recent first, in a JSON
+// file that is replaced atomically. It is safe for concurrent use.
 type goodPeers struct {
 	path string
 
@@ -47,8 +48,8 @@ type goodPeersFile struct {
 	Peers   []goodPeer `json:"peers"`
 }
 
-// loadGoodPeers reads the file; a missing one is empty. It returns a usable value
-// in any case.
+// loadGoodPeers reads the file, treating a missing one as empty. The result is
+// usable even after an error.
 func loadGoodPeers(path string) (*goodPeers, error) {
 	g := &goodPeers{path: path}
 	if path == "" {
@@ -82,7 +83,7 @@ func loadGoodPeers(path string) (*goodPeers, error) {
 	return g, nil
 }
 
-// seen notes that a peer was reached.
+// seen records that a peer was reached.
 func (g *goodPeers) seen(id peer.ID, addrs []ma.Multiaddr, at time.Time) {
 	if len(addrs) == 0 {
 		return
@@ -99,7 +100,7 @@ func (g *goodPeers) seen(id peer.ID, addrs []ma.Multiaddr, at time.Time) {
 	g.dirty = true
 }
 
-// reset forgets all peers and says how many there were.
+// reset forgets all peers and returns how many there were.
 func (g *goodPeers) reset() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -108,7 +109,7 @@ func (g *goodPeers) reset() int {
 	return n
 }
 
-// infos returns the peers with those addresses that can be read.
+// infos returns the peers with their parsable addresses.
 func (g *goodPeers) infos() []peer.AddrInfo {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -127,8 +128,7 @@ func (g *goodPeers) infos() []peer.AddrInfo {
 	return out
 }
 
-// save writes the file if there is news. The old file stays until the new one is
-// complete.
+// save replaces the file atomically if the list has changed.
 func (g *goodPeers) save() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -17,26 +17,28 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Settings of the gossip layer. Meshes are small and messages are rare and
-// precious, so history is long and publishing floods.
+// Settings of the gossip layer. Meshes are small, and messages are rare and
+// should not be lost, so the history is long and flood publishing is enabled.
 const (
 	meshDegree     = 6
 	meshDegreeLow  = 5
 	meshDegreeHigh = 12
 	// Messages stay available for 30 heartbeats (30 s) and are advertised for 12,
-	// so that a peer that was away for a few seconds still hears of them.
+	// so that a peer that was offline for a few seconds still learns of them.
 	historyLength = 30
 	historyGossip = 12
-	// A message is known by its content, and so may come back by another way much
-	// later. Ten minutes is how far a record's clock may be off.
+	// A message is identified by its content, so it may arrive again by another
+	// path much later. Ten minutes is the clock skew allowed for a record.
 	seenTTL = 10 * time.Minute
-	// Queues: messages to one peer, messages to be validated, validations at once.
+	// These limit the messages queued for one peer, the messages queued for
+	// validation, and concurrent validations.
 	outboundQueue    = 256
 	validateQueue    = 128
 	validateThrottle = 1024
-	// MaxMessage bounds a gossiped record, in bytes.
+	// MaxMessage is the maximum size of a gossiped record, in bytes.
 	MaxMessage = 256 << 10
-	// An RPC wraps a message into author, sequence number, signature and topic.
+	// rpcOverhead allows for the author, sequence number, signature and topic
+	// around a message.
 	rpcOverhead = 4 << 10
 	// MaxPeerTopics bounds how many topics of one peer are tracked. An honest node
 	// joins at most half as many.
@@ -46,7 +48,7 @@ const (
 	topicPrefix    = "/karasu/"
 )
 
-// newGossip builds the gossip layer. It ends when ctx does.
+// newGossip builds the gossip layer, which stops when ctx is done.
 func newGossip(ctx context.Context, h host.Host, filter *subscriptionFilter, scores *scores, m *mesh, logger *slog.Logger) (*pubsub.PubSub, error) {
 	params := pubsub.DefaultGossipSubParams()
 	params.D, params.Dlo, params.Dhi = meshDegree, meshDegreeLow, meshDegreeHigh
@@ -75,7 +77,7 @@ func newGossip(ctx context.Context, h host.Host, filter *subscriptionFilter, sco
 	return ps, nil
 }
 
-// demoted logs what a library finds worth knowing as worth debugging.
+// demoted logs a library's info messages at debug level.
 type demoted struct{ slog.Handler }
 
 func (d demoted) Enabled(ctx context.Context, l slog.Level) bool {
@@ -99,8 +101,9 @@ func demote(l slog.Level) slog.Level {
 	return l
 }
 
-// messageID is SHA-256 over topic and data: one record is one message, whoever
-// sends it again. The topic's length keeps (topic, data) pairs apart.
+// messageID is the SHA-256 of topic and data, so a record is the same message
+// whoever sends it. The topic's length is included to make the encoding
+// unambiguous.
 func messageID(m *pb.Message) string {
 	h := sha256.New()
 	var n [8]byte
@@ -111,7 +114,7 @@ func messageID(m *pb.Message) string {
 	return string(h.Sum(nil))
 }
 
-// subscriptionFilter bounds the topics that a peer makes us track. The gossip
+// subscriptionFilter limits the topics that are tracked per peer. The gossip
 // layer itself would keep every name that a peer ever announced.
 type subscriptionFilter struct {
 	mu     sync.Mutex
@@ -157,7 +160,7 @@ func (f *subscriptionFilter) FilterIncomingSubscriptions(from peer.ID, subs []*p
 	return kept, nil
 }
 
-// forget drops a peer that has left.
+// forget drops a disconnected peer.
 func (f *subscriptionFilter) forget(id peer.ID) {
 	f.mu.Lock()
 	delete(f.topics, id)

@@ -17,7 +17,7 @@ import (
 const (
 	// joinProtocol carries one request and one response, each ended by closing the stream.
 	joinProtocol protocol.ID = "/karasu/join/1"
-	// maxGuestMessage limits both, in bytes.
+	// maxGuestMessage limits the request and the response, in bytes.
 	maxGuestMessage = 16 << 10
 	// guestTimeout limits the lifetime of a guest's connection.
 	guestTimeout = time.Minute

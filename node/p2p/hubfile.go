@@ -15,9 +15,10 @@ import (
 	"github.com/karasu-project/karasu/node/internal/jsonfile"
 )
 
-// HubFile is the path of a file that remembers the hubs behind community names, so that a change
-// can be reported and a node can start while DNS is down. Empty remembers nothing. Both the daemon
-// and karasu join write the file, so each use reads it again.
+// HubFile is the path of a file that remembers the hubs behind community names,
+// so that a change can be reported and a node can start while DNS is down. An
+// empty path disables it. Both the daemon and karasu join write the file, so
+// each use reads it again.
 type HubFile string
 
 // rememberedHubs is the entry of one name.

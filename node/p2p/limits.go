@@ -14,46 +14,48 @@ import (
 	"github.com/libp2p/go-libp2p/x/rate"
 )
 
-// Role is what a node does for others.
+// Role selects the services that a node offers to others.
 type Role string
 
 const (
-	// Leaf takes part for itself.
+	// Leaf is an ordinary node that offers no services.
 	Leaf Role = "leaf"
-	// Hub is a node that all others can dial. It relays connections of those that
-	// nobody can, tells others whether they can be dialled, and has room for many.
+	// Hub is a node that all others can dial. It relays for nodes that cannot be
+	// dialled, tests their reachability, and accepts many connections.
 	Hub Role = "hub"
 )
 
 // Defaults of [Limits], for a leaf and for a hub.
 const (
-	// Where trimming of idle connections stops and starts. A mesh needs 12 peers a
-	// topic; 64 leaves room for topics whose members differ. A hub is connected to
-	// each of some hundred members.
+	// Idle connections are trimmed from the high watermark down to the low one. A
+	// mesh needs 12 peers per topic, and 64 allows for topics with different
+	// members. A hub is connected to each of a few hundred members.
 	leafConnectionsLow, leafConnectionsHigh = 64, 128
 	hubConnectionsLow, hubConnectionsHigh   = 512, 1024
-	// Connections from one address outside the exempt prefixes: 8 are what one peer's
-	// parallel dials may use, and four daemons behind one address translator is a
-	// common office. All of a cluster may come to a hub from one address.
+	// These limit connections from one address outside the exempt prefixes. One
+	// peer's parallel dials may use 8, and an office commonly has four daemons
+	// behind one NAT. A whole cluster may reach a hub from one address.
 	leafConnectionsPerAddress = 32
 	hubConnectionsPerAddress  = 256
-	// What libp2p may reserve for buffers: of a leaf two thirds of the 150 MB that a
-	// daemon may use at rest; of a hub half a MiB for each connection.
+	// These limit the memory that libp2p reserves for buffers. A leaf gets two
+	// thirds of the 150 MB that an idle daemon may use, and a hub gets half a MiB
+	// per connection.
 	leafMemoryBytes = 96 << 20
 	hubMemoryBytes  = 512 << 20
-	// What sockets may use: half of the usual 1024; a hub's service raises the limit.
+	// These limit the file descriptors for sockets. A leaf gets half of the usual
+	// 1024; a hub's service raises the system limit.
 	leafFileDescriptors = 512
 	hubFileDescriptors  = 4096
 )
 
-// Limits bound what the network may use. Zero fields take the defaults of the role.
+// Limits cap the network's resource use. Zero fields use the role's defaults.
 type Limits struct {
-	// ConnectionsLow and ConnectionsHigh are the connection manager's marks.
+	// ConnectionsLow and ConnectionsHigh are the connection manager's watermarks.
 	ConnectionsLow, ConnectionsHigh int
 	// ConnectionsPerAddress bounds connections from one IPv4 address or IPv6 /56.
 	ConnectionsPerAddress int
-	// ExemptPrefixes, such as "10.1.0.0/16", are members' networks: no bound and no
-	// rate by address applies there. Loopback is always exempt.
+	// ExemptPrefixes, such as "10.1.0.0/16", are members' networks, where no
+	// per-address connection or rate limit applies. Loopback is always exempt.
 	ExemptPrefixes []string
 	// MemoryBytes and FileDescriptors size the resource manager.
 	MemoryBytes     int64
@@ -79,9 +81,9 @@ func (l Limits) withDefaults(role Role) Limits {
 	return l
 }
 
-// Rates of new connections from one address outside the exempt prefixes. A peer
-// that restarts needs a handful; a burst of ConnectionsPerAddress is let through,
-// and one every two seconds after it.
+// connectionsPerSecond is the sustained rate of new connections from one
+// address outside the exempt prefixes. A restarting peer needs several at once,
+// so a burst of twice ConnectionsPerAddress is allowed first.
 const connectionsPerSecond = 0.5
 
 const (
@@ -118,17 +120,18 @@ func withRelay(c *rcmgr.PartialLimitConfig, l Limits) {
 }
 
 // newResourceManager returns libp2p's resource manager, scaled to the limits.
-// The library's own bound of 8 connections for each address cuts off clusters
-// behind one address translator, which tests on loopback never show.
+// The library's default of 8 connections per address would cut off clusters
+// behind one NAT, which tests on loopback never show.
 func newResourceManager(l Limits, exempt []netip.Prefix, extend ...limitExtension) (network.ResourceManager, error) {
 	scaling := rcmgr.DefaultLimits
 	libp2p.SetDefaultServiceLimits(&scaling)
-	// The library derives the number of connections from the memory, and half a GiB
-	// would be 96 calls. What trimming lets live must fit, and as many again while a
-	// network restarts: dials of both sides are open until one is dropped.
+	// The library derives the connection limit from memory, and half a GiB would
+	// allow only 96 inbound connections. The limit must cover the high watermark,
+	// and twice that while a network restarts, when both sides dial until one
+	// connection is dropped.
 	connections := rcmgr.LimitVal(2 * l.ConnectionsHigh)
 	own := rcmgr.ResourceLimits{Conns: connections, ConnsInbound: connections, ConnsOutbound: connections}
-	transient := rcmgr.LimitVal(max(l.ConnectionsHigh/2, 64)) // handshakes at once
+	transient := rcmgr.LimitVal(max(l.ConnectionsHigh/2, 64)) // concurrent handshakes
 	handshakes := rcmgr.ResourceLimits{Conns: transient, ConnsInbound: transient, ConnsOutbound: transient}
 	config := rcmgr.PartialLimitConfig{System: own, Transient: handshakes}
 	for _, apply := range extend {
@@ -146,7 +149,7 @@ func newResourceManager(l Limits, exempt []netip.Prefix, extend ...limitExtensio
 		} else {
 			v6 = append(v6, limit)
 		}
-		rates = append(rates, rate.PrefixLimit{Prefix: p}) // The zero limit is none.
+		rates = append(rates, rate.PrefixLimit{Prefix: p}) // A zero limit means unlimited.
 	}
 	perAddress := rate.Limit{RPS: connectionsPerSecond, Burst: 2 * l.ConnectionsPerAddress}
 	m, err := rcmgr.NewResourceManager(limiter,

@@ -9,8 +9,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 )
 
-// mesh follows which peers the gossip layer keeps in the mesh of each topic, which it
-// tells nobody but a tracer. It is safe for concurrent use.
+// mesh tracks the peers in each topic's gossip mesh, which the gossip layer
+// exposes only to a tracer. It is safe for concurrent use.
 type mesh struct {
 	mu      sync.Mutex
 	topics  map[string]map[peer.ID]struct{}
@@ -21,7 +21,7 @@ var _ pubsub.RawTracer = (*mesh)(nil)
 
 func newMesh() *mesh { return &mesh{topics: make(map[string]map[peer.ID]struct{})} }
 
-// Join notes a topic without peers.
+// Join starts tracking a topic.
 func (m *mesh) Join(topic string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -37,7 +37,7 @@ func (m *mesh) Leave(topic string) {
 	delete(m.topics, topic)
 }
 
-// Graft notes a peer.
+// Graft adds a peer to a topic's mesh.
 func (m *mesh) Graft(p peer.ID, topic string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -46,14 +46,14 @@ func (m *mesh) Graft(p peer.ID, topic string) {
 	}
 }
 
-// Prune forgets a peer.
+// Prune removes a peer from a topic's mesh.
 func (m *mesh) Prune(p peer.ID, topic string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.topics[topic], p)
 }
 
-// OnClosedOutboundStream forgets a peer that is gone.
+// OnClosedOutboundStream removes a disconnected peer from all meshes.
 func (m *mesh) OnClosedOutboundStream(p peer.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -62,14 +62,14 @@ func (m *mesh) OnClosedOutboundStream(p peer.ID) {
 	}
 }
 
-// DropRPC counts what a slow peer did not get.
+// DropRPC counts a message that was dropped for a slow peer.
 func (m *mesh) DropRPC(*pubsub.RPC, peer.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.dropped++
 }
 
-// The rest of what a tracer is told does not matter here.
+// The remaining tracer events are ignored.
 
 func (*mesh) OnNewOutboundStream(peer.ID, protocol.ID)             {}
 func (*mesh) ValidateMessage(*pubsub.Message)                      {}
@@ -82,15 +82,15 @@ func (*mesh) SendRPC(*pubsub.RPC, peer.ID)                         {}
 func (*mesh) SendRPCCompleted(*pubsub.RPC, peer.ID, time.Duration) {}
 func (*mesh) UndeliverableMessage(*pubsub.Message)                 {}
 
-// GossipStats are figures of the gossip layer.
+// GossipStats are the statistics of the gossip layer.
 type GossipStats struct {
-	// Mesh has the number of mesh peers of every topic that was joined.
+	// Mesh holds the number of mesh peers in each joined topic.
 	Mesh map[string]int
-	// Dropped counts messages that peers were too slow to take.
+	// Dropped counts the messages that were dropped because a peer was too slow.
 	Dropped uint64
 }
 
-// GossipStats says how the gossip layer stands.
+// GossipStats returns the current statistics of the gossip layer.
 func (n *Network) GossipStats() GossipStats {
 	n.mesh.mu.Lock()
 	defer n.mesh.mu.Unlock()

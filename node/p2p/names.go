@@ -9,8 +9,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// resolveRounds is how many redial intervals lie between two lookups of a name while one of its
-// hubs is connected: 20 of 15 s are 5 minutes. Without one, the name is looked up in every round.
+// resolveRounds is the number of redial intervals between lookups of a name
+// while one of its hubs is connected; 20 x 15 s is 5 minutes. While none is
+// connected, the name is looked up in every round.
 const resolveRounds = 20
 
 // NameState is what a node knows of a community's name among its bootstrap peers.
@@ -98,7 +99,8 @@ func (n *Network) needsLookup(state NameState) bool {
 	return !connected || state.LastError != "" || time.Since(state.lookedUp) >= resolveRounds*n.settings.RedialInterval
 }
 
-// lookUp returns a name's next state, and logs what is new. After a failure the hubs stay as they are.
+// lookUp resolves a name, logs any change and returns the new state. After a
+// failure the hubs are unchanged.
 func (n *Network) lookUp(state NameState) NameState {
 	next := state
 	next.lookedUp, next.LastError = time.Now(), ""
@@ -124,6 +126,6 @@ func (n *Network) lookUp(state NameState) NameState {
 func wake(loop chan<- struct{}) {
 	select {
 	case loop <- struct{}{}:
-	default: // it is about to wake already
+	default: // a signal is already pending
 	}
 }

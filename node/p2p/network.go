@@ -34,13 +34,13 @@ const (
 	protocolVersion = "karasu/1"
 	// dialTimeout bounds one attempt to connect, handshakes included.
 	dialTimeout = 10 * time.Second
-	// trimGrace spares new connections from trimming while they find their use.
+	// trimGrace protects new connections from trimming until they are in use.
 	trimGrace = time.Minute
 )
 
-// Network is a node's host with everything that keeps it connected. Create it
-// with [New], then Start it, and Close it at the end. All methods are safe for
-// concurrent use.
+// Network is a node's libp2p host and the services that keep it connected.
+// Create it with [New], then call Start and finally Close. All methods are safe
+// for concurrent use.
 type Network struct {
 	settings settings
 	logger   *slog.Logger
@@ -61,7 +61,8 @@ type Network struct {
 
 	mesh *mesh
 
-	// ctx ends when the network closes; the gossip layer and all loops hang on it.
+	// ctx is cancelled when the network closes, which stops the gossip layer and
+	// all loops.
 	ctx    context.Context
 	cancel context.CancelFunc
 	loops  sync.WaitGroup
@@ -79,18 +80,19 @@ type PeerInfo struct {
 	ID        peer.ID
 	Addrs     []ma.Multiaddr
 	Connected bool
-	// Latency is a moving average of round trips; 0 is unknown.
+	// Latency is a moving average of the round-trip time; 0 means unknown.
 	Latency time.Duration
-	// Bootstrap says that the configuration names the peer, or its community.
+	// Bootstrap reports whether the peer or its community is a configured
+	// bootstrap entry.
 	Bootstrap bool
-	// LastError is why a bootstrap peer or relay could not be dialled last; empty while
-	// it is connected, and before it was tried.
+	// LastError is the last dial error of a bootstrap peer or relay. It is empty
+	// before the first attempt and while the peer is connected.
 	LastError string
-	// Inbound says that the peer has dialled this node.
+	// Inbound reports whether the peer dialled this node.
 	Inbound bool
-	// Relayed says that it is connected through relays only.
+	// Relayed reports whether the peer is connected through relays only.
 	Relayed bool
-	// Score is what the gossip layer thinks of it, if Scored; 0 is neutral.
+	// Score is the peer's gossip score, valid if Scored is set; 0 is neutral.
 	Score  float64
 	Scored bool
 }
@@ -126,7 +128,8 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 		lookUpNow: make(chan struct{}, 1),
 	}
 	if n.good, err = loadGoodPeers(s.GoodPeersPath); err != nil {
-		// The file only saves time; a damaged one is not worth refusing to start.
+		// The file only speeds up reconnecting, so a damaged one must not prevent a
+		// start.
 		n.logger.Warn("cannot load remembered peers; starting without them", "path", s.GoodPeersPath, "error", err)
 	}
 	if n.host, err = newHost(priv, s, n.gater, n.reserved); err != nil {
@@ -171,7 +174,8 @@ func newHost(priv crypto.PrivKey, s settings, g *gater, reserved *reservations) 
 		libp2p.UserAgent("karasu/" + s.Version),
 		libp2p.ProtocolVersion(protocolVersion),
 		libp2p.WithDialTimeout(dialTimeout),
-		// Every node can dial those that are behind a relay, and meet them half way.
+		// Every node can dial peers behind a relay and try hole punching to connect
+		// directly.
 		libp2p.EnableRelay(),
 		libp2p.EnableHolePunching(),
 		libp2p.DisableMetrics(),
@@ -190,8 +194,8 @@ func newHost(priv crypto.PrivKey, s settings, g *gater, reserved *reservations) 
 	}
 	switch {
 	case s.Role == Hub:
-		// Who runs a hub says that it can be dialled. It relays, and tries for others
-		// whether they can be.
+		// A hub's operator asserts that it can be dialled. It relays, and tests the
+		// reachability of other nodes.
 		opts = append(opts, libp2p.ForceReachabilityPublic(), libp2p.EnableRelayService(relayService(s.Limits, g)...), libp2p.EnableNATService())
 	case len(s.relays) > 0:
 		opts = append(opts, libp2p.ForceReachabilityPrivate())
@@ -206,8 +210,8 @@ func newHost(priv crypto.PrivKey, s settings, g *gater, reserved *reservations) 
 	return h, nil
 }
 
-// Start listens and begins to look for peers. It returns once the node can be
-// reached; peers come in the background.
+// Start listens and starts peer discovery. It returns once the node is
+// listening; peers connect in the background.
 func (n *Network) Start(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -231,7 +235,8 @@ func (n *Network) Start(ctx context.Context) error {
 	n.reach = sub
 	n.loops.Go(func() { n.watchReachability(sub) })
 	n.host.SetStreamHandler(clockProtocol, tell)
-	// One by one: given several, the library is content if one of them works.
+	// Listen on each address separately. Given several, the library reports no
+	// error as long as one works.
 	for _, a := range n.settings.listen {
 		if err := n.host.Network().Listen(a); err != nil {
 			return fmt.Errorf("listen on %s: %w", a, err)
@@ -261,8 +266,8 @@ func (n *Network) Start(ctx context.Context) error {
 	return nil
 }
 
-// Close leaves the network and waits for everything that Start began. Closing
-// twice is fine.
+// Close leaves the network and waits for all background work to stop. It is
+// idempotent.
 func (n *Network) Close() error {
 	n.mu.Lock()
 	if n.closed {
@@ -299,8 +304,8 @@ func (n *Network) PubSub() *pubsub.PubSub { return n.gossip }
 // ID returns the node's peer id.
 func (n *Network) ID() peer.ID { return n.host.ID() }
 
-// Addrs returns the announced addresses, each ending in /p2p/<peer id>, which is
-// what another node takes as a bootstrap peer. Empty before Start.
+// Addrs returns the announced addresses, each ending in /p2p/<peer id> for use
+// as a bootstrap peer. It is empty before Start.
 func (n *Network) Addrs() []ma.Multiaddr {
 	addrs := n.host.Addrs()
 	if len(addrs) == 0 {
@@ -313,18 +318,20 @@ func (n *Network) Addrs() []ma.Multiaddr {
 	return full
 }
 
-// Refused counts peers that the allowlist kept out, dials and calls together.
+// Refused counts the inbound and outbound connections that the allowlist
+// denied.
 func (n *Network) Refused() uint64 { return n.gater.refused.Load() }
 
-// Allow replaces the allowlist (empty opens the network) and disconnects whom it
-// no longer holds.
+// Allow replaces the allowlist and disconnects the peers that are no longer on
+// it. An empty list opens the network.
 func (n *Network) Allow(peers []peer.ID) error {
 	n.gater.set(peers)
 	return n.disconnectStrangers()
 }
 
 // Connect dials a multiaddress that ends in /p2p/<peer id>. The error wraps
-// [ErrConfig] for a bad address and [ErrNotAllowed] for a stranger.
+// [ErrConfig] for an invalid address and [ErrNotAllowed] for a peer that is not
+// allowed.
 func (n *Network) Connect(ctx context.Context, addr string) error {
 	info, err := peer.AddrInfoFromString(addr)
 	if err != nil {
@@ -339,8 +346,8 @@ func (n *Network) Connect(ctx context.Context, addr string) error {
 	return nil
 }
 
-// Peers lists connected peers first, then those that are dialled or should be, each
-// sorted by id.
+// Peers lists the connected peers, then the unconnected ones that the node
+// tries to reach. Each group is sorted by id.
 func (n *Network) Peers() []PeerInfo {
 	net := n.host.Network()
 	ids := net.Peers()
@@ -414,11 +421,11 @@ func (n *Network) onConnected(net network.Network, c network.Conn) {
 	}
 	level := slog.LevelDebug
 	if len(net.ConnsToPeer(c.RemotePeer())) == 1 {
-		level = slog.LevelInfo // the first; more may come of both dialling at once
+		level = slog.LevelInfo // the first connection; there may be more if both sides dial at once
 	}
 	n.logger.Log(n.ctx, level, "peer connected", "peer", c.RemotePeer(), "address", c.RemoteMultiaddr(), "direction", c.Stat().Direction.String())
-	// It may have been let in just before that changed, and not stood yet when strangers
-	// were disconnected.
+	// The peer may have passed the gater just before it lost access, and
+	// connected after disconnectStrangers ran.
 	if !n.gater.allowed(c.RemotePeer()) {
 		if err := c.Close(); err != nil {
 			n.logger.Debug("closing the connection of a non-member", "peer", c.RemotePeer(), "error", err)
@@ -431,7 +438,7 @@ func (n *Network) onDisconnected(net network.Network, c network.Conn) {
 		n.filter.forget(id)
 		level := slog.LevelInfo
 		if n.ctx.Err() != nil || n.gater.guest(id) {
-			level = slog.LevelDebug // this node is stopping, or it was no member
+			level = slog.LevelDebug // this node is stopping, or the peer was a guest
 		}
 		n.logger.Log(n.ctx, level, "peer disconnected", "peer", id, "address", c.RemoteMultiaddr())
 	}

@@ -38,8 +38,9 @@ func idOf(t testing.TB, key crypto.PrivKey) peer.ID {
 	return id
 }
 
-// fixed makes a node listen where it can again after a restart: on Linux no connection
-// begins at this address, which could take the port meanwhile.
+// fixed makes a node listen on an address that it can reuse after a restart. On
+// Linux no outbound connection uses this address, so none can take the port in
+// the meantime.
 func fixed(c *Config) {
 	if runtime.GOOS == "linux" {
 		c.Listen = []string{"/ip4/127.0.0.2/tcp/0"}

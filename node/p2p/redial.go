@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// maxBackoff is the longest pause, in redial intervals, after failed dials of
-	// one peer: 16 of 15 s are 4 minutes.
+	// maxBackoff is the longest pause after failed dials of one peer, in redial
+	// intervals; 16 x 15 s is 4 minutes.
 	maxBackoff = 16
-	// parallelDials bounds dials of one round.
+	// parallelDials limits concurrent dials.
 	parallelDials = 8
 	// pingInterval is how often the latency of connected peers is measured.
 	pingInterval = 30 * time.Second
 	pingTimeout  = 5 * time.Second
 )
 
-// targets are the peers that the node keeps dialling: bootstrap peers, relays, then
-// good ones, one entry a peer.
+// targets returns the peers that the node keeps dialling, each once: bootstrap
+// peers, relays, then remembered peers.
 func (n *Network) targets() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	index := make(map[peer.ID]int)
@@ -43,10 +43,9 @@ func (n *Network) targets() []peer.AddrInfo {
 	return out
 }
 
-// redialLoop dials targets that are not connected, first at once and then with
-// jitter, each peer less often the longer it fails. libp2p backs off by itself,
-// but for longer than a network that was cut in two should wait; the loop's own
-// pauses replace that.
+// redialLoop dials unconnected targets, immediately at first and then with
+// jitter and exponential backoff. This replaces libp2p's own backoff, which
+// would delay recovery from a network partition for too long.
 func (n *Network) redialLoop() {
 	pauses := make(map[peer.ID]*pause)
 	resets := n.resets.Load()
@@ -63,7 +62,7 @@ func (n *Network) redialLoop() {
 	}
 }
 
-// pause counts the rounds that a failing target is left alone.
+// pause counts the rounds for which a failing target is skipped.
 type pause struct{ length, left int }
 
 func (n *Network) redial(pauses map[peer.ID]*pause) {
@@ -108,9 +107,9 @@ func (n *Network) redial(pauses map[peer.ID]*pause) {
 	wg.Wait()
 }
 
-// Reset forgets remembered peers and hubs, why dials failed and how long to pause, and dials the
-// peers of the configuration at once. Connections stay. It returns how many peers were
-// forgotten.
+// Reset clears the remembered peers and hubs, dial errors and backoff, and
+// dials the configured peers immediately. Existing connections stay open. It
+// returns the number of peers that were forgotten.
 func (n *Network) Reset() int {
 	forgotten := n.good.reset()
 	n.failures.reset()
@@ -128,7 +127,7 @@ func (n *Network) Reset() int {
 	return forgotten
 }
 
-// rememberConnected notes the peers of the moment as good ones.
+// rememberConnected adds the connected peers to the remembered ones.
 func (n *Network) rememberConnected() {
 	now := time.Now()
 	for _, id := range n.host.Network().Peers() {
@@ -144,7 +143,7 @@ func (n *Network) pingLoop() {
 		for _, id := range n.host.Network().Peers() {
 			ctx, cancel := context.WithTimeout(n.ctx, pingTimeout)
 			select {
-			case <-ping.Ping(ctx, n.host, id): // Records the round trip itself.
+			case <-ping.Ping(ctx, n.host, id): // Ping records the round-trip time itself.
 			case <-ctx.Done():
 			}
 			cancel()

@@ -19,17 +19,18 @@ import (
 const (
 	// relayTag keeps connections to relays from being trimmed.
 	relayTag = "karasu-relay"
-	// relayCheck is how often relays are looked at: one that was connected just now is
-	// asked for a place at once.
+	// relayCheck is how often relays are checked, so that a newly connected one
+	// is promptly asked for a reservation.
 	relayCheck = time.Second
-	// reserveTimeout bounds one request for a place on a relay.
+	// reserveTimeout limits one reservation request.
 	reserveTimeout = 10 * time.Second
-	// renewBefore is how long before its end a reservation is asked for anew. Relays
-	// grant an hour.
+	// renewBefore is how long before its expiry a reservation is renewed. Relays
+	// grant one hour.
 	renewBefore = 10 * time.Minute
 	// maxRelayAddresses bounds the addresses of one relay that are announced.
 	maxRelayAddresses = 4
-	// maxCircuitsPerPeer bounds relayed connections of one peer: as many as a mesh has.
+	// maxCircuitsPerPeer limits the relayed connections of one peer to twice the
+	// maximum mesh size.
 	maxCircuitsPerPeer = 2 * meshDegreeHigh
 	// circuitBuffer is the buffer of each direction of a relayed connection, in bytes.
 	circuitBuffer = 4 << 10
@@ -38,23 +39,24 @@ const (
 // everyCircuit listens for connections that come through any relay.
 var everyCircuit = ma.StringCast("/p2p-circuit")
 
-// relayService returns what a hub's relay grants. Relayed connections have no limit of
-// their own, since the gossip layer does not use those that have: what a record costs
-// is bounded by records' own limits. With an allowlist only members are relayed.
+// relayService returns the options of a hub's relay. Relayed connections have
+// no data or time limit, because the gossip layer does not use limited
+// connections; the limits on records bound the traffic instead. With an
+// allowlist, only members are relayed.
 func relayService(l Limits, g *gater) []relay.Option {
 	r := relay.DefaultResources()
 	r.Limit = nil
 	r.MaxReservations = l.reservations()
 	r.MaxCircuits = maxCircuitsPerPeer
 	r.BufferSize = circuitBuffer
-	// The places of one address are bounded by its connections already, unless it is exempt, as a
-	// reverse proxy is.
+	// Reservations per address are already bounded by the connection limit,
+	// unless the address is exempt, as a reverse proxy is.
 	r.MaxReservationsPerIP = r.MaxReservations
 	r.MaxReservationsPerASN = r.MaxReservations
 	return []relay.Option{relay.WithResources(r), relay.WithACL(members{g})}
 }
 
-// members lets a relay serve whom the node itself talks to.
+// members restricts a relay to the peers that the gater allows.
 type members struct{ g *gater }
 
 func (m members) AllowReserve(p peer.ID, _ ma.Multiaddr) bool { return m.g.allowed(p) }
@@ -62,10 +64,11 @@ func (m members) AllowConnect(src peer.ID, _ ma.Multiaddr, dest peer.ID) bool {
 	return m.g.allowed(src) && m.g.allowed(dest)
 }
 
-// reservations are this node's places on relays. They are safe for concurrent use.
+// reservations holds this node's relay reservations. It is safe for concurrent
+// use.
 //
-// The library's own relay finder serves the public internet: it announces no relay
-// whose addresses are private, which those of a company's network are.
+// The library's own relay finder is meant for the public internet. It announces
+// no relay with private addresses, such as those in a company's network.
 type reservations struct {
 	mu    sync.Mutex
 	until map[peer.ID]time.Time
@@ -99,7 +102,7 @@ func (r *reservations) keepOnly(ids []peer.ID) {
 	}
 }
 
-// holds says whether a place is held for some time to come.
+// holds reports whether a reservation is still valid at the given time.
 func (r *reservations) holds(id peer.ID, at time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -133,14 +136,14 @@ func (n *Network) relayLoop() {
 	for _, r := range n.settings.relays {
 		n.host.ConnManager().Protect(r.ID, relayTag)
 	}
-	again := make(map[peer.ID]time.Time) // of relays that said no
+	again := make(map[peer.ID]time.Time) // earliest time of the next request to each relay
 	for n.sleep(min(relayCheck, n.settings.RedialInterval)) {
 		relays := n.relays()
 		n.reserved.keepOnly(peer.AddrInfosToIDs(relays)) // DNS may no longer list a hub
 		for _, r := range relays {
 			switch now := time.Now(); {
 			case n.host.Network().Connectedness(r.ID) != network.Connected:
-				n.reserved.drop(r.ID) // a relay frees the place of who leaves
+				n.reserved.drop(r.ID) // a relay drops the reservation on disconnect
 			case n.reserved.holds(r.ID, now.Add(renewBefore)) || now.Before(again[r.ID]):
 			default:
 				n.reserve(r)
@@ -166,8 +169,8 @@ func (n *Network) reserve(r peer.AddrInfo) {
 	n.logger.Info("reachable through a relay", "relay", r.ID, "until", place.Expiration.UTC().Format(time.RFC3339))
 }
 
-// circuitsThrough are a node's addresses through a relay: those that the configuration
-// names, which are known to work from elsewhere.
+// circuitsThrough returns this node's addresses through a relay. It uses the
+// relay's configured addresses, which are known to work from other networks.
 func circuitsThrough(r peer.AddrInfo) []ma.Multiaddr {
 	var out []ma.Multiaddr
 	for _, a := range r.Addrs[:min(len(r.Addrs), maxRelayAddresses)] {

@@ -61,8 +61,8 @@ func TestBehindARelay(t *testing.T) {
 	}
 }
 
-// TestRelayOfMembers: a hub with an allowlist relays for nobody else, and a leaf for
-// nobody at all; both are told.
+// TestRelayOfMembers: a hub with an allowlist relays only for members, and a
+// leaf relays for nobody. Both refusals are reported.
 func TestRelayOfMembers(t *testing.T) {
 	leaf := start(t, newKey(t), nil)
 	hidden := start(t, newKey(t), func(c *Config) {
@@ -82,7 +82,7 @@ func TestRelayOfMembers(t *testing.T) {
 	}
 }
 
-// TestRelayComesBack: the place is taken again after the hub was away.
+// TestRelayComesBack: the reservation is renewed after the hub restarts.
 func TestRelayComesBack(t *testing.T) {
 	key := newKey(t)
 	hub := start(t, key, func(c *Config) { fixed(c); c.Role = Hub })
@@ -149,8 +149,8 @@ func TestHubHasRoom(t *testing.T) {
 	}
 }
 
-// TestReset: what is remembered is forgotten, and a peer whose dials were paused is
-// dialled at once.
+// TestReset: remembered peers are forgotten, and a peer in backoff is dialled
+// immediately.
 func TestReset(t *testing.T) {
 	key := newKey(t)
 	gone := start(t, key, fixed)

@@ -19,32 +19,37 @@ const (
 	maxFound = 64
 	// lookupTimeout bounds one advertisement or lookup.
 	lookupTimeout = time.Minute
-	// firstLookup is how soon the DHT is asked after Start: bootstrap peers are
-	// connected by then, and an empty routing table finds nobody.
+	// firstLookup is the delay between Start and the first DHT lookup. It lets
+	// the bootstrap peers connect, since a lookup with an empty routing table
+	// finds nothing.
 	firstLookup = 2 * time.Second
-	// topicCheck is how often topics that were joined since the last round are looked
-	// for, so that a new one need not wait for the next round.
+	// topicCheck is how often newly joined topics are looked up, so that they
+	// need not wait for the next round.
 	topicCheck = 5 * time.Second
-	// topicsPerRound bounds the topics that one round advertises, and those that it
-	// looks up: some tens of messages each, so that 256 topics are through in an hour.
+	// topicsPerRound limits the topics that one round advertises, and those that
+	// it looks up. Each costs tens of messages, and 256 topics are covered within
+	// an hour.
 	topicsPerRound = 8
-	// advertiseAgain is when a topic is advertised anew. Adverts last for hours, and
-	// their keepers leave.
+	// advertiseAgain is how often a topic is advertised again. Adverts last for
+	// hours, but the nodes that store them may leave.
 	advertiseAgain = time.Hour
 )
 
-// meeting is a node's part in the rendezvous: all nodes meet under one name, and those
-// that take part in a topic under the topic's. It is used by one goroutine.
+// meeting is a node's rendezvous state. All nodes advertise one common name,
+// and the members of a topic also advertise the topic's name. It is used by one
+// goroutine.
 type meeting struct {
 	n    *Network
 	disc *routing.RoutingDiscovery
-	// advertised and sought are when that was last done for a topic.
+	// advertised and sought hold when each topic was last advertised and looked
+	// up.
 	advertised, sought map[string]time.Time
 	// strangers were found but are not members, perhaps only until the next list arrives.
 	strangers map[peer.ID]peer.AddrInfo
 }
 
-// rendezvousLoop advertises the node in the DHT and dials who else did.
+// rendezvousLoop advertises the node in the DHT and dials the other advertised
+// nodes.
 func (n *Network) rendezvousLoop() {
 	m := &meeting{
 		n: n, disc: routing.NewRoutingDiscovery(n.dht),
@@ -76,18 +81,19 @@ func (m *meeting) newMembers() {
 	}
 }
 
-// everybody meets nodes whatever their topics.
+// everybody advertises and looks up the name that all nodes share.
 func (m *meeting) everybody() {
-	// Adverts last for hours; repeating them each round costs little and makes up
-	// for keepers that left.
+	// Adverts last for hours, but repeating them each round is cheap and replaces
+	// those stored on nodes that have left.
 	m.advertise(m.n.settings.Rendezvous)
 	m.find(m.n.settings.Rendezvous, maxFound, func() bool {
 		return len(m.n.host.Network().Peers()) < m.n.settings.Limits.ConnectionsLow
 	})
 }
 
-// topics meets the nodes of those joined topics that lack them most: new ones first,
-// then by how few peers of the topic are connected.
+// topics advertises the joined topics and looks up peers for those with too
+// few. Topics with the fewest connected peers come first, then those that have
+// waited longest.
 func (m *meeting) topics(now time.Time) {
 	joined := slices.DeleteFunc(m.n.gossip.GetTopics(), func(t string) bool { return !strings.HasPrefix(t, topicPrefix) })
 	slices.Sort(joined)
@@ -131,8 +137,8 @@ func (m *meeting) advertise(name string) bool {
 	return true
 }
 
-// find dials at most so many of the peers that advertised a name, while more may be
-// dialled.
+// find dials peers that advertised a name, up to the given number and only
+// while more returns true.
 func (m *meeting) find(name string, most int, more func() bool) {
 	ctx, cancel := context.WithTimeout(m.n.ctx, lookupTimeout)
 	defer cancel()

@@ -10,8 +10,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/discovery/routing"
 )
 
-// TestRendezvousByTopic: nodes of one topic, and only those, meet under its name, which a
-// third node keeps for them.
+// TestRendezvousByTopic: the nodes of one topic, and only those, find each
+// other through adverts that a third node stores.
 func TestRendezvousByTopic(t *testing.T) {
 	hub := start(t, newKey(t), func(c *Config) { c.DHT, c.Role = true, Hub })
 	withHub := func(c *Config) {
@@ -51,8 +51,8 @@ func TestRendezvousByTopic(t *testing.T) {
 	}
 }
 
-// TestLackingTopicsAreSought: a topic without enough peers is looked up and its nodes are
-// dialled, of which there are at most as many as a mesh needs.
+// TestLackingTopicsAreSought: a topic with too few peers is looked up, and at
+// most as many of its nodes are dialled as a mesh needs.
 func TestLackingTopicsAreSought(t *testing.T) {
 	const topic = "/karasu/1/x/y/one"
 	hub := start(t, newKey(t), func(c *Config) { c.DHT, c.Role = true, Hub })
@@ -96,7 +96,7 @@ func TestLackingTopicsAreSought(t *testing.T) {
 	}
 }
 
-// TestHubServes: what a hub does for others, and a leaf does not.
+// TestHubServes checks the services that a hub offers and a leaf does not.
 func TestHubServes(t *testing.T) {
 	hub, leaf := start(t, newKey(t), func(c *Config) { c.Role = Hub }), start(t, newKey(t), nil)
 	serves := func(n *Network, protocol string) bool {

@@ -10,37 +10,43 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// The gossip layer scores its peers (GossipSub v1.1, section "Peer scoring"). The
-// settings are for topics in which minutes or hours pass between two messages, so what
-// a peer should have delivered says nothing (P3 and P3b are off), and the main term is
-// what it delivered and should not have (P4). The bound on connections from one address
-// takes the place of P6, which would punish clusters behind one address translator.
+// Peer scoring follows GossipSub v1.1, section "Peer scoring". Minutes or hours
+// pass between the messages of a topic, so missing deliveries mean nothing and
+// P3 and P3b are disabled. The main term is P4, invalid messages. The limit on
+// connections per address replaces P6, which would penalise clusters behind one
+// NAT.
 const (
-	// invalidWeight makes 20 invalid records cost a peer the gossip (20^2 x -0.1), 40
-	// the flood, and 64 all attention, as many as put it on the exchange's greylist.
-	// An honest peer sends none.
+	// invalidWeight takes a peer to the gossip threshold after 20 invalid records
+	// (20^2 x -0.1), to the publish threshold after 40, and to the graylist
+	// threshold after 64, which matches the exchange's greylist. An honest peer
+	// sends none.
 	invalidWeight     = -0.1
 	gossipThreshold   = -40
 	publishThreshold  = -160
 	graylistThreshold = -400
-	// Excluded is what callers give a peer that should be ignored altogether, as
-	// [Network.ScoreBy] says: below every threshold whatever else it does well.
+	// Excluded is the score for [Network.ScoreBy] that makes the gossip layer
+	// ignore a peer. It is below every threshold, whatever the peer's other
+	// scores.
 	Excluded = -1000
-	// deliveryWeight rewards who is the first with a record, at most with 5 points.
+	// deliveryWeight rewards the first delivery of a record, with at most 5
+	// points in total.
 	deliveryWeight, deliveryCap = 0.1, 50
 	// meshWeight rewards an hour in the mesh with 0.6 points.
 	meshWeight, meshCap = 0.01, 60
-	// positiveCap bounds what good behaviour in many topics can make up for.
+	// positiveCap limits how far good behaviour across topics can offset
+	// penalties.
 	positiveCap = 10
-	// behaviourWeight: six broken promises are chance, 20 more than that cost the gossip.
+	// behaviourThreshold tolerates six broken gossip promises as chance. With
+	// behaviourWeight, 20 more reach the gossip threshold.
 	behaviourWeight, behaviourThreshold = -0.1, 6
-	// opportunisticGraft is the median score of a mesh below which better peers are
-	// taken in.
+	// opportunisticGraft is the median mesh score below which better peers are
+	// grafted.
 	opportunisticGraft = 0.5
-	// Penalties fade over an hour, and outlast a reconnection by as much.
+	// Penalties decay over an hour, and are retained for as long after a
+	// disconnect.
 	scoreMemory   = time.Hour
 	scoreInterval = 5 * time.Second
-	// zeroScore is where a fading counter counts as zero.
+	// zeroScore is the value below which a decaying counter is reset to zero.
 	zeroScore = 0.01
 )
 
@@ -84,7 +90,7 @@ func (s *scores) options() []pubsub.Option {
 	}
 }
 
-// scores keep what the gossip layer thinks of its peers. They are safe for concurrent
+// scores holds the latest gossip score of each peer. It is safe for concurrent
 // use.
 type scores struct {
 	mu   sync.Mutex
@@ -106,8 +112,8 @@ func (s *scores) of(id peer.ID) (float64, bool) {
 	return v, ok && !math.IsNaN(v) && !math.IsInf(v, 0)
 }
 
-// ScoreBy adds what the caller knows of a peer to its score, such as 0 or [Excluded].
-// The function must be fast and safe for concurrent use.
+// ScoreBy sets the application-specific term of a peer's score, such as 0 or
+// [Excluded]. The function must be fast and safe for concurrent use.
 func (n *Network) ScoreBy(score func(peer.ID) float64) {
 	n.scores.mu.Lock()
 	defer n.scores.mu.Unlock()

@@ -32,7 +32,8 @@ func TestInvalidRecordsAreTheMainTerm(t *testing.T) {
 	}
 }
 
-// TestScoresAreSeen: what the gossip layer and the caller think of a peer is listed.
+// TestScoresAreSeen: the peer list shows the gossip score, including the
+// application's term.
 func TestScoresAreSeen(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for the gossip layer's interval")
