@@ -10,23 +10,24 @@ import (
 )
 
 const (
-	// AnnouncementKey is the key, on the control topic, under which a host says which
-	// topics it serves.
+	// AnnouncementKey is the key, on the control topic, under which a host
+	// announces the topics that it serves.
 	AnnouncementKey = "topics"
-	// MaxServed bounds the topics of one announcement. Names of full length take 164
-	// bytes each, so that all of them fit a record.
+	// MaxServed limits the topics of one announcement so that they fit in a
+	// record, even at the maximum of 164 bytes each.
 	MaxServed = 512
 )
 
 // Served is a topic of which a node holds records.
 type Served struct {
 	Topic model.Topic
-	// Records are usable ones, from so many Organisations; both at least 1.
+	// Records counts the usable records and Organisations their authors; both are
+	// at least 1.
 	Records, Organisations int
 }
 
-// EncodeAnnouncement returns the body of an announcement of topics, which must be sorted
-// by name; what is above [MaxServed] is left out.
+// EncodeAnnouncement returns the body of an announcement. The topics must be
+// sorted by name, and those beyond [MaxServed] are omitted.
 func EncodeAnnouncement(served []Served) *karasuv1.Announcement {
 	m := &karasuv1.Announcement{}
 	for _, s := range served[:min(len(served), MaxServed)] {
@@ -78,7 +79,8 @@ func validateAnnouncement(r *Record) error {
 	return matchKey(r, AnnouncementKey)
 }
 
-// Announcements returns the announcements that count, by author and writer.
+// Announcements returns the announcements in effect, sorted by author and
+// writer.
 //
 // Deprecated: use [DB.ByTopic] with [ControlTopic], and [DecodeAnnouncement].
 func (d *DB) Announcements() ([]*Record, error) {

@@ -11,24 +11,26 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// ErrBackup is wrapped by errors about a backup that is cut, damaged or of another kind.
+// ErrBackup is wrapped by errors about a backup that is truncated, damaged or
+// of another kind of database.
 var ErrBackup = kv.ErrBackup
 
-// Backup writes all that the database holds at one moment, while it is in use.
+// Backup writes a consistent snapshot of the database, which may be in use.
 func (d *DB) Backup(ctx context.Context, w io.Writer) error { return d.kv.Backup(ctx, w) }
 
-// VerifyBackup reads a backup whole, checks every checksum and says how many keys it
-// holds. It writes nothing; signatures are for [Fsck], after [Restore].
+// VerifyBackup reads a whole backup, verifies every checksum and returns the
+// number of keys. It writes nothing. To verify signatures, run [Fsck] after
+// [Restore].
 func VerifyBackup(ctx context.Context, r io.Reader) (keys int, err error) {
 	return kv.VerifyBackup(ctx, r, kind)
 }
 
-// Restore makes a database in dir, which must not hold one, from a backup.
+// Restore creates a database from a backup in dir, which must not contain one.
 //
-// Since the backup, records may have been signed that it does not know, and another
-// body under one of their revisions would be equivocation. So revisions of records
-// that are signed from now on begin above the seconds since 1970: nobody signs one key
-// more than once a second for long, so that is above what was signed before.
+// Records may have been signed after the backup was taken, and reusing one of
+// their revisions would be equivocation. New revisions therefore start above
+// the current Unix time in seconds. That exceeds every earlier revision, since
+// no key is signed more than once per second for long.
 func Restore(ctx context.Context, dir string, r io.Reader, now time.Time) error {
 	return kv.Restore(ctx, dir, kind, r, kv.Options{}, func(t *kv.Txn) error {
 		return t.Set([]byte(baseKey), binary.BigEndian.AppendUint64(nil, uint64(max(now.Unix(), 0))))
@@ -50,13 +52,13 @@ func loadBase(t *kv.Txn) (uint64, error) {
 	return binary.BigEndian.Uint64(b), nil
 }
 
-// SigningRevision is the revision for a new record of this node whose [DB.NextRevision]
-// is given: that, or above all that was signed before the database was restored from a
-// backup.
+// SigningRevision returns the revision for a new record of this node, given its
+// [DB.NextRevision]. After a restore, the result also exceeds every revision
+// that was signed before.
 func (d *DB) SigningRevision(next uint64) uint64 { return max(next, d.base+1) }
 
-// Probe says whether the database can be written to, by writing to it.
+// Probe tests whether the database is writable by writing to it.
 func (d *DB) Probe() error { return d.kv.Probe() }
 
-// DiskBytes is what the database takes on disk.
+// DiskBytes returns the size of the database on disk.
 func (d *DB) DiskBytes() (int64, error) { return d.kv.DiskBytes() }

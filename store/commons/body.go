@@ -13,7 +13,7 @@ import (
 	"github.com/karasu-project/karasu/store/internal/measure"
 )
 
-// ErrKind says that a record is of another kind than the one asked for.
+// ErrKind means that a record is not of the requested kind.
 var ErrKind = errors.New("wrong record kind")
 
 // Model is a decoded support model.
@@ -22,7 +22,7 @@ type Model struct {
 	Pseudonym string
 	// InputSizeLog2 is the shared bucket of the input size; 0 is unknown.
 	InputSizeLog2 int
-	// ExactInputBytes is the input size where it is shared exactly; 0 is not.
+	// ExactInputBytes is the exact input size, or 0 if it is not shared.
 	ExactInputBytes float64
 	Weights         *gp.Weights
 }
@@ -102,9 +102,9 @@ func EncodeModel(pseudonym string, inputSizeLog2 int, inputBytes float64, w *gp.
 	return m
 }
 
-// DecodeModel returns the support model that a record's body holds. The error
-// wraps [ErrKind] or [ErrMalformed], and gp.ErrWeights where the weights are not
-// usable. A family that this version does not know is [ErrFamily].
+// DecodeModel returns the support model in a record's body. The error wraps
+// [ErrKind] or [ErrMalformed], also gp.ErrWeights if the weights are unusable,
+// or [ErrFamily] if this version does not know the model family.
 func DecodeModel(r *Record) (Model, error) {
 	var m karasuv1.SupportModel
 	if err := decode(r, karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL, &m); err != nil {
@@ -131,8 +131,8 @@ func DecodeModel(r *Record) (Model, error) {
 	}, nil
 }
 
-// ErrFamily says that a support or runtime model is of a family that this version does not
-// know. It is not the sender's fault: the record is carried and not used.
+// ErrFamily means that this version does not know a model's family. The sender
+// is not at fault: the record is stored and forwarded, but not used.
 var ErrFamily = errors.New("unknown model family")
 
 func validateSummary(r *Record) error {
@@ -161,7 +161,7 @@ func matchKey(r *Record, want string) error {
 	return nil
 }
 
-// decode parses a body and bounds what this version does not know of it.
+// decode parses a body and limits the size of its unknown fields.
 func decode(r *Record, kind karasuv1.RecordKind, m proto.Message) error {
 	if r.Kind != kind {
 		return fmt.Errorf("%w: %s, want %s", ErrKind, r.Kind, kind)
@@ -175,7 +175,8 @@ func decode(r *Record, kind karasuv1.RecordKind, m proto.Message) error {
 	return nil
 }
 
-// unknownBytes counts the bytes of unknown fields of a message and all below it.
+// unknownBytes counts the bytes of unknown fields in a message and its nested
+// messages.
 func unknownBytes(m protoreflect.Message) int {
 	n := len(m.GetUnknown())
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {

@@ -12,7 +12,8 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// What binds a consent's signature to its use. They are part of the wire format.
+// These bind a consent's signature to its purpose. They are part of the wire
+// format.
 const (
 	ConsentDomain      = "karasu-consent"
 	ConsentPayloadType = "/karasu/consent/1"
@@ -22,13 +23,14 @@ const (
 const (
 	// MaxConsent bounds the envelope in bytes; with Ed25519 keys it has about 180.
 	MaxConsent = 512
-	// MaxConsented bounds not_after - created: a month more than the longest delegation,
-	// so that the organisation has time to answer.
+	// MaxConsented limits not_after - created. It is a month longer than the
+	// longest delegation, so that the organisation has time to respond.
 	MaxConsented = MaxLifetime
 )
 
-// Consent is a host's word that an organisation may delegate to it. Without it anybody
-// could say that somebody else's host is their own. It must not be changed.
+// Consent is a host's signed agreement that an organisation may delegate to it.
+// Without it, anyone could claim someone else's host as their own. It must not
+// be modified.
 type Consent struct {
 	Organisation, Host peer.ID
 	// Created and NotAfter are in whole seconds, UTC.
@@ -37,8 +39,9 @@ type Consent struct {
 	Envelope []byte
 }
 
-// SealConsent signs a consent with a host's key. Host and Envelope of c are set, not read.
-// The errors are those of [OpenConsent].
+// SealConsent signs a consent with a host's key. It ignores c.Host and
+// c.Envelope and sets them in the result. The errors are those of
+// [OpenConsent].
 func SealConsent(host crypto.PrivKey, c Consent) (*Consent, error) {
 	b, err := sealPayload(host, ConsentDomain, ConsentPayloadType, &karasuv1.Consent{
 		Organisation: []byte(c.Organisation), Created: c.Created.Unix(), NotAfter: c.NotAfter.Unix(),
@@ -49,8 +52,9 @@ func SealConsent(host crypto.PrivKey, c Consent) (*Consent, error) {
 	return OpenConsent(b)
 }
 
-// OpenConsent checks a consent from outside: size, signature and bounds, not the clock.
-// The error wraps [ErrMalformed] or [ErrDelegation]. It keeps envelope.
+// OpenConsent validates the size, signature and fields of an untrusted consent,
+// but does not compare its dates with the clock. The error wraps [ErrMalformed]
+// or [ErrDelegation]. It retains envelope.
 func OpenConsent(envelope []byte) (*Consent, error) {
 	env, err := openPayload(envelope, MaxConsent, ConsentDomain, ConsentPayloadType, ErrDelegation)
 	if err != nil {
@@ -90,7 +94,7 @@ func readConsent(env *record.Envelope, envelope []byte) (*Consent, error) {
 	}, nil
 }
 
-// allows says why a host has not agreed to a delegation.
+// allows returns an error unless the consent covers the given delegation.
 func (c *Consent) allows(organisation, host peer.ID, notAfter int64) error {
 	switch {
 	case c.Host != host:

@@ -17,7 +17,8 @@ import (
 
 // Keys on the control topic.
 const (
-	// RotationKey is where an organisation says that earlier epochs have ended.
+	// RotationKey is the key under which an organisation revokes its earlier
+	// epochs.
 	RotationKey   = "rotation"
 	hostPrefix    = "host/"
 	revokedPrefix = "revoked/"
@@ -26,19 +27,21 @@ const (
 
 // Bounds of a membership list.
 const (
-	// MaxMembers bounds members, removed ones included: 150 bytes each fit a record.
+	// MaxMembers limits the members, including removed ones, so that they fit in
+	// a record at 150 bytes each.
 	MaxMembers = 1500
 	// MaxCircle bounds a circle's name in bytes.
 	MaxCircle = 48
 )
 
-// ControlTopic is where organisations speak of themselves and of their circle. Every
-// node wants it, whatever its patterns.
+// ControlTopic is the topic for records about organisations and circles. Every
+// node joins it, regardless of its patterns.
 func ControlTopic() model.Topic {
 	return model.Topic{Infrastructure: "karasu", Framework: "control", Algorithm: "organisations"}
 }
 
-// HostKey is the key under which an organisation says that a host is its own.
+// HostKey is the key under which an organisation publishes its delegation to a
+// host.
 func HostKey(host peer.ID) string { return hostPrefix + hostDigits(host) }
 
 func hostDigits(host peer.ID) string {
@@ -49,8 +52,8 @@ func hostDigits(host peer.ID) string {
 // MembersKey is the key of a circle's membership list.
 func MembersKey(circle string) string { return membersPrefix + circle }
 
-// Rotation ends an organisation's delegations of earlier epochs than Epoch: records
-// under them that were created at Since or later do not count.
+// Rotation revokes an organisation's delegations from epochs before Epoch.
+// Records signed under them are invalid if they were created at or after Since.
 type Rotation struct {
 	Epoch uint64
 	Since time.Time
@@ -63,7 +66,7 @@ func EncodeRotation(r Rotation) *karasuv1.OrganisationKeys {
 	}}
 }
 
-// EncodeHost returns the body that makes a delegation known.
+// EncodeHost returns the body that publishes a delegation.
 func EncodeHost(d *Delegation) *karasuv1.OrganisationKeys {
 	return &karasuv1.OrganisationKeys{What: &karasuv1.OrganisationKeys_Delegation{Delegation: d.Envelope}}
 }
@@ -87,8 +90,9 @@ func DecodeRotation(r *Record) (*Rotation, error) {
 	return &Rotation{w.GetEpoch(), time.Unix(w.GetSince(), 0).UTC()}, nil
 }
 
-// DecodeHost returns the delegation that a record's body makes known, by the record's
-// author. The error wraps [ErrKind], [ErrMalformed] or [ErrDelegation].
+// DecodeHost returns the delegation in a record's body, which the record's
+// author must have issued. The error wraps [ErrKind], [ErrMalformed] or
+// [ErrDelegation].
 func DecodeHost(r *Record) (*Delegation, error) {
 	var m karasuv1.OrganisationKeys
 	if err := decode(r, karasuv1.RecordKind_RECORD_KIND_DELEGATION, &m); err != nil {
@@ -107,7 +111,7 @@ func DecodeHost(r *Record) (*Delegation, error) {
 	return d, nil
 }
 
-// Membership is a circle's list.
+// Membership is the list of a circle's members.
 type Membership struct {
 	Circle   string
 	Revision uint64
@@ -120,9 +124,9 @@ type Member struct {
 	Organisation peer.ID
 	Name         string
 	Role         karasuv1.Role
-	// Removed is the zero time for a member.
+	// Removed is when the member was removed, or zero for a current member.
 	Removed time.Time
-	// Drop says that all of the removed member's records are dropped.
+	// Drop means that all records of the removed member are discarded.
 	Drop bool
 	// Admissions counts how often it has been admitted; 0 in lists signed by 0.2.0 or earlier.
 	Admissions uint32
@@ -189,13 +193,14 @@ func decodeMember(w *karasuv1.Member) (Member, error) {
 	return m, ValidateOrganisation(w.GetName())
 }
 
-// ValidCircle says whether a circle may have a name.
+// ValidCircle reports whether s is a valid name for a circle.
 func ValidCircle(s string) bool {
 	return s != "" && len(s) <= MaxCircle && validKey(s) && !strings.Contains(s, "/")
 }
 
-// validateControl checks who may say what on the control topic, retractions included:
-// of an organisation's keys only its own, of a circle also a host that it lets.
+// validateControl checks who may sign a record or retraction on the control
+// topic. Records about an organisation's keys need the organisation key. A
+// membership list may also be signed by a host with an admin delegation.
 func validateControl(r *Record) error {
 	if r.Topic != ControlTopic() {
 		if r.Kind == karasuv1.RecordKind_RECORD_KIND_DELEGATION || r.Kind == karasuv1.RecordKind_RECORD_KIND_MEMBERSHIP {
@@ -240,8 +245,8 @@ func validateControl(r *Record) error {
 	return nil
 }
 
-// malformedKind turns the complaint that a body holds something else into that it is
-// not well formed: under its key it has to be what the key says.
+// malformedKind wraps an [ErrKind] in [ErrMalformed], for a body that is not of
+// the kind that its key requires.
 func malformedKind(err error) error {
 	if errors.Is(err, ErrKind) {
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
@@ -249,7 +254,8 @@ func malformedKind(err error) error {
 	return err
 }
 
-// MarshalBody encodes a body as it is signed.
+// MarshalBody returns the deterministic encoding of a body, which is what gets
+// signed.
 func MarshalBody(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
 }

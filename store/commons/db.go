@@ -17,26 +17,30 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// Errors of the database, beside those of [Open].
+// Errors of the database, in addition to those of [Open].
 var (
-	// ErrNotFound says that no such record is stored.
+	// ErrNotFound means that no such record is stored.
 	ErrNotFound = kv.ErrNotFound
-	// ErrInUse says that another process has the database open.
+	// ErrInUse means that another process has the database open.
 	ErrInUse = kv.ErrInUse
-	// ErrCorrupt says that stored bytes are not what was written.
+	// ErrCorrupt means that the stored bytes differ from what was written.
 	ErrCorrupt = kv.ErrCorrupt
-	// ErrDiskFull says that the file system has too little room to go on safely.
+	// ErrDiskFull means that the file system has too little free space to
+	// continue safely.
 	ErrDiskFull = kv.ErrDiskFull
-	// ErrClosed says that the database has been closed.
+	// ErrClosed means that the database has been closed.
 	ErrClosed = kv.ErrClosed
 )
 
 // kind names the format of the database.
 const kind = "commons/1"
 
-// Keys: 'r' and an ID hold a byte of flags and the envelope; 'n' and a slot hold
-// the highest revision that was put there as own; 's' holds the source of own records,
-// and 'b', after a restore, the revision above which own records are signed.
+// The database has these keys:
+//   - 'r' and an ID: a byte of flags and the record's envelope.
+//   - 'n' and a slot: the highest revision that this node has stored there as
+//     its own.
+//   - 's': the id of the private database that this node's records come from.
+//   - 'b': after a restore, the revision above which this node signs.
 const (
 	recordPrefix = 'r'
 	floorPrefix  = 'n'
@@ -48,7 +52,7 @@ const (
 // maxBatch bounds the envelopes of one transaction, in bytes.
 const maxBatch = 1 << 20
 
-// Options of the database. The zero value is what a daemon uses.
+// Options configure the database. A daemon uses the zero value.
 type Options struct {
 	// Logger gets Badger's messages; nil discards them.
 	Logger *slog.Logger
@@ -56,11 +60,11 @@ type Options struct {
 	Now func() time.Time
 }
 
-// DB holds records. It is safe for concurrent use. What describes records is in
-// memory (about 600 bytes each), their envelopes are on disk.
+// DB stores records. Their metadata is in memory, at about 600 bytes each, and
+// their envelopes are on disk. It is safe for concurrent use.
 type DB struct {
 	kv *kv.DB
-	// index has a lock of its own, which is taken last.
+	// index has its own lock, which must be acquired last.
 	index *Index
 
 	mu    sync.RWMutex
@@ -71,7 +75,8 @@ type DB struct {
 	floors map[slot]uint64
 	// base does not change while the database is open.
 	base uint64
-	// rotations and revocations are what organisations said of their epochs and hosts.
+	// rotations and revocations hold the epochs and hosts that organisations have
+	// revoked.
 	rotations   map[peer.ID]Rotation
 	revocations map[revoked]Revocation
 }
@@ -97,7 +102,7 @@ func OpenDB(dir string, opts Options) (*DB, error) {
 	return d, nil
 }
 
-// load fills the index from what is stored.
+// load builds the in-memory index from the stored records.
 func (d *DB) load() error {
 	return d.kv.View(func(t *kv.Txn) error {
 		err := t.Each([]byte{recordPrefix}, func(key, value []byte) error {
@@ -142,7 +147,7 @@ func decodeStored(key, value []byte) (*Record, bool, error) {
 	return r, value[0]&flagOwn != 0, nil
 }
 
-// replace sets what a slot holds, in memory. The caller holds the lock.
+// replace sets the records of a slot in memory. The caller holds the lock.
 func (d *DB) replace(s slot, held []*meta) {
 	d.noteRotation(s, held)
 	d.noteRevocation(s, held)
@@ -173,9 +178,9 @@ func (d *DB) replace(s slot, held []*meta) {
 	d.topics[s.topic][held[0]] = struct{}{}
 }
 
-// Put stores a record that has passed [Open] and says what became of it. Own
-// marks it as this node's. What was reported as stored is on disk. A record
-// whose time is not acceptable is refused with [ErrFuture] or [ErrExpired].
+// Put stores a record that has passed [Open] and returns the outcome. own marks
+// it as this node's. A record that is reported as stored is on disk. A record
+// with unacceptable dates is refused with [ErrFuture] or [ErrExpired].
 func (d *DB) Put(ctx context.Context, r *Record, own bool) (Outcome, error) {
 	o, err := d.PutAll(ctx, []*Record{r}, own)
 	if err != nil {
@@ -184,8 +189,8 @@ func (d *DB) Put(ctx context.Context, r *Record, own bool) (Outcome, error) {
 	return o[0], nil
 }
 
-// PutAll is [DB.Put] for many records, with few waits for the disk. On an error
-// it returns the outcomes of those that are stored: a prefix of records.
+// PutAll is [DB.Put] for many records, with few disk syncs. After an error, it
+// returns the outcomes of the prefix of records that was processed.
 func (d *DB) PutAll(ctx context.Context, records []*Record, own bool) ([]Outcome, error) {
 	var done []Outcome
 	for len(done) < len(records) {
@@ -215,7 +220,7 @@ func (d *DB) PutAll(ctx context.Context, records []*Record, own bool) ([]Outcome
 	return done, nil
 }
 
-// put stores records in one transaction, all or none.
+// put stores records in one atomic transaction.
 func (d *DB) put(records []*Record, own bool, now time.Time) ([]Outcome, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -272,13 +277,13 @@ func (d *DB) put(records []*Record, own bool, now time.Time) ([]Outcome, error) 
 		d.kv.Notify()
 	}
 	if ended {
-		// What is left by an error here is gone after the next start.
+		// If this fails, the remaining records are dropped at the next start.
 		_, err = d.dropLocked(d.ended)
 	}
 	return outcomes, err
 }
 
-// claim marks a held record as own.
+// claim marks a stored record as this node's own.
 func claim(held []*meta, id ID) []*meta {
 	held = slices.Clone(held)
 	for i, m := range held {
@@ -291,7 +296,7 @@ func claim(held []*meta, id ID) []*meta {
 	return held
 }
 
-// write brings the disk from what a slot held to what it holds after r arrived.
+// write applies to the disk the change that r caused in its slot.
 func (d *DB) write(t *kv.Txn, r *Record, before, after []*meta) error {
 	for _, m := range before {
 		if !slices.ContainsFunc(after, func(a *meta) bool { return a.id == m.id }) {
@@ -316,7 +321,7 @@ func (d *DB) write(t *kv.Txn, r *Record, before, after []*meta) error {
 }
 
 // NextRevision returns the revision for the next record under a key: one above
-// the highest that is stored or was ever put as own.
+// the highest that is stored, or that this node has ever stored as its own.
 func (d *DB) NextRevision(by Writer, topic model.Topic, key string) uint64 {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -331,7 +336,8 @@ func (d *DB) NextRevision(by Writer, topic model.Topic, key string) uint64 {
 	return top + 1
 }
 
-// Sweep deletes what had expired at the given time and says how much that was.
+// Sweep deletes the records that have expired at the given time and returns
+// their number.
 func (d *DB) Sweep(now time.Time) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -344,14 +350,15 @@ func (d *DB) Sweep(now time.Time) (int, error) {
 	return d.deleteSlots(expired)
 }
 
-// Subscribe returns a channel that says that records changed (changes coalesce),
-// and a function that ends the subscription and closes the channel.
+// Subscribe returns a channel that signals changes to the records, coalescing
+// them, and a function that unsubscribes and closes the channel.
 func (d *DB) Subscribe() (<-chan struct{}, func()) { return d.kv.Subscribe() }
 
-// CleanShutdown says whether the database was closed in order before it was opened.
+// CleanShutdown reports whether the database was closed properly before this
+// opening.
 func (d *DB) CleanShutdown() bool { return d.kv.CleanShutdown() }
 
-// RunGC keeps the files compact until the context ends, which is no error.
+// RunGC compacts the files until the context is done, which is not an error.
 func (d *DB) RunGC(ctx context.Context) error { return d.kv.RunGC(ctx) }
 
 // Close closes the database. Later calls return nil.
@@ -359,8 +366,8 @@ func (d *DB) Close() error { return d.kv.Close() }
 
 func recordKey(id ID) []byte { return append([]byte{recordPrefix}, id[:]...) }
 
-// slotKey puts the parts of a slot one after the other. The author's bytes come
-// behind their length; topics, keys and writers hold no zero byte.
+// slotKey concatenates the parts of a slot. The author is prefixed with its
+// length; topic, key and writer contain no zero byte and are separated by one.
 func slotKey(s slot) []byte {
 	b := []byte{floorPrefix, byte(len(s.author))}
 	b = append(b, s.author...)

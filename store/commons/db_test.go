@@ -70,7 +70,7 @@ func TestEquivocationUsesNeither(t *testing.T) {
 		}
 		db = openDB(t, dir, c)
 	}
-	for i := range 5 { // a third body and more take no more room
+	for i := range 5 { // further bodies use no more storage
 		if got, err := db.Put(t.Context(), seal(t, priv, revision(2, string(rune('c'+i)))), false); err != nil || got != commons.Equivocation {
 			t.Error(got, err)
 		}

@@ -16,7 +16,8 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// What binds a delegation's signature to its use. They are part of the wire format.
+// These bind a delegation's signature to its purpose. They are part of the wire
+// format.
 const (
 	DelegationDomain      = "karasu-delegation"
 	DelegationPayloadType = "/karasu/delegation/1"
@@ -28,21 +29,22 @@ const (
 	MaxDelegation = 1024
 	// MaxWriter bounds a writer's name.
 	MaxWriter = 32
-	// MaxDelegated bounds not_after - not_before. A rotation, which lives for up to
-	// [MaxLifetime], outlives all that it ends.
+	// MaxDelegated limits not_after - not_before. A rotation lives for up to
+	// [MaxLifetime], so it outlives every delegation that it revokes.
 	MaxDelegated = 366 * 24 * time.Hour
 )
 
-// ErrDelegation says that a record's host may not sign for the organisation. It is the
-// sender's fault.
+// ErrDelegation means that a record's host may not sign for the organisation.
+// The sender is at fault.
 var ErrDelegation = errors.New("host may not sign for the organisation")
 
-// Delegation lets a host sign records in an organisation's name. It must not be changed.
+// Delegation lets a host sign records in an organisation's name. It must not be
+// modified.
 type Delegation struct {
 	Organisation, Host peer.ID
-	// Consent is the host's.
+	// Consent is the host's agreement to the delegation.
 	Consent *Consent
-	// Writer names the records that the host continues.
+	// Writer names the series of records that the host may revise.
 	Writer string
 	// NotBefore and NotAfter are in whole seconds, UTC.
 	NotBefore, NotAfter time.Time
@@ -53,15 +55,17 @@ type Delegation struct {
 	Envelope []byte
 }
 
-// DefaultWriter names a host's records where nobody chose a name: 16 hex digits of the
-// hash of its id, so that hosts do not get into each other's way.
+// DefaultWriter returns the writer name of a host for which none was chosen. It
+// is 16 hex digits of the hash of the host's id, so that hosts do not overwrite
+// each other's records.
 func DefaultWriter(host peer.ID) string {
 	h := sha256.Sum256([]byte(host))
 	return hex.EncodeToString(h[:8])
 }
 
-// SealDelegation signs a delegation with an organisation's key. Organisation and
-// Envelope of d are set, not read. The errors are those of [OpenDelegation].
+// SealDelegation signs a delegation with an organisation's key. It ignores
+// d.Organisation and d.Envelope and sets them in the result. The errors are
+// those of [OpenDelegation].
 func SealDelegation(organisation crypto.PrivKey, d Delegation) (*Delegation, error) {
 	w := &karasuv1.Delegation{
 		Host: []byte(d.Host), Writer: d.Writer, NotBefore: d.NotBefore.Unix(), NotAfter: d.NotAfter.Unix(),
@@ -77,8 +81,9 @@ func SealDelegation(organisation crypto.PrivKey, d Delegation) (*Delegation, err
 	return OpenDelegation(b)
 }
 
-// OpenDelegation checks a delegation from outside: size, both signatures and bounds, not
-// the clock. The error wraps [ErrMalformed] or [ErrDelegation]. It keeps envelope.
+// OpenDelegation validates the size, both signatures and the fields of an
+// untrusted delegation, but does not compare its dates with the clock. The
+// error wraps [ErrMalformed] or [ErrDelegation]. It retains envelope.
 func OpenDelegation(envelope []byte) (*Delegation, error) {
 	env, err := openPayload(envelope, MaxDelegation, DelegationDomain, DelegationPayloadType, ErrDelegation)
 	if err != nil {
@@ -140,7 +145,8 @@ func readDelegation(env *record.Envelope, envelope []byte, open func([]byte) (*C
 	}, nil
 }
 
-// ValidWriter says whether a writer's name may be used; empty is one.
+// ValidWriter reports whether s is a valid writer name. The empty name is
+// valid.
 func ValidWriter(s string) bool {
 	if len(s) > MaxWriter {
 		return false
@@ -153,10 +159,11 @@ func ValidWriter(s string) bool {
 	return true
 }
 
-// covers says whether the host of the delegation may have signed a record. What it
-// signed ends with the delegation at the latest, so that a key that was stolen is worth
-// nothing afterwards, also to one who sets back the clock. Only a retraction may live on,
-// as it has to outlive what it withdraws. Records' times are rounded down to the day.
+// covers returns an error unless the delegation allows the host to sign a
+// record. A record must expire no later than the delegation, so that a stolen
+// key is useless afterwards, even for backdated records. Retractions are
+// exempt, because they must outlive what they withdraw. Records' creation times
+// are rounded down to the day.
 func (d *Delegation) covers(w *karasuv1.Record, host peer.ID) error {
 	const day = 24 * 60 * 60
 	first := d.NotBefore.Unix() / day * day

@@ -92,8 +92,8 @@ func TestSignerRefusesAnotherHostsDelegation(t *testing.T) {
 	}
 }
 
-// TestDelegationBoundsRecords: what is signed outside of the delegation's time, by
-// another host or under a spoiled delegation is nobody's.
+// TestDelegationBoundsRecords: a record is rejected if it is signed outside the
+// delegation's period, by another host, or under an invalid delegation.
 func TestDelegationBoundsRecords(t *testing.T) {
 	organisation, host, thief := newKey(t), newKey(t), newKey(t)
 	envelope := delegate(t, organisation, host, nil).Delegation().Envelope
@@ -180,7 +180,7 @@ func TestHostHasToAgree(t *testing.T) {
 	given := consent(t, host, of)
 	forged := bytes.Clone(given.Envelope)
 	forged[len(forged)-1] ^= 1
-	// claim is what a thief signs, who does not care for what is refused.
+	// claim signs a delegation without validating it, as a thief would.
 	claim := func(key crypto.PrivKey, consent []byte) []byte {
 		b, err := proto.Marshal(&karasuv1.Delegation{Host: []byte(id), NotBefore: noon.Unix(), NotAfter: noon.Unix() + 1, Consent: consent})
 		if err != nil {
@@ -224,7 +224,7 @@ func TestHostHasToAgree(t *testing.T) {
 		if !errors.Is(err, c.want) || c.want == nil && (err != nil || d.Consent.Organisation != of || d.Consent.Host != id) {
 			t.Errorf("%s: %+v, error %v, want %v", c.name, d, err, c.want)
 		}
-		// The same below a record that the thief signs for the host.
+		// The same applies to a record in which the thief publishes the delegation.
 		r := control(t, own(t, thief), karasuv1.RecordKind_RECORD_KIND_DELEGATION, commons.HostKey(id), 1,
 			&karasuv1.OrganisationKeys{What: &karasuv1.OrganisationKeys_Delegation{Delegation: c.envelope}})
 		if err := commons.ValidateBody(r); err == nil {
@@ -233,8 +233,9 @@ func TestHostHasToAgree(t *testing.T) {
 	}
 }
 
-// TestWritersDoNotCompete: two hosts of one organisation may use one key and revision,
-// and a host that takes another's name over goes on where that was.
+// TestWritersDoNotCompete: two hosts of one organisation may use the same key
+// and revision, and a host that takes over another's writer name continues its
+// revisions.
 func TestWritersDoNotCompete(t *testing.T) {
 	dir, c := t.TempDir(), &clock{noon}
 	db := openDB(t, dir, c)

@@ -1,12 +1,13 @@
-// Package commons keeps what organisations share: signed records, own and
-// received, in a Badger database of its own.
+// Package commons stores the signed records that organisations share, both this
+// node's and received ones, in a separate Badger database.
 //
-// It knows nothing about runs and cannot reach them. A record that it returns
-// has passed [Open]: its signature, its bounds and its topic are checked.
-// [DB.Put] asks [Record.CheckTime]; whether a body makes sense is [ValidateBody],
-// which is the caller's to ask before.
+// It has no access to private runs. Every record that it returns has passed
+// [Open], which validates the signature, the fields and the topic. [DB.Put]
+// also calls [Record.CheckTime]. The caller must validate the body beforehand,
+// with [ValidateBody].
 //
-// Of all records of one author, topic and key, the highest revision counts. Two
-// bodies under one revision are equivocation: both are kept as proof and neither
-// is used. The outcome does not depend on the order in which records arrive.
+// Among the records with the same author, topic and key, the highest revision
+// takes effect. Two bodies under one revision are equivocation: both are kept
+// as proof and neither is used. The outcome does not depend on the order in
+// which records arrive.
 package commons

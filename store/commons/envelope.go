@@ -24,8 +24,8 @@ func sealPayload(key crypto.PrivKey, domain, payloadType string, m proto.Message
 	return env.Marshal()
 }
 
-// openPayload verifies an envelope of at most so many bytes that has nothing beside what
-// is signed. The error wraps [ErrMalformed] or badSignature.
+// openPayload verifies an envelope, which must have at most limit bytes and
+// contain no unsigned data. The error wraps [ErrMalformed] or badSignature.
 func openPayload(envelope []byte, limit int, domain, payloadType string, badSignature error) (*record.Envelope, error) {
 	if len(envelope) > limit {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrMalformed, len(envelope), limit)
@@ -57,7 +57,8 @@ func (p *typedPayload) Codec() []byte                  { return []byte(p.payload
 func (p *typedPayload) MarshalRecord() ([]byte, error) { return p.b, nil }
 func (p *typedPayload) UnmarshalRecord(b []byte) error { p.b = b; return nil }
 
-// checkValidity bounds a validity period in Unix seconds; field names its start.
+// checkValidity validates a period given in Unix seconds. field is the name of
+// its start, for error messages.
 func checkValidity(field string, from, notAfter int64, longest time.Duration) error {
 	switch {
 	case from < 1 || from > maxUnix || notAfter > maxUnix:

@@ -8,16 +8,16 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// Report is what [Fsck] found.
+// Report holds the findings of [Fsck].
 type Report = kv.Report
 
-// ErrNoDatabase says that a directory holds no database.
+// ErrNoDatabase means that a directory contains no database.
 var ErrNoDatabase = kv.ErrNoDatabase
 
-// Fsck checks the database in dir and changes nothing: it reads every byte,
+// Fsck checks the database in dir without changing it. It reads every byte,
 // verifies every signature, decodes every body, and looks for records that a
-// newer one should have replaced. An error says that there was nothing to check
-// ([ErrNoDatabase], [ErrInUse]); what is wrong is in the report.
+// newer one should have replaced. Problems are listed in the report. An error
+// ([ErrNoDatabase], [ErrInUse]) means that the check could not run.
 func Fsck(ctx context.Context, dir string) (*Report, error) {
 	slots := make(map[slot][]*meta)
 	floors := make(map[slot]uint64)

@@ -15,22 +15,24 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// State says whether a record that is held counts.
+// State is whether a stored record is in effect.
 type State int
 
 // The states.
 const (
-	// Counts is the newest record under its key, not withdrawn and not expired.
+	// Counts marks a record in effect: the newest under its key, neither
+	// retracted nor expired.
 	Counts State = iota + 1
-	// Withdraws is a retraction.
+	// Withdraws marks a retraction.
 	Withdraws
-	// Equivocates is one of two bodies of one revision; neither counts.
+	// Equivocates marks one of two bodies with the same revision. Neither takes
+	// effect.
 	Equivocates
-	// Lapsed has expired and waits to be deleted.
+	// Lapsed marks an expired record that has not been deleted yet.
 	Lapsed
 )
 
-// Held describes a record that is held, from memory.
+// Held is the in-memory metadata of a stored record.
 type Held struct {
 	ID                ID
 	Author            peer.ID
@@ -40,15 +42,15 @@ type Held struct {
 	Key               string
 	Revision          uint64
 	Created, NotAfter time.Time
-	// Bytes of the envelope.
+	// Bytes is the size of the envelope.
 	Bytes int
-	// Own says that this node put it as its own.
+	// Own reports whether this node stored the record as its own.
 	Own   bool
 	State State
 }
 
-// Held describes all that is held of the topics that match, also what does not count,
-// by topic, author and key. A nil match takes every topic.
+// Held describes every stored record of the matching topics, in any state,
+// sorted by topic, author and key. A nil match selects every topic.
 func (d *DB) Held(match func(model.Topic) bool) []Held {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -75,7 +77,7 @@ func (d *DB) Held(match func(model.Topic) bool) []Held {
 	return out
 }
 
-// describe says what a record of a slot is.
+// describe returns the metadata and state of one of a slot's records.
 func (m *meta) describe(held []*meta, now int64) Held {
 	h := Held{
 		ID: m.id, Author: m.author, Organisation: m.organisation, Topic: m.topic, Kind: m.kind, Key: m.key, Revision: m.revision,
@@ -92,7 +94,7 @@ func (m *meta) describe(held []*meta, now int64) Held {
 	return h
 }
 
-// Describe is [DB.Held] of one record; the error wraps [ErrNotFound].
+// Describe is [DB.Held] for one record. The error wraps [ErrNotFound].
 func (d *DB) Describe(id ID) (Held, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -103,8 +105,8 @@ func (d *DB) Describe(id ID) (Held, error) {
 	return m.describe(d.slots[m.slot], d.kv.Now().Unix()), nil
 }
 
-// Find returns the records whose ids begin with the given hex digits, at most two of
-// them: enough to know that there is more than one.
+// Find returns the ids that begin with the given hex digits. It returns at most
+// two, which is enough to detect ambiguity.
 func (d *DB) Find(digits string) []ID {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -119,7 +121,7 @@ func (d *DB) Find(digits string) []ID {
 	return out
 }
 
-// Len is how many records are held, whatever their state.
+// Len returns the number of stored records in any state.
 func (d *DB) Len() int {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -12,21 +12,22 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// Index arranges records by topic, day of creation and id, and keeps a [Fingerprint]
-// of every range, so that two nodes find where they differ. It is in memory: a tree of
-// 16 to 32 records a leaf, about 20 bytes a record beside what describes it. It holds
-// the same records as the database, in one step with every change of it, and is built
-// when that is opened; so there is nothing of it on disk that could be lost or wrong.
+// Index arranges records by topic, creation day and id, and keeps a
+// [Fingerprint] of every range, so that two nodes can find where they differ.
+// It is an in-memory tree with 16 to 32 records per leaf, and adds about 20
+// bytes to each record's metadata. It is built when the database is opened and
+// updated with every change, so there is no copy on disk that could be lost or
+// become inconsistent.
 //
-// Fingerprints are computed when they are asked for, and kept until something below
-// them changes. An Index is safe for concurrent use.
+// Fingerprints are computed on demand and cached until their range changes. An
+// Index is safe for concurrent use.
 type Index struct {
 	now func() time.Time
 
 	mu     sync.Mutex
 	topics map[model.Topic]*topicNode
 	root   Fingerprint // of all days
-	known  bool        // root is right
+	known  bool        // root is up to date
 }
 
 // topicNode holds a topic's records by day.
@@ -36,15 +37,16 @@ type topicNode struct {
 	known bool
 }
 
-// NewIndex returns an empty index. The clock tells which records have expired.
+// NewIndex returns an empty index. The clock determines which records have
+// expired.
 func NewIndex(now func() time.Time) *Index {
 	return &Index{now: now, topics: make(map[model.Topic]*topicNode)}
 }
 
-// Index returns the arrangement of all that is offered to others.
+// Index returns the index of all records that are offered to peers.
 func (d *DB) Index() *Index { return d.index }
 
-// Insert adds a record that does not expire, unless it is there.
+// Insert adds a record that never expires, unless it is already present.
 func (x *Index) Insert(e Entry) {
 	x.insert(&meta{slot: slot{topic: e.Topic}, id: e.ID, created: e.Created.Unix(), notAfter: math.MaxInt64})
 }
@@ -91,7 +93,7 @@ func (x *Index) remove(m *meta) {
 
 func (m *meta) day() Day { return Day(m.created / secondsPerDay) }
 
-// Root returns the fingerprint of all that was created since a day.
+// Root returns the fingerprint of all records created since a day.
 func (x *Index) Root(since Day) Fingerprint {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -105,7 +107,7 @@ func (x *Index) Root(since Day) Fingerprint {
 	return sum
 }
 
-// Topics returns the topics with records that were created since a day, by name.
+// Topics returns the topics with records created since a day, sorted by name.
 func (x *Index) Topics(since Day) []Part {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -140,7 +142,7 @@ func (t *topicNode) fingerprint(topic model.Topic, since Day) Fingerprint {
 	return sum
 }
 
-// dayParts returns the days since one, in order.
+// dayParts returns the topic's days from since onwards, in order.
 func (t *topicNode) dayParts(topic model.Topic, since Day) []Part {
 	days := slices.DeleteFunc(slices.Sorted(maps.Keys(t.days)), func(d Day) bool { return d < since })
 	parts := make([]Part, len(days))
@@ -150,7 +152,8 @@ func (t *topicNode) dayParts(topic model.Topic, since Day) []Part {
 	return parts
 }
 
-// Days returns the days since one on which records of a topic were created, in order.
+// Days returns the creation days of a topic's records from since onwards, in
+// order.
 func (x *Index) Days(topic model.Topic, since Day) []Part {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -161,9 +164,9 @@ func (x *Index) Days(topic model.Topic, since Day) []Part {
 	return t.dayParts(topic, since)
 }
 
-// Parts returns how many records a range below a topic has, and the fingerprints of its
-// parts, zero where there is nothing. It has none where they would not be divided: up
-// to [Leaf] records, or at [MaxDepth].
+// Parts returns the number of records in a range below topic level, and the
+// fingerprints of its parts, which are zero for empty parts. parts is nil if
+// the range is not divided: it has at most [Leaf] records, or is at [MaxDepth].
 func (x *Index) Parts(r Range) (count int, parts []Fingerprint) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -172,7 +175,7 @@ func (x *Index) Parts(r Range) (count int, parts []Fingerprint) {
 		return 0, nil
 	}
 	if n.parts == nil {
-		// What is found may lie above the range, where that has few records.
+		// If the range has few records, the leaf may cover a larger range.
 		return len(within(n.held, r)), nil
 	}
 	parts = make([]Fingerprint, Fanout)
@@ -184,9 +187,9 @@ func (x *Index) Parts(r Range) (count int, parts []Fingerprint) {
 	return n.count, parts
 }
 
-// IDs returns the ids of a range below a topic, in order, without those that have
-// expired. Of more than limit records it looks at so many from the one of the number
-// skip on, and at least at none.
+// IDs returns the sorted ids of the unexpired records in a range below topic
+// level. It skips the first skip records and examines at most limit more,
+// expired ones included. A limit of 0 or less returns none.
 func (x *Index) IDs(r Range, skip, limit int) []ID {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -220,7 +223,8 @@ func (x *Index) IDs(r Range, skip, limit int) []ID {
 	return out
 }
 
-// find returns the node of a range below a topic, or the leaf above it.
+// find returns the node of a range below topic level, or the leaf that contains
+// the range.
 func (x *Index) find(r Range) *node {
 	t := x.topics[r.Topic]
 	if t == nil || r.Depth < DayDepth {

@@ -7,17 +7,18 @@ import (
 	"slices"
 )
 
-// node is a range of an [Index] at a day or below. Its shape follows from what it holds
-// alone: it is a leaf if it has at most [Leaf] records or is at [MaxDepth].
+// node is a range of an [Index] at day level or below. The tree's structure
+// depends only on its contents: a node is a leaf if it has at most [Leaf]
+// records or is at [MaxDepth].
 type node struct {
 	count int
 	sum   Fingerprint
-	known bool           // sum is right
+	known bool           // sum is up to date
 	parts *[Fanout]*node // nil in a leaf
-	held  []*meta        // of a leaf, by id
+	held  []*meta        // a leaf's records, sorted by id
 }
 
-// insert says whether the record was not there.
+// insert adds a record and reports whether it was new.
 func (n *node) insert(m *meta, depth int) bool {
 	if n.parts != nil {
 		at := &n.parts[nibbleAt(m.id, depth)]
@@ -44,7 +45,7 @@ func (n *node) insert(m *meta, depth int) bool {
 	return true
 }
 
-// divide makes a leaf an inner node.
+// divide turns a leaf into an inner node.
 func (n *node) divide(depth int) {
 	held := n.held
 	n.held, n.parts = nil, new([Fanout]*node)
@@ -61,7 +62,7 @@ func (n *node) divide(depth int) {
 	}
 }
 
-// remove says whether the record was there.
+// remove deletes a record and reports whether it was present.
 func (n *node) remove(id ID, depth int) bool {
 	if n.parts == nil {
 		at, found := n.search(id)
@@ -125,8 +126,8 @@ func (n *node) fingerprint() Fingerprint {
 	return n.sum
 }
 
-// walk calls take with the leaves in order until that returns false. It passes over
-// whole parts of which all is skipped, and counts them off.
+// walk calls take with each leaf in order until it returns false. It passes
+// over subtrees that are skipped entirely and subtracts their size from skip.
 func (n *node) walk(skip *int, take func([]*meta) bool) bool {
 	switch {
 	case n.count <= *skip:
@@ -143,7 +144,8 @@ func (n *node) walk(skip *int, take func([]*meta) bool) bool {
 	return true
 }
 
-// within returns the part of a leaf's records that is in a range at or below the leaf.
+// within returns the records of a leaf that are in a range at or below the
+// leaf.
 func within(held []*meta, r Range) []*meta {
 	bits := nibble * (r.Depth - DayDepth)
 	if bits == 0 {

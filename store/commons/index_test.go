@@ -35,8 +35,8 @@ func drawMeta(t *rapid.T) *meta {
 		first+uint64(rapid.IntRange(0, 3).Draw(t, "low")), rapid.Byte().Draw(t, "last"))
 }
 
-// TestIndexFollowsItsRecords: after any insertions and removals, an index is what one
-// that was made of the same records alone is: fingerprints, parts, ids.
+// TestIndexFollowsItsRecords: after any insertions and removals, an index has
+// the same fingerprints, parts and ids as one built from the remaining records.
 func TestIndexFollowsItsRecords(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		x := NewIndex(indexClock)
@@ -54,7 +54,7 @@ func TestIndexFollowsItsRecords(t *testing.T) {
 				held = append(held, m)
 			}
 			if rapid.Bool().Draw(rt, "ask") {
-				x.Root(0) // so that there is something to be forgotten
+				x.Root(0) // fill the fingerprint cache, so that it has to be invalidated
 			}
 		}
 		fresh := NewIndex(indexClock)
@@ -115,7 +115,8 @@ func compareRange(t *rapid.T, want, got *Index, held []*meta, r Range) {
 	}
 }
 
-// TestIndexLeavesOutWhatExpired, as others would be offered what is not sent.
+// TestIndexLeavesOutWhatExpired: otherwise peers would be offered records that
+// are never sent.
 func TestIndexLeavesOutWhatExpired(t *testing.T) {
 	x := NewIndex(indexClock)
 	old, fine := indexed(indexTopics[0], 10, 1, 1), indexed(indexTopics[0], 10, 2, 1)

@@ -25,10 +25,11 @@ var decoders = map[karasuv1.RecordKind]struct {
 	karasuv1.RecordKind_RECORD_KIND_DELEGATION:    {&karasuv1.OrganisationKeys{}, nil},
 }
 
-// ValidateBody checks what a record holds: that its body decodes, is within the
-// bounds of its kind, and belongs to its key. A body of an unknown kind, or a
-// model of an unknown family, passes: it is carried for those who know it. The
-// error wraps [ErrMalformed], or [ErrDelegation] where the host may not say that.
+// ValidateBody checks that a record's body decodes, satisfies the limits of its
+// kind and matches its key. A body of an unknown kind, or a model of an unknown
+// family, passes, so that it is forwarded to nodes that know it. The error
+// wraps [ErrMalformed], or [ErrDelegation] if the host may not sign such a
+// record.
 func ValidateBody(r *Record) error {
 	if err := validateControl(r); err != nil {
 		return err

@@ -74,7 +74,7 @@ func TestOrderDoesNotMatter(t *testing.T) {
 		if d := cmp.Diff(offeredBy(one), offeredBy(other)); d != "" {
 			rt.Fatal("offered: ", d)
 		}
-		// What the rules say, said another way.
+		// This is an independent model of the precedence rules.
 		type slot struct {
 			author peer.ID
 			key    string

@@ -9,11 +9,11 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// ValidateOrganisation checks a display name, which may be empty. It allows what can
-// be printed on one line without changing how the rest of it reads: no controls, no
-// spaces but the plain one, and no invisible or direction-changing characters. Those
-// are refused also where a script uses them to join or part letters (U+200C, U+200D),
-// as two names must not look alike and differ.
+// ValidateOrganisation checks a display name, which may be empty. The name must
+// print on one line without affecting the surrounding text: no control
+// characters, no spaces other than the ASCII space, and no invisible or
+// direction-changing characters. This includes the joiners that some scripts
+// use (U+200C, U+200D), because different names must not look alike.
 func ValidateOrganisation(s string) error {
 	if len(s) > MaxOrganisation {
 		return fmt.Errorf("organisation has %d bytes, at most %d: %q", len(s), MaxOrganisation, model.Clip(s))

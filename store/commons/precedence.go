@@ -15,19 +15,19 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Outcome says what became of a record that was put.
+// Outcome is the result of storing a record.
 type Outcome int
 
 // The outcomes of [DB.Put].
 const (
-	// Stored is a record that now counts.
+	// Stored means that the record is now the newest under its key.
 	Stored Outcome = iota + 1
-	// Duplicate is one that was there before.
+	// Duplicate means that the record was already stored.
 	Duplicate
-	// Stale is one that a newer one had replaced already.
+	// Stale means that a newer record has already replaced it.
 	Stale
-	// Equivocation is one whose author gave two bodies to one revision. Two of them
-	// are kept as proof, none is used.
+	// Equivocation means that the author signed different bodies with one
+	// revision. Two of them are kept as proof and none is used.
 	Equivocation
 )
 
@@ -40,8 +40,8 @@ func (o Outcome) String() string {
 	return names[o-1]
 }
 
-// slot is what a record takes the place of: all records of one slot are
-// revisions of one piece of knowledge.
+// slot identifies a series of revisions. A newer record in a slot replaces the
+// older one.
 type slot struct {
 	author peer.ID
 	writer string
@@ -49,7 +49,7 @@ type slot struct {
 	key    string
 }
 
-// meta is what the index in memory keeps of a stored record.
+// meta is the in-memory metadata of a stored record.
 type meta struct {
 	slot
 	id                ID
@@ -58,17 +58,20 @@ type meta struct {
 	created, notAfter int64 // seconds since 1970
 	organisation      string
 	own               bool
-	// body tells bodies of one revision apart: SHA-256 of kind and body.
+	// body is the SHA-256 of kind and body, which distinguishes the bodies of one
+	// revision.
 	body [sha256.Size]byte
 	size int // of the envelope, bytes
-	// under is the delegation that the record is signed under; the zero handle is none.
+	// under is the delegation that the record is signed under, or the zero handle
+	// if there is none.
 	under unique.Handle[terms]
-	// rotation and revocation are what the record says, if that is what it is of.
+	// rotation and revocation hold the decoded body of a record of that kind.
 	rotation   *Rotation
 	revocation *Revocation
 }
 
-// terms are what a delegation can be ended by. A host's records share one.
+// terms are the fields of a delegation that rotations and revocations match on.
+// A host's records share one copy.
 type terms struct {
 	host      peer.ID
 	notBefore int64 // seconds since 1970
@@ -88,7 +91,7 @@ func metaOf(r *Record, own bool) *meta {
 	if r.Delegation != nil {
 		m.under = unique.Make(terms{r.Delegation.Host, r.Delegation.NotBefore.Unix(), r.Delegation.Epoch})
 	}
-	// A retraction has neither.
+	// A retraction has no body, so both fields stay nil.
 	switch {
 	case isRotation(m.slot):
 		m.rotation, _ = DecodeRotation(r)
@@ -108,10 +111,13 @@ func internTopic(t model.Topic) model.Topic {
 // maxProof is how many bodies of one revision are kept: two prove equivocation.
 const maxProof = 2
 
-// merge returns what a slot holds after m arrived. The result is the same in
-// whatever order records arrive: the highest revision; of one revision and body
-// the record that was created last (its author signed it twice); of different
-// bodies the two with the lowest hashes, so that all nodes keep the same proof.
+// merge returns the records of a slot after m has arrived. The result does not
+// depend on the order of arrival:
+//   - The highest revision wins.
+//   - If the author signed the same revision and body twice, the later record
+//     wins.
+//   - Of different bodies, the two with the lowest hashes are kept, so that all
+//     nodes keep the same proof.
 func merge(held []*meta, m *meta) ([]*meta, Outcome) {
 	switch {
 	case len(held) == 0 || m.revision > held[0].revision:
@@ -147,8 +153,8 @@ func signedLater(a, b *meta) bool {
 	return bytes.Compare(a.id[:], b.id[:]) < 0
 }
 
-// usable returns the slot's record that may be used, or none: there is none where
-// the author withdrew it or gave two.
+// usable returns the slot's record, or nothing if the author retracted it or
+// equivocated.
 func usable(held []*meta) []*meta {
 	if len(held) != 1 || held[0].kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION {
 		return nil
@@ -156,9 +162,9 @@ func usable(held []*meta) []*meta {
 	return held
 }
 
-// live returns what a slot holds, or nil once all of it has expired. Proof of
-// equivocation stays whole until then: one side's expiry must not make the other
-// usable.
+// live returns the records of a slot, or nil once all have expired. A proof of
+// equivocation stays complete until then, so that the expiry of one record does
+// not make the other usable.
 func live(held []*meta, now int64) []*meta {
 	if slices.ContainsFunc(held, func(m *meta) bool { return !m.expired(now) }) {
 		return held

@@ -14,7 +14,7 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// Entry is what reconciliation offers of a record.
+// Entry identifies a record for reconciliation.
 type Entry struct {
 	ID      ID
 	Topic   model.Topic
@@ -26,25 +26,25 @@ type TopicCount struct {
 	Topic model.Topic
 	// Own and Received are this node's and others' records.
 	Own, Received int
-	// Authors is how many peers they are from, this node included.
+	// Authors is the number of distinct authors, including this node.
 	Authors int
 }
 
 // AuthorInfo is what is known of an author from its records.
 type AuthorInfo struct {
-	// Organisation is the display name in the author's latest record. Not verified.
+	// Organisation is the unverified display name in the author's latest record.
 	Organisation string
-	// Usable counts what is shared: records that are neither withdrawn nor equivocal,
-	// but for those on the control topic.
+	// Usable counts the records outside the control topic that are neither
+	// retracted nor equivocating.
 	Usable int
-	// Records counts all that is held of the author, retractions and proofs of
-	// equivocation included, and Bytes their envelopes.
+	// Records counts all stored records of the author, including retractions and
+	// proofs of equivocation. Bytes is the total size of their envelopes.
 	Records, Bytes int
 	// Equivocations counts keys under which two bodies have one revision.
 	Equivocations int
 }
 
-// Get returns a stored record, also one that is retracted or expired but not yet
+// Get returns a stored record, even if it is retracted, or expired but not yet
 // swept. The error wraps [ErrNotFound] or [ErrCorrupt].
 func (d *DB) Get(id ID) (*Record, error) {
 	var r *Record
@@ -68,14 +68,14 @@ func read(t *kv.Txn, id ID) (*Record, error) {
 	return r, err
 }
 
-// Has says whether a record is stored.
+// Has reports whether a record is stored.
 func (d *DB) Has(id ID) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.byID[id] != nil
 }
 
-// IsOwn says whether a stored record was put as this node's.
+// IsOwn reports whether a record was stored as this node's own.
 func (d *DB) IsOwn(id ID) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -83,8 +83,8 @@ func (d *DB) IsOwn(id ID) bool {
 	return m != nil && m.own
 }
 
-// Withdrawable says whether something is held under a key that its writer has not
-// withdrawn.
+// Withdrawable reports whether a key holds a record that its writer has not
+// retracted.
 func (d *DB) Withdrawable(by Writer, topic model.Topic, key string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -93,15 +93,15 @@ func (d *DB) Withdrawable(by Writer, topic model.Topic, key string) bool {
 	})
 }
 
-// ByTopic returns the usable records of a topic, by author and key: the newest of
-// each key, not retracted, not equivocal, not expired. Kinds that this version
-// does not know are among them.
+// ByTopic returns the usable records of a topic, sorted by author and key. A
+// record is usable if it is the newest under its key and is not retracted,
+// equivocating or expired. Records of unknown kinds are included.
 func (d *DB) ByTopic(topic model.Topic) ([]*Record, error) {
 	return d.All(func(t model.Topic) bool { return t == topic })
 }
 
-// All returns the usable records of the topics that match, by topic, author and
-// key. A nil match takes every topic.
+// All returns the usable records of the matching topics, sorted by topic,
+// author and key. A nil match selects every topic.
 func (d *DB) All(match func(model.Topic) bool) ([]*Record, error) {
 	return d.all(match, func(*meta) bool { return true })
 }
@@ -111,10 +111,10 @@ func (d *DB) Own(match func(model.Topic) bool) ([]*Record, error) {
 	return d.all(match, func(m *meta) bool { return m.own })
 }
 
-// all is [DB.All] of what is wanted.
+// all is [DB.All] restricted to the records that want selects.
 func (d *DB) all(match func(model.Topic) bool, want func(*meta) bool) ([]*Record, error) {
-	// The lock is held until the snapshot is taken, so that what the index names
-	// is in the snapshot.
+	// Hold the lock until the snapshot is taken, so that every record in the
+	// index is also in the snapshot.
 	d.mu.RLock()
 	locked := true
 	unlock := func() {
@@ -142,7 +142,7 @@ func (d *DB) all(match func(model.Topic) bool, want func(*meta) bool) ([]*Record
 }
 
 // Usable lists the records that All returns, without reading them. A nil match
-// takes every topic.
+// selects every topic.
 func (d *DB) Usable(match func(model.Topic) bool) []Entry {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -172,9 +172,9 @@ func entries(metas []*meta) []Entry {
 	return out
 }
 
-// Entries returns all that reconciliation should offer of the topics that match,
-// by topic, author and key: current records, retractions and both sides of an
-// equivocation, not what has expired. A nil match takes every topic.
+// Entries returns the records of the matching topics that reconciliation
+// offers: unexpired records, retractions and both sides of an equivocation.
+// They are sorted by topic, author and key. A nil match selects every topic.
 func (d *DB) Entries(match func(model.Topic) bool) ([]Entry, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -185,11 +185,11 @@ func (d *DB) Entries(match func(model.Topic) bool) ([]Entry, error) {
 	return entries(metas), nil
 }
 
-// shared takes the topics that organisations share under: all but the control topic.
+// shared matches every topic except the control topic.
 func shared(t model.Topic) bool { return t != ControlTopic() }
 
-// Topics counts the usable records of every topic that has any, by name, but for the
-// control topic.
+// Topics counts the usable records by topic, sorted by name. It omits the
+// control topic and topics without any.
 func (d *DB) Topics() []TopicCount {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -217,7 +217,7 @@ func (d *DB) Topics() []TopicCount {
 	return out
 }
 
-// Authors says what is known of every author of an unexpired record.
+// Authors describes every author that has an unexpired record.
 func (d *DB) Authors() map[peer.ID]AuthorInfo {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -260,8 +260,8 @@ func (d *DB) Authors() map[peer.ID]AuthorInfo {
 	return out
 }
 
-// current returns what pick takes of every slot of the topics that match, sorted.
-// The caller holds the lock.
+// current applies pick to every slot of the matching topics and returns the
+// sorted results. The caller holds the lock.
 func (d *DB) current(match func(model.Topic) bool, pick func([]*meta) []*meta) []*meta {
 	now := d.kv.Now().Unix()
 	var out []*meta

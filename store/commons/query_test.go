@@ -84,7 +84,7 @@ func TestQueries(t *testing.T) {
 	}
 }
 
-// What a search asks of the commons: 50 support models of one topic.
+// The benchmark reads what a search needs: 50 support models of one topic.
 func BenchmarkByTopic(b *testing.B) {
 	db := openDB(b, b.TempDir(), &clock{noon})
 	priv := newKey(b)

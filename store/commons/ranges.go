@@ -22,39 +22,41 @@ const MaxDay Day = maxUnix / secondsPerDay
 // DayOf returns the day of a time after 1970.
 func DayOf(t time.Time) Day { return Day(max(t.Unix(), 0) / secondsPerDay) }
 
-// Depths of a [Range]. Below a day, each is four bits of the ids.
+// Depths of a [Range]. Below a day, each level adds four bits to the id prefix.
 const (
 	TopicDepth = 0
 	DayDepth   = 1
-	// MaxDepth is 64 bits of the ids: to put more than a leaf's records into one such
-	// range takes an author 2^64 trials for each.
+	// MaxDepth corresponds to a prefix of 64 bits. To overfill a leaf at that
+	// depth, an author needs 2^64 hash trials per record.
 	MaxDepth = DayDepth + 64/nibble
 )
 
 const (
-	// nibble is the number of bits of one step down.
+	// nibble is the number of prefix bits per level.
 	nibble = 4
-	// Fanout is into how many parts a range below a topic is divided.
+	// Fanout is the number of parts into which a range below topic level is
+	// divided.
 	Fanout = 1 << nibble
-	// Leaf is how many records a range has at most that is not divided further, unless
-	// it is as deep as can be. It is part of the wire format, as fingerprints follow the
-	// division.
+	// Leaf is the maximum number of records in an undivided range, except at
+	// [MaxDepth]. It is part of the wire format, because fingerprints depend on
+	// the division.
 	Leaf = 32
 )
 
-// Range is a part of what is held: a topic, or the records of it that were created on
-// one day, or those of these whose ids begin with the same bits.
+// Range is a subset of the records: a topic, one creation day of a topic, or
+// the records of such a day whose ids share a prefix.
 type Range struct {
 	Topic model.Topic
-	// Depth is [TopicDepth], [DayDepth], or more by one for every four bits.
+	// Depth is [TopicDepth], or [DayDepth] plus one for every four bits of the
+	// prefix.
 	Depth int
 	// Day is 0 for a topic.
 	Day Day
-	// Prefix holds the bits of the ids, from the highest on; the others are 0.
+	// Prefix holds the id prefix in its highest bits; the other bits are 0.
 	Prefix uint64
 }
 
-// Validate says what is wrong with a range from outside.
+// Validate checks a range that was received from a peer.
 func (r Range) Validate() error {
 	bits := nibble * (r.Depth - DayDepth)
 	switch {
@@ -71,16 +73,16 @@ func (r Range) Validate() error {
 // OfDay returns the part of a topic that was created on a day.
 func (r Range) OfDay(d Day) Range { return Range{Topic: r.Topic, Depth: DayDepth, Day: d} }
 
-// Part returns one of the [Fanout] parts of a range that is a day or below, and not as
-// deep as can be.
+// Part returns one of the [Fanout] parts of a range. The range's depth must be
+// at least [DayDepth] and less than [MaxDepth].
 func (r Range) Part(i int) Range {
 	r.Prefix |= uint64(i) << (64 - nibble*r.Depth)
 	r.Depth++
 	return r
 }
 
-// nibbleAt returns the bits of an id that say to which part of a range of a depth it
-// belongs.
+// nibbleAt returns the four bits of an id that select its part of a range at
+// the given depth.
 func nibbleAt(id ID, depth int) int {
 	b := id[(depth-DayDepth)/2]
 	if (depth-DayDepth)%2 == 0 {
@@ -89,12 +91,14 @@ func nibbleAt(id ID, depth int) int {
 	return int(b & (Fanout - 1))
 }
 
-// Fingerprint tells sets of records apart. That of no records is zero.
+// Fingerprint identifies a set of records. The empty set has the zero
+// fingerprint.
 //
-// It is a tree of SHA-256 and not a hash of a sum of ids, which would allow any range
-// to be summed: of sums of 256 bits, an author with 8,192 records finds two sets that
-// are equal in about 2^18 steps (Wagner, A Generalized Birthday Problem, CRYPTO 2002),
-// and could keep others' records of that range from being noticed.
+// It is a SHA-256 Merkle tree. A hash of the sum of the ids would allow
+// arbitrary ranges, but is insecure: an author with 8,192 records can find two
+// sets with equal 256-bit sums in about 2^18 steps (Wagner, A Generalized
+// Birthday Problem, CRYPTO 2002), and could then hide other authors' records in
+// that range.
 type Fingerprint [sha256.Size]byte
 
 // String returns the first 16 hex digits.
@@ -106,7 +110,8 @@ type Part struct {
 	Fingerprint Fingerprint
 }
 
-// What each kind of fingerprint begins with, so that none can stand for another.
+// Each kind of fingerprint hashes a different first byte, for domain
+// separation.
 const (
 	leafTag  = 'l'
 	innerTag = 'i'

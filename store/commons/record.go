@@ -20,14 +20,16 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// What binds a signature to this use. They are part of the wire format.
+// These bind a record's signature to its purpose. They are part of the wire
+// format.
 const (
 	Domain      = "karasu-record"
 	PayloadType = "/karasu/record/1"
-	// Major is the wire version that is understood; another is refused.
+	// Major is the supported major wire version; records of any other are
+	// refused.
 	Major = 1
-	// Minor is the wire version that is written; a higher one is carried. 1 has
-	// delegations.
+	// Minor is the minor wire version that is written; records of a higher one
+	// are still forwarded. Version 1 added delegations.
 	Minor = 1
 )
 
@@ -40,46 +42,50 @@ const (
 	MaxKey = 128
 	// MaxOrganisation bounds a display name in bytes.
 	MaxOrganisation = 64
-	// MaxLifetime bounds not_after - created: a yearly job is still known when it
-	// is due again.
+	// MaxLifetime limits not_after - created. It exceeds a year, so that a yearly
+	// job is still known when it next runs.
 	MaxLifetime = 400 * 24 * time.Hour
 	// MaxAhead is how far a sender's clock may be ahead of ours.
 	MaxAhead = 10 * time.Minute
-	// maxUnknown bounds fields that this version does not know, in bytes.
+	// maxUnknown limits the size of unknown fields, in bytes.
 	maxUnknown = 4 << 10
 )
 
-// Why a record is refused.
+// Reasons for refusing a record.
 var (
-	// ErrTooLarge says that an envelope exceeds [MaxEnvelope].
+	// ErrTooLarge means that an envelope exceeds [MaxEnvelope].
 	ErrTooLarge = errors.New("record too large")
-	// ErrMalformed says that bytes do not parse or a field is out of bounds.
+	// ErrMalformed means that a record does not parse or a field is out of range.
 	ErrMalformed = errors.New("malformed record")
-	// ErrSignature says that the signature is not the author's, or not for this use.
+	// ErrSignature means that the signature is not the author's, or was made for
+	// another purpose.
 	ErrSignature = errors.New("bad record signature")
-	// ErrVersion says that the record is of another major version.
+	// ErrVersion means that the record has another major version.
 	ErrVersion = errors.New("unsupported record version")
-	// ErrFuture says that it was created more than [MaxAhead] from now.
+	// ErrFuture means that the record is dated more than [MaxAhead] in the
+	// future.
 	ErrFuture = errors.New("record dated in the future")
-	// ErrExpired says that its not_after has passed.
+	// ErrExpired means that the record's not_after has passed.
 	ErrExpired = errors.New("record expired")
 )
 
-// ID is the SHA-256 over domain, author's public key, payload type and payload.
-// The signature is not in it: an author can make many for one payload.
+// ID is the SHA-256 of the domain, the author's public key, the payload type
+// and the payload. It excludes the signature, because an author can produce
+// many signatures for one payload.
 type ID [sha256.Size]byte
 
-// String returns the first 16 hex digits, enough for people.
+// String returns the first 16 hex digits, for display.
 func (id ID) String() string { return hex.EncodeToString(id[:8]) }
 
-// Record is a signed record that has passed [Open]. It must not be changed.
+// Record is a signed record that has passed [Open]. It must not be modified.
 type Record struct {
 	ID ID
 	// Author is the organisation.
 	Author peer.ID
-	// Host signed the record: the author itself, or whom Delegation names.
+	// Host is the signer: either the author itself or the host named in
+	// Delegation.
 	Host peer.ID
-	// Delegation is nil where the author signed itself.
+	// Delegation is nil if the author signed with its own key.
 	Delegation *Delegation
 	Topic      model.Topic
 	// Kind may be one that this version does not know.
@@ -91,7 +97,7 @@ type Record struct {
 	// Organisation is the display name that the author claims.
 	Organisation string
 	Body         []byte
-	// Envelope holds the signed bytes as they came.
+	// Envelope holds the signed bytes as they were received.
 	Envelope []byte
 }
 
@@ -109,10 +115,10 @@ func seal(priv crypto.PrivKey, r *karasuv1.Record, delegation []byte) (*Record, 
 	return Open(b)
 }
 
-// Open checks an envelope from outside: size, signature, version, and the bounds
-// of every field but the body. The error wraps [ErrTooLarge], [ErrMalformed],
-// [ErrSignature], [ErrDelegation] or [ErrVersion]; all of them are the sender's fault,
-// except that ErrVersion may come from a newer release. It keeps envelope.
+// Open validates an untrusted envelope: its size, signature, version and every
+// field except the body. The error wraps [ErrTooLarge], [ErrMalformed],
+// [ErrSignature], [ErrDelegation] or [ErrVersion]. All are the sender's fault,
+// except that ErrVersion may come from a newer release. It retains envelope.
 func Open(envelope []byte) (*Record, error) {
 	if len(envelope) > MaxEnvelope {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, len(envelope), MaxEnvelope)
@@ -172,8 +178,8 @@ func assemble(env *record.Envelope, envelope []byte, open func([]byte) (*Delegat
 	return r, nil
 }
 
-// identify hashes the four fields, each behind its length, so that no two
-// records share an input.
+// identify hashes the four fields, each prefixed with its length so that the
+// encoding is unambiguous.
 func identify(key crypto.PubKey, payload []byte) (ID, error) {
 	pub, err := crypto.MarshalPublicKey(key)
 	if err != nil {
@@ -187,11 +193,11 @@ func identify(key crypto.PubKey, payload []byte) (ID, error) {
 	return ID(h.Sum(nil)), nil
 }
 
-// Times that seconds since 1970 may name: the year 9999 is the end, so that
-// they fit every representation.
+// maxUnix is the latest valid time in Unix seconds: the end of the year 9999,
+// which fits every representation.
 const maxUnix = 253402300799
 
-// check bounds every field but the body.
+// check validates every field except the body.
 func check(w *karasuv1.Record) (model.Topic, error) {
 	if w.GetMajor() != Major {
 		return model.Topic{}, fmt.Errorf("%w: %d, want %d", ErrVersion, w.GetMajor(), Major)

@@ -11,15 +11,16 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Revocation ends an organisation's delegations to one host: those whose NotBefore is not
-// after At. Records under them that were created at Since or later do not count.
+// Revocation revokes an organisation's delegations to one host whose NotBefore
+// is at or before At. Records signed under them are invalid if they were
+// created at or after Since.
 type Revocation struct {
 	Host      peer.ID
 	At, Since time.Time
 }
 
-// RevokedKey is the key under which an organisation says that a host is no more its own.
-// It is another one than [HostKey], so that a later delegation does not take its place.
+// RevokedKey is the key under which an organisation revokes a host. It differs
+// from [HostKey], so that a later delegation does not replace the revocation.
 func RevokedKey(host peer.ID) string { return revokedPrefix + hostDigits(host) }
 
 // EncodeRevocation returns the body of a revocation.
@@ -54,7 +55,7 @@ func DecodeRevocation(r *Record) (*Revocation, error) {
 	return &Revocation{host, time.Unix(w.GetAt(), 0).UTC(), time.Unix(w.GetSince(), 0).UTC()}, nil
 }
 
-// revoked is what a revocation is about.
+// revoked identifies the subject of a revocation.
 type revoked struct{ organisation, host peer.ID }
 
 func (r Revocation) ends(notBefore int64) bool { return notBefore <= r.At.Unix() }
@@ -63,8 +64,8 @@ func isRevocation(s slot) bool {
 	return strings.HasPrefix(s.key, revokedPrefix) && s.topic == ControlTopic()
 }
 
-// noteRevocation is [DB.noteRotation] for revocations: of two with one revision the later
-// At and the earlier Since count.
+// noteRevocation is [DB.noteRotation] for revocations. If two have the same
+// revision, the later At and the earlier Since take effect.
 func (d *DB) noteRevocation(s slot, held []*meta) {
 	if !isRevocation(s) {
 		return
@@ -93,8 +94,8 @@ func (d *DB) noteRevocation(s slot, held []*meta) {
 	}
 }
 
-// Revoked says whether an organisation has revoked the host that a delegation is for since
-// it was given.
+// Revoked reports whether the organisation has revoked a delegation's host
+// since it issued the delegation.
 func (d *DB) Revoked(g *Delegation) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

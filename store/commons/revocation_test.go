@@ -19,8 +19,9 @@ func revocation(t testing.TB, organisation, host crypto.PrivKey, revision uint64
 		commons.EncodeRevocation(commons.Revocation{Host: id, At: at, Since: since}))
 }
 
-// TestRevocationEndsOneHost: whatever the order of arrival, and after a restart, what one
-// host created under its delegations so far does not count, and all else does.
+// TestRevocationEndsOneHost: a revocation invalidates only the records that one
+// host created under its earlier delegations, in any order of arrival and after
+// a restart.
 func TestRevocationEndsOneHost(t *testing.T) {
 	organisation, other, host, second := newKey(t), newKey(t), newKey(t), newKey(t)
 	at := noon.Add(24 * time.Hour)
@@ -42,7 +43,7 @@ func TestRevocationEndsOneHost(t *testing.T) {
 		record(under(organisation, second, noon), "others", at),
 		record(own(t, organisation), "own", at),
 		record(under(other, host, noon), "elsewhere", at), // it had agreed to another organisation, too
-		// That it was the organisation's is still known.
+		// The record of the host's delegation remains.
 		control(t, own(t, organisation), karasuv1.RecordKind_RECORD_KIND_DELEGATION, commons.HostKey(idOf(t, host)), 1, commons.EncodeHost(first.Delegation())),
 	}
 	gone := []*commons.Record{record(first, "since", since), record(first, "now", at.Add(time.Hour))}
@@ -87,7 +88,8 @@ func TestRevocationEndsOneHost(t *testing.T) {
 	}
 }
 
-// TestTwoRevocationsOfOneRevision: the stricter of both counts; a retraction undoes it.
+// TestTwoRevocationsOfOneRevision: the stricter one takes effect, and a
+// retraction undoes it.
 func TestTwoRevocationsOfOneRevision(t *testing.T) {
 	organisation, host := newKey(t), newKey(t)
 	db := openDB(t, t.TempDir(), &clock{noon})

@@ -12,7 +12,7 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// Rotation returns what an organisation said last of its epochs; false is nothing.
+// Rotation returns an organisation's latest rotation, or false if it has none.
 func (d *DB) Rotation(organisation peer.ID) (Rotation, bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -20,8 +20,8 @@ func (d *DB) Rotation(organisation peer.ID) (Rotation, bool) {
 	return r, ok
 }
 
-// Ended says whether a record is signed under a delegation that its organisation has
-// ended. [DB.Put] does not store such a record.
+// Ended reports whether a record is signed under a delegation that its
+// organisation has revoked. [DB.Put] does not store such a record.
 func (d *DB) Ended(r *Record) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -43,9 +43,9 @@ func (d *DB) ended(m *meta) bool {
 
 func isRotation(s slot) bool { return s.key == RotationKey && s.topic == ControlTopic() }
 
-// noteRotation keeps the rotations up to date with what a slot holds. Of two rotations
-// with one revision both count: the later epoch, from the earlier time on. The caller
-// holds the lock.
+// noteRotation updates the rotations from the records of a slot. If two have
+// the same revision, the later epoch and the earlier Since take effect. The
+// caller holds the lock.
 func (d *DB) noteRotation(s slot, held []*meta) {
 	if !isRotation(s) {
 		return
@@ -67,8 +67,8 @@ func (d *DB) noteRotation(s slot, held []*meta) {
 	}
 }
 
-// DropSince deletes the received records of organisations that were created at a time
-// or later, and says how many that was.
+// DropSince deletes each organisation's received records that were created at
+// or after its given time, and returns their number.
 func (d *DB) DropSince(since map[peer.ID]time.Time) (int, error) {
 	return d.drop(func(m *meta) bool {
 		from, ok := since[m.author]
@@ -87,8 +87,8 @@ func (d *DB) Control() []Entry {
 	}))
 }
 
-// drop deletes the slots that hold a record to be dropped: the other side of an
-// equivocation must not become usable.
+// drop deletes every slot that holds an unwanted record. It deletes whole slots
+// so that the other side of an equivocation does not become usable.
 func (d *DB) drop(unwanted func(*meta) bool) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -109,8 +109,8 @@ func (d *DB) dropLocked(unwanted func(*meta) bool) (int, error) {
 	return d.deleteSlots(slots)
 }
 
-// deleteSlots deletes all that slots hold, some at a time, and says how many records
-// that was. The caller holds the lock.
+// deleteSlots deletes all records of the slots, in batches, and returns their
+// number. The caller holds the lock.
 func (d *DB) deleteSlots(slots []slot) (int, error) {
 	const batch = 1000
 	done := 0
@@ -141,8 +141,8 @@ func (d *DB) deleteSlots(slots []slot) (int, error) {
 	return done, nil
 }
 
-// Valid says whether a delegation lets its host act now: it has begun, has not ended,
-// and its organisation has not rotated.
+// Valid reports whether a delegation is in effect now: it has begun, has not
+// expired, and has not been rotated or revoked.
 func (d *DB) Valid(g *Delegation, now time.Time) bool {
 	if now.Add(MaxAhead).Before(g.NotBefore) || now.After(g.NotAfter) {
 		return false

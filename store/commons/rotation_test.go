@@ -50,8 +50,8 @@ func rotation(t testing.TB, organisation crypto.PrivKey, revision, epoch uint64,
 		commons.EncodeRotation(commons.Rotation{Epoch: epoch, Since: since}))
 }
 
-// TestRotationEndsDelegations: whatever the order of arrival, and after a restart, what
-// hosts of earlier epochs created since then does not count.
+// TestRotationEndsDelegations: records that hosts of earlier epochs create
+// after a rotation are invalid, in any order of arrival and after a restart.
 func TestRotationEndsDelegations(t *testing.T) {
 	organisation, other := newKey(t), newKey(t)
 	in := func(epoch uint64) *commons.Signer {
@@ -100,8 +100,8 @@ func TestRotationEndsDelegations(t *testing.T) {
 	}
 }
 
-// TestTwoRotationsOfOneRevision: the stricter of both counts, as neither may be used to
-// hide the other.
+// TestTwoRotationsOfOneRevision: the stricter one takes effect, so that neither
+// can hide the other.
 func TestTwoRotationsOfOneRevision(t *testing.T) {
 	organisation := newKey(t)
 	db := openDB(t, t.TempDir(), &clock{noon})
@@ -134,7 +134,7 @@ func TestDropSince(t *testing.T) {
 	sameIDs(t, "left", ids(others, mine), ids(all(t, db)...))
 }
 
-// TestControlTopic: who may say what there.
+// TestControlTopic checks who may sign which records on the control topic.
 func TestControlTopic(t *testing.T) {
 	const (
 		keys       = karasuv1.RecordKind_RECORD_KIND_DELEGATION

@@ -18,16 +18,17 @@ import (
 // runtimeFamily is a kind of general model that this version knows.
 type runtimeFamily struct {
 	name string
-	// guarded says that build refuses models that contradict themselves, such as those
-	// with random weights.
+	// guarded means that build rejects inconsistent models, such as those with
+	// random weights.
 	guarded bool
-	// check looks at shapes and ranges, in a time linear in the values.
+	// check validates shapes and ranges, in time linear in the number of values.
 	check func(*predict.Weights) error
-	// build makes the model, in a time that the check bounds.
+	// build constructs the model. The limits that check enforces bound its
+	// running time.
 	build func(*predict.Weights) (predict.General, error)
 }
 
-// runtimeFamilies has the preferred one first.
+// runtimeFamilies lists the known families in order of preference.
 var runtimeFamilies = []runtimeFamily{
 	{structured.Family, true, structured.CheckWeights, func(w *predict.Weights) (predict.General, error) {
 		g, err := structured.FromWeights(w, structured.Options{})
@@ -42,7 +43,8 @@ var runtimeFamilies = []runtimeFamily{
 	}},
 }
 
-// general returns nothing beside an error.
+// general converts a constructor's result, so that an error comes with a nil
+// interface value.
 func general(g predict.General, err error) (predict.General, error) {
 	if err != nil {
 		return nil, err
@@ -50,18 +52,19 @@ func general(g predict.General, err error) (predict.General, error) {
 	return g, nil
 }
 
-// familyIndex is the place of a family in the order of preference; -1 is unknown.
+// familyIndex returns a family's position in the order of preference, or -1 if
+// it is unknown.
 func familyIndex(name string) int {
 	return slices.IndexFunc(runtimeFamilies, func(f runtimeFamily) bool { return f.name == name })
 }
 
-// RuntimeKey is the key under which an organisation shares its general model of a
-// topic: one a family, whatever the number of workloads.
+// RuntimeKey is the key under which an organisation shares its general model of
+// a topic. There is one per family, regardless of the number of workloads.
 func RuntimeKey(family string) string { return "runtime/" + family }
 
-// EncodeRuntimeModel returns the body of a general model. Values lose what a 32-bit
-// number does not hold; contexts and runs are rounded to powers of two. What no node
-// would accept is refused: the error wraps [ErrMalformed] or [ErrFamily].
+// EncodeRuntimeModel returns the body of a general model. Values are rounded to
+// 32-bit floats, and the counts of contexts and runs to powers of two. If peers
+// would reject the model, the error wraps [ErrMalformed] or [ErrFamily].
 func EncodeRuntimeModel(w *predict.Weights) (*karasuv1.RuntimeModel, error) {
 	if err := w.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
@@ -85,17 +88,17 @@ func EncodeRuntimeModel(w *predict.Weights) (*karasuv1.RuntimeModel, error) {
 
 func roundLog2(n int) uint32 { return uint32(math.Round(math.Log2(float64(n)))) }
 
-// Bounds of counts: 2^20 contexts and 2^30 runs are what weights may claim.
+// Weights may claim at most 2^20 contexts and 2^30 runs.
 const (
 	maxContextsLog2 = 20
 	maxRunsLog2     = 30
 )
 
-// DecodeRuntimeModel returns the weights that a record's body holds, checked for
-// shapes and ranges. [GeneralOf] makes a model of them. Contexts and runs are the
-// author's word. The error wraps [ErrKind] or [ErrMalformed],
-// with predict.ErrWeights where the weights cannot be used. A family that this version
-// does not know is [ErrFamily].
+// DecodeRuntimeModel returns the weights in a record's body, with their shapes
+// and ranges validated; [GeneralOf] builds a model from them. The counts of
+// contexts and runs are the author's unverified claims. The error wraps
+// [ErrKind] or [ErrMalformed], also predict.ErrWeights if the weights are
+// unusable, or [ErrFamily] if this version does not know the family.
 func DecodeRuntimeModel(r *Record) (*predict.Weights, error) {
 	m, err := decodeRuntimeBody(r)
 	if err != nil {
@@ -104,8 +107,8 @@ func DecodeRuntimeModel(r *Record) (*predict.Weights, error) {
 	return weightsOf(m)
 }
 
-// GeneralOf returns the model that weights describe. The error wraps
-// predict.ErrWeights, also where the weights contradict each other, or [ErrFamily].
+// GeneralOf builds the model that the weights describe. The error wraps
+// [ErrFamily], or predict.ErrWeights for invalid or inconsistent weights.
 func GeneralOf(w *predict.Weights) (predict.General, error) {
 	i := familyIndex(w.Family)
 	if i < 0 {
@@ -114,8 +117,8 @@ func GeneralOf(w *predict.Weights) (predict.General, error) {
 	return runtimeFamilies[i].build(w)
 }
 
-// decodeRuntimeBody parses a body. Arguments are counted before, since an empty one of
-// two bytes would become a hundred in memory.
+// decodeRuntimeBody parses a body. It counts the arguments first, since an
+// empty one takes two bytes on the wire but a hundred in memory.
 func decodeRuntimeBody(r *Record) (*karasuv1.RuntimeModel, error) {
 	const argumentsField = 2
 	if r.Kind == karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL {
@@ -127,7 +130,8 @@ func decodeRuntimeBody(r *Record) (*karasuv1.RuntimeModel, error) {
 	return m, decode(r, karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL, m)
 }
 
-// countField counts a field of an encoded message, up to where it does not parse.
+// countField counts the occurrences of a field in an encoded message, stopping
+// at the first parse error.
 func countField(body []byte, field protowire.Number) int {
 	count := 0
 	for len(body) > 0 {
@@ -143,7 +147,7 @@ func countField(body []byte, field protowire.Number) int {
 	return count
 }
 
-// weightsOf checks and returns what a message holds.
+// weightsOf validates a message and returns its weights.
 func weightsOf(m *karasuv1.RuntimeModel) (*predict.Weights, error) {
 	malformed := func(format string, args ...any) (*predict.Weights, error) {
 		return nil, fmt.Errorf("%w: runtime model: %w", ErrMalformed, fmt.Errorf(format, args...))
@@ -192,7 +196,8 @@ func unknownFamily(name string) error {
 	return fmt.Errorf("%w: %q, expected %q or %q", ErrFamily, model.Clip(name), runtimeFamilies[0].name, runtimeFamilies[1].name)
 }
 
-// validateRuntime checks a record of the kind; one of an unknown family by its key.
+// validateRuntime validates a runtime model record. For an unknown family, only
+// the generic fields and the key are checked.
 func validateRuntime(r *Record) error {
 	m, err := decodeRuntimeBody(r)
 	if err != nil {

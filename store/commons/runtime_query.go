@@ -15,66 +15,74 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Why a model that can be used was left out.
+// Reasons for skipping a valid model.
 var (
-	// ErrManyModels says that there are enough others.
+	// ErrManyModels means that enough other models were selected.
 	ErrManyModels = errors.New("model limit reached")
-	// ErrUnguarded says that there are others whose weights can be checked.
+	// ErrUnguarded means that the topic has other models whose weights can be
+	// validated.
 	ErrUnguarded = errors.New("its weights cannot be validated, and other models are available")
 )
 
 const (
-	// MaxRuntimeModels bounds the models of one answer: making one takes tens of
-	// milliseconds and 0.3 MB, of the largest that is accepted a third of a second.
+	// MaxRuntimeModels limits the models that one query returns. Building one
+	// takes tens of milliseconds and 0.3 MB; the largest accepted model takes a
+	// third of a second.
 	MaxRuntimeModels = 32
-	// maxScanned bounds the records that are looked at for one answer, without making
+	// maxScanned limits the records that one query examines without building
 	// their models.
 	maxScanned = 4096
-	// maxBuilt bounds the models that are kept ready.
+	// maxBuilt limits the cached models.
 	maxBuilt = 2 * MaxRuntimeModels
 )
 
-// RuntimeModel is a general model that somebody shares, and where it comes from.
+// RuntimeModel is a shared general model with its origin.
 type RuntimeModel struct {
 	ID     ID
 	Topic  model.Topic
 	Author peer.ID
 	// Organisation is the display name that the author claims.
 	Organisation string
-	// Weights may be nil where Err says why.
+	// Weights may be nil if Err is set.
 	Weights *predict.Weights
-	// General is nil where Err says why the model cannot be used.
+	// General is nil if the model cannot be used; Err gives the reason.
 	General predict.General
 	Err     error
 }
 
-// RuntimeModels answers which general models are shared. It keeps those that it made,
-// since that takes longer than to use one. It is safe for concurrent use.
+// RuntimeModels queries the shared general models. It caches the models that it
+// builds, since building takes longer than using one. It is safe for concurrent
+// use.
 type RuntimeModels struct {
 	db *DB
-	// Near, if set, says which authors this node is connected to: their models come
-	// first, since a connection costs more than a record.
+	// Near, if set, reports whether this node is connected to an author. Those
+	// authors' models come first, since a connection is costlier to fake than a
+	// record.
 	Near func(peer.ID) bool
 
 	mu    sync.Mutex
 	built map[ID]*RuntimeModel
 }
 
-// NewRuntimeModels reads from a database.
+// NewRuntimeModels returns a query over db.
 func NewRuntimeModels(db *DB) *RuntimeModels {
 	return &RuntimeModels{db: db, built: make(map[ID]*RuntimeModel)}
 }
 
-// For returns the models of a topic's algorithm that others than self share: those of
-// the topic itself first, then those of the same framework and algorithm on other
-// infrastructures, whose levels need not be alike. Of each author one counts, so that
-// none has two voices: of the topic itself before others, of the family that this
-// version prefers. Models that cannot be told from random ones count only where a topic
-// has no others. What cannot be used is returned apart, with the reason, which may be
-// that of fits: models that do not suit the question, such as for arguments that it
-// lacks, take no place of others. A nil fits takes all. Both are in order of whom the
-// node is connected to, then of a hash of self and author: who makes many records does not
-// come before others.
+// For returns the models of a topic's algorithm that writers other than self
+// share. Models of the topic itself come first. Those of the same framework and
+// algorithm on other infrastructures follow; their mean runtimes may differ.
+//
+// Each author gets one vote, so only one of its models is used: preferably one
+// of the topic itself, and then of the preferred family. Models that cannot be
+// distinguished from random ones are used only if their topic has no others.
+//
+// Unusable models are returned in skipped, with the reason. That includes
+// models that fits rejects, for example for arguments that the query lacks;
+// they do not count towards the limit. A nil fits accepts all.
+//
+// In both results, connected authors come first and the rest are ordered by a
+// hash of self and author, so publishing many records gives no advantage.
 func (q *RuntimeModels) For(topic model.Topic, self Writer, fits func(*predict.Weights) error) (usable, skipped []RuntimeModel, err error) {
 	records, err := q.db.all(func(t model.Topic) bool {
 		return t.Framework == topic.Framework && t.Algorithm == topic.Algorithm
@@ -145,7 +153,8 @@ func (q *RuntimeModels) For(topic model.Topic, self Writer, fits func(*predict.W
 	return usable, append(skipped, unguarded...), nil
 }
 
-// guard takes out the models that cannot be checked from topics that have others.
+// guard removes the models that cannot be validated from the topics that have
+// others.
 func guard(models []RuntimeModel) (kept, left []RuntimeModel) {
 	guarded := func(m RuntimeModel) bool { return runtimeFamilies[familyIndex(m.Weights.Family)].guarded }
 	has := make(map[model.Topic]bool)
@@ -179,7 +188,7 @@ func elsewhere(r *Record, topic model.Topic) int {
 	return 1
 }
 
-// preference orders an author's records: by family, unknown ones last.
+// preference ranks an author's records by family, with unknown families last.
 func preference(r *Record) int {
 	for i, f := range runtimeFamilies {
 		if r.Key == RuntimeKey(f.name) {

@@ -71,7 +71,7 @@ func TestRuntimeModelsOfATopic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the second time from memory
+	for range 2 { // the second time from the cache
 		usable, skipped, err := q.For(here, commons.Writer{Organisation: own}, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -120,8 +120,8 @@ func TestRuntimeModelsAreBounded(t *testing.T) {
 	}
 }
 
-// Whoever makes many models that do not suit a question takes no place of one that does,
-// and who is connected comes before strangers.
+// Many unsuitable models do not displace a suitable one, and connected authors
+// come first.
 func TestRuntimeModelsThatSuitTakeThePlaces(t *testing.T) {
 	points, network := runtimeModel(t)
 	db := openDB(t, t.TempDir(), &clock{noon})
@@ -167,10 +167,10 @@ func eachPoint(w *predict.Weights, values []float32, change func(logSeconds *flo
 	}
 }
 
-// An ensemble with a poisoned member does what docs/design/predict.md says: values that are
-// inverted or random are refused when the record arrives at use, so that the clean
-// peer's error is what remains; values that are all shifted pass without a run, and
-// lose their weight with three runs.
+// An ensemble with a poisoned member behaves as docs/design/predict.md
+// describes. Inverted or random values are rejected when the model is built,
+// leaving the honest peer's error. Uniformly shifted values pass while there
+// are no runs, and lose their weight after three.
 func TestPoisonedRuntimeModels(t *testing.T) {
 	clean := weightsOf(t, general(t, madeUp(0, 16, 1)))
 	sent, err := commons.DecodeRuntimeModel(runtimeRecord(t, encodeRuntime(t, clean)))

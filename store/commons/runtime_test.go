@@ -23,8 +23,8 @@ import (
 
 const kindRuntime = karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL
 
-// madeUp is a history of an algorithm whose runtime follows a simple law, in contexts
-// from number first on.
+// madeUp returns a synthetic history that follows a simple scaling model, with
+// contexts numbered from first.
 func madeUp(first, contexts, arguments int) []predict.History {
 	machines := []struct {
 		name          string
@@ -56,7 +56,8 @@ func madeUpSeconds(c predict.Context, weight float64, x int) float64 {
 	return 10 + c.InputBytes/1e9*(5+weight)*20/(float64(x)*c.Resources.VCPUs) + float64(x)/3
 }
 
-// general fits the default model; its constants are fitted from eight contexts on.
+// general fits the default model. Its hyperparameters are fitted if there are
+// at least eight contexts.
 func general(tb testing.TB, history []predict.History) predict.General {
 	tb.Helper()
 	g, err := structured.New("x", structured.Options{}).Fit(tb.Context(), history)
@@ -128,8 +129,8 @@ func predictions(tb testing.TB, g predict.General, c predict.Context, runs []pre
 	return out
 }
 
-// What arrives predicts what was sent: the default's weights travel without loss, a
-// network's to 32 bits.
+// A decoded model predicts the same as the original. The default model's
+// weights are lossless, and a network's are accurate to 32 bits.
 func TestRuntimeModelRoundTrip(t *testing.T) {
 	points, network := runtimeModel(t)
 	for _, w := range []*predict.Weights{points, network} {
@@ -286,7 +287,7 @@ func TestUnknownRuntimeFamilyIsCarriedNotUsed(t *testing.T) {
 }
 
 func FuzzDecodeRuntimeModel(f *testing.F) {
-	// Few points, of constants that were not fitted: fuzzing is slow enough.
+	// Use few points and unfitted hyperparameters, to keep fuzzing fast.
 	points := weightsOf(f, general(f, madeUp(0, 2, 1)))
 	f.Add(with(f, kindRuntime, "", encodeRuntime(f, points)).Body)
 	f.Add(with(f, kindRuntime, "", &karasuv1.RuntimeModel{Family: bellamy.Family, Sizes: []uint32{3}, Values: make([]float32, 1000)}).Body)
@@ -309,7 +310,7 @@ func FuzzDecodeRuntimeModel(f *testing.F) {
 			}
 			return
 		}
-		// What it predicts is finite, or it says that it cannot.
+		// The model predicts finite values or returns an error.
 		h := madeUp(0, 1, 2)[0]
 		p, err := g.Condition(h.Context, nil)
 		if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// Served counts the usable records of every topic that has any, by name, but for the
-// control topic. It reads the index only.
+// Served counts the usable records by topic, sorted by name. It omits the
+// control topic and topics without any, and reads only the index.
 func (d *DB) Served() []Served {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -36,8 +36,8 @@ func (d *DB) Served() []Served {
 	return out
 }
 
-// AuthorTopics lists the topics of every author, in no order: those of which something
-// is held, retractions included.
+// AuthorTopics lists, in no particular order, the topics in which each author
+// has stored records or retractions.
 func (d *DB) AuthorTopics() map[peer.ID][]model.Topic {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -12,8 +12,9 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Writer is who signs a set of records: an organisation, or one of its hosts under the
-// name that its delegation gives it. Revisions of two writers do not compete.
+// Writer identifies the signer of a series of records: an organisation, or one
+// of its hosts under the name in its delegation. Each writer's revisions are
+// independent.
 type Writer struct {
 	// Organisation is the hash of the organisation's key.
 	Organisation peer.ID
@@ -21,7 +22,7 @@ type Writer struct {
 	Name string
 }
 
-// By returns in whose name the record is signed.
+// By returns the writer in whose name the record is signed.
 func (r *Record) By() Writer { return writerOf(r.Author, r.Delegation) }
 
 func writerOf(own peer.ID, d *Delegation) Writer {
@@ -31,17 +32,17 @@ func writerOf(own peer.ID, d *Delegation) Writer {
 	return Writer{d.Organisation, d.Writer}
 }
 
-// Signer signs records in an organisation's name: with its own key, or with a host's
-// and a delegation. It is safe for concurrent use.
+// Signer signs records in an organisation's name, either with the organisation
+// key or with a host's key and a delegation. It is safe for concurrent use.
 type Signer struct {
 	key        crypto.PrivKey
 	host       peer.ID
 	delegation atomic.Pointer[Delegation]
 }
 
-// NewSigner returns the signer of a host's key. Without a delegation the host is an
-// organisation of its own. The error wraps [ErrDelegation] where the delegation is for
-// another host.
+// NewSigner returns a signer for a host's key. Without a delegation, the host
+// is its own organisation. The error wraps [ErrDelegation] if the delegation is
+// for another host.
 func NewSigner(key crypto.PrivKey, d *Delegation) (*Signer, error) {
 	if key == nil {
 		return nil, errors.New("signer: a private key is required")
@@ -54,8 +55,8 @@ func NewSigner(key crypto.PrivKey, d *Delegation) (*Signer, error) {
 	return s, s.Adopt(d)
 }
 
-// Adopt makes the signer sign under another delegation from now on; nil is none. The
-// error wraps [ErrDelegation] where it is for another host.
+// Adopt switches the signer to another delegation, or to none if d is nil. The
+// error wraps [ErrDelegation] if the delegation is for another host.
 func (s *Signer) Adopt(d *Delegation) error {
 	if d != nil && d.Host != s.host {
 		return fmt.Errorf("%w: the delegation is for %s, this host is %s", ErrDelegation, d.Host, s.host)
@@ -64,26 +65,27 @@ func (s *Signer) Adopt(d *Delegation) error {
 	return nil
 }
 
-// Host is whose key signs.
+// Host returns the id of the signing key.
 func (s *Signer) Host() peer.ID { return s.host }
 
-// Delegation is nil where the host is an organisation of its own.
+// Delegation returns the current delegation, or nil if the host is its own
+// organisation.
 func (s *Signer) Delegation() *Delegation { return s.delegation.Load() }
 
-// Writer is in whose name is signed.
+// Writer returns the writer in whose name records are signed.
 func (s *Signer) Writer() Writer { return writerOf(s.host, s.Delegation()) }
 
 // Own returns the signer of the same key without a delegation.
 func (s *Signer) Own() *Signer { return &Signer{key: s.key, host: s.host} }
 
-// Admin says whether the signer may sign membership lists.
+// Admin reports whether the signer may sign membership lists.
 func (s *Signer) Admin() bool {
 	d := s.Delegation()
 	return d == nil || d.Admin
 }
 
-// Until is the latest not_after of a record that the signer signs, given the one that
-// is wanted: a delegation bounds it.
+// Until returns the wanted not_after of a record, capped at the expiry of the
+// delegation.
 func (s *Signer) Until(wanted time.Time) time.Time {
 	if d := s.Delegation(); d != nil && d.NotAfter.Before(wanted) {
 		return d.NotAfter

@@ -10,9 +10,9 @@ import (
 // SourceSize is the length of a source in bytes.
 const SourceSize = 16
 
-// Source returns the id of the private database from which own records were made, or
-// nil where none is noted. It tells a private database that was lost from one whose
-// runs were deleted.
+// Source returns the id of the private database that this node's records were
+// derived from, or nil if none is stored. It distinguishes a lost private
+// database from one whose runs were deleted.
 func (d *DB) Source() ([]byte, error) {
 	var source []byte
 	err := d.kv.View(func(t *kv.Txn) (err error) {
@@ -25,7 +25,8 @@ func (d *DB) Source() ([]byte, error) {
 	return source, err
 }
 
-// SetSource notes the id of the private database from which own records are made.
+// SetSource stores the id of the private database that this node's records are
+// derived from.
 func (d *DB) SetSource(source []byte) error {
 	if len(source) != SourceSize {
 		return fmt.Errorf("commons: source of %d bytes, want %d", len(source), SourceSize)

@@ -9,8 +9,9 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// stageAlgorithm stands for all algorithms in the topics of stage models: a predictor for
-// jobs never seen learns from all that an organisation runs on a framework.
+// stageAlgorithm stands for all algorithms in the topics of stage models,
+// because a predictor for unseen jobs is trained on everything that an
+// organisation runs on a framework.
 const stageAlgorithm = "stages"
 
 // StageTopic is the topic of the stage models of an infrastructure and a framework.
@@ -18,12 +19,13 @@ func StageTopic(infrastructure, framework string) model.Topic {
 	return model.Topic{Infrastructure: infrastructure, Framework: framework, Algorithm: stageAlgorithm}
 }
 
-// StageKey is the key under which an organisation shares its stage model of a topic: one
-// a family.
+// StageKey is the key under which an organisation shares its stage model of a
+// topic. There is one per family.
 func StageKey(family string) string { return "stage/" + family }
 
-// EncodeStageModel returns the body of a stage model. Jobs and stages are rounded to
-// powers of two. The error wraps [ErrMalformed] where no node would accept it.
+// EncodeStageModel returns the body of a stage model. The counts of jobs and
+// stages are rounded to powers of two. The error wraps [ErrMalformed] if peers
+// would reject the model.
 func EncodeStageModel(w *stage.Weights) (*karasuv1.StageModel, error) {
 	if _, err := stage.FromWeights(w); err != nil {
 		return nil, fmt.Errorf("%w: stage model: %w", ErrMalformed, err)
@@ -49,9 +51,9 @@ func encodeForest(f *stage.WeightForest) *karasuv1.StageForest {
 	return m
 }
 
-// Bounds of a stage model beside those of [stage.FromWeights].
+// Limits of a stage model, in addition to those of [stage.FromWeights].
 const (
-	// stageForests are the forests that a family has.
+	// stageForests is the number of forests in a model.
 	stageForests = 6
 	// maxTrainedLog2 bounds the jobs and stages that weights may claim.
 	maxTrainedLog2 = 30
@@ -60,10 +62,11 @@ const (
 	maxStageFeature = 1 << 20
 )
 
-// DecodeStageModel returns the model that a record's body holds. Its jobs and stages are
-// the author's word. The error wraps [ErrKind] or [ErrMalformed], with stage.ErrWeights
-// where the weights cannot be used. A family, or an operator, that this version does not
-// know is [ErrFamily]. It takes a time that is linear in the record's size.
+// DecodeStageModel returns the model in a record's body, in time linear in the
+// record's size. The counts of jobs and stages are the author's unverified
+// claims. The error wraps [ErrKind] or [ErrMalformed], also stage.ErrWeights if
+// the weights are unusable, or [ErrFamily] if this version does not know the
+// family or an operator.
 func DecodeStageModel(r *Record) (*stage.General, error) {
 	m, err := decodeStageBody(r)
 	if err != nil {
@@ -72,8 +75,8 @@ func DecodeStageModel(r *Record) (*stage.General, error) {
 	return generalOf(m)
 }
 
-// decodeStageBody parses a body. Forests are counted before, since an empty one of two
-// bytes would become a hundred in memory.
+// decodeStageBody parses a body. It counts the forests first, since an empty
+// one takes two bytes on the wire but a hundred in memory.
 func decodeStageBody(r *Record) (*karasuv1.StageModel, error) {
 	const forestsField = 3
 	if r.Kind == karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL {
@@ -85,7 +88,7 @@ func decodeStageBody(r *Record) (*karasuv1.StageModel, error) {
 	return m, decode(r, karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL, m)
 }
 
-// generalOf checks what a message holds and makes a model of it.
+// generalOf validates a message and builds its model.
 func generalOf(m *karasuv1.StageModel) (*stage.General, error) {
 	switch {
 	case m.GetFamily() == "" || len(StageKey(m.GetFamily())) > MaxKey || !validKey(m.GetFamily()):
@@ -136,7 +139,8 @@ func decodeForest(m *karasuv1.StageForest, f *stage.WeightForest) error {
 	return nil
 }
 
-// validateStage checks a record of the kind; one of an unknown family by its key.
+// validateStage validates a stage model record. For an unknown family, only the
+// generic fields, the topic and the key are checked.
 func validateStage(r *Record) error {
 	if want := StageTopic(r.Topic.Infrastructure, r.Topic.Framework); r.Topic != want {
 		return fmt.Errorf("%w: stage model: its topic is %s, must be %s", ErrMalformed, r.Topic, want)

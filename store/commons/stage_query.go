@@ -17,47 +17,49 @@ import (
 )
 
 const (
-	// MaxStageModels bounds the models of one answer, and those that are kept ready. The
-	// largest that is accepted takes some milliseconds to make and 3 MB.
+	// MaxStageModels limits the models that one query returns, and those that are
+	// cached. The largest accepted model takes a few milliseconds and 3 MB to
+	// build.
 	MaxStageModels = 8
-	// maxStageScanned bounds the records that are read for one answer, of up to 256 KB
+	// maxStageScanned limits the records that one query reads, at up to 256 KB
 	// each.
 	maxStageScanned = 64
 )
 
-// StageModel is a general predictor of stages that somebody shares, and where it comes
-// from.
+// StageModel is a shared general stage predictor with its origin.
 type StageModel struct {
 	ID     ID
 	Topic  model.Topic
 	Author peer.ID
 	// Organisation is the display name that the author claims.
 	Organisation string
-	// General is nil where Err says why the model cannot be used.
+	// General is nil if the model cannot be used; Err gives the reason.
 	General *stage.General
 	Err     error
 }
 
-// StageModels answers which stage models are shared, and keeps those that it made. It is
-// safe for concurrent use.
+// StageModels queries the shared stage models and caches those that it builds.
+// It is safe for concurrent use.
 type StageModels struct {
 	db *DB
-	// Near, if set, says which authors this node is connected to: their models come first,
-	// since a connection costs more than a record.
+	// Near, if set, reports whether this node is connected to an author. Those
+	// authors' models come first, since a connection is costlier to fake than a
+	// record.
 	Near func(peer.ID) bool
 
 	mu    sync.Mutex
 	built map[ID]*StageModel
 }
 
-// NewStageModels reads from a database.
+// NewStageModels returns a query over db.
 func NewStageModels(db *DB) *StageModels { return &StageModels{db: db} }
 
-// For returns the models for a framework that others than self share: those of the
-// infrastructures that are named first, in their order, then those of others, whose levels
-// need not be alike. Of each author one counts, so that none has two voices. What cannot be
-// used is returned apart, with the reason. Both are in the order of [RuntimeModels.For]: those that
-// the node is connected to first, then by a hash of self and author.
+// For returns the models for a framework that writers other than self share.
+// Models of the given infrastructures come first, in that order. Those of other
+// infrastructures follow; their mean runtimes may differ. Each author gets one
+// vote, so only one of its models is used. Unusable models are returned in
+// skipped, with the reason. Authors are ordered as in [RuntimeModels.For]:
+// connected ones first, then by a hash of self and author.
 func (q *StageModels) For(framework string, infrastructures []string, self Writer) (usable, skipped []StageModel, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -79,7 +81,7 @@ func (q *StageModels) For(framework string, infrastructures []string, self Write
 		if s == nil {
 			r, err := q.db.Get(m.id)
 			if errors.Is(err, ErrNotFound) {
-				continue // replaced meanwhile
+				continue // replaced since it was listed
 			}
 			if err != nil {
 				return nil, nil, err
@@ -99,7 +101,7 @@ func (q *StageModels) For(framework string, infrastructures []string, self Write
 	return usable, skipped, nil
 }
 
-// ranked lists the records of stage models for a framework in the order in which they count.
+// ranked lists the stage model records of a framework in order of preference.
 func (q *StageModels) ranked(framework string, infrastructures []string, self Writer) []*meta {
 	q.db.mu.RLock()
 	metas := q.db.current(func(t model.Topic) bool {
@@ -127,8 +129,8 @@ func (q *StageModels) ranked(framework string, infrastructures []string, self Wr
 	return metas
 }
 
-// rankAuthor orders authors: those near first, the others by a hash that differs from node
-// to node.
+// rankAuthor returns an author's sort key: connected authors first, then by a
+// hash that differs from node to node.
 func rankAuthor(near func(peer.ID) bool, self, author peer.ID) []byte {
 	far := byte(1)
 	if near != nil && near(author) {

@@ -32,7 +32,7 @@ func TestStageModelsOfAFramework(t *testing.T) {
 	_, good := stageModel(t)
 	unknown, bad := proto.CloneOf(good), proto.CloneOf(good)
 	unknown.Family = "stage-trees/9"
-	bad.Blend = 7 // the validator would not have let it in
+	bad.Blend = 7 // the validator would have rejected it
 
 	db := openDB(t, t.TempDir(), &clock{noon})
 	keys := map[string]crypto.PrivKey{}
@@ -82,7 +82,7 @@ func TestStageModelsOfAFramework(t *testing.T) {
 		}
 		return strings.Join(got, ", "), reasons
 	}
-	for range 2 { // the second time from memory
+	for range 2 { // the second time from the cache
 		got, reasons := of("spark", "aws-ec2", "gcp")
 		if want := "both aws-ec2, near gcp, far gcp"; got != want {
 			t.Errorf("got %s, want %s", got, want)
@@ -116,7 +116,8 @@ func TestStageModelsAreBounded(t *testing.T) {
 	}
 }
 
-// largestStageModel has as many nodes as fit a record, in trees as high as may be.
+// largestStageModel returns a model with as many nodes as fit in a record, in
+// trees of maximum depth.
 func largestStageModel(tb testing.TB) *commons.Record {
 	tb.Helper()
 	_, m := stageModel(tb)

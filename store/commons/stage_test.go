@@ -39,7 +39,8 @@ var (
 	stageMessage *karasuv1.StageModel
 )
 
-// stageModel returns weights that must not be changed, and the message of them, which may.
+// stageModel returns shared weights, which must not be modified, and their
+// message, which may be.
 func stageModel(tb testing.TB) (*stage.Weights, *karasuv1.StageModel) {
 	tb.Helper()
 	stageOnce.Do(func() {
@@ -67,7 +68,8 @@ func stageRecord(tb testing.TB, m *karasuv1.StageModel) *commons.Record {
 	return r
 }
 
-// What arrives predicts exactly what was sent, and counts are rounded.
+// A decoded model predicts exactly the same as the original, and counts are
+// rounded.
 func TestStageModelRoundTrip(t *testing.T) {
 	w, m := stageModel(t)
 	r := stageRecord(t, m)
@@ -170,7 +172,7 @@ func TestRefusesStageModels(t *testing.T) {
 	}
 }
 
-// A family or an operator of a newer version is carried, and not used.
+// A family or an operator of a newer version is stored but not used.
 func TestStageModelsOfNewerVersions(t *testing.T) {
 	for name, change := range map[string]func(*karasuv1.StageModel){
 		"family":   func(m *karasuv1.StageModel) { m.Family = "stage-trees/2" },
@@ -190,8 +192,8 @@ func TestStageModelsOfNewerVersions(t *testing.T) {
 	}
 }
 
-// The largest record that may come takes little memory: an envelope full of leaves, of
-// empty forests or of operators.
+// The largest possible record takes little memory, whether it is full of
+// leaves, empty forests or operators.
 func TestLargeStageModels(t *testing.T) {
 	empty := func(field protowire.Number) []byte {
 		var b []byte
@@ -227,7 +229,7 @@ func TestLargeStageModels(t *testing.T) {
 	}
 }
 
-// Whatever a record holds, it is refused or predicts finite amounts.
+// Any record is either rejected or predicts finite values.
 func FuzzDecodeStageModel(f *testing.F) {
 	leaf := func() *karasuv1.StageForest {
 		return &karasuv1.StageForest{Trees: 1, Features: []uint32{0}, Values: []float32{60}, Factor: 60, Floor: 3600}

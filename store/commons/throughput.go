@@ -11,25 +11,26 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Families name what knees, caps and factors mean: those of model/throughput. Jobs whose
-// workers have GPUs are a family of their own, so that nobody who does not know of GPUs takes
-// them for others.
+// A family fixes the meaning of knees, caps and factors; see model/throughput.
+// Jobs with GPU workers have a separate family, so that a release without GPU
+// support does not mistake them for CPU jobs.
 const (
 	ThroughputFamily    = "knee-cap/1"
 	GPUThroughputFamily = "knee-cap-gpu/1"
 )
 
-// ThroughputKey is the key under which an organisation shares what its training jobs of a
-// topic teach: one record a family.
+// ThroughputKey is the key under which an organisation shares the summaries of
+// a topic's training jobs. There is one record per family.
 func ThroughputKey(family string) string { return "throughput/" + family }
 
-// Throughput is what an organisation's training jobs of one topic teach.
+// Throughput summarises an organisation's training jobs of one topic.
 type Throughput struct {
-	// Family is one of those above.
+	// Family is [ThroughputFamily] or [GPUThroughputFamily].
 	Family string
-	// Factors of machine types, by mode and name, none twice.
+	// Factors of the machine types are sorted by mode and name, without
+	// duplicates.
 	Factors []throughput.Factor
-	// Jobs by [TrainingSummary.Compare], none twice.
+	// Jobs are sorted by [TrainingSummary.Compare], without duplicates.
 	Jobs []TrainingSummary
 }
 
@@ -38,40 +39,48 @@ type TrainingSummary struct {
 	Mode throughput.Mode
 	// MachineType is empty where it is not known.
 	MachineType string
-	// Batch of a worker, GlobalBatch of all; 0 is unknown.
+	// Batch is the batch size per worker and GlobalBatch the total; 0 means
+	// unknown.
 	Batch, GlobalBatch int
-	// WorkerCores of one worker; 0 is unknown.
+	// WorkerCores is the number of cores per worker; 0 means unknown.
 	WorkerCores float64
-	// WorkerGPUs of one worker; 0 in [ThroughputFamily], never in the other.
+	// WorkerGPUs is the number of GPUs per worker. It is 0 exactly in
+	// [ThroughputFamily].
 	WorkerGPUs int
-	// Communication is the share of all-reduce in a step, beside that of one worker, and the
-	// standard deviation of its logarithm; 0 is unknown.
+	// Communication is the all-reduce time of a step, relative to one worker's
+	// step time. CommunicationSD is the standard deviation of its logarithm. 0
+	// means unknown.
 	Communication, CommunicationSD float64
-	// Knee in units of 8 worker cores or of one GPU, Cap in pushes a second of one parameter server, and
-	// the standard deviations of their logarithms; 0 is unknown.
+	// Knee is in units of 8 worker cores or one GPU, and Cap is in pushes per
+	// second for one parameter server. The SDs are of their logarithms. 0 means
+	// unknown.
 	Knee, KneeSD, Cap, CapSD float64
-	// WorkerMemory and ServerMemory are the most that one pod used, in bytes; 0 is unknown.
+	// WorkerMemory and ServerMemory are the peak memory of one pod, in bytes; 0
+	// means unknown.
 	WorkerMemory, ServerMemory float64
-	// Workers and Servers that jobs ended with.
+	// Workers and Servers are the replica counts that the jobs ended with.
 	Workers, Servers int
-	// Jobs and Reports that it rests on: the author's word, as powers of two.
+	// Jobs and Reports count the data that the summary is based on. They are the
+	// author's unverified claims, rounded to powers of two.
 	Jobs, Reports int
 }
 
-// Compare orders summaries by what they describe; 0 is the same description.
+// Compare orders summaries by their description, and returns 0 for equal
+// descriptions.
 func (s *TrainingSummary) Compare(o *TrainingSummary) int {
 	return cmp.Or(cmp.Compare(s.Mode, o.Mode), cmp.Compare(s.MachineType, o.MachineType),
 		cmp.Compare(s.Batch, o.Batch), cmp.Compare(s.GlobalBatch, o.GlobalBatch), cmp.Compare(s.WorkerGPUs, o.WorkerGPUs))
 }
 
-// Bounds of what a record says, beside those of [throughput.Factor]: wider than any
-// machine, far below where sums of them would lose their meaning.
+// Limits on a record's values, in addition to those of [throughput.Factor].
+// They exceed any real machine, yet are far too small for sums to lose
+// precision.
 const (
 	MaxMachineFactors    = 64
 	MaxTrainingSummaries = 512
 	// MaxLogFactor keeps two machine types within a factor of 10^7 of each other.
 	MaxLogFactor = 8
-	// MaxLogSD is that of a figure of which nothing is known.
+	// MaxLogSD is the standard deviation of a value that is completely unknown.
 	MaxLogSD = 8
 	// MaxKneeUnits and MaxCap (pushes a second) bound what jobs reach.
 	MaxKneeUnits = 4096
@@ -88,8 +97,9 @@ const (
 	maxReportsLog2 = 30
 )
 
-// EncodeThroughput returns the body of a record. Jobs and reports are rounded to powers of
-// two. The error wraps [ErrMalformed] where no node would accept it.
+// EncodeThroughput returns the body of a record. The counts of jobs and reports
+// are rounded to powers of two. The error wraps [ErrMalformed] if peers would
+// reject the record.
 func EncodeThroughput(t *Throughput) (*karasuv1.Throughput, error) {
 	m := &karasuv1.Throughput{Family: t.Family}
 	for _, f := range t.Factors {
@@ -107,9 +117,9 @@ func EncodeThroughput(t *Throughput) (*karasuv1.Throughput, error) {
 	return m, err
 }
 
-// DecodeThroughput returns what a record's body holds. The error wraps [ErrKind] or
-// [ErrMalformed]. A family that this version does not know is [ErrFamily]. It takes a time
-// that is linear in the record's size.
+// DecodeThroughput decodes a record's body, in time linear in its size. The
+// error wraps [ErrKind], [ErrMalformed], or [ErrFamily] if this version does
+// not know the family.
 func DecodeThroughput(r *Record) (*Throughput, error) {
 	m, err := decodeThroughputBody(r)
 	if err != nil {
@@ -118,8 +128,8 @@ func DecodeThroughput(r *Record) (*Throughput, error) {
 	return throughputOf(m)
 }
 
-// decodeThroughputBody parses a body. Entries are counted before, since an empty one of
-// two bytes would become a hundred in memory.
+// decodeThroughputBody parses a body. It counts the entries first, since an
+// empty one takes two bytes on the wire but a hundred in memory.
 func decodeThroughputBody(r *Record) (*karasuv1.Throughput, error) {
 	const factorsField, jobsField = 2, 3
 	if r.Kind == karasuv1.RecordKind_RECORD_KIND_THROUGHPUT {
@@ -131,7 +141,7 @@ func decodeThroughputBody(r *Record) (*karasuv1.Throughput, error) {
 	return m, decode(r, karasuv1.RecordKind_RECORD_KIND_THROUGHPUT, m)
 }
 
-// throughputOf checks and returns what a message holds.
+// throughputOf validates and converts a message.
 func throughputOf(m *karasuv1.Throughput) (*Throughput, error) {
 	switch {
 	case m.GetFamily() == "" || len(ThroughputKey(m.GetFamily())) > MaxKey || !validKey(m.GetFamily()):
@@ -219,7 +229,8 @@ func trainingOf(m *karasuv1.TrainingSummary) (s TrainingSummary, err error) {
 	return s, s.Mode.Validate()
 }
 
-// validateThroughput checks a record of the kind; one of an unknown family by its key.
+// validateThroughput validates a throughput record. For an unknown family, only
+// the generic fields and the key are checked.
 func validateThroughput(r *Record) error {
 	m, err := decodeThroughputBody(r)
 	if err != nil {

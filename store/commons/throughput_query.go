@@ -14,46 +14,48 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// An answer has records of at most MaxThroughputAuthors, of each at most
-// MaxThroughputEach, so that none crowds out the others. The largest takes some
-// milliseconds to read and 100 kB.
+// A query returns records of at most MaxThroughputAuthors authors, and at most
+// MaxThroughputEach per author, so that none crowds out the others. The largest
+// record takes a few milliseconds and 100 kB to read.
 const (
 	MaxThroughputAuthors = 16
 	MaxThroughputEach    = 8
 )
 
-// SharedThroughput is what somebody's training jobs of a topic teach, and where it comes
-// from.
+// SharedThroughput is a shared summary of a topic's training jobs, with its
+// origin.
 type SharedThroughput struct {
 	ID     ID
 	Topic  model.Topic
 	Author peer.ID
 	// Organisation is the display name that the author claims.
 	Organisation string
-	// Throughput is nil where Err says why the record cannot be used.
+	// Throughput is nil if the record cannot be used; Err gives the reason.
 	Throughput *Throughput
 	Err        error
 }
 
-// Throughputs answers what is shared about training jobs, and keeps what it decoded. It is
-// safe for concurrent use.
+// Throughputs queries the shared records about training jobs and caches those
+// that it decodes. It is safe for concurrent use.
 type Throughputs struct {
 	db *DB
-	// Near, if set, says which authors this node is connected to: of those who know
-	// equally near jobs they come first.
+	// Near, if set, reports whether this node is connected to an author. Among
+	// authors with equally similar jobs, connected ones come first.
 	Near func(peer.ID) bool
 
 	mu   sync.Mutex
 	read map[ID]*SharedThroughput
 }
 
-// NewThroughputs reads from a database.
+// NewThroughputs returns a query over db.
 func NewThroughputs(db *DB) *Throughputs { return &Throughputs{db: db} }
 
-// For returns what others than self share for jobs of a topic's framework, one author after
-// the other: those first who know the nearest jobs, then as in [RuntimeModels.For]. Of each
-// author the topic comes first, then the same algorithm on other infrastructures, then other
-// algorithms on the same one, then the others. What cannot be used is returned apart.
+// For returns the records for a topic's framework that writers other than self
+// share, grouped by author. Authors with the most similar jobs come first, with
+// ties ordered as in [RuntimeModels.For]. An author's records are in this
+// order: the topic itself, the same algorithm on other infrastructures, other
+// algorithms on the same infrastructure, the rest. Unusable records are
+// returned in skipped.
 func (q *Throughputs) For(topic model.Topic, self Writer) (usable, skipped []SharedThroughput, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -77,7 +79,7 @@ func (q *Throughputs) For(topic model.Topic, self Writer) (usable, skipped []Sha
 		if s == nil {
 			r, err := q.db.Get(m.id)
 			if errors.Is(err, ErrNotFound) {
-				continue // replaced meanwhile
+				continue // replaced since it was listed
 			}
 			if err != nil {
 				return nil, nil, err
@@ -96,7 +98,7 @@ func (q *Throughputs) For(topic model.Topic, self Writer) (usable, skipped []Sha
 	return usable, skipped, nil
 }
 
-// ranked lists the records of a framework in the order in which they count.
+// ranked lists the records of a framework in order of preference.
 func (q *Throughputs) ranked(topic model.Topic, self Writer) []*meta {
 	q.db.mu.RLock()
 	metas := q.db.current(func(t model.Topic) bool { return t.Framework == topic.Framework }, usable)

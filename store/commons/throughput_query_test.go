@@ -26,8 +26,8 @@ func sealThroughput(t *testing.T, priv crypto.PrivKey, topic model.Topic, m *kar
 	})
 }
 
-// TestThroughputsOfATopic: records near a job count first, of each author some, and own
-// ones never.
+// TestThroughputsOfATopic: records of similar jobs come first, each author's
+// are limited, and the node's own are excluded.
 func TestThroughputsOfATopic(t *testing.T) {
 	topic := func(s string) model.Topic {
 		parts := strings.Split(s, "/")
@@ -45,7 +45,7 @@ func TestThroughputsOfATopic(t *testing.T) {
 	}
 	good, unknown, bad := throughputMessage(t), throughputMessage(t), throughputMessage(t)
 	unknown.Family = "knee-cap/9"
-	bad.Jobs[0].Batch = 1 << 31 // the validator would not have let it in
+	bad.Jobs[0].Batch = 1 << 31 // the validator would have rejected it
 	for _, r := range []struct {
 		who, topic string
 		m          *karasuv1.Throughput
@@ -64,7 +64,7 @@ func TestThroughputsOfATopic(t *testing.T) {
 	}
 	q := commons.NewThroughputs(db)
 	q.Near = func(id peer.ID) bool { return name[id] == "near" }
-	for range 2 { // the second time from memory
+	for range 2 { // the second time from the cache
 		usable, skipped, err := q.For(topic("aws/tensorflow/cnn"), commons.Writer{Organisation: self})
 		if err != nil {
 			t.Fatal(err)

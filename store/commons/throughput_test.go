@@ -18,7 +18,7 @@ import (
 
 const kindThroughput = karasuv1.RecordKind_RECORD_KIND_THROUGHPUT
 
-// taught is what some training jobs teach.
+// taught returns a summary of some training jobs.
 func taught() *commons.Throughput {
 	return &commons.Throughput{
 		Family: commons.ThroughputFamily,
@@ -139,7 +139,7 @@ func TestRefusesThroughput(t *testing.T) {
 	}
 }
 
-// A family of a newer version is carried, and not used.
+// A family of a newer version is stored but not used.
 func TestThroughputOfNewerVersions(t *testing.T) {
 	m := throughputMessage(t)
 	m.Family = "knee-cap/2"
@@ -176,7 +176,8 @@ func TestLargeThroughput(t *testing.T) {
 	}
 }
 
-// largestThroughput has as many entries as may be, with names as long as may be.
+// largestThroughput returns the maximum number of entries, with names of
+// maximum length.
 func largestThroughput(tb testing.TB) *karasuv1.Throughput {
 	tb.Helper()
 	full := commons.Throughput{Family: commons.GPUThroughputFamily}
@@ -206,8 +207,8 @@ func BenchmarkLargestThroughput(b *testing.B) {
 	}
 }
 
-// Whatever a record holds, it is refused or says finite amounts, each once, and is encoded
-// again as what it was.
+// Any record is either rejected, or has finite values and no duplicates and
+// survives a round trip.
 func FuzzDecodeThroughput(f *testing.F) {
 	for _, change := range []func(m *karasuv1.Throughput){
 		func(*karasuv1.Throughput) {},

@@ -23,7 +23,7 @@ func TestTime(t *testing.T) {
 	a, b := until(time.Hour, 5, "a"), until(2*time.Hour, 5, "b")
 	put(t, db, a, true, commons.Stored)
 	put(t, db, b, true, commons.Equivocation)
-	c.now = noon.Add(2 * time.Hour) // the last second counts
+	c.now = noon.Add(2 * time.Hour) // still valid in the last second
 	sameIDs(t, "offered at the end", ids(b), entries(t, db))
 	c.now = noon.Add(90 * time.Minute)
 	// The proof stays whole until both are gone: one side must not become usable.
@@ -40,7 +40,7 @@ func TestTime(t *testing.T) {
 	if len(db.Topics()) != 0 || len(db.Authors()) != 0 {
 		t.Error("counts what has expired", db.Topics(), db.Authors())
 	}
-	// What has expired does not stand in the way of a lower revision.
+	// An expired record does not block a lower revision.
 	fresh := seal(t, priv, func(w *karasuv1.Record) {
 		revision(1, "c")(w)
 		w.Created, w.NotAfter = c.now.Unix(), c.now.Add(time.Hour).Unix()
