@@ -8,28 +8,30 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// Two traces agree where the log evidence that they have one shape, minus that of
-// each having its own, is above MinAgreement nats. With a shared level they have one
-// level too; otherwise each has its own, and their shapes are only correlated
-// (SiblingCorrelation).
+// Two traces agree if the log Bayes factor for common against independent
+// relative runtimes exceeds MinAgreement nats. If they share a mean log
+// runtime, that is tested too. Otherwise each has its own mean, and their
+// relative runtimes are only correlated (SiblingCorrelation).
 //
-// With the factor A = L L' of the first trace and the cross covariance C, the joint
-// evidence needs M = L^-1 C and the factor of the Schur complement B - M' M only. The
-// rows of L^-1 K over all configurations are computed once a trace, so that M is
-// gathered from them for each of its partners.
+// Given the factorisation A = L L' of the first trace and the cross covariance
+// C, the joint evidence needs only M = L^-1 C and the factor of the Schur
+// complement B - M' M. The rows of L^-1 K over all configurations are computed
+// once per trace, and M is gathered from them for each pair.
 
-// partner is a series as the first of pairs.
+// partner holds the precomputed terms of a series that is compared with several
+// others.
 type partner struct {
 	e *evaluator
 	s *series
-	// solved is, a scale, L^-1 K: columns of the table x runs.
+	// solved holds L^-1 K for each shape scale, as table columns x runs.
 	solved [][]float64
-	// room is for one pair, block behind solved.
+	// room is scratch space for one pair, and block is the backing array of
+	// solved.
 	room  []float64
 	block *[]float64
 }
 
-// free ends the use of a partner.
+// free returns the partner's memory to the pool.
 func (a *partner) free() { a.e.rooms.Put(a.block) }
 
 func (e *evaluator) newPartner(s *series) *partner {
@@ -61,13 +63,14 @@ func (e *evaluator) newPartner(s *series) *partner {
 	return a
 }
 
-// undecided is how many nats below the decision a scale may be left out of it: four
-// of them together move it by less than 1e-12.
+// undecided is how many nats below the decision threshold a scale's evidence
+// must be to be ignored. Four such scales together change the result by less
+// than 1e-12.
 const undecided = 30
 
-// agrees says whether the log Bayes factor of one shape against two is above least, in
-// nats. It looks at the most likely scales first and stops where the rest
-// cannot change the answer.
+// agrees reports whether the log Bayes factor for common against independent
+// relative runtimes exceeds least, in nats. It evaluates the most likely scales
+// first, and stops when the rest cannot change the answer.
 func (a *partner) agrees(b *series, shared bool, least float64) (bool, error) {
 	scales := len(a.s.fits)
 	decision := least + a.s.alone + b.alone + math.Log(float64(scales))
@@ -91,8 +94,8 @@ func (a *partner) agrees(b *series, shared bool, least float64) (bool, error) {
 	return false, nil
 }
 
-// jointEvidence is the log evidence of both series at the k-th scale. Once it is sure
-// to be below floor it returns -Inf.
+// jointEvidence returns the log evidence of both series at the k-th scale. It
+// returns -Inf as soon as the result is certain to be below floor.
 func (a *partner) jointEvidence(b *series, k int, shared bool, floor float64) (float64, error) {
 	e, fit, sd := a.e, &a.s.fits[k], a.e.p.ShapeSDs[k]
 	n1, n2 := len(a.s.y), len(b.y)
@@ -102,7 +105,8 @@ func (a *partner) jointEvidence(b *series, k int, shared bool, floor float64) (f
 	}
 	own, m, factor, solved := a.room[:n1], a.room[n1:n1+n2*n1], a.room[n1+n2*n1:n1+n2*(n1+n2)], a.room[n1+n2*(n1+n2):n1+n2*(n1+n2+1)]
 
-	// With one level there is one mean, and the cross covariance has the level's variance.
+	// A shared mean log runtime is estimated from both series, and its variance
+	// is added to the cross covariance.
 	correlation, shift, ones := e.p.SiblingCorrelation, 0., 0.
 	copy(own, fit.solved)
 	if shared {
@@ -118,8 +122,8 @@ func (a *partner) jointEvidence(b *series, k int, shared bool, floor float64) (f
 		}
 	}
 
-	// The conditional variance of a run is at least its noise, which bounds what the
-	// rest can add to the logarithm of the density.
+	// A run's conditional variance is at least its noise variance, which bounds
+	// what the remaining runs can add to the log density.
 	log, rest, pivots := -.5*floats.Dot(own, own)-fit.logDiag, b.noiseBefore[n2], 1.
 	for i := range n2 {
 		mi, row := m[i*n1:(i+1)*n1], factor[i*n2:i*n2+i+1]
@@ -139,7 +143,7 @@ func (a *partner) jointEvidence(b *series, k int, shared bool, floor float64) (f
 		if log+rest < floor {
 			return math.Inf(-1), nil
 		}
-		// One logarithm for several pivots, none of which can overflow the product.
+		// Take one logarithm per four pivots; their product cannot overflow.
 		if pivots *= v; i%4 == 3 || i == n2-1 {
 			log, pivots = log-.5*math.Log(pivots), 1
 			rest = b.noiseBefore[n2] - b.noiseBefore[i+1]
@@ -148,9 +152,9 @@ func (a *partner) jointEvidence(b *series, k int, shared bool, floor float64) (f
 	return log, nil
 }
 
-// agreements returns the symmetric matrix of who agrees with whom (false on the
-// diagonal). All are of one workload, and have one level as far as they tell, or each
-// is a workload of its own.
+// agreements returns the symmetric matrix of pairwise agreement, with false on
+// the diagonal. If oneWorkload is set, series that are not centred must also
+// share their mean log runtime. Otherwise each series is a separate workload.
 func (e *evaluator) agreements(all []*series, oneWorkload bool) ([][]bool, error) {
 	n := len(all)
 	agree := make([][]bool, n)
@@ -176,8 +180,9 @@ func (e *evaluator) agreements(all []*series, oneWorkload bool) ([][]bool, error
 	return agree, err
 }
 
-// largestAgreement returns the indices of the trace with most partners (the first
-// of equals) and its partners, in order, and the share of all pairs that agree.
+// largestAgreement finds the first trace with the most agreeing partners. It
+// returns the sorted indices of that trace and its partners, and the fraction
+// of all pairs that agree.
 func largestAgreement(agree [][]bool) (members []int, share float64) {
 	n := len(agree)
 	if n < 2 {

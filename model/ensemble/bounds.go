@@ -7,35 +7,38 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// A run that was stopped says that the runtime is at least as long: a probit factor
-// in place of a density. A Gaussian times such factors is no Gaussian; it is replaced
-// by the one with the same moments, by expectation propagation (Minka 2001; Rasmussen
-// and Williams 2006, section 3.6). With one bound that is exact in evidence, mean and
-// variance.
+// A stopped run is a censored observation: a lower bound on the runtime, whose
+// likelihood is a probit factor instead of a density. The posterior is then not
+// Gaussian, so it is approximated by moment matching with expectation
+// propagation (Minka 2001; Rasmussen and Williams 2006, section 3.6). With a
+// single bound, the evidence, mean and variance are exact.
 
 const (
-	// maxBounds is how many stopped runs of a search are bounds; a later one counts as
-	// if it had ended when it was stopped. The work grows with the cube.
+	// maxBounds limits the stopped runs of a search that are treated as bounds,
+	// because the work is cubic in their number. Later ones are treated as if
+	// they had finished when they were stopped.
 	maxBounds = 24
-	// maxSweeps over the bounds; some five are usual.
+	// maxSweeps limits the passes over the bounds; about five are usual.
 	maxSweeps = 30
-	// siteTolerance is the change of a site, in units of its marginal, that ends them.
+	// siteTolerance ends the passes once no site changes by more, in units of its
+	// marginal.
 	siteTolerance = 1e-10
 )
 
-// sites are Gaussian factors in place of bounds on the q values of a Gaussian. Values
-// are counted from its mean.
+// sites are the Gaussian factors that approximate bounds on the q values of a
+// Gaussian. All values are relative to its mean.
 type sites struct {
-	// precision and shift (precision x mean) of each.
+	// precision and shift (precision x mean) are the natural parameters of each
+	// site.
 	precision, shift []float64
-	// mean of the values with the factors in place.
+	// mean is the posterior mean of the values given the sites.
 	mean []float64
-	// log is the probability of all bounds.
+	// log is the log probability that all bounds hold.
 	log float64
 }
 
-// propagate finds the sites. cov is q x q, bounds are counted from the mean; a value
-// plus noise is at least its bound.
+// propagate fits the sites. cov is q x q and the bounds are relative to the
+// mean. Each value plus its noise is at least its bound.
 func propagate(cov, bounds, noiseVar []float64) sites {
 	q := len(bounds)
 	room := make([]float64, 3*q+q*q)
@@ -61,7 +64,7 @@ func propagate(cov, bounds, noiseVar []float64) sites {
 
 type normal struct{ mean, variance float64 }
 
-// cavity is the i-th value without its own site.
+// cavity returns the distribution of the i-th value without its own site.
 func (s *sites) cavity(post []float64, i int) normal {
 	v := post[i*len(s.mean)+i]
 	left := max(1-s.precision[i]*v, 1e-12)
@@ -94,8 +97,8 @@ func (s *sites) update(post []float64, i int, bound, noiseVar float64) float64 {
 	return change
 }
 
-// shrinkage is h (z + h) for the hazard h of z: what a bound takes of a standard
-// normal's variance, between 0 and 1.
+// shrinkage is h (z + h) for the hazard h of z. It is the fraction of a
+// standard normal's variance that a bound removes, between 0 and 1.
 func shrinkage(z, h float64) float64 {
 	if z < farTail { // z + h would cancel
 		x := 1 / (z * z)
@@ -104,9 +107,10 @@ func shrinkage(z, h float64) float64 {
 	return h * (z + h)
 }
 
-// weights returns what turns covariances with the values into the change of other
-// values: their mean changes by k'alpha, their variance by -|L^-1 (root k)|^2, where
-// L is q x q. It completes the log probability.
+// weights returns the terms that propagate the sites to other values. For a
+// value whose covariances with the bounded ones are k, the mean changes by
+// k'alpha and the variance by -|L^-1 (root k)|^2, where L is q x q. It also
+// adds the final term to s.log.
 func (s *sites) weights(cov []float64) (alpha, root, l []float64, err error) {
 	q := len(s.mean)
 	alpha, root, l = make([]float64, q), make([]float64, q), make([]float64, q*q)
@@ -131,9 +135,9 @@ type bound struct {
 	log, noiseVar float64
 }
 
-// ObserveBound conditions on a run that was stopped: its log runtime would have been
-// at least the given one. Where Params.TimeoutsAreBounds is false, and beyond
-// maxBounds of them, it is [Ensemble.Observe].
+// ObserveBound conditions on a stopped run, whose log runtime is at least the
+// given one. If Params.TimeoutsAreBounds is false, or after maxBounds such
+// runs, it is the same as [Ensemble.Observe].
 func (e *Ensemble) ObserveBound(point int, logRuntime, noiseVar float64) error {
 	if !e.params.TimeoutsAreBounds || len(e.bounds) >= maxBounds {
 		return e.Observe(point, logRuntime, noiseVar)
@@ -142,12 +146,12 @@ func (e *Ensemble) ObserveBound(point int, logRuntime, noiseVar float64) error {
 	if err != nil {
 		return err
 	}
-	e.kernel.row(point) // goroutines will only read it
+	e.kernel.row(point) // cache the row now, so that goroutines only read it
 	e.bounds = append(e.bounds, bound{point, logRuntime, noiseVar})
 	return nil
 }
 
-// predictBounded is predict with the bounds in place.
+// predictBounded is predict, conditioned on the bounds as well.
 func (f *family) predictBounded(m *Mixture, n int, bounds []bound) error {
 	f.predict(m, n)
 	q, points := len(bounds), len(f.mu)
@@ -187,9 +191,10 @@ func (f *family) predictBounded(m *Mixture, n int, bounds []bound) error {
 	return err
 }
 
-// applyBounds changes a mean and variance over n candidates for the bounds, given the
-// covariances of their points with all points and their means, and returns the log
-// probability of the bounds. It overwrites the covariances.
+// applyBounds conditions the mean and variance of n candidates on the bounds,
+// and returns the log probability of the bounds. rows holds the covariances of
+// the bounded points with all points, and is overwritten; means holds their
+// means.
 func applyBounds(mean, variance []float64, rows [][]float64, means []float64, bounds []bound) (float64, error) {
 	q := len(bounds)
 	cov, level, noise := make([]float64, q*q), make([]float64, q), make([]float64, q)
@@ -223,13 +228,15 @@ func applyBounds(mean, variance []float64, rows [][]float64, means []float64, bo
 	return s.log, nil
 }
 
-// leastPrecision is of a site below which a support's bound says nothing.
+// leastPrecision is the site precision below which a support model's bound is
+// uninformative.
 const leastPrecision = 1e-4
 
-// resolveBounds replaces the bounds of a series by the factors that expectation
-// propagation finds for them given its other runs, at the shape scale that explains
-// them best and a level of its own: measurements of some log runtime with some noise.
-// Bounds that say nothing are left out; those beyond maxBounds count as runtimes.
+// resolveBounds replaces the bounds of a series by equivalent noisy
+// measurements. They are the sites that expectation propagation finds given the
+// other runs, at the best-fitting shape scale and with a free mean log runtime.
+// Uninformative bounds are dropped, and those beyond maxBounds are treated as
+// exact runtimes.
 func (e *evaluator) resolveBounds(s *series) error {
 	var exact, bounded []int
 	for i, b := range s.bound {
@@ -314,8 +321,8 @@ func (e *evaluator) resolveBounds(s *series) error {
 	return nil
 }
 
-// keep leaves out the runs that do not satisfy the condition, but for the first
-// where none does.
+// keep removes the runs that are not wanted. If none is wanted, it keeps the
+// first.
 func (s *series) keep(wanted func(i int) bool) {
 	n := 0
 	for i := range s.at {

@@ -9,8 +9,9 @@ import (
 	"github.com/karasu-project/karasu/model/internal/linalg"
 )
 
-// integrated is the log probability that both values plus noise exceed their bounds,
-// and mean and variance of both given that, by brute force. Values have mean 0.
+// integrated computes by brute force the log probability that both values plus
+// noise exceed their bounds, and their conditional means and variances. The
+// values have mean 0.
 func integrated(cov [4]float64, bounds, noiseVar [2]float64) (log float64, mean, variance [2]float64) {
 	// x = L u with u standard normal, on a grid of u.
 	l11 := math.Sqrt(cov[0])
@@ -48,7 +49,8 @@ func integrated(cov [4]float64, bounds, noiseVar [2]float64) (log float64, mean,
 	return top + math.Log(total*step*step/(2*math.Pi)), mean, variance
 }
 
-// TestOneBoundIsExact and its posterior at a second point too.
+// TestOneBoundIsExact: a single bound gives the exact posterior, also at a
+// second point.
 func TestOneBoundIsExact(t *testing.T) {
 	for _, tc := range []struct{ variance, other, correlation, bound, noise float64 }{
 		{.5, .3, .7, .4, .1}, {.5, .3, .7, 2, .1}, {.5, .3, -.5, -2, .1}, {2, .1, .99, .1, .5}, {.05, 2, .3, 1, .1},
@@ -71,8 +73,9 @@ func TestOneBoundIsExact(t *testing.T) {
 	}
 }
 
-// TestTwoBounds: expectation propagation is close to the truth, also in the tails; least
-// where two values are almost one.
+// TestTwoBounds: expectation propagation is close to the exact result, also in
+// the tails. It is least accurate when the two values are almost perfectly
+// correlated.
 func TestTwoBounds(t *testing.T) {
 	for _, tc := range []struct {
 		cov    [4]float64
@@ -104,8 +107,9 @@ func TestTwoBounds(t *testing.T) {
 	}
 }
 
-// TestBoundsOfAMixture: a bound reweighs hypotheses by the probability that each gave
-// it, one far below all of them changes nothing, and of many the order does not count.
+// TestBoundsOfAMixture: a bound reweights each hypothesis by its probability
+// under it. A bound far below all hypotheses changes nothing, and the order of
+// bounds does not matter.
 func TestBoundsOfAMixture(t *testing.T) {
 	t1, t2, _ := vectorTraces()
 	c := Config{Candidates: scoutPoints()[:20], LevelMean: 6, Supports: []Trace{t1, t2}}
@@ -172,7 +176,8 @@ func TestBoundsOfAMixture(t *testing.T) {
 	}
 }
 
-// TestBoundsAreStable anywhere, with many of them, repeated and contradicted.
+// TestBoundsAreStable: many repeated or contradictory bounds are numerically
+// stable at any value.
 func TestBoundsAreStable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Config{Candidates: scoutPoints()[:12], LevelMean: rapid.Float64Range(-5, 18).Draw(t, "level")}
@@ -211,8 +216,9 @@ func TestBoundsAreStable(t *testing.T) {
 	})
 }
 
-// TestBoundInASupport: one that its other runs foretell says nothing, a higher one
-// raises the shape there, and no more than a runtime as long would at least.
+// TestBoundInASupport: a bound that the other runs already imply has no effect.
+// A higher one raises the prediction there, about as much as a completed run of
+// that length.
 func TestBoundInASupport(t *testing.T) {
 	points := scoutPoints()
 	shape := func(at int, log float64, bounded bool) float64 {

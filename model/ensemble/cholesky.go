@@ -7,9 +7,9 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// The matrices here are of the runs of one trace or one search: tens of rows,
-// thousands of them a problem. Plain slices and a row-oriented factorisation beat
-// a general library at that size.
+// The matrices here cover the runs of one trace or one search. They have tens
+// of rows, and a problem has thousands of them. At that size, plain slices and
+// a row-oriented factorisation are faster than a general library.
 
 // ErrNotPositiveDefinite means that a covariance could not be factorised, even
 // with a ridge. The nugget and the noise make that unreachable with valid params.

@@ -10,32 +10,35 @@ import (
 	"github.com/karasu-project/karasu/model/internal/linalg"
 )
 
-// Config describes one target: its space, the level of its log runtime, and the
-// supports.
+// Config describes one target: its configuration space, the prior of its mean
+// log runtime, and its support models.
 type Config struct {
 	// Candidates are N >= 1 points; Outside are further points at which runs may
 	// be observed. Both are addressed by one index, candidates first.
 	Candidates, Outside []Point
 	// LevelMean is the prior mean of the mean log runtime over the candidates.
 	LevelMean float64
-	// LevelSD is its standard deviation; 0 takes Params.LevelSD.
+	// LevelSD is its standard deviation; 0 uses Params.LevelSD.
 	LevelSD float64
-	// Borrowed is a second guess of the level, from other workloads; nil is none.
+	// Borrowed is an optional second prior of the mean log runtime, taken from
+	// other workloads.
 	Borrowed *Level
-	// Supports are the traces of other workloads. None is the solo search.
+	// Supports are the traces of other workloads. Without any, the search runs
+	// solo.
 	Supports []Trace
-	// InputBytes of the target; 0 is unknown.
+	// InputBytes is the target's input size; 0 means unknown.
 	InputBytes float64
-	// Curve is the target's own scaling model; nil is none.
+	// Curve is the target's own scaling model, or nil.
 	Curve *Curve
 }
 
-// Level is a guess of the mean log runtime over the candidates.
+// Level is a prior of the mean log runtime over the candidates.
 type Level struct {
 	// Mean and SD > 0 are in ln seconds.
 	Mean, SD float64
-	// Share, in (0, 1), is the prior probability that it is this guess that holds and
-	// not the other one. Every hypothesis exists under both, and the runs decide.
+	// Share, in (0, 1), is the prior probability of this prior as opposed to the
+	// default one. Every hypothesis exists under both, and the runs reweight
+	// them.
 	Share float64
 }
 
@@ -52,11 +55,12 @@ type Ensemble struct {
 	params Params
 	s      *space
 	kernel *kernelRows
-	// families are the hypotheses, those of one shape together.
+	// families group the hypotheses that share their relative runtimes.
 	families []*family
-	// prior are the log prior masses, one a hypothesis.
+	// prior holds the log prior mass of each hypothesis.
 	prior []float64
-	// borrows says that some families have a borrowed level.
+	// borrows is set if some families take their mean log runtime from other
+	// workloads.
 	borrows bool
 	// bounds are the stopped runs so far.
 	bounds []bound
@@ -103,15 +107,15 @@ func (e *Ensemble) Reset() {
 	e.bounds = nil
 }
 
-// Hypotheses returns how many there are.
+// Hypotheses returns the number of hypotheses.
 func (e *Ensemble) Hypotheses() int { return len(e.prior) }
 
-// Points returns the number of points that an index may name.
+// Points returns the number of valid point indices.
 func (e *Ensemble) Points() int { return len(e.s.x) }
 
-// Observe conditions every hypothesis on a log runtime at a point, with the
-// variance of its noise (0 takes Params.NoiseSD squared), and reweighs them by how
-// well each predicted it. O(hypotheses x runs x points).
+// Observe conditions every hypothesis on a log runtime at a point, and
+// reweights it by how well it predicted that runtime. A noiseVar of 0 uses
+// Params.NoiseSD squared. The cost is O(hypotheses x runs x points).
 func (e *Ensemble) Observe(point int, logRuntime, noiseVar float64) error {
 	noiseVar, err := e.checkRun(point, logRuntime, noiseVar)
 	if err != nil {
@@ -126,7 +130,7 @@ func (e *Ensemble) Observe(point int, logRuntime, noiseVar float64) error {
 	return nil
 }
 
-// checkRun refuses what is no run and returns the variance of its noise.
+// checkRun validates an observation and returns its noise variance.
 func (e *Ensemble) checkRun(point int, logRuntime, noiseVar float64) (float64, error) {
 	switch {
 	case point < 0 || point >= len(e.s.x):
@@ -142,29 +146,30 @@ func (e *Ensemble) checkRun(point int, logRuntime, noiseVar float64) (float64, e
 	return noiseVar, nil
 }
 
-// familyChunk is how many families are worth handing to another goroutine.
+// familyChunk is the number of families that justifies another goroutine.
 const familyChunk = 8
 
 // Mixture is the predictive distribution of the log runtime (of a noiseless run)
 // at every candidate. Its slices belong to the ensemble and are valid until the
 // next call of Observe.
 type Mixture struct {
-	// Weight adds up to 1; one entry a hypothesis.
+	// Weight has one entry per hypothesis and sums to 1.
 	Weight []float64
 	// Mean and Variance are hypotheses x candidates; variances are above zero.
 	Mean, Variance [][]float64
-	// Origin names the support workload that a hypothesis stands for, as indices
-	// into Config.Supports; nil is the solo prior.
+	// Origin lists the traces that each hypothesis is based on, as indices into
+	// Config.Supports. It is nil for the solo prior.
 	Origin [][]int
-	// Borrowed says of a hypothesis that it has the level of other workloads; nil is none.
+	// Borrowed marks the hypotheses whose mean log runtime comes from other
+	// workloads. It is nil if there are none.
 	Borrowed []bool
 }
 
 // minVariance keeps a predictive variance above zero.
 const minVariance = 1e-8
 
-// Predict returns the mixture after the observations so far.
-// The error is [ErrNotPositiveDefinite], and only bounds can bring it about.
+// Predict returns the mixture given the observations so far. The only error is
+// [ErrNotPositiveDefinite], and only stopped runs can cause it.
 func (e *Ensemble) Predict() (*Mixture, error) {
 	n := len(e.prior)
 	m := &Mixture{
@@ -186,9 +191,9 @@ func (e *Ensemble) Predict() (*Mixture, error) {
 	return m, nil
 }
 
-// Reweigh multiplies the weight of every support by exp of its factor; a hypothesis
-// with several behind it by the mean of theirs. Those without keep theirs, but for
-// the sum, which stays 1.
+// Reweigh multiplies the weight of each hypothesis by exp of the mean factor of
+// the traces that it is based on. Hypotheses without traces get no factor. The
+// weights are then normalised to sum to 1.
 func (m *Mixture) Reweigh(factors []float64) {
 	total := 0.
 	for h, origin := range m.Origin {
@@ -202,7 +207,8 @@ func (m *Mixture) Reweigh(factors []float64) {
 	floats.Scale(1/total, m.Weight)
 }
 
-// BorrowedShare is the weight of the hypotheses with the level of other workloads.
+// BorrowedShare is the total weight of the hypotheses whose mean log runtime
+// comes from other workloads.
 func (m *Mixture) BorrowedShare() float64 {
 	sum := 0.
 	for h, borrowed := range m.Borrowed {

@@ -208,9 +208,9 @@ func TestResetForgets(t *testing.T) {
 	}
 }
 
-// TestCentredTracesHaveToAgree: without levels, two short traces that merely do not
-// contradict each other are pooled unless MinCentredAgreement is raised; two that show one
-// shape always are.
+// TestCentredTracesHaveToAgree: two short centred traces that merely do not
+// contradict each other are pooled unless MinCentredAgreement is raised. Two
+// with clearly the same relative runtimes are always pooled.
 func TestCentredTracesHaveToAgree(t *testing.T) {
 	t1, t2, _ := vectorTraces()
 	strict := Default()
@@ -252,7 +252,8 @@ func TestCentredTracesHaveToAgree(t *testing.T) {
 	}
 }
 
-// TestCoresChangeNothing: to the last bit, with supports that need every step.
+// TestCoresChangeNothing: results are bit-identical on any number of cores,
+// with support models that exercise every step.
 func TestCoresChangeNothing(t *testing.T) {
 	t1, t2, t3 := vectorTraces()
 	c := Config{Candidates: scoutPoints(), LevelMean: 6}
@@ -304,8 +305,8 @@ func mixtureMeans(t testing.TB, e *Ensemble) []float64 {
 	return out
 }
 
-// TestCentredTracesDifferOnlyInLevels: a support enters without its level, so one
-// trace with and without it is the same support.
+// TestCentredTraceIsTheSameSupport: a support model ignores its mean log
+// runtime, so centring a trace does not change it.
 func TestCentredTraceIsTheSameSupport(t *testing.T) {
 	t1, _, _ := vectorTraces()
 	centred := t1
@@ -385,9 +386,9 @@ func TestQuantileInvertsCDF(t *testing.T) {
 	}
 }
 
-// TestLongHistoriesStillAgree: two workloads of one class whose shapes differ a
-// little, as siblings' do, each run on all configurations. The base form takes them
-// for strangers and gives both no weight; the default form does not.
+// TestLongHistoriesStillAgree: two same-algorithm workloads with slightly
+// different relative runtimes have each run on all configurations. Base treats
+// them as unrelated and gives neither any weight; Default does not.
 func TestLongHistoriesStillAgree(t *testing.T) {
 	var points []Point
 	for nodes := 4.; nodes <= 48; nodes += 4 {
@@ -425,7 +426,7 @@ func TestLongHistoriesStillAgree(t *testing.T) {
 	}
 }
 
-// bayesFactor is the log Bayes factor that agrees is about, in nats.
+// bayesFactor returns the log Bayes factor that agrees tests, in nats.
 func (a *partner) bayesFactor(b *series, shared bool) (float64, error) {
 	logs := make([]float64, len(a.s.fits))
 	for k := range logs {

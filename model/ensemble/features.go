@@ -18,11 +18,11 @@ const baseFeatures = 3
 type Point struct {
 	// Nodes, CoresPerNode and GiBPerNode are all above zero.
 	Nodes, CoresPerNode, GiBPerNode float64
-	// Extra are further features in doublings (disk, network, accelerator); every
-	// point of a space and every trace that refers to it has equally many.
+	// Extra holds further features in doublings (disk, network, accelerator). All
+	// points of a space and of its traces have the same number.
 	Extra []float64
-	// Family names the machine types that differ only in size, and Series the families
-	// with one processor. "" is unknown.
+	// Family groups the machine types that differ only in size, and Series the
+	// families with the same processor. "" means unknown.
 	Family, Series string
 	// LogScore is the log of a public CPU score per core, relative to a typical candidate.
 	LogScore float64
@@ -36,7 +36,8 @@ const (
 	machineColumns
 )
 
-// memoryGiB is the memory of the cluster beyond reserve GiB a core; at least 0.
+// memoryGiB is the cluster's memory after subtracting reserve GiB per core, and
+// at least 0.
 func (p Point) memoryGiB(reserve float64) float64 {
 	return max(0, p.Nodes*p.GiBPerNode-reserve*p.Nodes*p.CoresPerNode)
 }
@@ -70,8 +71,8 @@ func Features(p Point) []float64 {
 	return append(x, p.Extra...)
 }
 
-// space is the geometry of one problem: the candidates, then further points at
-// which runs were made.
+// space holds the coordinates of one problem: the candidates, then any other
+// points with runs.
 type space struct {
 	// n is the number of candidates; they come first in x.
 	n int
@@ -80,13 +81,15 @@ type space struct {
 	// center is the mean over the candidates, length d. It is subtracted from x
 	// and from the features of traces.
 	center []float64
-	// x is points x (d + machineColumns), the features centred.
+	// x is points x (d + machineColumns), with centred features.
 	x [][]float64
-	// groups numbers series and families together; nil where the model ignores them.
+	// groups assigns a number to each series and family. It is nil if the model
+	// ignores them.
 	groups map[group]int
-	// cliffs has one centred step function a quantile of memory for data: 1 below
-	// it, minus the mean over the candidates. Quantiles x points. supportCliffs are
-	// those of hypotheses with a support.
+	// cliffs holds one step function per quantile of the memory available for
+	// data, as quantiles x points. Each is 1 below the quantile and is centred
+	// over the candidates. supportCliffs is the same for hypotheses that are
+	// based on a support model.
 	cliffs, supportCliffs [][]float64
 }
 
@@ -115,7 +118,8 @@ func (s *space) locate(q Point) []float64 {
 	return x
 }
 
-// newSpace takes n >= 1 candidates and further points, all with as many features.
+// newSpace builds a space from n >= 1 candidates and further points, all with
+// the same number of features.
 func newSpace(p *Params, candidates, outside []Point) (*space, error) {
 	if len(candidates) == 0 {
 		return nil, fmt.Errorf("%w: no candidates", ErrInvalid)

@@ -7,33 +7,34 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// family is one shape at an unknown level, without and with memory cliffs: a
-// hypothesis each.
+// family is a group of hypotheses with the same relative runtimes and an
+// unknown mean log runtime: one without a memory cliff, and one for each cliff.
 //
-// Its cliffs share the conditioning of the shape. With a cliff, the log runtime is
-// that of the shape plus height times a step function, the height normal. Given the
-// height, the posterior is the shape's, with the step function conditioned like a
-// mean that is linear in the height; the height's own posterior follows in closed
-// form (Rasmussen and Williams 2006, section 2.7). Both together are exactly the
-// Gaussian with the cliff's rank-one term in its covariance.
+// The hypotheses share the work of conditioning. A cliff adds a step function,
+// times a normally distributed height, to the log runtime. Given the height,
+// the posterior is the one without a cliff, with the step function conditioned
+// like a mean that is linear in the height. The height's posterior has a closed
+// form (Rasmussen and Williams 2006, section 2.7). Together they are exactly
+// the Gaussian whose covariance includes the cliff's rank-one term.
 type family struct {
 	shape shape
-	// origin are the traces behind it; nil for the solo prior.
+	// origin lists the traces that the family is based on; it is nil for the solo
+	// prior.
 	origin              []int
 	levelMean, levelVar float64
-	// borrowed says that the level is that of other workloads.
+	// borrowed is set if the mean log runtime comes from other workloads.
 	borrowed bool
-	// mu and variance are of the posterior without a cliff, at every point.
+	// mu and variance are the posterior at every point, without a cliff.
 	mu, variance []float64
-	// v has, a run, the row L^-1 K over all points.
+	// v holds one row of L^-1 K per run, over all points.
 	v [][]float64
-	// rows is room for rows of v.
+	// rows is the backing storage of v.
 	rows []float64
 	// log is the log evidence of the runs so far, without a cliff.
 	log float64
 
-	// first is the index of the family's first hypothesis; the one without a cliff,
-	// if smooth, and then the cliffs.
+	// first is the index of the family's first hypothesis. The one without a
+	// cliff comes first, if smooth is set, and the cliffs follow.
 	first  int
 	smooth bool
 	cliffs []cliff
@@ -41,19 +42,20 @@ type family struct {
 	heightMean, heightVar float64
 }
 
-// cliff is a step function and what the runs say of its height.
+// cliff is a step function with the sufficient statistics of its height.
 type cliff struct {
-	// step is the function at every point, centred; rest is what remains of it once
-	// the runs are accounted for: step - K' (K + noise)^-1 step at the runs.
+	// step is the centred function at every point. rest is the part that the runs
+	// do not explain: step - K' (K + noise)^-1 step at the runs.
 	step, rest []float64
-	// square is |L^-1 step|^2 at the runs, product its product with L^-1 residual.
+	// square is |L^-1 step|^2 at the runs, and product is the dot product of L^-1
+	// step and L^-1 residual.
 	square, product float64
-	// mu and variance are room for predictions at the candidates.
+	// mu and variance are buffers for predictions at the candidates.
 	mu, variance []float64
 }
 
-// expectedRuns is how many runs of a search there is room for before a family
-// allocates again: a search with supports is usually over.
+// expectedRuns is the number of runs that a family preallocates for. A search
+// with support models has usually finished by then.
 const expectedRuns = 6
 
 // build lays out all hypotheses: the solo prior at each scale with mass 1, the prior
@@ -108,13 +110,15 @@ func (e *Ensemble) addPrior(mean []float64, mass float64, origin []int) {
 	}
 }
 
-// maxDisplaced is how many supports get displaced copies. Further ones already cover a
-// range of input sizes, and each copy costs as much as a support.
+// maxDisplaced is the number of support models that get copies shifted in
+// scale-out. Beyond that number they already cover a range of input sizes, and
+// each copy costs as much as a support model.
 const maxDisplaced = 8
 
-// addSupports divides the mass of each class among its workloads. Only those with the
-// target's algorithm are also displaced by input size. Distance counts twice, because a
-// whole shape transfers to other machines less well than the population's trends do.
+// addSupports divides the prior mass of each class among its workloads. Only
+// those with the target's algorithm are also shifted by input size. Distance is
+// applied twice, because a workload's relative runtimes transfer to other
+// machines less well than the population's trends do.
 func (e *Ensemble) addSupports(ev *evaluator, supports []*support, inputBytes float64) {
 	var total [classes]float64
 	for _, s := range supports {
@@ -126,7 +130,7 @@ func (e *Ensemble) addSupports(ev *evaluator, supports []*support, inputBytes fl
 	}
 	var all []displaced
 	siblings := 0
-	rest := floats.Sum(e.prior) // the mass of all but siblings, which come last
+	rest := floats.Sum(e.prior) // the mass of all but the same-algorithm workloads, which come last
 	for _, s := range supports {
 		mass, shifts := e.params.Mass[s.class]*s.weight*s.closeness*s.credence, []shift{{0, 1}}
 		if s.class == Same {
@@ -135,7 +139,7 @@ func (e *Ensemble) addSupports(ev *evaluator, supports []*support, inputBytes fl
 				shifts = ev.shifts(s.inputBytes, inputBytes)
 			}
 		} else {
-			// The factor leaves room for memory cliffs, which the shape prior lacks.
+			// The factor of 3 allows for memory cliffs, which the shape prior lacks.
 			mass *= min(1, 3*s.pooled.typicality()) / (total[Related] + total[Unrelated] + priorWorkloads)
 			rest += mass
 		}
@@ -150,21 +154,23 @@ func (e *Ensemble) addSupports(ev *evaluator, supports []*support, inputBytes fl
 		}
 	}
 	shapes := make([]shape, len(all))
-	_ = each(len(all), func(i int) error { // it has no error
+	_ = each(len(all), func(i int) error { // the function never fails
 		shapes[i] = ev.newSupportShape(e.kernel, all[i].s.pooled, all[i].k)
 		return nil
 	})
 	for i, d := range all {
 		e.add(shapes[i], d.mass, d.s.traces, e.s.supportCliffs)
 		if e.params.CliffsFollowInput && d.s.class == Same {
-			// The support's shape has its own cliffs. Only more data adds one.
+			// The support model already contains its own cliffs. Only a larger input
+			// adds another.
 			e.families[len(e.families)-1].heightMean *= addedCliff(d.s.inputBytes, inputBytes)
 		}
 	}
 }
 
-// borrow adds every family once more with another level, and splits the masses, which
-// are no logs yet.
+// borrow duplicates every family with another prior of the mean log runtime,
+// and splits the prior masses between the copies. The masses must not be
+// logarithms yet.
 func (e *Ensemble) borrow(l *Level) {
 	e.borrows = true
 	masses := slices.Clone(e.prior)
@@ -187,7 +193,7 @@ func (e *Ensemble) borrow(l *Level) {
 	}
 }
 
-// hypotheses is how many a family has.
+// hypotheses returns the number of hypotheses in the family.
 func (f *family) hypotheses() int {
 	if f.smooth {
 		return 1 + len(f.cliffs)
@@ -195,7 +201,8 @@ func (f *family) hypotheses() int {
 	return len(f.cliffs)
 }
 
-// add appends a family and the masses of its hypotheses, which are logs only later.
+// add appends a family and the prior masses of its hypotheses. build takes
+// their logarithms later.
 func (e *Ensemble) add(q shape, mass float64, origin []int, steps [][]float64) {
 	share := e.params.CliffShare
 	if len(steps) == 0 {
@@ -280,8 +287,8 @@ func (f *family) observe(i int, y, noiseVar float64) {
 	}
 }
 
-// height returns the posterior of a cliff's height, and the log evidence that the
-// runs give the cliff beyond that of none.
+// height returns the posterior of a cliff's height, and the log Bayes factor of
+// the cliff against no cliff.
 func (f *family) height(c *cliff) (mean, variance, log float64) {
 	m, v := f.heightMean, f.heightVar
 	spread := 1 + v*c.square
@@ -290,8 +297,8 @@ func (f *family) height(c *cliff) (mean, variance, log float64) {
 	return m + v*surprise/spread, v / spread, log
 }
 
-// predict adds the family's hypotheses, in order, to a mixture over n candidates of
-// which the weights are still logs.
+// predict writes the family's hypotheses, in order, into a mixture over n
+// candidates. The mixture's weights must still be logarithms.
 func (f *family) predict(m *Mixture, n int) {
 	at := f.first
 	if f.smooth {
@@ -314,7 +321,8 @@ func (f *family) predict(m *Mixture, n int) {
 	}
 }
 
-// mark says of a hypothesis of the family whose level it has.
+// mark records whether a hypothesis takes its mean log runtime from other
+// workloads.
 func (f *family) mark(m *Mixture, at int) {
 	if f.borrowed {
 		m.Borrowed[at] = true

@@ -5,32 +5,33 @@ import (
 	"math"
 )
 
-// maxKernelEntries bounds what a kernelTable keeps: 4 million entries are 64 MB.
-// Larger problems compute each row when it is asked for.
+// maxKernelEntries limits the cache of a kernelTable; 4 million entries take 64
+// MB. Larger problems compute each row on demand.
 const maxKernelEntries = 4 << 20
 
-// kernelTable holds the covariances between the configurations of supports and all
-// configurations of a problem. Supports share most of their configurations with each
-// other and with the candidates, so that each pair is computed once for all of them.
+// kernelTable caches the covariances between the support models' configurations
+// and all configurations of a problem. Support models share most configurations
+// with each other and with the candidates, so each pair is computed only once.
 //
-// Positions 0.. are those of the space, further ones follow as supports name them.
-// It is not safe for concurrent use before fill, and read-only after.
+// The first positions are the points of the space; others are appended as
+// support models refer to them. The table is not safe for concurrent use before
+// fill, and is read-only afterwards.
 type kernelTable struct {
 	prior *shapePrior
 	// points is the number of positions of the space.
 	points int
-	// x is positions x d; used marks those that a support names, columns are all of
-	// these, and column their index in it.
+	// x is positions x d. used marks the positions that a support model refers
+	// to, columns lists them, and column maps a position to its index in columns.
 	x       [][]float64
 	used    []bool
 	columns []int
 	column  []int
 	index   map[string]int
-	// displaced has the filled rows, a displacement.
+	// displaced holds the computed rows for each displacement.
 	displaced map[float64]*displacedRows
 }
 
-// displacedRows are rows by position, nil where none is kept.
+// displacedRows holds rows by position. A row that is not cached is empty.
 type displacedRows struct{ rows []gram }
 
 func newKernelTable(prior *shapePrior, s *space) *kernelTable {
@@ -54,7 +55,7 @@ func positionKey(key []byte, x []float64) []byte {
 	return key
 }
 
-// position returns the place of x, which it keeps where it is new.
+// position returns the index of x, and retains x if it is new.
 func (t *kernelTable) position(x []float64) int {
 	var room [64]byte
 	key := positionKey(room[:0], x)
@@ -68,7 +69,8 @@ func (t *kernelTable) position(x []float64) int {
 	return i
 }
 
-// fill ends the adding of positions and computes the rows without displacement.
+// fill computes the rows without displacement. No positions may be added
+// afterwards.
 func (t *kernelTable) fill() {
 	t.column = make([]int, len(t.x))
 	for i, used := range t.used {
@@ -81,8 +83,9 @@ func (t *kernelTable) fill() {
 	t.displace(0)
 }
 
-// displace computes the rows of covariances with all positions (with those of the
-// space, where k is not 0) displaced by -k in the first feature.
+// displace computes the covariances of the used positions with all positions,
+// which are displaced by -k in the first feature. If k is not 0, the rows cover
+// only the points of the space.
 func (t *kernelTable) displace(k float64) {
 	if t.displaced[k] != nil {
 		return
@@ -108,8 +111,8 @@ func (t *kernelTable) width(k float64) int {
 	return len(t.x)
 }
 
-// row returns the covariances of a used position with all positions (those of the
-// space, where k is not 0), which displace has been called for.
+// row returns the covariances of a used position with all positions or, if k is
+// not 0, with the points of the space. displace must have been called for k.
 func (t *kernelTable) row(i int, k float64) gram {
 	d := t.displaced[k]
 	if g := d.rows[i]; g.cols > 0 {
@@ -120,7 +123,7 @@ func (t *kernelTable) row(i int, k float64) gram {
 	return one.rows[i]
 }
 
-// compute fills a row, which is kept in the block.
+// compute fills a row, using block as its storage.
 func (t *kernelTable) compute(d *displacedRows, i int, k float64, block []float64) {
 	n := len(block) / 2
 	g := gram{rows: 1, cols: n, fixed: block[:n:n], matern: block[n:]}

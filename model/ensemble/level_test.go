@@ -25,13 +25,14 @@ func levelConfig() ensemble.Config {
 	return c
 }
 
-// TestBorrowedLevel: a mixture of two levels is, exactly, the two ensembles of one level
-// each, weighted by prior share and evidence; with a wrong level only the other is left.
+// TestBorrowedLevel: a mixture of two priors of the mean log runtime equals the
+// two separate ensembles, weighted by prior share and evidence. A wrong prior
+// loses its weight.
 func TestBorrowedLevel(t *testing.T) {
 	predict := func(c ensemble.Config, runs []float64) *ensemble.Mixture {
 		t.Helper()
 		params := ensemble.Default()
-		params.StartupSeconds = 0 // that hypothesis follows the own level only
+		params.StartupSeconds = 0 // that hypothesis depends only on the target's own prior
 		e, err := ensemble.New(params, c)
 		if err != nil {
 			t.Fatal(err)

@@ -58,8 +58,8 @@ func upperMills(x float64) float64 {
 // farTail is the z below which asymptotics replace the distribution function.
 const farTail = -30
 
-// logNormalCDF is ln of the distribution function, finite for every finite z whose
-// square is: in the far tail nothing is exponentiated.
+// logNormalCDF is the logarithm of the distribution function. It is finite
+// whenever z squared is, because the far tail uses no exponential.
 func logNormalCDF(z float64) float64 {
 	switch {
 	case z > 0:

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 )
 
-// each calls f(i) for all i in [0, n), on as many goroutines as there are cores,
-// and returns the error of the smallest i. What f(i) writes must be its own, so that
-// results do not depend on how many there are.
+// each calls f(i) for all i in [0, n), on one goroutine per core, and returns
+// the error of the smallest i. Calls must not write to shared data, so that the
+// result does not depend on the number of cores.
 func each(n int, f func(i int) error) error {
 	workers := min(n, runtime.GOMAXPROCS(0))
 	if workers < 2 {
@@ -44,7 +44,7 @@ func each(n int, f func(i int) error) error {
 // parallel.
 func chunks(n, size int, f func(from, to int)) {
 	count := (n + size - 1) / size
-	_ = each(count, func(i int) error { // f has no error
+	_ = each(count, func(i int) error { // f cannot fail
 		f(i*size, min((i+1)*size, n))
 		return nil
 	})

@@ -10,10 +10,10 @@ import (
 // numbers that are not finite, parameters out of range.
 var ErrInvalid = errors.New("invalid ensemble input")
 
-// Class says how alike the descriptions of a support workload and the target are.
+// Class is how similar a support workload's description is to the target's.
 type Class int
 
-// The classes, by rising likeness.
+// The classes, in order of increasing similarity.
 const (
 	// Unrelated workloads share neither framework nor algorithm.
 	Unrelated Class = iota
@@ -24,20 +24,22 @@ const (
 	classes
 )
 
-// Params are the constants of the evidence-weighted ensemble. [Base] documents
-// where each comes from. Logs are natural except where a name says log2.
+// Params are the hyperparameters of the evidence-weighted ensemble. [Base]
+// documents their origin. Logarithms are natural unless a name contains log2.
 type Params struct {
 	// SlopeMean and SlopeSD are the prior of the linear trend of log runtime in
 	// the three base features (see [Features]): nats per doubling.
 	SlopeMean, SlopeSD [baseFeatures]float64
 	// ExtraSlopeSD is the slope's standard deviation in every further feature.
 	ExtraSlopeSD float64
-	// LengthScale and ExtraLengthScale of the Matérn 5/2 kernel, in doublings.
+	// LengthScale and ExtraLengthScale are the length scales of the Matérn 5/2
+	// kernel, in doublings.
 	LengthScale, ExtraLengthScale float64
 	// ShapeSDs are the signal standard deviations of the Matérn kernel: one
 	// hypothesis each.
 	ShapeSDs []float64
-	// NuggetSD is what one configuration deviates by from a smooth surface.
+	// NuggetSD is the standard deviation of a single configuration around the
+	// smooth surface.
 	NuggetSD float64
 	// Roughness is the share of each ShapeSDs variance that is independent between
 	// configurations.
@@ -49,107 +51,114 @@ type Params struct {
 	FamilySD float64
 	// ScoreMean and ScoreSD are the prior of the slope in [Point.LogScore].
 	ScoreMean, ScoreSD float64
-	// NoiseSD is of one run's log runtime.
+	// NoiseSD is the standard deviation of one run's log runtime.
 	NoiseSD float64
-	// LevelSD is of the target's mean log runtime around the given level.
+	// LevelSD is the prior standard deviation of the target's mean log runtime.
 	LevelSD float64
-	// FirstRunLevelSD replaces LevelSD where a search chooses its first run from supports with
-	// the target's algorithm; 0 does not.
+	// FirstRunLevelSD replaces LevelSD when a search chooses its first run from
+	// support models with the target's algorithm; 0 disables that.
 	FirstRunLevelSD float64
-	// SupportLevelSD is the level's standard deviation where a support's level
-	// is to be ignored.
+	// SupportLevelSD is the wide prior standard deviation that makes a support
+	// model's mean log runtime irrelevant.
 	SupportLevelSD float64
 
-	// TimeoutsAreBounds takes a stopped run for a lower bound of its runtime; otherwise
-	// it counts as if it had ended when it was stopped. So do those of a support that lie
-	// above all of its runs that ended: the slow end of a shape is better drawn too low
-	// than from the prior.
+	// TimeoutsAreBounds treats a stopped run as a lower bound on its runtime,
+	// instead of as a run that finished at that time. A support model's stopped
+	// runs are still treated as finished if they are longer than all its
+	// completed runs: for the slowest configurations, an underestimate is better
+	// than the prior.
 	TimeoutsAreBounds bool
 
-	// CliffReserveGiB is the memory that every core keeps for itself (system,
-	// framework, the task's working set); only what is left over holds data, and
-	// cliffs are about that. 0 counts all memory.
+	// CliffReserveGiB is the memory per core that is unavailable for data
+	// (system, framework, the task's working set). Cliffs depend on the remaining
+	// memory. 0 counts all memory.
 	CliffReserveGiB float64
-	// CliffQuantiles of the cluster's memory for data, over the candidates, are where
-	// a cliff may be.
+	// CliffQuantiles are the possible positions of a cliff, as quantiles of the
+	// candidates' memory for data.
 	CliffQuantiles []float64
-	// SupportCliffQuantiles are the same for hypotheses that a support stands behind;
-	// nil takes CliffQuantiles.
+	// SupportCliffQuantiles are the same for hypotheses that are based on a
+	// support model; nil uses CliffQuantiles.
 	SupportCliffQuantiles []float64
-	// CliffMean and CliffSD are of a cliff's height in nats.
+	// CliffMean and CliffSD are the prior of a cliff's height, in nats.
 	CliffMean, CliffSD float64
-	// CliffsFollowInput lowers CliffMean beside a support with the target's algorithm, unless
-	// the target has more input.
+	// CliffsFollowInput lowers CliffMean for a support model with the target's
+	// algorithm, unless the target has a larger input.
 	CliffsFollowInput bool
-	// CliffShare is the part of every hypothesis' mass that goes to its copies
-	// with a cliff.
+	// CliffShare is the fraction of each hypothesis's mass that goes to its
+	// copies with a cliff.
 	CliffShare float64
 
-	// Mass of the supports of a class, beside a mass of 1 for searching alone. That of
-	// Same is relative to the solo prior, the population and the other classes together.
+	// Mass is the prior mass of each class of support models, relative to a mass
+	// of 1 for the solo prior. The mass of Same is instead relative to the solo
+	// prior, the population and the other classes together.
 	Mass [classes]float64
 	// OverheadMass is the mass of the hypothesis that more nodes do not help.
 	OverheadMass float64
 	// StartupSeconds is the expected runtime at which a job is as likely as not to be bound
 	// by start-up time; 0 makes the model independent of the unit of time.
 	StartupSeconds float64
-	// PopulationMass is the mass of the prior learned from all supports; 0 learns none.
+	// PopulationMass is the mass of the prior that is learned from all support
+	// models; 0 disables that prior.
 	PopulationMass float64
 	// PopulationSlopeSD and PopulationFamilySD are how far the mean slopes and family
 	// effects over all workloads may be from the built-in prior.
 	PopulationSlopeSD, PopulationFamilySD float64
-	// RelevanceScale is the distance from the candidates, in doublings, at which a support
-	// keeps 1/e of its weight; 0 weighs all supports equally.
+	// RelevanceScale is the distance from the candidates, in doublings, at which
+	// a support model keeps 1/e of its weight; 0 weights all equally.
 	RelevanceScale float64
-	// OwnerWorkloads is the maximum number of workloads that one owner counts for; 0 is
-	// no limit.
+	// OwnerWorkloads caps the total weight of one owner, in workloads; 0 means no
+	// limit.
 	OwnerWorkloads float64
 	// FailureShare is the prior probability that a job fails below some amount of memory.
 	// At 0 the search uses the fixed failure rule of the published methods.
 	FailureShare float64
 	// NoisyIncumbent makes the search allow for runs that met the target only by chance.
 	NoisyIncumbent bool
-	// CentredMass multiplies the mass of a support whose traces have no level of
-	// their own: less can be tested about them.
+	// CentredMass multiplies the mass of a support model whose traces are
+	// centred, since fewer of its claims can be tested.
 	CentredMass float64
-	// MetricBound and MetricScale are of what resource utilisation says of a support, for
-	// whoever has it: its log mass moves by up to ±MetricBound, up where the root mean
-	// square difference of the utilisation (shares, in [0, 1]) is below MetricScale. A
-	// bound of 0 leaves utilisation out.
+	// MetricBound and MetricScale control how resource utilisation, if available,
+	// reweights a support model. Its log mass changes by up to ±MetricBound. It
+	// rises if the root mean square difference in utilisation (fractions in [0,
+	// 1]) is below MetricScale. A bound of 0 ignores utilisation.
 	MetricBound, MetricScale float64
-	// Shrinkage is the weight of a support's shape against the shape prior.
+	// Shrinkage is the weight of a support model's relative runtimes against the
+	// shape prior.
 	Shrinkage float64
-	// ShrinkageShapeSD is the Matérn standard deviation of the prior shrunk to.
+	// ShrinkageShapeSD is the Matérn standard deviation of the prior that support
+	// models are shrunk towards.
 	ShrinkageShapeSD float64
-	// Shifts and ShiftMass are displacements of the scale-out in doublings, and
-	// their prior, where an input size is not known.
+	// Shifts are the displacements of the scale-out, in doublings, that are tried
+	// when an input size is unknown. ShiftMass holds their prior masses.
 	Shifts, ShiftMass []float64
-	// KnownShiftMass goes to the shift that the input sizes imply; the rest to no shift.
+	// KnownShiftMass is the prior mass of the shift that the input sizes imply.
+	// The rest goes to no shift.
 	KnownShiftMass float64
-	// MaxShift bounds the shift that input sizes may imply; beyond it they say nothing.
+	// MaxShift is the largest shift that input sizes may imply. Beyond it they
+	// are treated as unknown.
 	MaxShift float64
 
-	// PriorPlausible is the prior probability that a trace is what it says.
+	// PriorPlausible is the prior probability that a trace is genuine.
 	PriorPlausible float64
 	// MinPlausible is the posterior below which a trace is dropped.
 	MinPlausible float64
-	// MinAgreement is the log Bayes factor of one shape against two, in nats,
-	// above which two traces agree.
+	// MinAgreement is the log Bayes factor for common against independent
+	// relative runtimes, in nats, above which two traces agree.
 	MinAgreement float64
-	// MinCentredAgreement is the same for two traces of one workload that can be compared
-	// by their shapes only.
+	// MinCentredAgreement is the same threshold for two traces of one workload
+	// that can be compared only by their relative runtimes.
 	MinCentredAgreement float64
-	// SiblingCorrelation is of the shapes of two workloads of a class that agree;
-	// 1 asks for one and the same shape.
+	// SiblingCorrelation is the correlation between the relative runtimes of two
+	// agreeing workloads of a class; 1 requires them to be identical.
 	SiblingCorrelation float64
 	// SelfAgreement counts a workload as agreeing with itself in its class, so that
 	// two that disagree keep half of their mass each.
 	SelfAgreement bool
 }
 
-// Base returns the constants that the test vectors were computed with. They were
-// chosen on the 18 workloads of the scout table, so the table's own figures are
-// optimistic by 0.02 to 0.03 of AUC.
+// Base returns the hyperparameters that the test vectors were computed with.
+// They were chosen on the 18 workloads of the scout table, so results on that
+// table are optimistic by 0.02 to 0.03 of AUC.
 func Base() Params {
 	return Params{
 		// Doubling the cores at best halves the runtime (-ln 2 = -.69); -.5 is a
@@ -184,21 +193,22 @@ func Base() Params {
 	}
 }
 
-// Default returns the constants of the default method. They differ from [Base] in
-// what follows; docs/benchmarks/search.md has the figures and how they were chosen.
+// Default returns the hyperparameters of the default method, as changes to
+// [Base]. docs/benchmarks/search.md gives the results and how the values were
+// chosen.
 func Default() Params {
 	p := Base()
 
-	// A test between the workloads of a class that does not get stricter without
-	// end as their histories grow. On whole histories of the scout table (59 to 69
-	// runs each) one shape for both is refused for 8 of the 9 pairs that share
-	// framework and algorithm, by up to 837 nats; a correlation of .8 accepts 5 of
-	// them and none of two unlike pairs.
+	// A correlation below 1 keeps the agreement test from growing ever stricter
+	// with longer histories. On the full histories of the scout table (59 to 69
+	// runs each), identical relative runtimes are rejected for 8 of the 9 pairs
+	// that share framework and algorithm, by up to 837 nats. A correlation of .8
+	// accepts 5 of them, and neither of two dissimilar pairs.
 	p.SiblingCorrelation = .8
 	p.SelfAgreement = true
 
-	// Shapes alone rarely contradict each other, so traces without levels need positive
-	// evidence that they are of one workload.
+	// Relative runtimes alone rarely contradict each other, so centred traces
+	// need positive evidence that they belong to one workload.
 	p.MinCentredAgreement = 1
 
 	// Jobs that scale do so with diminishing returns; those that do not have hypotheses
@@ -211,38 +221,42 @@ func Default() Params {
 	// Jobs also wait for I/O, so runtime follows a CPU score by less than half.
 	p.FamilySD, p.ScoreMean, p.ScoreSD = .12, -.4, .3
 
-	// Data sets that fit in memory only from some size on: boundaries everywhere,
-	// counted in the memory that a core leaves over. Caching frameworks lose a
-	// factor of 2 to 7 below the boundary, so the height is wider than in Base.
+	// A data set fits in memory only above some cluster size. That boundary may
+	// be anywhere, and is measured in memory after the per-core reserve. Caching
+	// frameworks are 2 to 7 times slower below it, so the height's prior is wider
+	// than in Base.
 	p.CliffReserveGiB = 1
 	p.CliffQuantiles = []float64{.15, .3, .5, .7, .9}
-	// A support's shape has most boundaries in it, so fewer are enough beside it.
+	// A support model already contains most boundaries, so it needs fewer added
+	// ones.
 	p.SupportCliffQuantiles = []float64{.25, .5, .75, .9}
 	p.CliffMean, p.CliffSD, p.CliffShare = .6, .8, .55
 	p.CliffsFollowInput = true
 
-	// With boundaries and slopes in the solo hypotheses, wrong supports are found
-	// out sooner, so right ones can be believed more.
+	// With cliffs and slopes in the solo hypotheses, misleading support models
+	// are detected sooner, so support models can be given more mass.
 	p.Mass = [classes]float64{Unrelated: 6, Related: 12, Same: 6}
 	p.CentredMass = .8
 	p.Shrinkage = .93
 
-	// Utilisation tells apart what descriptions do not, but it is not what is searched
-	// for, and whoever shares it can make it up: a factor of 4 either way is what two
-	// runs that fit a hypothesis better by 1.2 standard deviations undo. Repeated runs of
-	// a job differ by some .05 in their shares of utilisation, and two uniform random
-	// shares by .41; between the two, on the geometric scale, is .15.
+	// Utilisation distinguishes workloads that descriptions do not, but it is not
+	// the objective and a peer can fabricate it. Its effect is therefore capped
+	// at a factor of 4, which is undone by two runs that fit a hypothesis better
+	// by 1.2 standard deviations. Repeated runs of a job differ in utilisation by
+	// about .05, and two uniform random values by .41; the geometric mean of the
+	// two is about .15.
 	p.MetricBound, p.MetricScale = math.Log(4), .15
 
-	// Siblings behave alike on the same nodes more often than on nodes in proportion
-	// to their data, on scout and on C3O.
+	// On scout and C3O, same-algorithm workloads behave alike at the same
+	// scale-out more often than at a scale-out proportional to their data.
 	p.KnownShiftMass = .25
 
-	// What a stopped run says: no less than that it would have taken longer, and no more.
+	// A stopped run shows that the runtime would have been longer, and nothing
+	// more.
 	p.TimeoutsAreBounds = true
 
-	// Users' targets are within a factor of e^1.5 = 4.5 of what the mean
-	// configuration takes, not of 2.
+	// Users' runtime targets are within a factor of e^1.5 = 4.5 of the mean
+	// configuration's runtime, rather than a factor of 2.
 	p.LevelSD, p.FirstRunLevelSD = 1.5, .7
 
 	p.PopulationMass, p.PopulationSlopeSD, p.PopulationFamilySD = 6, .1, .15

@@ -7,19 +7,21 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// evaluator computes evidences of supports under the shape prior.
+// evaluator computes the evidence of support models under the shape prior.
 type evaluator struct {
 	p     *Params
 	prior *shapePrior
 	table *kernelTable
 	space *space
-	// population is what all supports have in common; nil before it is learned.
+	// population is the trend common to all support models; it is nil until it is
+	// learned.
 	population *population
-	// rooms are for matrices of runs x points.
+	// rooms pools scratch buffers for matrices of runs x points.
 	rooms sync.Pool
 }
 
-// room returns at least n values of any content, to be put back into rooms.
+// room returns an uninitialised buffer of at least n values. The caller returns
+// it to rooms.
 func (e *evaluator) room(n int) *[]float64 {
 	r, ok := e.rooms.Get().(*[]float64)
 	if !ok || len(*r) < n {
@@ -34,9 +36,9 @@ func newEvaluator(p *Params, s *space) *evaluator {
 	return &evaluator{p: p, space: s, prior: prior, table: newKernelTable(prior, s)}
 }
 
-// fit conditions on a series by itself, at each shape scale and with a level of its
-// own, and averages its evidence. Constants in 2 pi are left out, as they are in
-// every evidence of this package: they cancel.
+// fit conditions on a series alone, at each shape scale and with a free mean
+// log runtime, and averages the evidence over the scales. Like every evidence
+// in this package, it omits the terms in 2 pi, which cancel.
 func (e *evaluator) fit(s *series) error {
 	n, level := len(s.y), e.p.SupportLevelSD*e.p.SupportLevelSD
 	s.g = e.table.symmetric(s.at)
@@ -68,10 +70,10 @@ func (e *evaluator) fit(s *series) error {
 	return nil
 }
 
-// plausibility is the posterior probability that a trace is what it says it is,
-// against having been turned upside down or shuffled: its evidence against that of
-// its mirror image and of its rotations. A trace that says nothing against its own
-// nature by being too short keeps the prior.
+// plausibility is the posterior probability that a trace is genuine rather than
+// inverted or shuffled. It compares the trace's evidence with that of its
+// mirror image and its rotations. A trace that is too short to test gets the
+// prior probability.
 func (e *evaluator) plausibility(s *series) float64 {
 	n := len(s.y)
 	prior := e.p.PriorPlausible

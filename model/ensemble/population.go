@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// priorWorkloads is the number of workloads at which what is learned across
-	// algorithms has half of its mass.
+	// priorWorkloads is the number of workloads at which the prior learned across
+	// algorithms gets half of its mass.
 	priorWorkloads = 4
 	// maxGroups bounds the families and series whose effects are learned. Those of the
 	// candidates come first.
@@ -27,10 +27,12 @@ type population struct {
 	p *Params
 	// d is the number of features of a position.
 	d int
-	// coefficients are in units of their prior standard deviation: the trend terms, then
-	// one per group. factor is the Cholesky factor of their posterior precision.
+	// coefficients holds the trend terms, then one effect per group, in units of
+	// their prior standard deviation. factor is the Cholesky factor of their
+	// posterior precision.
 	coefficients, factor []float64
-	// workloads is the sum of the weights of the supports, traces their indices.
+	// workloads is the total weight of the support models, and traces lists their
+	// indices.
 	workloads float64
 	traces    []int
 }
@@ -156,8 +158,9 @@ func (e *evaluator) learnedMean(k float64) []float64 {
 	return mean
 }
 
-// rebase conditions a fitted series on the learned mean instead of the built-in one, so
-// that the population fills in the machine families that it did not run on.
+// rebase conditions a fitted series on the learned mean instead of the built-in
+// one, so that the population supplies the effects of machine families that the
+// series lacks.
 func (e *evaluator) rebase(s *series) {
 	for i, p := range s.at {
 		s.prior[i] = e.meanAt(e.table.x[p])

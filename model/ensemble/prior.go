@@ -2,15 +2,15 @@ package ensemble
 
 import "math"
 
-// shapePrior is the Gaussian process prior of the shape of log runtime:
+// shapePrior is the Gaussian process prior of the relative log runtimes:
 //
 //	mean  sum_d b_d x_d + curvature bend(x_1) + elasticity score
 //	cov   sum_d sigma_d^2 x_d x'_d + sigma_e^2 score score' + nugget^2 [x = x']
 //	      + family^2 ([same family] + [same series]) / 2
 //	      + s^2 ((1 - roughness) Matérn52(|x-x'|/l) + roughness [x = x'])
 //
-// The part that depends on s is kept apart, so that one pass over the points
-// serves all s.
+// The part that depends on the shape scale s is stored separately, so that one
+// pass over the points serves all scales.
 type shapePrior struct {
 	slopeMean, slopeVar, invLength []float64
 	nuggetVar                      float64
@@ -36,7 +36,7 @@ func newShapePrior(p *Params, d int) *shapePrior {
 	return k
 }
 
-// mean of the shape at x (centred features).
+// mean returns the prior mean at x, whose features are centred.
 func (k *shapePrior) mean(x []float64) float64 {
 	m := k.curvature*bend(x[0]) + k.scoreMean*x[len(k.slopeMean)+scoreColumn]
 	for i, b := range k.slopeMean {
@@ -48,8 +48,9 @@ func (k *shapePrior) mean(x []float64) float64 {
 // bend is x^2 near zero and linear far from it, so that extrapolated slopes stay bounded.
 func bend(x float64) float64 { return 8 * (math.Sqrt(1+x*x/4) - 1) }
 
-// covRow writes the two parts of the covariance, fixed + s^2 matern, of a and each of b,
-// which are displaced by -shift in the first feature, into a row of len(b).
+// covRow writes the covariances of a with each point of b into a row of length
+// len(b), as the two parts of fixed + s^2 matern. The points of b are displaced
+// by -shift in the first feature.
 func (k *shapePrior) covRow(g gram, a []float64, b [][]float64, shift float64) {
 	d := len(k.slopeVar)
 	var small [16]float64

@@ -11,12 +11,13 @@ const (
 	inputScale = 4
 	// unknownInputCliff lies between the best values for scout (1) and multicloud (0.5 or less).
 	unknownInputCliff = 0.75
-	// fullConfigurations is the number of configurations from which a support counts fully.
+	// fullConfigurations is the number of configurations that a support model
+	// needs for its full weight.
 	fullConfigurations = 4
 )
 
-// weigh sets the weight of every support: its relevance, scaled so that the supports of
-// one owner add up to at most OwnerWorkloads within a class.
+// weigh sets the weight of every support model to its relevance, scaled so that
+// one owner's weights sum to at most OwnerWorkloads within a class.
 func (e *evaluator) weigh(all []*support) {
 	type lane struct {
 		owner   string
@@ -44,8 +45,9 @@ func (e *evaluator) weigh(all []*support) {
 	}
 }
 
-// closeness returns, by position of a support, a value in [0, 1] that falls with the
-// distance to the nearest point of the target. It is nil where relevance is not used.
+// closeness returns a value in [0, 1] for each position of a support model,
+// which falls with the distance to the target's nearest point. It returns nil
+// if relevance is disabled.
 func (e *evaluator) closeness() []float64 {
 	if e.p.RelevanceScale == 0 {
 		return nil
@@ -85,8 +87,9 @@ func (e *evaluator) inputRelevance(a, b float64) float64 {
 	return math.Exp(-d * d)
 }
 
-// addedCliff is the share of a cliff's mean height that the target is expected to add to a support.
-// Published sizes are rounded, so it rises from 0 at half of the support's input to 1 at twice.
+// addedCliff is the fraction of a cliff's mean height that the target is
+// expected to add to a support model. Published sizes are rounded, so it rises
+// gradually, from 0 at half the support model's input to 1 at twice that input.
 func addedCliff(support, target float64) float64 {
 	if !(support > 0 && target > 0) {
 		return unknownInputCliff

@@ -9,11 +9,11 @@ import (
 
 // RankedSupport is one base model of the ranking-weighted ensemble.
 type RankedSupport struct {
-	// Model is a standardised process over the same features as the target's: it
-	// knows the shape of another workload. nil takes no part.
+	// Model is a standardised process of another workload's relative runtimes,
+	// over the same features as the target. A nil model is ignored.
 	Model *gp.GP
-	// Scale is what one standardised unit is in the target's units (nats of log
-	// runtime); 0 is unknown.
+	// Scale is the size of one standardised unit in the target's units (nats of
+	// log runtime); 0 means unknown.
 	Scale float64
 }
 
@@ -26,32 +26,33 @@ type RankedSupport struct {
 type RGPE struct {
 	target   *gp.GP
 	supports []RankedSupport
-	// weights has one entry a support, and the target's last.
+	// weights has one entry per support model, followed by the target's.
 	weights []float64
-	// level has one entry a support: what is added to its rescaled mean.
+	// level holds the offset that is added to each support model's rescaled mean.
 	level []float64
 }
 
-// The scale of a support that comes without one.
+// Defaults and limits for the scale of a support model.
 const (
 	// defaultScale is the standard deviation of log runtime over the configurations
 	// of a cloud workload, 0.4 to 0.9 in public tables.
 	defaultScale = 0.6
-	// scaleWeight is how many of the target's runs the assumption counts for.
+	// scaleWeight is the weight of defaultScale, in runs of the target.
 	scaleWeight = 4
-	// Bounds of what a support may claim: one unit of 3 nats is a factor of 400 between
-	// two configurations one standard deviation to each side.
+	// These limit the scale that a support model may claim. At 3 nats,
+	// configurations one standard deviation above and below the mean differ by a
+	// factor of 400.
 	minScale, maxScale = 0.02, 3
 )
 
-// NewRGPE weighs the supports by how they rank the target's observations; see
-// [RankingWeights], also for the seed. Without supports it is the target. It wraps
-// [ErrInvalid].
+// NewRGPE weights the support models by how well they rank the target's
+// observations; see [RankingWeights], which also describes the seed. Without
+// support models the ensemble equals the target. The error wraps [ErrInvalid].
 //
-// A support knows the shape of a workload, not how long the target takes: its mean
-// is shifted so that, over the target's observations, it agrees with them.
-// (Published RGPE gives every support the mean and the standard deviation of the
-// target's few observations, wherever in the space those happen to lie.)
+// A support model predicts only relative runtimes, so its mean is shifted to
+// match the target's observations on average. (Published RGPE gives every
+// support model the mean and standard deviation of the target's few
+// observations, wherever in the space those happen to lie.)
 func NewRGPE(target *gp.GP, supports []RankedSupport, seed uint64) (*RGPE, error) {
 	models := make([]*gp.GP, len(supports))
 	for i, s := range supports {
@@ -80,8 +81,8 @@ func NewRGPE(target *gp.GP, supports []RankedSupport, seed uint64) (*RGPE, error
 	return r, nil
 }
 
-// scale is Scale within bounds; where it is unknown, what the target's observed
-// values make likely.
+// scale returns Scale within its limits. If Scale is unknown, it is estimated
+// from the target's observations.
 func (s RankedSupport) scale(y []float64) float64 {
 	v := s.Scale
 	if v == 0 {
@@ -90,8 +91,9 @@ func (s RankedSupport) scale(y []float64) float64 {
 	return min(max(v, minScale), maxScale)
 }
 
-// assumedScale is the standard deviation of the target's values, shrunk to
-// defaultScale: the mean of the posterior of a variance, in the conjugate form.
+// assumedScale is the standard deviation of the target's values, shrunk towards
+// defaultScale. Its square is the posterior mean of the variance under a
+// conjugate prior.
 func assumedScale(y []float64) float64 {
 	if len(y) == 0 {
 		return defaultScale
@@ -106,7 +108,8 @@ func assumedScale(y []float64) float64 {
 	return math.Sqrt((scaleWeight*defaultScale*defaultScale + sum) / (scaleWeight + float64(len(y)) - 1))
 }
 
-// Weights returns one weight a support, and the target's own last. They sum to 1.
+// Weights returns one weight per support model, followed by the target's. They
+// sum to 1.
 func (r *RGPE) Weights() []float64 { return append([]float64(nil), r.weights...) }
 
 // Posterior returns mean and variance at m points (m x d, row-major) in the
@@ -119,9 +122,9 @@ func (r *RGPE) Posterior(xs []float64) (mean, variance []float64, err error) {
 	return r.PosteriorWith(xs, func(i int) ([]float64, []float64, error) { return r.supports[i].Model.Posterior(xs) })
 }
 
-// PosteriorWith is [RGPE.Posterior] for a caller that keeps what its supports say:
-// at returns the standardised mean and variance of support i at the m points, and
-// is called for supports of positive weight only.
+// PosteriorWith is [RGPE.Posterior] for a caller that caches the support
+// models' predictions. at returns the standardised mean and variance of support
+// model i at the m points. It is called only for models with a positive weight.
 func (r *RGPE) PosteriorWith(xs []float64, at func(i int) (mean, variance []float64, err error)) (mean, variance []float64, err error) {
 	own := r.weights[len(r.supports)]
 	if mean, variance, err = r.target.Posterior(xs); err != nil {

@@ -7,12 +7,13 @@ import (
 	"github.com/karasu-project/karasu/model/stats"
 )
 
-// Consensus is what supports say of the shape of a target that has no runs yet, when
-// nothing tells good ones from bad: at each of m points the median of their rescaled
-// means, each centred over the points, and as variance the mean of theirs plus their
-// spread around the median. One wrong support of three does not move it far. at
-// returns the standardised mean and variance of support i at the points. There must be
-// a support; it wraps [ErrInvalid].
+// Consensus predicts the relative runtimes of a target without runs, when good
+// and bad support models cannot be told apart. At each of m points, the mean is
+// the median of the models' rescaled and centred means, so one wrong model in
+// three has little effect. The variance is their mean variance plus their
+// spread around the median. at returns the standardised mean and variance of
+// support model i at the points. At least one model is required; the error
+// wraps [ErrInvalid].
 func Consensus(supports []RankedSupport, at func(i int) (mean, variance []float64, err error)) (mean, variance []float64, err error) {
 	if len(supports) == 0 {
 		return nil, nil, fmt.Errorf("%w: no support models", ErrInvalid)

@@ -199,8 +199,8 @@ func TestEqualSupportsGetEqualWeights(t *testing.T) {
 	}
 }
 
-// TestSupportsBringShapeNotLevel: a support of another level and scale predicts in
-// the target's units.
+// TestSupportsBringShapeNotLevel: a support model with another mean and scale
+// predicts in the target's units.
 func TestSupportsBringShapeNotLevel(t *testing.T) {
 	target := process(t, []float64{1, 2, 3}, falling)
 	g := process(t, dense, func(x float64) float64 { return falling(x) - 100 })

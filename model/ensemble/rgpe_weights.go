@@ -15,26 +15,28 @@ import (
 // compared: a weight of 1/2 has a Monte Carlo error of 0.5 / sqrt(256) = 0.03.
 const rankingSamples = 256
 
-// dilutionQuantile is of the target's own loss: a support whose median loss is above
-// it is left out, so that many bad supports cannot take the weight of a good one
-// (Feurer et al., section 4.3).
+// dilutionQuantile is a quantile of the target's own loss. A support model
+// whose median loss exceeds it is dropped, so that many bad models cannot
+// dilute the weight of a good one (Feurer et al., section 4.3).
 const dilutionQuantile = 0.95
 
-// RankingWeights returns the weights of the ranking-weighted ensemble: one a
-// support, and the target's own last. They are at least 0 and sum to 1. Without
-// supports the target has all.
+// RankingWeights returns the weights of the ranking-weighted ensemble: one per
+// support model, followed by the target's. They are non-negative and sum to 1.
+// Without support models the target has weight 1.
 //
-// Of every model, samples of the target's n observations are drawn: from the joint
-// posterior of a support, from the leave-one-out posteriors of the target, so that it
-// gets no credit for what it was told. A sample's loss is the number of pairs that it
-// ranks otherwise than the observations do; a model's weight is the share of samples
-// in which its loss is the smallest, ties shared equally (Feurer et al., section 4).
-// The standard normal draws are common to all models: two equal models get equal
-// weights, whatever their order. A target with one observation has no pair to be
-// ranked by and a flat posterior: then the supports share equally.
+// Each model is sampled at the target's n observations. A support model uses
+// its joint posterior. The target uses its leave-one-out posteriors, so that it
+// gets no credit for its training data. A sample's ranking loss is the number
+// of pairs that it orders differently from the observations. A model's weight
+// is the fraction of samples in which its loss is the smallest, with ties
+// shared equally (Feurer et al., section 4). All models use the same standard
+// normal draws, so equal models get equal weights in any order. A target with
+// one observation has no pair to rank and a flat posterior, so the support
+// models then share the weight equally.
 //
-// A support that is nil, has other features than the target's, or no usable posterior
-// gets weight 0. The same seed gives the same weights. It wraps [ErrInvalid].
+// A support model gets weight 0 if it is nil, has different features from the
+// target, or has no usable posterior. The same seed gives the same weights. The
+// error wraps [ErrInvalid].
 func RankingWeights(target *gp.GP, supports []*gp.GP, seed uint64) ([]float64, error) {
 	if target == nil {
 		return nil, fmt.Errorf("%w: no target model", ErrInvalid)
@@ -65,7 +67,7 @@ func RankingWeights(target *gp.GP, supports []*gp.GP, seed uint64) ([]float64, e
 	return weights, nil
 }
 
-// rankingStream tells these draws from others of the same seed.
+// rankingStream separates these draws from other uses of the same seed.
 const rankingStream = 0x52475045
 
 func standardNormals(n int, seed uint64) []float64 {
@@ -77,7 +79,8 @@ func standardNormals(n int, seed uint64) []float64 {
 	return z
 }
 
-// supportLosses returns a loss a sample of the joint posterior at the target's points.
+// supportLosses returns the ranking loss of each sample from the joint
+// posterior at the target's points.
 func supportLosses(s *gp.GP, x, y, draws []float64) ([]int, error) {
 	mean, cov, err := s.Joint(x)
 	if err != nil {
@@ -100,8 +103,9 @@ func supportLosses(s *gp.GP, x, y, draws []float64) ([]int, error) {
 	return losses, nil
 }
 
-// ownLosses returns a loss a sample of the target's leave-one-out posteriors. A
-// sample is ranked among the other observations, and not against its own.
+// ownLosses returns the ranking loss of each sample from the target's
+// leave-one-out posteriors. A sampled value is ranked against the other
+// observations, not against its own.
 func ownLosses(target *gp.GP, y, draws []float64) []int {
 	mean, variance := target.LeaveOneOut()
 	n := len(y)
@@ -116,7 +120,7 @@ func ownLosses(target *gp.GP, y, draws []float64) []int {
 	return losses
 }
 
-// misranked counts the ordered pairs j != k for which (f_j < g_k) is not as
+// misranked counts the ordered pairs j != k for which (f_j < g_k) differs from
 // (y_j < y_k).
 func misranked(f, g, y []float64) int {
 	loss := 0
@@ -136,9 +140,9 @@ func Dilutes(support, own []int) bool {
 	return lossQuantile(support, 0.5) > lossQuantile(own, dilutionQuantile)
 }
 
-// ShareBest writes the weights: for every sample, an equal share to each of the
-// models with the smallest loss. A model without losses takes no part; one at least
-// has some.
+// ShareBest writes the weights: each sample's share is split equally among the
+// models with the smallest loss. Models with nil losses are ignored; at least
+// one model must have losses.
 func ShareBest(weights []float64, losses [][]int, samples int) {
 	var best []int
 	for s := range samples {
@@ -159,8 +163,8 @@ func ShareBest(weights []float64, losses [][]int, samples int) {
 	floats.Scale(1/floats.Sum(weights), weights)
 }
 
-// lossQuantile returns the value below which a share q of the sample lies, the
-// upper of two neighbours.
+// lossQuantile returns the q-quantile of the losses, taking the upper of two
+// neighbours.
 func lossQuantile(losses []int, q float64) int {
 	s := slices.Clone(losses)
 	slices.Sort(s)

@@ -7,24 +7,25 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// shape is a Gaussian over the level-free log runtime at all points of a space.
-// Its covariance is never formed: only the rows of points that were run are.
+// shape is a Gaussian over the relative log runtimes at all points of a space.
+// Its full covariance is never formed, only the rows of points with runs.
 type shape interface {
-	// mean is centred over the candidates; one entry a point. Not to be changed.
+	// mean has one entry per point and is centred over the candidates. It must
+	// not be modified.
 	mean() []float64
-	// variance is the diagonal of the covariance. Not to be changed.
+	// variance is the diagonal of the covariance. It must not be modified.
 	variance() []float64
 	// row writes the covariance of point i with all points into dst.
 	row(dst []float64, i int)
 }
 
-// kernelRows computes rows of the two parts of the prior covariance over a space
-// once, on demand.
+// kernelRows computes and caches rows of the two parts of the prior covariance
+// over a space.
 type kernelRows struct {
 	prior *shapePrior
 	s     *space
-	// mu is the prior mean and diagonal the fixed part of the variance at every point;
-	// the Matérn part is 1.
+	// mu is the prior mean at every point, and diagonal is the fixed part of the
+	// variance. The Matérn part of the variance is 1.
 	mu, diagonal []float64
 	rows         map[int]gram
 }

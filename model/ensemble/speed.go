@@ -9,8 +9,8 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// measuredFamilySD is the prior of a family's effect where it is reported: wide, so that
-// the figure is the workloads' own.
+// measuredFamilySD is the prior standard deviation of a family's effect in
+// [FamilyEffects]. It is wide, so that the measurements dominate the result.
 const measuredFamilySD = 0.3
 
 // FamilyEffect compares a machine family with the other families that the same workloads

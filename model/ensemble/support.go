@@ -11,12 +11,13 @@ import (
 	"github.com/karasu-project/karasu/model/stats"
 )
 
-// support is one workload's knowledge after its traces were tested against each
-// other.
+// support is the support model of one workload, built from its traces after
+// they were tested against each other.
 type support struct {
 	class Class
 	owner string
-	// weight, in [0, 1], is relevance to the candidates within the owner's limit.
+	// weight, in [0, 1], is the relevance to the candidates, after applying the
+	// owner's limit.
 	weight float64
 	// closeness, in [0, 1], falls with the distance of its configurations from the candidates.
 	closeness float64
@@ -45,10 +46,11 @@ func (e *evaluator) supports(traces []Trace) ([]*support, error) {
 		}
 	}
 	keys := slices.SortedFunc(maps.Keys(groups), func(a, b key) int {
-		// By appearance, since names may be keyed hashes and sums depend on the order.
+		// Order by first appearance: names may be keyed hashes, and floating-point
+		// sums depend on the order.
 		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(groups[a][0], groups[b][0]))
 	})
-	// All positions first, then what is computed of each trace alone.
+	// Add all positions to the table first, then fit each trace on its own.
 	series, plausible := make([]*series, len(traces)), make([]float64, len(traces))
 	var indices []int
 	for _, k := range keys {
@@ -124,9 +126,9 @@ func pick[T any](values []T, at []int) []T {
 	return out
 }
 
-// weighSiblings multiplies the credence of every support with the target's algorithm by
-// the weighted share of such supports that agree with it, each with its own level.
-// Workloads of other algorithms are not expected to agree.
+// weighSiblings multiplies the credence of each same-algorithm support model by
+// the weighted fraction of such models that agree with it, each with its own
+// mean log runtime. Workloads of other algorithms are not expected to agree.
 func (e *evaluator) weighSiblings(all []*support) error {
 	var of []*support
 	var pooled []*series
@@ -158,14 +160,15 @@ func (e *evaluator) weighSiblings(all []*support) error {
 	return nil
 }
 
-// shift is a displacement of the scale-out, in doublings, and its prior.
+// shift is a displacement of the scale-out, in doublings, with its prior mass.
 type shift struct{ k, mass float64 }
 
-// shifts returns where a support's shape may be displaced to: a job with twice
-// the data behaves on twice the nodes as this one does.
+// shifts returns the possible displacements of a support model. They express
+// that a job with twice the data behaves the same on twice the nodes.
 func (e *evaluator) shifts(supportBytes, targetBytes float64) []shift {
 	if supportBytes > 0 && targetBytes > 0 {
-		// Quarters of a doubling, so that displaced points meet others exactly.
+		// Round to quarters of a doubling, so that displaced points coincide
+		// exactly with others.
 		k := math.RoundToEven(4*math.Log2(targetBytes/supportBytes)) / 4
 		if math.Abs(k) <= e.p.MaxShift {
 			return []shift{{k, e.p.KnownShiftMass}, {0, 1 - e.p.KnownShiftMass}}

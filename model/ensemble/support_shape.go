@@ -6,30 +6,33 @@ import (
 	"github.com/karasu-project/karasu/model/internal/linalg"
 )
 
-// supportShape is the posterior of a support's shape, displaced by k doublings of
-// the scale-out, averaged over the shape scales by evidence and matched to a
-// Gaussian by its first two moments; then shrunk towards the prior.
+// supportShape is the posterior of a support model's relative runtimes,
+// displaced by k doublings of the scale-out. It is averaged over the shape
+// scales by evidence, approximated by a Gaussian with the same first two
+// moments, and shrunk towards the prior.
 //
-// It keeps nothing of its own that has both the runs and the points as dimensions: rows
-// of its covariance are computed from those of the table.
+// It stores no matrix of runs x points: the rows of its covariance are computed
+// from the kernel table.
 type supportShape struct {
 	kernel *kernelRows
 	runs   *series
-	// rows are of the runs, from the table of kernels.
+	// rows holds the kernel table's row for each run.
 	rows   []gram
 	params *Params
 	k      float64
-	// weights are of the shape scales.
+	// weights holds the posterior weight of each shape scale.
 	weights []float64
-	// shrink is rho^2, s2 the evidence-weighted mean of the squared scales and
-	// shrinkS2 the squared scale of the prior shrunk to.
+	// shrink is Params.Shrinkage squared, s2 is the evidence-weighted mean of the
+	// squared scales, and shrinkS2 is Params.ShrinkageShapeSD squared.
 	shrink, s2, shrinkS2 float64
 	mu, sigma            []float64
-	// between has, a scale that is not negligible, its mean - mean of all.
+	// between holds, for each non-negligible scale, its mean minus the overall
+	// mean.
 	between [][]float64
 }
 
-// negligible is a share of evidence below which a scale adds nothing to a double.
+// negligible is the share of evidence below which a scale does not affect a
+// float64.
 const negligible = 1e-16
 
 // newSupportShape conditions the shape prior on the pooled runs of a support, which
@@ -81,8 +84,9 @@ func (e *evaluator) newSupportShape(kernel *kernelRows, runs *series, k float64)
 	return q
 }
 
-// combine matches the moments of the mixture over scales, of which between has the
-// means and sigma what the runs take from the variance, and shrinks.
+// combine matches the moments of the mixture over scales and shrinks the result
+// towards the prior. On entry, between holds each scale's mean, and sigma holds
+// the change in variance due to the runs.
 func (q *supportShape) combine(mean []float64) {
 	kernel, j := q.kernel, 0
 	for _, w := range q.weights {
@@ -122,8 +126,9 @@ func (q *supportShape) row(dst []float64, i int) {
 			dst[j] += q.shrink * q.displacement(x[i][0], x[j][0])
 		}
 	}
-	// What the runs explain, sum_s w_s K_s' A_s^-1 K_s with K_s = fixed + s^2 matern and
-	// the covariance A_s of the runs, as one combination of the rows of each part.
+	// The covariance explained by the runs is sum_s w_s K_s' A_s^-1 K_s, where
+	// K_s = fixed + s^2 matern and A_s is the covariance of the runs. Compute it
+	// as one linear combination of the rows of each part.
 	n, points := len(q.runs.at), len(dst)
 	room := make([]float64, 3*n)
 	solved, fixed, matern := room[:n], room[n:2*n], room[2*n:]

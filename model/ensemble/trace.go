@@ -8,28 +8,29 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// Trace is what is known of one support workload from one source: its runs.
+// Trace holds the runs of one support workload from one source.
 type Trace struct {
 	Class Class
-	// Workload tells workloads apart; traces of one are tested against each other
-	// and pooled.
+	// Workload identifies the workload. Traces of the same workload are tested
+	// against each other and pooled.
 	Workload string
-	// Owner is who published the trace; see [Params.OwnerWorkloads]. "" has no limit.
+	// Owner is the publisher of the trace; see [Params.OwnerWorkloads]. An empty
+	// owner has no limit.
 	Owner string
-	// Points and LogRuntime (ln seconds, or centred where Shared is false) have
-	// one entry a run. A configuration may appear more than once.
+	// Points and LogRuntime have one entry per run. LogRuntime is in ln seconds
+	// unless Centred is set. A configuration may appear more than once.
 	Points     []Point
 	LogRuntime []float64
-	// NoiseVar is the variance of each log runtime as a measurement, above zero;
-	// nil takes Params.NoiseSD squared for all.
+	// NoiseVar is the positive measurement variance of each log runtime. Nil uses
+	// Params.NoiseSD squared for all.
 	NoiseVar []float64
-	// Bound marks runs that were stopped: their log runtime is at least what is given.
-	// nil is none.
+	// Bound marks the stopped runs, whose log runtime is a lower bound. It is nil
+	// if there are none.
 	Bound []bool
 	// InputBytes is the input size; 0 is unknown.
 	InputBytes float64
-	// Centred says that LogRuntime has had its level removed, so that levels of
-	// two traces cannot be compared.
+	// Centred means that the mean was subtracted from LogRuntime, so that only
+	// relative runtimes can be compared with other traces.
 	Centred bool
 }
 
@@ -65,44 +66,44 @@ func (t *Trace) Validate(extra int) error {
 
 // series is a trace in the target's coordinates.
 type series struct {
-	// at are n positions in the kernel table; y are n log runtimes.
+	// at holds n positions in the kernel table, and y the n log runtimes.
 	at []int
 	y  []float64
-	// noise are n variances.
+	// noise holds the n noise variances.
 	noise []float64
-	// noiseBefore[i] is -1/2 the sum of the logs of the first i of them: what these
-	// runs' log density is at most, without its constant.
+	// noiseBefore[i] is -1/2 times the sum of the first i log noise variances. It
+	// is an upper bound on those runs' log density, without the constant term.
 	noiseBefore []float64
 	// bound is as in [Trace], until resolveBounds.
 	bound []bool
-	// prior is the prior mean of the shape.
+	// prior is the prior mean of the relative runtimes.
 	prior []float64
-	// mean is what stands for the level; residual is y - mean - prior.
+	// mean estimates the mean log runtime, and residual is y - mean - prior.
 	mean     float64
 	residual []float64
 	centred  bool
-	// g is the covariance of the runs' shape.
+	// g is the prior covariance of the runs' relative runtimes.
 	g gram
-	// alone is the log evidence of y with a level of its own.
+	// alone is the log evidence of y with a free mean log runtime.
 	alone float64
-	// fits are of the series by itself, one a shape scale.
+	// fits holds the fit of the series alone at each shape scale.
 	fits []fit
 }
 
-// fit is a series conditioned on by itself at one shape scale.
+// fit is the result of conditioning on one series at one shape scale.
 type fit struct {
-	// factor is the Cholesky factor of the covariance, n x n; logDiag the sum of the
-	// logs of its diagonal.
+	// factor is the n x n Cholesky factor of the covariance, and logDiag is the
+	// sum of the logs of its diagonal.
 	factor  []float64
 	logDiag float64
-	// solved is L^-1 residual, ones L^-1 1.
+	// solved is L^-1 residual, and ones is L^-1 times a vector of ones.
 	solved, ones []float64
 	// log is the log evidence.
 	log float64
 }
 
-// newSeries places a trace's runs in the kernel table. [evaluator.fit] is to follow,
-// once all are placed.
+// newSeries adds a trace's runs to the kernel table. Call [evaluator.fit] after
+// all traces have been added.
 func (e *evaluator) newSeries(t *Trace) *series {
 	s := &series{y: t.LogRuntime, noise: t.NoiseVar, centred: t.Centred, mean: stat.Mean(t.LogRuntime, nil)}
 	if s.noise == nil {
@@ -121,7 +122,8 @@ func (e *evaluator) newSeries(t *Trace) *series {
 	return s
 }
 
-// early returns which runs were stopped before the time that another one took; nil is none.
+// early marks the stopped runs that are shorter than the longest completed run.
+// It returns nil if there are none.
 func (t *Trace) early() []bool {
 	longest := math.Inf(-1)
 	for i, bounded := range t.Bound {
@@ -149,8 +151,9 @@ func (s *series) residuals() []float64 {
 	return r
 }
 
-// pool joins series of one workload (or of a class), in order, and reduces them to
-// distinct configurations. Where any has no level of its own, their levels are aligned first.
+// pool concatenates the series of one workload or class and reduces them to
+// distinct configurations. If any is centred, their mean log runtimes are
+// aligned first.
 func (e *evaluator) pool(all []*series) (*series, error) {
 	if len(all) == 1 && all[0].isDistinct() {
 		return all[0], nil
@@ -180,8 +183,9 @@ func (e *evaluator) pool(all []*series) (*series, error) {
 	return out, e.fit(out)
 }
 
-// align subtracts from each part of a joined series its posterior mean level under one
-// common shape. Centring alone is biased: the parts cover different configurations.
+// align subtracts from each part of a joined series its posterior mean log
+// runtime, assuming common relative runtimes. Centring alone is biased, because
+// the parts cover different configurations.
 func (e *evaluator) align(joined *series, parts []*series) error {
 	evidence := make([]float64, len(e.p.ShapeSDs))
 	for _, s := range parts {
@@ -223,8 +227,9 @@ func (s *series) isDistinct() bool {
 	return len(seen) == len(s.at)
 }
 
-// distinct reduces a series to one run a configuration: several are exactly
-// equivalent to their precision-weighted mean. The mean stays that of all runs.
+// distinct reduces a series to one run per configuration. Repeated runs are
+// exactly equivalent to their precision-weighted mean. The series' mean remains
+// that of all runs.
 func (s *series) distinct() *series {
 	out := &series{mean: s.mean, centred: s.centred}
 	where := make(map[int]int, len(s.at))
@@ -235,7 +240,8 @@ func (s *series) distinct() *series {
 			out.at, out.y, out.noise, out.prior = append(out.at, p), append(out.y, s.y[i]), append(out.noise, s.noise[i]), append(out.prior, s.prior[i])
 			continue
 		}
-		// Noise of j falls with every run, so it is the weight so far.
+		// out.noise[j] shrinks with every merged run, so it carries the weight of
+		// the runs so far.
 		share := out.noise[j] / (out.noise[j] + s.noise[i])
 		out.y[j] += share * (s.y[i] - out.y[j])
 		out.noise[j] *= 1 - share

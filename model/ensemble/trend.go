@@ -7,10 +7,11 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// curveOdds is the mass of the target's own curve over that of all other hypotheses.
+// curveOdds is the prior mass of the target's own curve relative to all other
+// hypotheses.
 const curveOdds = 4
 
-// Constants of the hypotheses that a job is bound by overhead.
+// Hyperparameters of the hypotheses that a job is bound by overhead.
 const (
 	overheadCoreSlope, overheadNodeSizeSlope = -0.05, -0.1
 	overheadSlopeSD                          = 0.12
@@ -38,8 +39,8 @@ func (c *Curve) validate(points int) error {
 	return nil
 }
 
-// trendShape is the shape prior with other variances of the slope in cores and of single
-// configurations.
+// trendShape is the shape prior with different variances for the slope in cores
+// and for single configurations.
 type trendShape struct {
 	*priorShape
 	addedSlopeVar, addedNuggetVar float64
@@ -69,8 +70,8 @@ func (e *Ensemble) newTrendShape(ev *evaluator, trend []float64, scale, slopeSD,
 	return q
 }
 
-// addCurve adds the target's own curve. It explains most of a shape, so each scale has a
-// quarter of the mass of the one before.
+// addCurve adds the target's own curve. The curve explains most of the relative
+// runtimes, so each shape scale gets a quarter of the previous one's mass.
 func (e *Ensemble) addCurve(ev *evaluator, c *Curve) {
 	mass := .75 * curveOdds * floats.Sum(e.prior)
 	for _, scale := range e.params.ShapeSDs {
@@ -79,9 +80,10 @@ func (e *Ensemble) addCurve(ev *evaluator, c *Curve) {
 	}
 }
 
-// addOverhead adds the hypotheses that overhead dominates the runtime, so that more nodes
-// do not help. Any job may be bound by coordination. A short job is probably bound by
-// start-up, whatever its supports say, and its runtimes are erratic.
+// addOverhead adds the hypotheses that overhead dominates the runtime, so that
+// more nodes do not help. Any job may be bound by coordination. A short job is
+// probably bound by start-up, regardless of its support models, and its
+// runtimes are erratic.
 func (e *Ensemble) addOverhead(ev *evaluator, level float64) {
 	p, trend := &e.params, make([]float64, len(e.s.x))
 	for i, x := range e.s.x {
