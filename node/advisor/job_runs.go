@@ -65,7 +65,7 @@ func (a *Advisor) unknownJob(ctx context.Context, name string, runs []model.Run)
 		return err
 	}
 	return badInput("job", fmt.Sprintf("%q has no stored runs%s", name, cmp.Or(didYouMean(similar),
-		"; see `karasu workloads list`, or give the infrastructure, framework and algorithm of a new job (for a prediction, instead of its name)")))
+		"; see `karasu jobs list`, or give the infrastructure, framework and algorithm of a new job (for a prediction, instead of its name)")))
 }
 
 func (a *Advisor) similarJobs(ctx context.Context, name string) ([]string, error) {

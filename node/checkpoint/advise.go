@@ -136,7 +136,7 @@ func (a *Advisor) next(ctx context.Context, ix *index, g *goal, t *karasuv1.Chec
 	}
 	_, job, basis, err := g.past(like, shape)
 	if err == nil && t.GetDataSize() > 0 {
-		basis.Summary += "; --data-size is ignored because no run completed"
+		basis.Summary += "; --input is ignored because no run completed"
 	}
 	return like, job, basis, err
 }
@@ -150,7 +150,7 @@ func (a *Advisor) predict(ctx context.Context, ix *index, g *goal, e *entry, x *
 	var note string
 	switch {
 	case dataSize > 0 && job.DataSize == 0:
-		note = "--data-size is ignored because the job's logs have no input size"
+		note = "--input is ignored because the job's logs have no input size"
 	case dataSize > 0:
 		job.DataSize = dataSize
 	}

@@ -112,7 +112,7 @@ func (ix *index) application(app string) (*entry, error) {
 		}
 	}
 	if found == nil {
-		return nil, fmt.Errorf("%w: %q is neither an application's ID nor a run's; see `karasu runs list` and `karasu workloads --unmatched`", private.ErrNoExecution, model.Clip(app))
+		return nil, fmt.Errorf("%w: %q is neither an application's ID nor a run's; see `karasu runs list` and `karasu jobs --unmatched`", private.ErrNoExecution, model.Clip(app))
 	}
 	return found, nil
 }
@@ -133,7 +133,7 @@ func (ix *index) runs(job string) ([]*entry, error) {
 		return named, nil
 	}
 	if len(unnamed) == 0 {
-		return nil, fmt.Errorf("%w: no application of job %q is stored; see `karasu workloads`", private.ErrNoExecution, model.Clip(job))
+		return nil, fmt.Errorf("%w: no application of job %q is stored; see `karasu jobs`", private.ErrNoExecution, model.Clip(job))
 	}
 	return unnamed, nil
 }

@@ -98,7 +98,7 @@ func (p *Plan) dataproc() (object, error) {
 	config, prefixed := object{}, object{}
 	if c := p.configuration; p.onNodes && !p.keepsLimits {
 		if int(c.GetScaleOut()) < sizing.MinWorkers("gcp-dataproc", model.Configuration{}) {
-			return nil, errors.New("one worker is recommended, but Dataproc needs at least two; list the allowed sizes with --scale-outs")
+			return nil, errors.New("one worker is recommended, but Dataproc needs at least two; list the allowed sizes with --nodes")
 		}
 		config["workerConfig"] = object{"numInstances": c.GetScaleOut(), "machineTypeUri": c.GetMachineType()}
 	}

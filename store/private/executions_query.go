@@ -147,7 +147,7 @@ func (d *DB) GetRun(ctx context.Context, id string) (model.Run, error) {
 			return err
 		}
 		if r == nil {
-			return fmt.Errorf("%w: %s is an application that was not converted to a run; see `karasu workloads --unmatched`", ErrNoRun, id)
+			return fmt.Errorf("%w: %s is an application that was not converted to a run; see `karasu jobs --unmatched`", ErrNoRun, id)
 		}
 		out = *r
 		return nil

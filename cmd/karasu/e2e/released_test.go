@@ -66,23 +66,49 @@ func testCommandsAndFlags(t *testing.T, r release, old *organisation) {
 	if len(commands) != r.commands {
 		t.Fatalf("found %d released commands, want %d", len(commands), r.commands)
 	}
-	flag := regexp.MustCompile(`(?m)^  (?:-\w, |    )--[\w\[\]-]+=?`)
-	flags := func(help string) []string {
-		_, list, _ := strings.Cut(help, "\nFlags:")
-		return strings.Fields(strings.Join(flag.FindAllString(list, -1), " "))
+	global := []string{"-h", "--help", "--home=", "--api=", "--token-file=", "--ca-file="}
+	for _, f := range global {
+		if !current.accepts("status", f) {
+			t.Errorf("global flag %s is gone", f)
+		}
 	}
+	renamed := strings.NewReplacer("workloads", "jobs")
 	for _, c := range commands {
 		args := append(strings.Fields(c), "--help")
 		help := current.must(args...)
-		if !strings.HasPrefix(help, "Usage: karasu "+c) {
+		if !strings.HasPrefix(help, "Usage: karasu "+renamed.Replace(c)) {
 			t.Errorf("command %q is gone", c)
 		}
-		for _, f := range flags(old.must(args...)) {
-			if !slices.Contains(flags(help), f) {
+		known := slices.Concat(global, listedFlags(help))
+		for _, f := range listedFlags(old.must(args...)) {
+			if !slices.Contains(known, f) && !current.accepts(c, f) {
 				t.Errorf("%s: flag %s is gone", c, f)
 			}
 		}
 	}
+}
+
+// listedFlags returns the flags that a help page lists. Those with a value end in "=".
+func listedFlags(help string) (flags []string) {
+	section := regexp.MustCompile(`(?m)^(?:Flags|Common flags|Other flags):\n(?:(?: .*)?\n)*`)
+	flag := regexp.MustCompile(`(?m)^  (?:(-\w), |    )?(--[\w\[\]-]+=?)`)
+	lists := strings.Join(section.FindAllString(help, -1), "")
+	for _, m := range flag.FindAllStringSubmatch(lists, -1) {
+		flags = append(flags, strings.Fields(m[1]+" "+m[2])...)
+	}
+	return flags
+}
+
+// accepts reports whether a command parses a flag of listedFlags, even as a
+// hidden alias. With --help, the command does not run.
+func (o *organisation) accepts(command, flag string) bool {
+	name, takesValue := strings.CutSuffix(flag, "=")
+	_, errs, code := o.run(append(strings.Fields(command), "--help", name)...)
+	if takesValue {
+		// The only error must be the missing value.
+		return code == 2 && !strings.Contains(errs, "unknown flag")
+	}
+	return code == 0
 }
 
 // importSweep imports runs of a job on five sizes of a machine type.

@@ -230,7 +230,7 @@ func (im *Importer) Split(ctx context.Context, job string) (*karasuv1.ApplyRules
 		return nil
 	})
 	if err == nil && (job == "" || len(origins) == 0) {
-		err = &model.FieldError{Field: "job", Problem: fmt.Sprintf("%q has no logs; karasu workloads lists the jobs", model.Clip(job))}
+		err = &model.FieldError{Field: "job", Problem: fmt.Sprintf("%q has no logs; karasu jobs lists the jobs", model.Clip(job))}
 	}
 	if err != nil {
 		return nil, err

@@ -217,7 +217,7 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 func (im *Importer) reason(e model.Execution, h private.Hints) (naming.Reason, string) {
 	_, err := im.rules.Load().Run(e, naming.Hints(h), im.checkMachine)
 	if err == nil {
-		return naming.NoRule, "its run was imported from a table, or the rules or catalog changed; run karasu workloads apply"
+		return naming.NoRule, "its run was imported from a table, or the rules or catalog changed; run karasu jobs apply"
 	}
 	return naming.ReasonOf(err)
 }

@@ -152,7 +152,7 @@ func (s *Service) approvableJobs(ctx context.Context, names []string) (map[strin
 		name = model.NormalizeName(name)
 		job, ok := all[name]
 		if !ok {
-			return nil, api.Invalid("job %q is unknown or needs no approval; karasu workloads lists the jobs", model.Clip(name))
+			return nil, api.Invalid("job %q is unknown or needs no approval; karasu jobs lists the jobs", model.Clip(name))
 		}
 		selected[name] = job
 	}

@@ -32,7 +32,7 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 	}
 	selected := jobs[name]
 	if name != "" && selected == nil {
-		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown job %q; karasu workloads lists the jobs", model.Clip(name)))
+		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown job %q; karasu jobs lists the jobs", model.Clip(name)))
 	}
 	source, err := s.source(ctx, name)
 	if err != nil {

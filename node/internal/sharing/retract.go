@@ -122,7 +122,7 @@ func (s *Service) checkRetraction(ctx context.Context, job, topic string, undo b
 		return err
 	}
 	if !slices.ContainsFunc(workloads, func(w private.WorkloadCount) bool { return w.Workload.Job == job }) && !s.trained(job) {
-		return api.Invalid("no runs of job %q; see karasu workloads list, or karasu elastic status --finished for training jobs", model.Clip(job))
+		return api.Invalid("no runs of job %q; see karasu jobs list, or karasu elastic status --finished for training jobs", model.Clip(job))
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 		if n := s.GetExecutions(); n > 0 {
 			fmt.Fprintf(w, "applications  %s", report.Number(n))
 			if u := s.GetUnmatchedExecutions(); u > 0 {
-				fmt.Fprintf(w, ", %s not assigned to a job; see karasu workloads --unmatched", report.Number(u))
+				fmt.Fprintf(w, ", %s not assigned to a job; see karasu jobs --unmatched", report.Number(u))
 			}
 			fmt.Fprintln(w)
 		}

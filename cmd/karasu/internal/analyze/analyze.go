@@ -26,7 +26,7 @@ const (
 type Cmd struct {
 	Paths   []string          `arg:"" optional:"" name:"path" help:"Spark event logs, folders, or bucket URLs (s3://, gs://, abfss://). Default: the daemon's stored runs."`
 	Job     string            `help:"Show one job in detail." placeholder:"NAME"`
-	Target  *cmdutil.Duration `help:"Maximum runtime of --job, such as 30m. Default: its tuning target, or 1.5 times its fastest size so far." placeholder:"TIME" aliases:"deadline"`
+	Target  *cmdutil.Duration `help:"Maximum runtime of --job, such as 30m. Default: its tuning target, or 1.5 times its fastest size so far." placeholder:"TIME"`
 	Input   cmdutil.ByteSize  `help:"Input size to plan --job for, such as 200GB. Default: that of recent runs." placeholder:"SIZE"`
 	Explain bool              `help:"Also show why cheaper sizes of --job were ruled out."`
 	Filter  string            `help:"List only jobs whose name contains this text." placeholder:"TEXT"`

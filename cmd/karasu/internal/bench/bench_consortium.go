@@ -17,7 +17,7 @@ type benchConsortiumCmd struct {
 	Scenarios []string `help:"Scenarios to run." enum:"default,target,varied,labelled" default:"default,target,varied,labelled" placeholder:"NAMES"`
 	Jobs      int      `help:"Jobs per scenario, rounded up to a multiple of the table's workloads." default:"54"`
 	Seed      uint64   `help:"Seed of the starting configurations and the noise." default:"1"`
-	Alone     bool     `help:"Run only without peers."`
+	Solo      bool     `help:"Run only without peers."`
 	Traces    bool     `help:"Include every run of every job; implies --json."`
 	cmdutil.JSONFlag
 }
@@ -32,7 +32,7 @@ varied (the machine type may change), labelled (the true framework and algorithm
 Examples:
 
   karasu bench consortium --runs scout.csv
-  karasu bench consortium --runs runs.csv --catalog catalog.csv --scenarios default --alone --json`
+  karasu bench consortium --runs runs.csv --catalog catalog.csv --scenarios default --solo --json`
 }
 
 const consortiumLegend = `
@@ -61,7 +61,7 @@ func (c benchConsortiumCmd) Run(a *cmdutil.App) error {
 		return fmt.Errorf("%s: %w", c.Runs, err)
 	}
 	results, err := consortium.Benchmark{
-		Table: table, Scenarios: scenarios, Jobs: c.Jobs, Seed: c.Seed, AloneOnly: c.Alone, Progress: cmdutil.Progress(a, "runs"),
+		Table: table, Scenarios: scenarios, Jobs: c.Jobs, Seed: c.Seed, AloneOnly: c.Solo, Progress: cmdutil.Progress(a, "runs"),
 	}.Run(a.Ctx)
 	if err != nil {
 		return err

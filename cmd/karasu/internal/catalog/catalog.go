@@ -30,7 +30,7 @@ type Cmd struct {
 // catalogFlags say which catalog is shown.
 type catalogFlags struct {
 	Infrastructure string `help:"Filter by infrastructure or cloud, such as aws-emr or gcp." placeholder:"NAME"`
-	File           string `help:"Catalog file to use instead of the one in config.toml." placeholder:"FILE" type:"path"`
+	Catalog        string `help:"Catalog file to use instead of the one in config.toml." placeholder:"FILE" type:"path"`
 	JSON           bool   `name:"json" help:"Print JSON instead of a table."`
 }
 
@@ -56,7 +56,7 @@ func (catalogListCmd) Help() string {
 
 // Run lists the machine types that pass the filters.
 func (c catalogListCmd) Run(a *cmdutil.App) error {
-	all, err := a.Catalog(c.File)
+	all, err := a.Catalog(c.Catalog)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ type catalogShowCmd struct {
 
 // Run shows one machine type of every cloud that has it.
 func (c catalogShowCmd) Run(a *cmdutil.App) error {
-	all, err := a.Catalog(c.File)
+	all, err := a.Catalog(c.Catalog)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ type catalogCostCmd struct {
 	Configuration  cmdutil.ConfigFlag `arg:"" help:"Workers, such as 8xm5.xlarge or 20xexec-4c-16g."`
 	Infrastructure string             `help:"Platform, such as aws-emr, azure-databricks or kubernetes." placeholder:"NAME" required:""`
 	Runtime        *cmdutil.Duration  `help:"Length of the run. Default: 1h." placeholder:"TIME"`
-	File           string             `help:"Catalog file to use instead of the one in config.toml." placeholder:"FILE" type:"path"`
+	Catalog        string             `help:"Catalog file to use instead of the one in config.toml." placeholder:"FILE" type:"path"`
 	cmdutil.JSONFlag
 }
 
@@ -28,7 +28,7 @@ Example:
 
 // Run prints the cost of one run.
 func (c catalogCostCmd) Run(a *cmdutil.App) error {
-	all, err := a.Catalog(c.File)
+	all, err := a.Catalog(c.Catalog)
 	if err != nil {
 		return err
 	}

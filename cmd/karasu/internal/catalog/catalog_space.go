@@ -13,13 +13,13 @@ type catalogSpaceCmd struct {
 	Infrastructure string `arg:"" help:"Infrastructure, such as aws-emr, gcp or one from your catalog file."`
 	Energy         bool   `help:"List the candidates for the energy objective."`
 	GPUs           bool   `name:"gpus" help:"List the candidates for GPU jobs."`
-	File           string `help:"Catalog file to use instead of the one in config.toml." placeholder:"FILE" type:"path"`
+	Catalog        string `help:"Catalog file to use instead of the one in config.toml." placeholder:"FILE" type:"path"`
 	JSON           bool   `name:"json" help:"Print JSON instead of a table."`
 }
 
 // Run lists the default candidates of an infrastructure.
 func (c catalogSpaceCmd) Run(a *cmdutil.App) error {
-	all, err := a.Catalog(c.File)
+	all, err := a.Catalog(c.Catalog)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 type checkpointAdviseCmd struct {
 	Logs []string `arg:"" optional:"" name:"log" help:"Spark event logs, folders or bucket URLs. Default: the daemon's stored runs."`
 	targetFlags
-	DataSize  cmdutil.ByteSize `help:"Input size of the next run, such as 20GB. Default: that of the last run." placeholder:"SIZE"`
+	Input     cmdutil.ByteSize `help:"Input size of the next run, such as 20GB. Default: that of the last run." placeholder:"SIZE"`
 	Predicted bool             `help:"With --app, use predictions from earlier runs instead of measurements."`
 	goalFlags
 	rateFlag
@@ -37,7 +37,7 @@ Examples:
 
   karasu checkpoint advise /var/log/spark-events/app-20260302030000-0001
   karasu checkpoint advise /var/log/spark-events --job nightly-orders
-  karasu checkpoint advise --job nightly-orders --data-size 200GB
+  karasu checkpoint advise --job nightly-orders --input 200GB
   karasu checkpoint advise --job nightly-orders --objective restart --cuts 3 --failure-rate 0.05
   karasu checkpoint advise --app 3f9a1c20 --durable-bytes 20GB --hotspots node-7,node-9
   karasu checkpoint advise --app 3f9a1c20 --svg cut.svg --dot cut.dot --json`
@@ -78,7 +78,7 @@ func (c checkpointAdviseCmd) Run(a *cmdutil.App) error {
 
 func (c checkpointAdviseCmd) advise(a *cmdutil.App) (*karasuv1.AdviseCheckpointResponse, error) {
 	req := &karasuv1.AdviseCheckpointRequest{
-		Target: &karasuv1.CheckpointTarget{App: c.App, Job: c.Job, DataSize: float64(c.DataSize), Predicted: c.Predicted},
+		Target: &karasuv1.CheckpointTarget{App: c.App, Job: c.Job, DataSize: float64(c.Input), Predicted: c.Predicted},
 		Goal:   c.withCode(c.message("storage", c.FailureRate)),
 	}
 	if len(c.Logs) == 0 {

@@ -80,10 +80,10 @@ func addCompared(t *report.Table, run []string, p *karasuv1.ComparedCheckpoint, 
 
 type checkpointSimulateCmd struct {
 	targetFlags
-	Failures failureRate `help:"Failures per hour while the job runs, such as 0.5." placeholder:"PER_HOUR" required:""`
-	Seed     uint64      `help:"Random seed for failures." placeholder:"N"`
-	Times    uint32      `help:"Simulations per run. Default: 1000." placeholder:"N"`
-	Last     uint32      `help:"Use the latest N runs. Default: 20." placeholder:"N"`
+	FailureRate failureRate `help:"Failures per hour while the job runs, such as 0.5." placeholder:"PER_HOUR" required:""`
+	Seed        uint64      `help:"Random seed for failures." placeholder:"N"`
+	Times       uint32      `help:"Simulations per run. Default: 1000." placeholder:"N"`
+	Last        uint32      `help:"Use the latest N runs. Default: 20." placeholder:"N"`
 	goalFlags
 	cmdutil.JSONFlag
 }
@@ -95,14 +95,14 @@ objective is restart.
 
 Examples:
 
-  karasu checkpoint simulate --failures 0.5
-  karasu checkpoint simulate --job nightly-orders --failures 2 --cuts 3 --seed 7 --json`
+  karasu checkpoint simulate --failure-rate 0.5
+  karasu checkpoint simulate --job nightly-orders --failure-rate 2 --cuts 3 --seed 7 --json`
 }
 
 // Run asks for the simulation.
 func (c checkpointSimulateCmd) Run(a *cmdutil.App) error {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.SimulateCheckpoints, &karasuv1.SimulateCheckpointsRequest{
-		Target: &karasuv1.CheckpointTarget{App: c.App, Job: c.Job}, Goal: c.message("restart", &c.Failures), Last: c.Last, Times: c.Times, Seed: c.Seed,
+		Target: &karasuv1.CheckpointTarget{App: c.App, Job: c.Job}, Goal: c.message("restart", &c.FailureRate), Last: c.Last, Times: c.Times, Seed: c.Seed,
 	})
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ import (
 
 type checkpointFollowCmd struct {
 	Log      string           `arg:"" help:"Event log of a Spark application, a file or a rolling folder. A finished log is replayed." placeholder:"LOG"`
-	DataSize cmdutil.ByteSize `help:"Input size. Default: estimated from the first stages and earlier runs." placeholder:"SIZE"`
+	Input    cmdutil.ByteSize `help:"Input size. Default: estimated from the first stages and earlier runs." placeholder:"SIZE"`
 	Expect   time.Duration    `help:"Expected runtime of a job without history, such as 2h. Default: estimated from other applications." placeholder:"TIME"`
 	Interval time.Duration    `help:"Polling interval." default:"2s" placeholder:"TIME"`
 	goalFlags
@@ -63,7 +63,7 @@ func (c checkpointFollowCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	f := &follower{app: a, client: client, json: c.JSON, dataSize: float64(c.DataSize), expect: c.Expect.Seconds(), goal: c.withCode(c.message("storage", c.FailureRate))}
+	f := &follower{app: a, client: client, json: c.JSON, dataSize: float64(c.Input), expect: c.Expect.Seconds(), goal: c.withCode(c.message("storage", c.FailureRate))}
 	first := true
 	for {
 		begin := time.Now()

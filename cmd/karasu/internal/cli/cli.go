@@ -56,26 +56,26 @@ func Main() {
 }
 
 // cli is the command line. Each command is a struct with a Run method in a file of
-// its own. The tag "heading" starts a section of the top-level help.
+// its own. The tag "heading" starts a section of karasu help --all.
 type cli struct {
 	cmdutil.Globals
 
-	Analyze    analyze.Cmd         `cmd:"" help:"Rank Spark jobs by possible saving and propose sizes." heading:"Size and tune jobs"`
-	Recommend  search.RecommendCmd `cmd:"" help:"Recommend a configuration for a job."`
-	Run        tune.RunCmd         `cmd:"" help:"Run a job and tune its size from run to run."`
-	Tune       tune.Cmd            `cmd:"" help:"Show savings; pause, pin or bound tuned jobs."`
+	Analyze    analyze.Cmd         `cmd:"" help:"Find wasteful Spark jobs in event logs. Needs no setup." heading:"Size and tune jobs"`
+	Recommend  search.RecommendCmd `cmd:"" help:"Choose a size now from your runs and peers'. Starts nothing."`
+	Run        tune.RunCmd         `cmd:"" help:"Start a production job, and tune its size from run to run."`
+	Tune       tune.Cmd            `cmd:"" help:"Show what karasu run has saved; pause, pin or bound its tuning."`
 	Predict    predict.Cmd         `cmd:"" help:"Predict the runtime and cost of a job on any cluster."`
-	Search     search.Cmd          `cmd:"" help:"Find the best configuration in a few trial runs."`
+	Search     search.Cmd          `cmd:"" help:"Find the best size in a few trial runs, which you start."`
 	Checkpoint checkpoint.Cmd      `cmd:"" help:"Choose which stage outputs to persist."`
 	Elastic    elastic.Cmd         `cmd:"" help:"Size and scale distributed training jobs."`
 	UI         ui.Cmd              `cmd:"" name:"ui" help:"Show jobs, training, network and sharing in a browser."`
 	Catalog    catalog.Cmd         `cmd:"" help:"List machine types and prices."`
 
-	Import    ingest.ImportCmd    `cmd:"" help:"Import event logs or run tables." heading:"Manage run history"`
-	Watch     ingest.WatchCmd     `cmd:"" help:"Import new logs as they arrive."`
-	Runs      runs.Cmd            `cmd:"" help:"List, show or delete stored runs."`
-	Workloads ingest.WorkloadsCmd `cmd:"" help:"List jobs and apply naming rules."`
-	Export    runs.ExportCmd      `cmd:"" help:"Export stored runs as a table."`
+	Import ingest.ImportCmd    `cmd:"" help:"Import event logs or run tables." heading:"Manage run history"`
+	Watch  ingest.WatchCmd     `cmd:"" help:"Import new logs as they arrive."`
+	Runs   runs.Cmd            `cmd:"" help:"List, show or delete stored runs."`
+	Jobs   ingest.WorkloadsCmd `cmd:"" aliases:"workloads" help:"List jobs and apply naming rules."`
+	Export runs.ExportCmd      `cmd:"" help:"Export stored runs as a table."`
 
 	Share   share.Cmd         `cmd:"" help:"Preview, approve or retract published data." heading:"Share with other organisations"`
 	Audit   share.AuditCmd    `cmd:"" help:"List sent records and their first recipients."`
@@ -99,6 +99,7 @@ type cli struct {
 	Bench      bench.Cmd        `cmd:"" help:"Measure accuracy and performance."`
 	Completion completionCmd    `cmd:"" help:"Print a shell completion script."`
 	Version    admin.VersionCmd `cmd:"" help:"Print the version."`
+	Help       helpCmd          `cmd:"" help:"Describe a command, or list all commands."`
 }
 
 // exited carries the exit code that kong asks for, after --help for example.
@@ -194,7 +195,7 @@ func isGroup(err error, args []string) bool {
 		return false
 	}
 	node := parse.Context.Selected()
-	return node != nil && len(node.Children) > 0 && node.FullPath() == "karasu "+strings.Join(args, " ")
+	return node != nil && len(node.Children) > 0 && commandName(node) == strings.Join(args, " ")
 }
 
 // otherCommands returns a pattern for the fields of the commands that args do not select, or
@@ -203,7 +204,7 @@ func otherCommands(args []string) []string {
 	for len(args) > 2 && slices.Contains([]string{"--home", "--api", "--token-file", "--ca-file"}, args[0]) {
 		args = args[2:]
 	}
-	if len(args) == 0 {
+	if len(args) == 0 || args[0] == "help" {
 		return nil
 	}
 	var others []string
@@ -227,6 +228,7 @@ func newParser(c *cli, stdout, stderr io.Writer, ignored ...string) (*kong.Kong,
 		kong.Name("karasu"),
 		kong.Description("Size Spark and training jobs from your own runs and peers' published summaries."),
 		kong.Help(printHelp),
+		kong.PostBuild(applySpellings),
 		cmdutil.DurationMapper(),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { panic(exited(code)) }),
@@ -241,7 +243,7 @@ func helpHint(err error) string {
 		return "see: karasu --help"
 	}
 	node := parse.Context.Selected()
-	see := "see: " + node.FullPath() + " --help"
+	see := "see: karasu " + commandName(node) + " --help"
 	switch {
 	case !strings.HasPrefix(err.Error(), "unexpected argument"):
 	case len(node.Children) > 0:

@@ -76,10 +76,7 @@ var isPath = regexp.MustCompile(`FILE|DIR|PATH|LOG|DELEGATION|\b(path|existingdi
 func complete(ctx context.Context, node *kong.Node, args []string, getenv func(string) string) string {
 	current, previous := args[len(args)-1], ""
 	for _, word := range args[:len(args)-1] {
-		i := slices.IndexFunc(node.Children, func(n *kong.Node) bool { return n.Name == word })
-		if i >= 0 {
-			node = node.Children[i]
-		}
+		node = cmp.Or(subcommand(node, word), node)
 		if word != "=" { // bash splits --flag=value into three words
 			previous = word
 		}
@@ -126,7 +123,7 @@ func candidates(ctx context.Context, v *kong.Value, getenv func(string) string) 
 	}
 	if command := v.Tag.Get("names"); command != "" || v.Name == "job" {
 		var names strings.Builder
-		run(ctx, strings.Fields(cmp.Or(command, "workloads names")), nil, &names, io.Discard, getenv)
+		run(ctx, strings.Fields(cmp.Or(command, "jobs names")), nil, &names, io.Discard, getenv)
 		return strings.Fields(names.String())
 	}
 	return strings.Fields(strings.ReplaceAll(cmp.Or(v.Enum, v.Tag.Get("words")), ",", " "))

@@ -9,7 +9,7 @@ import (
 func TestParserBuildsOnlyTheSelectedCommand(t *testing.T) {
 	for line, only := range map[string]string{
 		"run x": "run", "ui": "ui", "--home status runs list": "runs",
-		"": "", "--home status": "", "--help status": "", "statsu": "", "globals": "", "__complete runs": "",
+		"": "", "--home status": "", "--help status": "", "statsu": "", "help runs": "", "globals": "", "__complete runs": "",
 	} {
 		parser, err := newParser(&cli{}, io.Discard, io.Discard, otherCommands(strings.Fields(line))...)
 		if err != nil {

@@ -91,7 +91,7 @@ type SettingsFlags struct {
 	Solo         bool      `help:"Ignore data from peers."`
 	Seed         uint64    `help:"Random seed." placeholder:"N"`
 	MachineTypes []string  `help:"Candidate machine types, such as m4.large,m4.xlarge. Default: the job's and common ones." placeholder:"NAMES"`
-	ScaleOuts    []uint32  `help:"Numbers of nodes, such as 4,8,16. Default: 2 to 32, and sizes around the job's." placeholder:"NODES"`
+	Nodes        []uint32  `help:"Numbers of nodes, such as 4,8,16. Default: 2 to 32, and sizes around the job's." placeholder:"NODES"`
 	Configs      string    `help:"Exactly these candidates: a list such as 4xm4.large,8xm4.large, or a file with one per line (- is standard input)." placeholder:"LIST|FILE"`
 }
 
@@ -100,18 +100,18 @@ func (f SettingsFlags) Message(a *App, w *karasuv1.Workload) (*karasuv1.SearchSe
 	s := &karasuv1.SearchSettings{
 		Workload: w, TargetSeconds: f.Target.Seconds(), Objective: string(f.Objective), Method: f.Method,
 		BudgetUsd: float64(f.Budget), Confidence: float64(f.Confidence), Region: f.Region,
-		Solo: f.Solo, Seed: f.Seed, MachineTypes: f.MachineTypes, ScaleOuts: f.ScaleOuts,
+		Solo: f.Solo, Seed: f.Seed, MachineTypes: f.MachineTypes, ScaleOuts: f.Nodes,
 	}
-	for _, n := range f.ScaleOuts {
+	for _, n := range f.Nodes {
 		if n < 1 || n > model.MaxScaleOut {
-			return nil, Usagef("--scale-outs: must be between 1 and %d nodes: %d", model.MaxScaleOut, n)
+			return nil, Usagef("--nodes: must be between 1 and %d nodes: %d", model.MaxScaleOut, n)
 		}
 	}
 	if f.Configs == "" {
 		return s, nil
 	}
-	if len(f.MachineTypes)+len(f.ScaleOuts) > 0 {
-		return nil, Usagef("--configs cannot be combined with --machine-types or --scale-outs")
+	if len(f.MachineTypes)+len(f.Nodes) > 0 {
+		return nil, Usagef("--configs cannot be combined with --machine-types or --nodes")
 	}
 	configurations, err := readConfigurations(a, f.Configs)
 	s.Configurations = configurations

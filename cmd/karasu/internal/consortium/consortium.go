@@ -49,7 +49,7 @@ func (b Benchmark) Run(ctx context.Context) ([]Result, error) {
 	if b.AloneOnly {
 		arms = 1
 	} else if workloads < 2 {
-		return nil, errors.New("the table has one workload, so peers would have none; add another or use --alone")
+		return nil, errors.New("the table has one workload, so peers would have none; add another or use --solo")
 	}
 	rounds, done := (b.Jobs-1)/workloads+1, 0
 	firstDay := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -pastRuns-tunedRuns)

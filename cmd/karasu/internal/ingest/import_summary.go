@@ -204,7 +204,7 @@ func (im *executionImport) printReasons(w *bytes.Buffer, r executionsResult) {
 		fmt.Fprintf(w, "%s not assigned to a job:\n", report.Plural(r.Unmatched, "application is", "applications are"))
 		printCounted(w, count)
 		if !r.DryRun {
-			fmt.Fprintln(w, "List them with karasu workloads --unmatched.")
+			fmt.Fprintln(w, "List them with karasu jobs --unmatched.")
 		}
 	}
 	count = map[string]int{}

@@ -11,7 +11,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// WorkloadsCmd is the command karasu workloads.
+// WorkloadsCmd is the command karasu jobs.
 type WorkloadsCmd struct {
 	List  workloadsListCmd  `cmd:"" default:"withargs" help:"List jobs and their run counts (default)."`
 	Apply workloadsApplyCmd `cmd:"" help:"Apply the naming settings in config.toml to all stored applications."`
@@ -49,12 +49,12 @@ grouped into jobs automatically. Rules in config.toml override that:
   job = "nightly-${1}"              # private
   machine_type = "m5.xlarge"        # if the log has none
 
-The first matching rule wins. After editing config.toml, run karasu workloads apply.
+The first matching rule wins. After editing config.toml, run karasu jobs apply.
 
 Examples:
 
-  karasu workloads
-  karasu workloads --unmatched`
+  karasu jobs
+  karasu jobs --unmatched`
 }
 
 // Run lists workloads.
@@ -111,7 +111,7 @@ func printUnmatched(w *bytes.Buffer, m *karasuv1.ListWorkloadsResponse) {
 	if suggested == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\nSuggested rules. Edit them, add them to config.toml and run karasu workloads apply:\n")
+	fmt.Fprintf(w, "\nSuggested rules. Edit them, add them to config.toml and run karasu jobs apply:\n")
 	for _, g := range m.GetUnmatched() {
 		if s := g.GetSuggestion(); s != "" {
 			fmt.Fprintln(w)
@@ -131,7 +131,7 @@ keep their IDs, and no log is read again. The daemon does the same when it start
 
 Example:
 
-  karasu workloads apply`
+  karasu jobs apply`
 }
 
 // Run applies the rules.
@@ -154,12 +154,12 @@ type workloadsSplitCmd struct {
 // Help implements kong's interface for examples.
 func (workloadsSplitCmd) Help() string {
 	return `Imports separate different programs and environments, but never move runs that an earlier
-release stored. This command does, and then runs workloads apply. The part with the most task
+release stored. This command does, and then runs jobs apply. The part with the most task
 time keeps the job's name, approval and tuning state; the others get names such as stock@dev.
 
 Example:
 
-  karasu workloads split --job stock`
+  karasu jobs split --job stock`
 }
 
 // Run splits the job.

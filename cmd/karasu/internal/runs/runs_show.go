@@ -103,7 +103,7 @@ func (c runsShowCmd) human(w *bytes.Buffer, run *karasuv1.Run, e *karasuv1.Execu
 	if run != nil {
 		fmt.Fprintln(w)
 	} else {
-		line("run", "none; see karasu workloads --unmatched")
+		line("run", "none; see karasu jobs --unmatched")
 	}
 	line("origin", e.GetOrigin())
 	line("application", e.GetName())

@@ -18,8 +18,8 @@ import (
 
 // RecommendCmd is the command karasu recommend.
 type RecommendCmd struct {
-	Job     string              `help:"Name of the job. A stored job needs no other flag." placeholder:"NAME"`
-	Current *cmdutil.ConfigFlag `help:"Configuration to compare with. Default: that of the latest completed run." placeholder:"CONFIG"`
+	Job      string              `help:"Name of the job. A stored job needs no other flag." placeholder:"NAME"`
+	Baseline *cmdutil.ConfigFlag `help:"Configuration to compare with. Default: that of the latest completed run." placeholder:"CONFIG"`
 	cmdutil.WorkloadFlags
 	cmdutil.SettingsFlags
 	Explain    bool   `help:"Also show why cheaper candidates were ruled out, the value of another trial and the model weights."`
@@ -101,10 +101,10 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 }
 
 func (c RecommendCmd) current() *karasuv1.Configuration {
-	if c.Current == nil {
+	if c.Baseline == nil {
 		return nil
 	}
-	return c.Current.Message()
+	return c.Baseline.Message()
 }
 
 // inferInfrastructure returns "" for a stored job, whose infrastructure the daemon fills in.

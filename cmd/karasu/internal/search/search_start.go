@@ -30,7 +30,7 @@ Examples:
   karasu search start --job nightly-pagerank --infrastructure aws-ec2 \
       --framework spark --algorithm pagerank --input 20GB --target 15m
   karasu search start --job etl --infrastructure aws-emr --framework spark \
-      --algorithm join --machine-types m5.xlarge,r5.xlarge --scale-outs 4,8,16
+      --algorithm join --machine-types m5.xlarge,r5.xlarge --nodes 4,8,16
   karasu search start --job etl --infrastructure lab --framework flink \
       --algorithm wordcount --configs candidates.txt --objective runtime
   karasu search start --job etl --infrastructure aws-emr --framework spark \
