@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
@@ -26,6 +27,8 @@ type source interface {
 	History(ctx context.Context, runs []model.Run) (history.History, error)
 	// Summary returns nil if the job is not tuned.
 	Summary(job string) *karasuv1.StoredTuning
+	// ledger returns a tuned or observed job's reported runs, oldest first.
+	ledger(ctx context.Context, job string) ([]*karasuv1.TunedRun, error)
 }
 
 // stored is the source over a daemon's private store.
@@ -34,21 +37,68 @@ type stored struct {
 	*jobs.Loader
 }
 
-func (s stored) jobs(ctx context.Context) ([]private.Job, error) { return s.db.Jobs(ctx) }
+func (s stored) jobs(ctx context.Context) ([]private.Job, error) {
+	all, err := s.db.Jobs(ctx)
+	return s.withLedgers(all), err
+}
 
 func (s stored) runs(ctx context.Context, job string) ([]model.Run, error) {
 	return s.db.Runs(ctx, private.Filter{Job: job})
 }
 
-// analysis is the engine's result for one job.
+// analysis is the result for one job.
 type analysis struct {
 	*karasuv1.JobAnalysis
+	// job is nil if no run is stored.
 	job    *sizing.Assessment
 	advice policy.Advice
+
+	runs     []model.Run
+	reports  reports
+	activity activity
 }
 
-// analyze takes at least one run.
-func (s *Service) analyze(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related) (*analysis, error) {
+// analyze returns nil if the job has neither stored nor reported runs.
+func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJobRequest, others *related) (*analysis, error) {
+	runs, err := s.source.runs(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	ledger, err := s.source.ledger(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	reported := reportsOf(ledger, len(runs) > 0)
+	var a *analysis
+	switch {
+	case len(runs) > 0:
+		if a, err = s.assess(ctx, runs, r, others); err != nil {
+			return nil, err
+		}
+	case len(reported) > 0:
+		a = &analysis{JobAnalysis: reported.describe(name, s.source.Summary(name).GetSettings())}
+	default:
+		return nil, nil
+	}
+	timeline := reported.timeline(runs)
+	reported.addTo(a.JobAnalysis, timeline)
+	a.runs, a.reports, a.activity = runs, reported, activityOf(a.JobAnalysis, timeline)
+	return a, nil
+}
+
+// seriesRule returns a naming rule if the job may be a single run of a recurring one, or "".
+func (a *analysis) seriesRule() string {
+	if a.job == nil {
+		return ""
+	}
+	if r := a.job.Latest; r.AutoNamed && r.Log != nil && a.GetRuns()-a.GetFailedRuns() <= 1 {
+		return r.Log.SeriesRule
+	}
+	return ""
+}
+
+// assess asks the engine about at least one stored run.
+func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related) (*analysis, error) {
 	w, _ := history.Identify(model.Workload{}, runs)
 	h, err := s.source.History(ctx, history.Select(w, runs))
 	if err != nil {
@@ -56,9 +106,10 @@ func (s *Service) analyze(ctx context.Context, runs []model.Run, r *karasuv1.Ana
 	}
 	h.Killed = others.killed[w.Job]
 	w.InputBytes = r.GetInputBytes()
+	machines := func(name string) cluster.Machine { return s.prices.machine(w.Infrastructure, name) }
 	request := sizing.Request{
 		History: h, Goal: facts.Goal{InputBytes: w.InputBytes, Deadline: cmp.Or(r.GetDeadlineSeconds(), s.Deadline(w.Job))},
-		Machines: func(name string) cluster.Machine { return s.prices.machine(w.Infrastructure, name) },
+		Machines: pricing.Apply(s.source.Summary(w.Job).GetSettings().GetPricing(), machines),
 	}
 	if !r.GetSolo() {
 		if request.Related, err = others.supports(ctx, w, h, request.Machines); err != nil {
@@ -74,8 +125,9 @@ func (s *Service) analyze(ctx context.Context, runs []model.Run, r *karasuv1.Ana
 }
 
 // addDetails adds what only the view of a single job shows.
-func (s *Service) addDetails(a *analysis, runs []model.Run) {
-	if j := a.job; j.Runs() > 0 {
+func (s *Service) addDetails(a *analysis) {
+	runs := a.runs
+	if j := a.job; j != nil && j.Runs() > 0 {
 		a.Advice.RuledOut = advice.RuledOut(j, j.Explain(j.Candidates(), a.advice.Size))
 	}
 	if b := a.GetAdvice().GetBacktest(); b != nil {
@@ -89,4 +141,5 @@ func (s *Service) addDetails(a *analysis, runs []model.Run) {
 			CostUsd: s.prices.spent(&r.Run),
 		})
 	}
+	a.reports.addHistory(a.JobAnalysis)
 }

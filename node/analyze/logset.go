@@ -187,3 +187,5 @@ func (m inMemory) History(ctx context.Context, runs []model.Run) (history.Histor
 }
 
 func (inMemory) Summary(string) *karasuv1.StoredTuning { return nil }
+
+func (inMemory) ledger(context.Context, string) ([]*karasuv1.TunedRun, error) { return nil, nil }

@@ -65,8 +65,10 @@ type cached struct {
 	// seriesRule is set if the job may be a single run of a recurring one.
 	seriesRule string
 	activity   activity
-	// charges has all runs. groups are their sums for the latest request by a label.
+	// charges has all runs, of which the last ones are reports. groups are their sums for the
+	// latest request by a label.
 	charges   []charge
+	reports   int
 	groups    sums
 	groupedBy string
 	groupedIn period
@@ -109,28 +111,24 @@ func (s *Service) Job(ctx context.Context, r *karasuv1.AnalyzeJobRequest) (*kara
 			return nil, err
 		}
 	}
-	runs, err := s.source.runs(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	if len(runs) == 0 {
-		return nil, s.unknownJob(ctx, name)
-	}
 	s.prices.refresh()
 	unfinished, err := s.usages.unfinished(ctx)
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.analyze(ctx, runs, r, s.related(unfinished))
+	a, err := s.analyze(ctx, name, r, s.related(unfinished))
 	if err != nil {
 		return nil, err
 	}
-	s.addDetails(a, runs)
+	if a == nil {
+		return nil, s.unknownJob(ctx, name)
+	}
+	s.addDetails(a)
 	all, err := s.source.jobs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return activityOf(a.JobAnalysis, runs).mark(s.withSavings(a.JobAnalysis), present(all), unfinished), nil
+	return a.activity.mark(s.withSavings(a.JobAnalysis), present(all), unfinished), nil
 }
 
 // withSavings returns a tuned job's analysis as a copy with its realised savings, which change
@@ -148,9 +146,11 @@ func (s *Service) unknownJob(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	names := make([]string, len(jobs))
-	for i, j := range jobs {
-		names[i] = j.Name
+	var names []string
+	for _, j := range jobs {
+		if j.Name != name { // it is listed while its first run is in progress
+			names = append(names, j.Name)
+		}
 	}
 	if near := job.Similar(name, names); len(near) > 0 {
 		return fmt.Errorf("%w %q; did you mean %s?", ErrUnknownJob, name, strings.Join(near, ", "))
@@ -241,24 +241,22 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 			continue
 		}
 		group.Go(func() error {
-			runs, err := s.source.runs(ctx, j.Name)
-			if err != nil || len(runs) == 0 { // without runs, it was deleted meanwhile
-				return err
-			}
-			a, err := s.analyze(ctx, runs, nil, others)
+			a, err := s.analyze(ctx, j.Name, nil, others)
 			if err != nil {
 				return err
 			}
+			if a == nil { // its runs were deleted, or the first has not ended
+				*c = cached{}
+				return nil
+			}
 			*c = cached{
 				analysis: a.JobAnalysis, runs: j.Revision, killed: len(others.killed[j.Name]), prices: priced, peers: others.revision(ctx, a.JobAnalysis), deadline: deadline, tuning: tuning,
-				activity: activityOf(a.JobAnalysis, runs), charges: make([]charge, len(runs)),
+				seriesRule: a.seriesRule(), activity: a.activity, charges: make([]charge, len(a.runs), len(a.runs)+len(a.reports)), reports: len(a.reports),
 			}
-			for i := range runs {
-				c.charges[i] = s.charge(&runs[i])
+			for i := range a.runs {
+				c.charges[i] = s.charge(&a.runs[i])
 			}
-			if r := a.job.Latest; r.AutoNamed && r.Log != nil && a.GetRuns()-a.GetFailedRuns() <= 1 {
-				c.seriesRule = r.Log.SeriesRule
-			}
+			c.charges = append(c.charges, a.reports.charges()...)
 			return nil
 		})
 	}

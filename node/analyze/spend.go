@@ -208,6 +208,7 @@ func (s *Service) group(ctx context.Context, c *cached, p period, by string) err
 	for i := range runs[skip:] {
 		groups.add(labels[runs[skip+i].Origin], p.sum(s.charge(&runs[skip+i])))
 	}
+	groups.add("", p.sum(c.charges[len(c.charges)-c.reports:]...)) // reports have no labels
 	c.groups, c.groupedBy, c.groupedIn = groups, by, p
 	return nil
 }

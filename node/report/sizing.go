@@ -36,8 +36,11 @@ func ProposesChange(j *karasuv1.JobAnalysis) bool {
 }
 
 // ClusterSize formats a size for tables: "8 x m5.xlarge", "8 x 4c/16g" or, under dynamic
-// allocation, "<=8 x 4c/16g".
+// allocation, "<=8 x 4c/16g". A size without a machine type and workers is [Unknown].
 func ClusterSize(machineType string, n uint32, dynamic bool) string {
+	if machineType == "" && n == 0 {
+		return Unknown
+	}
 	if s, ok := model.ParseExecutorShape(machineType); ok {
 		machineType = fmt.Sprintf("%dc/%gg", s.Cores, s.MemoryGiB)
 	}
@@ -49,6 +52,9 @@ func ClusterSize(machineType string, n uint32, dynamic bool) string {
 
 // clusterInWords is [ClusterSize] for sentences.
 func clusterInWords(machineType string, n uint32, dynamic bool) string {
+	if machineType == "" && n == 0 {
+		return "an unknown size"
+	}
 	text := Counted(n, Clean(machineType)+" node")
 	if s, ok := model.ParseExecutorShape(machineType); ok {
 		text = fmt.Sprintf("%s of %s and %g GiB", Counted(n, "executor"), Counted(s.Cores, "core"), s.MemoryGiB)

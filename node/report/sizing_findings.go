@@ -98,6 +98,9 @@ const (
 	FindingIncomplete        FindingKind = "incomplete" // runs, start of the latest in Unix seconds
 	FindingSizedPerRun       FindingKind = "sized-per-run"
 	FindingNoPrice           FindingKind = "no-price"
+	FindingUnknownSize       FindingKind = "unknown-size"
+	FindingUnknownOutcome    FindingKind = "unknown-outcome"
+	FindingUnsizedRuns       FindingKind = "unsized-runs" // runs
 	FindingInputIgnored      FindingKind = "input-ignored"
 	FindingInputExtrapolated FindingKind = "input-extrapolated" // requested bytes, typical bytes
 )
@@ -173,6 +176,9 @@ var findingTexts = map[FindingKind]string{
 	FindingIncomplete:        "Predictions ignore {runs} that ended without doing the job's usual work, the latest on {date}.",
 	FindingSizedPerRun:       "karasu run gives light runs a smaller size than peaks. This advice is for one size that covers both.",
 	FindingNoPrice:           "The catalog has no price for this machine type, so sizes are compared by node-hours.",
+	FindingUnknownSize:       "The job was observed, but the number of workers that it held is unknown. Import its event logs, or give it a fixed size.",
+	FindingUnknownOutcome:    "The job was observed, but no run is known to have completed. Import its event logs, or wait for the job after submitting it.",
+	FindingUnsizedRuns:       "Costs and predictions ignore {runs} of unknown size. Import the job's event logs to include them.",
 	FindingInputIgnored:      "The input size is ignored, because no run has one.",
 	FindingInputExtrapolated: "An input of {size} is far from the typical {size}, so the runtime is extrapolated.",
 }

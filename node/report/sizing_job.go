@@ -31,7 +31,10 @@ func PrintAdvice(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	if b := a.GetBacktest(); b != nil && (ProposesChange(j) || b.GetLateRuns() > 0) {
 		fmt.Fprintf(w, "Backtest:  %s\n", Clean(b.GetText()))
 	}
-	fmt.Fprintf(w, "Based on:  %s (%s)", Counted(j.GetRuns(), "run"), Clean(j.GetInfrastructure()))
+	fmt.Fprintf(w, "Based on:  %s", Counted(j.GetRuns(), "run"))
+	if infrastructure := j.GetInfrastructure(); infrastructure != "" {
+		fmt.Fprintf(w, " (%s)", Clean(infrastructure))
+	}
 	if n := j.GetFailedRuns(); n > 0 {
 		fmt.Fprintf(w, ", %s failed", Number(n))
 	}

@@ -850,7 +850,7 @@ type JobAnalysis struct {
 	FailedRuns uint32 `protobuf:"varint,6,opt,name=failed_runs,json=failedRuns,proto3" json:"failed_runs,omitempty"`
 	// RFC 3339; empty is unknown.
 	LastRun string `protobuf:"bytes,7,opt,name=last_run,json=lastRun,proto3" json:"last_run,omitempty"`
-	// A machine type, or an executor shape such as exec-4c-16g.
+	// A machine type, or an executor shape such as exec-4c-16g. Empty if the size is unknown.
 	MachineType string `protobuf:"bytes,8,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
 	// Nodes or executors, as machine_type implies. The peak under dynamic allocation.
 	ScaleOut          uint32 `protobuf:"varint,9,opt,name=scale_out,json=scaleOut,proto3" json:"scale_out,omitempty"`
@@ -1723,7 +1723,8 @@ type AnalyzedRun struct {
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// RFC 3339; empty is unknown.
 	Start string `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
-	// ok, failed or timeout.
+	// ok, failed or timeout. A run that a client reported but that is not stored has no id, and may
+	// also be excused or unknown.
 	Outcome        string   `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	MachineType    string   `protobuf:"bytes,4,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
 	ScaleOut       uint32   `protobuf:"varint,5,opt,name=scale_out,json=scaleOut,proto3" json:"scale_out,omitempty"`
