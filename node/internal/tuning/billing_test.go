@@ -181,7 +181,7 @@ func TestTimeInAQueueCountsTowardsTheDeadline(t *testing.T) {
 func TestARequestReplacesTheLimitAndThePricing(t *testing.T) {
 	d := newDaily(t)
 	stated := &karasuv1.Pricing{Groups: []*karasuv1.WorkerGroup{{Workers: 32, Spot: true}}}
-	for _, want := range []*karasuv1.BeginRunRequest{{LimitSeconds: 3600, Pricing: stated}, {LimitSeconds: 900, Pricing: stated}, {}} {
+	for _, want := range []*karasuv1.BeginRunRequest{{LimitSeconds: 1e9, Pricing: stated}, {LimitSeconds: 900, Pricing: stated}, {}} {
 		d.request.LimitSeconds, d.request.Pricing = want.GetLimitSeconds(), want.GetPricing()
 		d.days(1)
 		got := must(d.db.GetTuning(t.Context(), "orders")).GetSettings()
@@ -197,6 +197,7 @@ func TestInvalidTimesAndPricingAreRejected(t *testing.T) {
 		"negative limit":        {Run: &karasuv1.BeginRunRequest{LimitSeconds: -1}},
 		"limit of NaN":          {Run: &karasuv1.BeginRunRequest{LimitSeconds: math.NaN()}},
 		"infinite limit":        {Run: &karasuv1.BeginRunRequest{LimitSeconds: math.Inf(1)}},
+		"negative step limit":   {LimitSeconds: -1},
 		"negative billed time":  {BilledSeconds: -1},
 		"group below a minimum": {Run: &karasuv1.BeginRunRequest{Pricing: &karasuv1.Pricing{Groups: []*karasuv1.WorkerGroup{{Minimum: 1}}}}},
 		"too many drivers":      {Run: &karasuv1.BeginRunRequest{Pricing: &karasuv1.Pricing{Drivers: math.MaxUint32}}},

@@ -208,9 +208,9 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	proto.Merge(given, r)
 	// These describe the client as it is now, so a request without them clears them.
 	given.CanSetMemory = r.GetCanSetMemory()
-	given.LimitSeconds = r.GetLimitSeconds()
 	given.ObserveOnly = r.GetObserveOnly()
 	given.Pricing = r.GetPricing()
+	l.setLimit(r.GetLimitSeconds())
 	if given.VaryMachineType, given.SizeIsCeiling = r.GetVaryMachineType(), r.GetSizeIsCeiling(); r.GetClearTarget() {
 		given.TargetSeconds = r.GetTargetSeconds()
 	}

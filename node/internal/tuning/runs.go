@@ -57,7 +57,7 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 		return w, invalid("budget", "must be a positive number, either of USD or of runs")
 	}
 	_, err := wire.ToTime("scheduled time", r.GetScheduledUnixMillis())
-	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkSeconds("limit", r.GetLimitSeconds()), pricing.Validate(r.GetPricing()))
+	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkLimit(r.GetLimitSeconds()), pricing.Validate(r.GetPricing()))
 }
 
 // checkSeconds validates a duration for which 0 means none.
@@ -84,6 +84,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	answer := func(c *karasuv1.Configuration, state, reason string) *karasuv1.BeginRunResponse {
 		return &karasuv1.BeginRunResponse{
 			Configuration: c, State: state, Reason: reason, LastGood: cmp.Or(t.GetPin(), t.GetLastGood()), Baseline: t.GetBaseline(), TargetSeconds: t.GetTargetSeconds(),
+			LimitSeconds: l.state.GetSettings().GetLimitSeconds(),
 		}
 	}
 	if e := l.find(r.GetRunId()); e != nil {
@@ -151,7 +152,7 @@ func checkFinish(r *karasuv1.FinishRunRequest) (job string, start time.Time, err
 	if r.GetResult() == succeeded {
 		run.Outcome = model.OK
 	}
-	return w.Job, start, cmp.Or(err, run.Validate(), checkSeconds("billed time", r.GetBilledSeconds()))
+	return w.Job, start, cmp.Or(err, run.Validate(), checkSeconds("billed time", r.GetBilledSeconds()), checkLimit(r.GetLimitSeconds()))
 }
 
 // FinishRun implements the TuneService.
@@ -262,6 +263,8 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 		e.RuntimeSeconds, e.OverheadSeconds, e.Billed = 0, 0, false
 	}
 	l.sort()
+	e.LimitSeconds = r.GetLimitSeconds()
+	l.setLimit(l.state.GetSettings().GetLimitSeconds())
 	e.MissedDeadline = e.GetResult() == cancelled && l.status.GetTargetSeconds() > 0 && wallSeconds(e) > l.status.GetTargetSeconds()
 	return nil
 }

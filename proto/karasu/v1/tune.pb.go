@@ -129,7 +129,7 @@ type BeginRunRequest struct {
 	// Tune executor memory. Absent keeps the job's choice, which is true unless release 0.2.0 began its tuning.
 	TuneMemory *bool `protobuf:"varint,19,opt,name=tune_memory,json=tuneMemory,proto3,oneof" json:"tune_memory,omitempty"`
 	// The time after which the run is killed, such as a task's timeout. It only limits shrinking:
-	// it never relaxes the deadline and never justifies growth. 0 is none, and clears the job's.
+	// it never relaxes the deadline and never justifies growth. 0 is none. Each request replaces the last.
 	LimitSeconds float64 `protobuf:"fixed64,20,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	// The client does not resize the job. Its runs get the baseline, even if it is pinned, until a
 	// request omits this.
@@ -342,6 +342,8 @@ type BeginRunResponse struct {
 	Backtest *Backtest `protobuf:"bytes,8,opt,name=backtest,proto3" json:"backtest,omitempty"`
 	// The Spark properties that give executors the configuration's memory, if that is not the baseline's.
 	Memory map[string]string `protobuf:"bytes,9,rep,name=memory,proto3" json:"memory,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The limit in effect: the request's, or a shorter one that recent runs reported. 0 is none.
+	LimitSeconds float64 `protobuf:"fixed64,10,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	// Absent unless peers' records changed the configuration.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -441,6 +443,13 @@ func (x *BeginRunResponse) GetMemory() map[string]string {
 	return nil
 }
 
+func (x *BeginRunResponse) GetLimitSeconds() float64 {
+	if x != nil {
+		return x.LimitSeconds
+	}
+	return 0
+}
+
 func (x *BeginRunResponse) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -475,6 +484,10 @@ type FinishRunRequest struct {
 	Killed bool `protobuf:"varint,12,opt,name=killed,proto3" json:"killed,omitempty"`
 	// The part of runtime_seconds that the platform billed, such as Glue's ExecutionTime; 0 is unknown.
 	BilledSeconds float64 `protobuf:"fixed64,13,opt,name=billed_seconds,json=billedSeconds,proto3" json:"billed_seconds,omitempty"`
+	// For a run whose steps have their own timeouts: the runtime at which the first of them would have
+	// been killed, had all been slower by the same factor. It limits later runs like
+	// BeginRunRequest.limit_seconds. 0 is none.
+	LimitSeconds  float64 `protobuf:"fixed64,14,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -596,6 +609,13 @@ func (x *FinishRunRequest) GetKilled() bool {
 func (x *FinishRunRequest) GetBilledSeconds() float64 {
 	if x != nil {
 		return x.BilledSeconds
+	}
+	return 0
+}
+
+func (x *FinishRunRequest) GetLimitSeconds() float64 {
+	if x != nil {
+		return x.LimitSeconds
 	}
 	return 0
 }
@@ -1368,6 +1388,8 @@ type TunedRun struct {
 	Billed bool `protobuf:"varint,37,opt,name=billed,proto3" json:"billed,omitempty"`
 	// Why pricing leaves the cost or the baseline's cost unknown; empty if it does not.
 	UnpricedReason string `protobuf:"bytes,38,opt,name=unpriced_reason,json=unpricedReason,proto3" json:"unpriced_reason,omitempty"`
+	// As in FinishRunRequest.
+	LimitSeconds float64 `protobuf:"fixed64,39,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1670,6 +1692,13 @@ func (x *TunedRun) GetUnpricedReason() string {
 	return ""
 }
 
+func (x *TunedRun) GetLimitSeconds() float64 {
+	if x != nil {
+		return x.LimitSeconds
+	}
+	return 0
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -1710,7 +1739,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rlimit_seconds\x18\x14 \x01(\x01R\flimitSeconds\x12!\n" +
 	"\fobserve_only\x18\x15 \x01(\bR\vobserveOnly\x12,\n" +
 	"\apricing\x18\x16 \x01(\v2\x12.karasu.v1.PricingR\apricingB\x0e\n" +
-	"\f_tune_memory\"\x97\x04\n" +
+	"\f_tune_memory\"\xbc\x04\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -1720,11 +1749,13 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbaseline\x18\x06 \x01(\v2\x18.karasu.v1.ConfigurationR\bbaseline\x12%\n" +
 	"\x0etarget_seconds\x18\a \x01(\x01R\rtargetSeconds\x12/\n" +
 	"\bbacktest\x18\b \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x12?\n" +
-	"\x06memory\x18\t \x03(\v2'.karasu.v1.BeginRunResponse.MemoryEntryR\x06memory\x12+\n" +
+	"\x06memory\x18\t \x03(\v2'.karasu.v1.BeginRunResponse.MemoryEntryR\x06memory\x12#\n" +
+	"\rlimit_seconds\x18\n" +
+	" \x01(\x01R\flimitSeconds\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb5\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xda\x04\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -1741,7 +1772,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	" \x01(\v2\x14.karasu.v1.ExecutionR\texecution\x12?\n" +
 	"\x10other_executions\x18\v \x03(\v2\x14.karasu.v1.ExecutionR\x0fotherExecutions\x12\x16\n" +
 	"\x06killed\x18\f \x01(\bR\x06killed\x12%\n" +
-	"\x0ebilled_seconds\x18\r \x01(\x01R\rbilledSeconds\"\x89\x01\n" +
+	"\x0ebilled_seconds\x18\r \x01(\x01R\rbilledSeconds\x12#\n" +
+	"\rlimit_seconds\x18\x0e \x01(\x01R\flimitSeconds\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -1800,7 +1832,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xf8\v\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\x9d\f\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -1848,7 +1880,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"pauseCause\x12,\n" +
 	"\apricing\x18$ \x01(\v2\x12.karasu.v1.PricingR\apricing\x12\x16\n" +
 	"\x06billed\x18% \x01(\bR\x06billed\x12'\n" +
-	"\x0funpriced_reason\x18& \x01(\tR\x0eunpricedReason\x12+\n" +
+	"\x0funpriced_reason\x18& \x01(\tR\x0eunpricedReason\x12#\n" +
+	"\rlimit_seconds\x18' \x01(\x01R\flimitSeconds\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -10,6 +10,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 from datetime import datetime, timezone
+from functools import partial
 from importlib import import_module
 from importlib.metadata import requires, version
 from pathlib import Path
@@ -160,6 +161,22 @@ def test_tuning_changes_only_the_size(client: Client, task: str) -> None:
 
 
 @pytest.mark.usefixtures("fleet")
+def test_runs_are_priced_as_the_definition_states(client: Client) -> None:
+    (cluster,), (glue,) = history(client, "tuned.emr_cluster"), history(client, "tuned.glue")
+    assert [group["workers"] for group in cluster["pricing"]["groups"]] == [6, 2]
+    assert glue["pricing"]["unbilledQueue"]
+    assert glue["billed"]
+    assert glue["costUsd"] > 0
+
+
+@pytest.mark.usefixtures("fleet")
+def test_an_observed_task_announces_no_trial(client: Client) -> None:
+    status = client.call("TuneService/GetTuning", {"job": "observed.submit"})["tuning"]
+    assert (status["state"], status["next"]["scaleOut"]) == ("baseline", 8)
+    assert "only observed" in status["reason"]
+
+
+@pytest.mark.usefixtures("fleet")
 @pytest.mark.parametrize("task", CASES)
 def test_semantics(client: Client, task: str) -> None:
     like, expected = CASES[task]
@@ -244,6 +261,8 @@ def test_failures_of_named_tasks_and_clusters_are_recorded(dags: Any, client: Cl
     assert dags["named"].test().state == "failed"
     assert [e["result"] for e in history(client, "named.bash")] == ["RUN_RESULT_FAILED"]
     assert runs(client, "named.cluster") == ["8 FAILED"]
+    analysis = client.call("AnalyzeService/AnalyzeFleet", {"filter": "named.bash"})["jobs"]
+    assert [(job["runs"], job["failedRuns"]) for job in analysis] == [(1, 1)]
     assert "named.unnamed" not in json.dumps(client.call("TuneService/ListTunings"))
 
 
@@ -266,6 +285,28 @@ def test_a_timeout_is_not_a_target(client: Client) -> None:
         assert run.get("targetSeconds", 0) == seconds
         assert run["configuration"]["scaleOut"] <= 8
         assert (run["state"] == "offline") == (task == "tight")
+
+
+def test_a_step_near_its_timeout_keeps_the_cluster_from_shrinking(
+    dags: Any, client: Client
+) -> None:
+    now = [time.time() - 86400]
+
+    def work(task: Any, *_: Any, **__: Any) -> Any:
+        now[0] += {"quick": 1, "slow": 3300}[task.task_id]
+        return SimpleNamespace(exit_code=0, output="")
+
+    operator = type(dags["steps"].get_task("slow"))
+    hook = property(lambda task: SimpleNamespace(run_command=partial(work, task)))
+    with (
+        mock("karasu._airflow.attempt.time", SimpleNamespace(time=lambda: now[0])),
+        mock.object(operator, "subprocess_hook", hook),
+        mock("karasu._airflow.cluster.Cluster.confirm", return_value="SUCCEEDED"),
+    ):
+        for _ in range(2):
+            assert dags["steps"].test().state == "success"
+    assert runs(client, "steps.cluster") == ["8 SUCCEEDED", "8 SUCCEEDED"]
+    assert history(client, "steps.cluster")[0]["limitSeconds"] == pytest.approx(3600, rel=0.01)
 
 
 @pytest.mark.usefixtures("guarded")

@@ -126,6 +126,7 @@ class Client:
         baseline: Configuration,
         *,
         target: timedelta | float = 0,
+        limit: timedelta | float = 0,
         input_bytes: float = 0,
         budget_usd: float = 0,
         budget_runs: float = 0,
@@ -139,6 +140,8 @@ class Client:
 
         baseline is the job's configuration without tuning. target is the deadline, in seconds
         if a number. The budget limits the net extra cost of trials. 0 keeps the job's setting.
+        limit is the time after which the run would be killed, if there is one. It only keeps
+        the job from shrinking too far, and must be given with every run.
 
         Only the block's own exceptions propagate. If the daemon fails, the run gets the last
         good configuration or the baseline, and its report is queued on disk.
@@ -146,6 +149,7 @@ class Client:
         request = {
             "job": job,
             "targetSeconds": _seconds(target),
+            **({"limitSeconds": _seconds(limit)} if limit else {}),
             "inputBytes": input_bytes,
             "budgetUsd": budget_usd,
             "budgetRuns": budget_runs,

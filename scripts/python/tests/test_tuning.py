@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 
 from conftest import BASELINE, LABELS, Daemon, broken_server, running_daemon
-from karasu import Client, Configuration
+from karasu import Client, Configuration, KarasuError
+from karasu._transport import Transport
 
 
 @pytest.fixture
@@ -152,3 +155,26 @@ def test_invalid_reports_are_set_aside(client: Client, job: str, tmp_path: Path)
         pass
     assert [entry["runId"] for entry in history(client, job)] == [run.id]
     assert len(list(tmp_path.rglob("*.rejected"))) == 2
+
+
+def test_a_limit_reaches_the_daemon(client: Client, job: str) -> None:
+    calls = mock.patch.object(Transport, "call", autospec=True, side_effect=Transport.call)
+    with calls as call, client.run(job, BASELINE, limit=timedelta(hours=1), **LABELS) as run:
+        run.runtime_seconds = 900
+    assert run.state == "baseline"
+    assert call.call_args_list[0].args[2]["limitSeconds"] == 3600
+
+
+def test_an_older_daemon_gets_no_newer_field(client: Client, job: str) -> None:
+    real_call = Transport.call
+
+    def older_call(transport: Transport, method: str, request: Any, timeout: float) -> Any:
+        if "limitSeconds" in request.get("run", request):
+            raise KarasuError("invalid_argument", 'proto: (line 1:9): unknown field "limitSeconds"')
+        return real_call(transport, method, request, timeout)
+
+    older = mock.patch.object(Transport, "call", older_call)
+    with older, client.run(job, BASELINE, limit=3600, **LABELS) as run:
+        run.runtime_seconds = 900
+    assert run.state == "baseline"
+    assert [entry["result"] for entry in history(client, job)] == ["RUN_RESULT_SUCCEEDED"]

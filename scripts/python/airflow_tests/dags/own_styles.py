@@ -80,3 +80,14 @@ with DAG("guarded", schedule=None, tags=["karasu:tune"]):
             task_id=name, batch=batch, batch_id=batch_id, project_id="acme", region="global"
         )
     SparkSubmitOperator(task_id="adopts", name="nightly-orders", **SIZE)
+
+with DAG("steps", schedule=None, tags=["karasu:tune-clusters"]):
+    spark = {**request, "ReleaseLabel": "emr-7.0.0", "Applications": [{"Name": "Spark"}]}
+    spark["Instances"] = {"InstanceCount": 9, **types, "KeepJobFlowAliveWhenNoSteps": True}
+    create = emr.EmrCreateJobFlowOperator(task_id="cluster", job_flow_overrides=spark)
+    end = emr.EmrTerminateJobFlowOperator(
+        task_id="end", job_flow_id=create.output, trigger_rule="all_done"
+    )
+    for name, minutes in (("quick", 1), ("slow", 60)):
+        timeout = timedelta(minutes=minutes)
+        create >> BashOperator(task_id=name, bash_command="true", execution_timeout=timeout) >> end

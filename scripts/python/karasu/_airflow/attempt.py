@@ -14,7 +14,7 @@ from typing import Any
 from .._errors import log, tolerate
 from .._messages import Message
 from .._tuning import MIN_RUNTIME_SECONDS, outcome
-from . import eligibility, settings
+from . import eligibility, settings, steps
 from .cluster import Cluster, ends_cluster
 from .daemon import Daemon
 from .definition import Definition
@@ -66,6 +66,8 @@ class Attempt:
         self._awaits_provider = False
         # On a retry that may reattach: reports whether the operator has started a job after all.
         self._started_job: Callable[[], bool] | None = None
+        # When this process began the try, in Unix seconds. It is None after a deferral.
+        self._began: float | None = None
 
     @classmethod
     def of(cls, task: Any, context: Any) -> Attempt:
@@ -92,12 +94,16 @@ class Attempt:
                     self._finish(result, failure)
                 elif self._nodes and outcome(failure)[1] in _PAUSES:
                     self._save()  # The macro must not begin a run when the task resumes.
+            with _harmless("the task's timeout will not limit its cluster"):
+                if not failure:
+                    steps.note(self._instance, self.task, self._elapsed())
             with _harmless("the cluster's failure was not reported"):
                 if failure and self._is_last_try(failure):
                     self._fail_cluster(failure)
 
     def begin(self, *, submits: bool) -> None:
         """Prepare a task that starts. submits is true inside a supported operator's own execute."""
+        self._began = time.time()
         definition = None
         if submits and not self._nodes:
             with tolerate("cannot read the task's definition"):
@@ -110,7 +116,8 @@ class Attempt:
             self._awaits_provider = bool(self._adapter.format) and not submits
             if eligibility.is_observed_by_name(self.task):
                 self._find_cluster()
-                self._start_report(self._describe(self._job), by_macro=False)
+                run = {**self._describe(self._job), "observeOnly": True}
+                self._start_report(run, by_macro=False)
         if self.report and self._instance.try_number > 1 and self._adapter.reattaches():
             self._started_job = self._adapter.watch_submission(self.context)
 
@@ -218,27 +225,41 @@ class Attempt:
                 previous = self._run_id_of(self._instance.try_number - 1)
                 self._daemon.close_unreported({**run, "runId": previous})
 
+    @property
+    def _rescheduled(self) -> bool:
+        """Each poke of a sensor in the mode reschedule starts afresh, without XComs."""
+        return getattr(self.task, "reschedule", False) is True
+
     def _start_clock(self) -> None:
-        # Each poke of a sensor in the mode reschedule starts afresh, without XComs.
-        rescheduled = getattr(self.task, "reschedule", False) is True
-        start = self._instance.start_date.timestamp() if rescheduled else time.time()
+        start = self._instance.start_date.timestamp() if self._rescheduled else time.time()
         if self.report:
             self.report["startUnixMillis"] = start * 1000
 
-    def _obstacle(self, run: Message, definition: Message) -> Obstacle | None:
-        """Return why this try keeps the task's own settings. Otherwise, run may get a deadline."""
-        found = eligibility.obstacle(self._adapter, self._created, by_macro=bool(self._nodes))
-        if not found and self._instance.try_number > 1:
-            found = Obstacle("a retry runs on the task's own settings")
-        found = found or eligibility.switched_off(
-            self.context["var"]["value"].get(eligibility.SWITCH, "on")
+    def _elapsed(self) -> float:
+        """Return the seconds that count towards this try's timeout."""
+        if self._began is None or self._rescheduled:
+            return time.time() - float(self._instance.start_date.timestamp())
+        return time.time() - self._began
+
+    def _obstacle(
+        self, run: Message, definition: Message, unreadable: Obstacle | None = None
+    ) -> Obstacle | None:
+        """Return why this try keeps the task's own settings, and add the task's limits to run."""
+        lasting = (
+            unreadable
+            or eligibility.obstacle(self._adapter, self._created, by_macro=bool(self._nodes))
+            or eligibility.switched_off(self.context["var"]["value"].get(eligibility.SWITCH, "on"))
         )
-        if found:
-            return found
+        if lasting:
+            run["observeOnly"] = True
+            return lasting
+        # The limit of a cluster that several tasks use comes from the reports of its earlier runs.
+        run["limitSeconds"] = 0 if self._created else self._adapter.timeout(definition)
+        if self._instance.try_number > 1:
+            return Obstacle("a retry runs on the task's own settings")
         self._daemon.catch_up()
-        # One task's timeout says nothing about a cluster that several use.
-        timeout = 0 if self._created else self._adapter.timeout(definition)
-        return self._daemon.respect_limit(run, timeout)
+        may_have_limit = run["limitSeconds"] or self._created
+        return self._daemon.respect_limit(run) if may_have_limit else None
 
     def _begin_by_macro(self, count: int, machine_type: str, infrastructure: str) -> None:
         if count < 1:
@@ -281,12 +302,14 @@ class Attempt:
                 size.get("varyMachineType") and self.task.retries and not self._created
             ),
         )
+        if known and "pricing" in size:
+            run["pricing"] = size["pricing"]
         if not definition.own_job():
             fixed_size = None if run["sizeIsCeiling"] else run["baseline"]
             request = {"job": run["job"], "owner": self._owner, "size": fixed_size}
             run["job"] = daemon.adopt({**request, **self._adapter.identity(definition.value)})
         self._start_report(run, by_macro=False)
-        if obstacle := eligibility.unreadable(size) or self._obstacle(run, definition.value):
+        if obstacle := self._obstacle(run, definition.value, eligibility.unreadable(size)):
             log.info("karasu: observing %s: %s", run["job"], obstacle)
             return text
         if run["varyMachineType"]:
@@ -387,7 +410,18 @@ class Attempt:
     def _send(self, result: str, note: str) -> None:
         seconds = max(time.time() - self.report["startUnixMillis"] / 1000, MIN_RUNTIME_SECONDS)
         report = {"result": f"RUN_RESULT_{result}", "note": note, "runtimeSeconds": seconds}
+        if self._adapter.billed_seconds:
+            report["billedSeconds"] = self._adapter.billed_seconds
+        if self._ended and result == "SUCCEEDED":
+            with tolerate("the steps' timeouts will not limit the cluster"):
+                report["limitSeconds"] = self._cluster_limit(self._ended, seconds)
         self._daemon.finish({**report, **self.report})
+
+    def _cluster_limit(self, cluster: Cluster, seconds: float) -> float:
+        """Return the runtime of a cluster at which one of its tasks would time out, or 0."""
+        own = steps.timeout_share(self.task, self._elapsed())  # The last task may wait for steps.
+        share = max(own, steps.largest_share(self._instance, cluster))
+        return seconds / share if share else 0
 
     def _check_cluster(self, value: Any) -> None:
         """Dataproc's operator adopts an existing cluster of the same name, whatever its size."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 
+from .. import _compat
 from .._errors import KarasuError, log, tolerate
 from .._messages import Configuration, Message
 from .eligibility import Obstacle
@@ -65,15 +66,16 @@ class Daemon:
         report = {"run": run, "result": "RUN_RESULT_UNKNOWN", "note": note}
         self._call("TuneService/FinishRun", report)
 
-    def respect_limit(self, run: Message, timeout: float) -> Obstacle | None:
-        """Keep a run from shrinking into a timeout, in seconds; 0 is none.
+    def respect_limit(self, run: Message) -> Obstacle | None:
+        """Keep a run from shrinking into its timeout, or into those of its steps.
 
         The timeout may shorten the run's deadline, but never so far that the job would grow.
         """
+        free = self.preview(run, targetSeconds=0, varyMachineType=False)
+        timeout = free.get("limitSeconds") or run["limitSeconds"]  # Older daemons return none.
         limit, target = TIMEOUT_SHARE * timeout, run["targetSeconds"]
         if not limit or 0 < target <= limit:
             return None
-        free = self.preview(run, targetSeconds=0, varyMachineType=False)
         default = free.get("targetSeconds", 0)
         unmeasured = not default  # The run then gets the baseline.
         if unmeasured or free["state"] == "pinned" or (not target and default <= limit):
@@ -92,4 +94,5 @@ class Daemon:
         self._client._tuner.finish(report)
 
     def _call(self, method: str, request: Message) -> Message:
-        return self._client._transport.call(method, request, self._deadline - time.monotonic())
+        remaining = self._deadline - time.monotonic()
+        return _compat.call(self._client._transport, method, request, remaining)

@@ -46,6 +46,8 @@ class Adapter:
     attribute = ""
     # The log names the run, so that it can supply a size that the definition lacks.
     labels_run = False
+    # The time that the platform has billed, if confirm has found it.
+    billed_seconds: float = 0
 
     def __init__(self, task: Any) -> None:
         self.task = task
@@ -300,9 +302,17 @@ def _waiter_seconds(task: Any) -> float:
     return float(delay) * (float(attempts) - 1) if delay and attempts else 0
 
 
+def step_timeout(task: Any) -> float:
+    """Return the seconds after which a task that uses a cluster gives up, or 0."""
+    own = task.execution_timeout.total_seconds() if task.execution_timeout else 0
+    polls = getattr(task, "wait_for_completion", False) or getattr(task, "deferrable", False)
+    sensing = getattr(task, "timeout", 0) if hasattr(task, "poke_interval") else 0
+    return _shortest(own, _waiter_seconds(task) if polls else 0, sensing)
+
+
 def _shortest(*limits: float) -> float:
     """Return the shortest time limit, where 0 is none."""
-    return min(filter(None, limits), default=0)
+    return min((limit for limit in limits if limit and limit > 0), default=0)
 
 
 class _EmrServerless(Adapter):
@@ -387,6 +397,7 @@ class _Glue(Adapter):
     def confirm(self, result: Any) -> str:
         # Some versions of the operator also succeed if someone stops the job.
         run = self._client().get_job_run(JobName=self.task.job_name, RunId=result)["JobRun"]
+        self.billed_seconds = run.get("ExecutionTime", 0)
         return "SUCCEEDED" if run["JobRunState"] == "SUCCEEDED" else "CANCELLED"
 
     def _client(self) -> Any:
