@@ -184,20 +184,8 @@ func plausible(members []conditioned, logs []float64, anchored bool) ([]conditio
 	var keptLogs []float64
 	low, high := plausibleScaleOuts[0], plausibleScaleOuts[1]
 	for i, m := range members {
-		if anchored && i == 0 {
-			kept, keptLogs = append(kept, m), append(keptLogs, logs[i])
-			continue
-		}
-		a, err := m.Predict(low)
-		if err != nil {
-			continue
-		}
-		b, err := m.Predict(high)
-		if err != nil {
-			continue
-		}
-		slope := (b.LogMedian - a.LogMedian) / math.Log(float64(high)/float64(low))
-		if slope >= steepest && slope <= shallow {
+		isAnchor := anchored && i == 0
+		if isAnchor || ScalesPlausibly(m, low, high) {
 			kept, keptLogs = append(kept, m), append(keptLogs, logs[i])
 		}
 	}
@@ -205,6 +193,21 @@ func plausible(members []conditioned, logs []float64, anchored bool) ([]conditio
 		return members, logs
 	}
 	return kept, keptLogs
+}
+
+// ScalesPlausibly reports whether the runtime changes between two scale-outs, low below high, as
+// a job's can: it neither falls far faster than the nodes grow nor clearly rises.
+func ScalesPlausibly(p Predictor, low, high int) bool {
+	a, err := p.Predict(low)
+	if err != nil {
+		return false
+	}
+	b, err := p.Predict(high)
+	if err != nil {
+		return false
+	}
+	slope := (b.LogMedian - a.LogMedian) / math.Log(float64(high)/float64(low))
+	return slope >= steepest && slope <= shallow
 }
 
 // EnsemblePredictor mixes the members' predictions.

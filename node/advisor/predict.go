@@ -61,6 +61,10 @@ type predictions struct {
 
 // forecast uses defaults for empty types and nodes. limit is the deadline in seconds, or 0.
 func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarget, types []string, nodes []int, limit float64) (*predictions, error) {
+	method, err := methodOf(target)
+	if err != nil {
+		return nil, err
+	}
 	t, err := a.knownJob(ctx, target, types)
 	if err != nil {
 		return nil, err
@@ -81,9 +85,13 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 		return nil, badInput("configurations", fmt.Sprintf("exceed the limit of %d: %d machine types at %d node counts", search.MaxCandidates, len(machines), len(nodes)))
 	}
 	var f *predictions
-	if t != nil {
+	switch {
+	case method.bellamy:
+		q := bellamyQuestion{workload: w, task: t, machines: machines, nodes: nodes, variant: method.variant, solo: target.GetSolo()}
+		f, err = a.forecastBellamy(ctx, q, limit)
+	case t != nil:
 		f, err = a.forecastJob(ctx, t, machines, nodes, limit)
-	} else {
+	default:
 		f, err = a.forecastAlgorithm(ctx, w, target.GetSolo(), machines, nodes, limit)
 	}
 	if err != nil {
@@ -91,6 +99,7 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 	}
 	w.InputBytes = cmp.Or(f.basis.GetJobModel().GetInputBytes(), w.InputBytes)
 	f.target, f.basis.CostBasis = fromTarget(w, target.GetSolo()), a.costBasis(t, w.Infrastructure, machines[0].Name)
+	f.target.Method, f.target.Variant = method.names()
 	return f, nil
 }
 
@@ -100,7 +109,7 @@ func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo 
 	if err != nil {
 		return nil, a.suggestAlgorithm(ctx, w, err)
 	}
-	options, err := o.options(ctx, a.Catalog, machines, nodes)
+	options, err := a.options(ctx, w.Infrastructure, machines, nodes, o.predictor)
 	if err != nil {
 		return nil, err
 	}
@@ -224,19 +233,22 @@ func (a *Advisor) asked(ctx context.Context, target *karasuv1.PredictionTarget, 
 // maxSweepTypes bounds the machine types of one sweep.
 const maxSweepTypes = 64
 
+// machinePredictor returns a job's runtimes on a machine type.
+type machinePredictor func(machineType string, r model.Resources) (predict.Predictor, error)
+
 // options predicts every machine type at every number of nodes, machine types
 // outermost.
-func (o *outlook) options(ctx context.Context, prices *catalog.Catalog, machines []catalog.MachineType, nodes []int) ([]deadline.Option, error) {
+func (a *Advisor) options(ctx context.Context, infrastructure string, machines []catalog.MachineType, nodes []int, predictor machinePredictor) ([]deadline.Option, error) {
 	out := make([]deadline.Option, 0, len(machines)*len(nodes))
 	for _, m := range machines {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		p, err := o.predictor(m.Name, m.Resources)
+		p, err := predictor(m.Name, m.Resources)
 		if err != nil {
 			return nil, err
 		}
-		rate := prices.Rate(o.workload.Infrastructure, m)
+		rate := a.Catalog.Rate(infrastructure, m)
 		for _, n := range nodes {
 			d, err := p.Predict(n)
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/structured"
+	"github.com/karasu-project/karasu/store/commons"
 )
 
 // lackError says which essential arguments of a model a workload lacks.
@@ -36,12 +37,12 @@ func lackingFor(w model.Workload, m *predict.Weights) error {
 }
 
 // ownLack asks for the arguments that all own contexts have; nil where none is missing.
-func (o *outlook) ownLack() error {
+func ownLack(w model.Workload, own []predict.History) error {
 	var names []string
 	ranges := map[string]structured.Range{}
-	for _, h := range o.own.histories {
+	for _, h := range own {
 		for _, a := range h.Context.Arguments {
-			if _, given := o.workload.Arguments.Get(a.Name); given || a.Optional {
+			if _, given := w.Arguments.Get(a.Name); given || a.Optional {
 				continue
 			}
 			r, seen := ranges[a.Name]
@@ -63,10 +64,10 @@ func (o *outlook) ownLack() error {
 
 // peersLack asks for the arguments that most of the peers' models need that need
 // something and could be used otherwise; nil where there are none.
-func (o *outlook) peersLack() error {
+func peersLack(peers []*peerModel) error {
 	votes, most := map[string]int{}, -1
 	total := 0
-	for i, p := range o.peers {
+	for i, p := range peers {
 		var lack *lackError
 		if !errors.As(p.err, &lack) {
 			continue
@@ -74,16 +75,16 @@ func (o *outlook) peersLack() error {
 		total++
 		key := strings.Join(lack.names, ", ")
 		votes[key]++
-		if most < 0 || votes[key] > votes[strings.Join(o.peers[most].lacks(), ", ")] {
+		if most < 0 || votes[key] > votes[strings.Join(peers[most].lacks(), ", ")] {
 			most = i
 		}
 	}
 	if most < 0 {
 		return nil
 	}
-	p := o.peers[most]
+	p := peers[most]
 	names, ranges := p.lacks(), map[string]structured.Range{}
-	if e, err := structured.ExtentOf(p.weights); err == nil {
+	if e, err := commons.RuntimeExtent(p.weights); err == nil {
 		for _, a := range e.Arguments {
 			ranges[a.Name] = a.Range
 			if a.Text {

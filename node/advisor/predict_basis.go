@@ -95,7 +95,7 @@ func (o *outlook) notes() []string {
 	if o.workload.InputBytes == 0 {
 		out = append(out, "no input size specified: assuming the mean of the known sizes")
 	}
-	out = append(out, o.extrapolations()...)
+	out = append(out, o.extents().extrapolations(o.workload, o.tally.leastNodes, o.tally.mostNodes)...)
 	if text := o.tally.apart.note(); text != "" {
 		out = append(out, text)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/structured"
 )
@@ -34,10 +35,10 @@ func (e *extents) argument(name string, low, high float64) {
 	e.arguments[name] = widen(r, low, high)
 }
 
-// extents gathers what is known.
-func (o *outlook) extents() *extents {
+// extentsOf returns the ranges of the runs.
+func extentsOf(histories []predict.History) *extents {
 	e := &extents{nothingKnown(), nothingKnown(), map[string]structured.Range{}}
-	for _, h := range o.own.histories {
+	for _, h := range histories {
 		if b := h.Context.InputBytes; b != predict.Unknown {
 			e.input = widen(e.input, b, b)
 		}
@@ -50,6 +51,12 @@ func (o *outlook) extents() *extents {
 			}
 		}
 	}
+	return e
+}
+
+// extents gathers what is known.
+func (o *outlook) extents() *extents {
+	e := extentsOf(o.own.histories)
 	for i, p := range o.peers {
 		if p.weights == nil || o.tally.peers[i] == 0 {
 			continue
@@ -58,39 +65,44 @@ func (o *outlook) extents() *extents {
 		if err != nil {
 			continue // a family that does not tell
 		}
-		if r := x.InputBytes; !sizeless(r) {
-			e.input = widen(e.input, r.Least, r.Largest)
-		}
-		e.nodes = widen(e.nodes, x.ScaleOuts.Least, x.ScaleOuts.Largest)
-		for _, a := range x.Arguments {
-			if !a.Text {
-				e.argument(a.Name, a.Least, a.Largest)
-			}
-		}
+		e.addModel(x)
 	}
 	return e
 }
 
-// extrapolations say what was asked for far outside of what is known.
-func (o *outlook) extrapolations() []string {
-	e := o.extents()
+// addModel widens the ranges by those of a model.
+func (e *extents) addModel(x *structured.Extent) {
+	if r := x.InputBytes; !sizeless(r) {
+		e.input = widen(e.input, r.Least, r.Largest)
+	}
+	e.nodes = widen(e.nodes, x.ScaleOuts.Least, x.ScaleOuts.Largest)
+	for _, a := range x.Arguments {
+		if !a.Text {
+			e.argument(a.Name, a.Least, a.Largest)
+		}
+	}
+}
+
+// extrapolations returns a note for each of the workload's figures, and for the smallest and
+// largest cluster, that is far outside the ranges. No cluster was asked about if mostNodes is 0.
+func (e *extents) extrapolations(w model.Workload, leastNodes, mostNodes int) []string {
 	var out []string
 	say := func(what string, value float64, r structured.Range, unit string) {
 		if text := outside(value, r); text != "" {
 			out = append(out, fmt.Sprintf("%s is %s (%.4g to %.4g%s): this is an extrapolation, do not rely on its interval or on a deadline", what, text, r.Least, r.Largest, unit))
 		}
 	}
-	if o.workload.InputBytes > 0 {
-		say(fmt.Sprintf("the input of %.4g bytes", o.workload.InputBytes), o.workload.InputBytes, e.input, " bytes")
+	if w.InputBytes > 0 {
+		say(fmt.Sprintf("the input of %.4g bytes", w.InputBytes), w.InputBytes, e.input, " bytes")
 	}
-	if t := &o.tally; t.predictions > 0 {
-		least, most := float64(t.leastNodes), float64(t.mostNodes)
+	if mostNodes > 0 {
+		least, most := float64(leastNodes), float64(mostNodes)
 		say(fmt.Sprintf("a cluster of %g nodes", most), most, e.nodes, " nodes")
 		if least < most {
 			say(fmt.Sprintf("a cluster of %g nodes", least), least, e.nodes, " nodes")
 		}
 	}
-	for _, a := range o.workload.Arguments {
+	for _, a := range w.Arguments {
 		if r, known := e.arguments[a.Name]; known && a.Text == "" {
 			say(fmt.Sprintf("the argument %s of %.4g", a.Name, a.Number), a.Number, r, "")
 		}

@@ -88,12 +88,19 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 			USDPerHour: c.USDPerHour, DriverUSDPerHour: c.DriverUSDPerHour, MinimumSeconds: c.MinimumSeconds,
 		}, q.LowSeconds, q.HighSeconds, limit)
 		if v := t.job.Option(c.Configuration).RuledOut(); v != nil {
-			if f.predictions[i].Veto = v.Reason; len(asked) == 1 {
-				f.basis.Notes = append(f.basis.Notes, "not advised: "+v.Reason)
-			}
+			f.veto(i, v.Reason, len(asked))
 		}
 	}
 	return f, nil
+}
+
+// veto records why the job's history rules out a prediction's configuration, if it does. The
+// reason is also a note if only one configuration was asked about.
+func (f *predictions) veto(i int, reason string, asked int) {
+	f.predictions[i].Veto = reason
+	if reason != "" && asked == 1 {
+		f.basis.Notes = append(f.basis.Notes, "not advised: "+reason)
+	}
 }
 
 // prependCandidates makes the task's candidates the given ones, then the default ones.

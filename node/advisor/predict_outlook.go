@@ -82,7 +82,7 @@ func (a *Advisor) outlookWith(ctx context.Context, w model.Workload, solo bool, 
 		usable = usable || m.err == nil
 	}
 	if len(own.histories) == 0 && !usable {
-		if err := o.peersLack(); err != nil {
+		if err := peersLack(o.peers); err != nil {
 			return nil, err
 		}
 		return nil, o.nothing(solo)
@@ -173,7 +173,7 @@ func (o *outlook) predictor(machineType string, r model.Resources) (predict.Pred
 		if texts := predict.TextArguments(o.own.histories); len(texts) > 0 {
 			general = spelling{general, texts}
 		}
-		if err := o.ownLack(); err != nil {
+		if err := ownLack(o.workload, o.own.histories); err != nil {
 			return nil, err
 		}
 		if err := check(general, c); err != nil {

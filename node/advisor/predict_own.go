@@ -176,6 +176,15 @@ func (a *Advisor) histories(ctx context.Context, of algorithm) (all []predict.Hi
 	if err != nil {
 		return nil, skipped, 0, err
 	}
+	all, skipped, apart = a.groupRuns(runs, of)
+	if of.without != "" {
+		all = predict.Thin(all, maxPriorContexts)
+	}
+	return all, skipped, apart, nil
+}
+
+// groupRuns groups the runs that a model is of by context. It modifies runs.
+func (a *Advisor) groupRuns(runs []model.Run, of algorithm) (all []predict.History, skipped predict.Skipped, apart int) {
 	runs = slices.DeleteFunc(runs, func(r model.Run) bool {
 		w := r.Workload
 		if of.without != "" && w.Identity() == of.without {
@@ -192,10 +201,7 @@ func (a *Advisor) histories(ctx context.Context, of algorithm) (all []predict.Hi
 		r, _, known := a.Lookup(infrastructure, machine)
 		return r, known
 	})
-	if of.without != "" {
-		all = predict.Thin(all, maxPriorContexts)
-	}
-	return all, skipped, apart, nil
+	return all, skipped, apart
 }
 
 // find returns the index of the history of a context; -1 where there is none.

@@ -1,6 +1,7 @@
 package advisor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,7 +32,9 @@ type peerModel struct {
 // there are others, so that these models are not used.
 func (a *Advisor) runtimeModels(w model.Workload) (models []*peerModel, elsewhere []string, err error) {
 	topic := w.Topic()
-	usable, skipped, err := a.RuntimeModels.For(topic, a.Self(), func(m *predict.Weights) error { return lackingFor(w, m) })
+	usable, skipped, err := a.RuntimeModels.For(topic, a.Self(), func(m *predict.Weights) error {
+		return cmp.Or(suitsDefaultMethod(m), lackingFor(w, m))
+	})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -53,7 +56,7 @@ func (a *Advisor) runtimeModels(w model.Workload) (models []*peerModel, elsewher
 // withRuntimeModels adds to the related jobs of a topic the runtime model of each organisation
 // that has none among them.
 func (a *Advisor) withRuntimeModels(related []search.Support, topic model.Topic) ([]search.Support, error) {
-	usable, _, err := a.RuntimeModels.For(topic, a.Self(), func(*predict.Weights) error { return nil })
+	usable, _, err := a.RuntimeModels.For(topic, a.Self(), suitsDefaultMethod)
 	for _, m := range usable {
 		if owner := m.Author.String(); !slices.ContainsFunc(related, func(s search.Support) bool { return s.Owner == owner }) {
 			related = append(related, search.Support{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model/runtime"
 )
@@ -46,26 +47,39 @@ func (l Learner) Name() string { return "bellamy-" + l.Variant.String() }
 // Fit implements [predict.Learner]. It takes seconds for hundreds of contexts and
 // scale-outs.
 func (l Learner) Fit(ctx context.Context, history []predict.History) (predict.General, error) {
+	g, err := newGeneral(l.Variant, newSchema(history)).fit(ctx, history)
+	if err != nil {
+		return nil, err
+	}
+	return g, nil
+}
+
+// fit pre-trains a new network, unless its variant is [Local].
+func (g *General) fit(ctx context.Context, history []predict.History) (*General, error) {
 	if err := predict.ValidateHistory(history); err != nil {
 		return nil, err
 	}
 	var used []predict.History
-	runs := 0
 	for _, h := range history {
 		if len(h.Runs) > 0 {
 			used = append(used, h)
-			runs += len(h.Runs)
+			g.contexts++
+			g.runs += len(h.Runs)
 		}
 	}
-	g := &General{variant: l.Variant, schema: newSchema(history), contexts: len(used), runs: runs}
-	g.layout = newLayout(g.schema.essentials())
-	if l.Variant == Local || len(used) == 0 {
+	if g.variant == Local || len(used) == 0 {
 		return g, ctx.Err()
 	}
 	g.norms = newNorms(used)
+	g.ranges = newRanges(g.schema, used)
 	var err error
 	g.weights, err = pretrain(ctx, &g.layout, g.schema, g.norms, used)
 	return g, err
+}
+
+// newGeneral returns a network without weights.
+func newGeneral(v Variant, s schema) *General {
+	return &General{variant: v, schema: s, layout: newLayout(s.essentials())}
 }
 
 // General is a pre-trained network.
@@ -74,6 +88,7 @@ type General struct {
 	schema         schema
 	layout         layout
 	norms          norms
+	ranges         ranges
 	contexts, runs int
 	// weights are nil where nothing was trained.
 	weights []float64
@@ -88,34 +103,72 @@ func (g *General) With(v Variant) *General {
 
 // Condition implements [predict.General].
 func (g *General) Condition(target predict.Context, runs []predict.Observation) (predict.Predictor, error) {
-	if err := target.Validate(); err != nil {
+	tuned, err := g.FineTune([]predict.History{{Context: target, Runs: runs}})
+	if err != nil {
 		return nil, err
 	}
-	if err := predict.ValidateRuns(runs); err != nil {
+	return tuned.Predictor(target)
+}
+
+// FineTune trains a copy of the network on the runs of one job, which may differ in their
+// contexts. Without runs the copy is the pre-trained network. Errors wrap [model.ErrInvalid], or
+// [predict.ErrNoRuns] if there is neither a run nor a pre-trained network.
+func (g *General) FineTune(job []predict.History) (*Tuned, error) {
+	if err := predict.ValidateHistory(job); err != nil {
 		return nil, err
 	}
-	if g.weights == nil && len(runs) == 0 {
+	hasRuns := slices.ContainsFunc(job, func(h predict.History) bool { return len(h.Runs) > 0 })
+	if g.weights == nil && !hasRuns {
 		return nil, predict.ErrNoRuns
 	}
-	k := g.norms
-	known := []predict.History{{Context: target, Runs: runs}}
+	network := *g
 	if g.weights == nil {
-		k = newNorms(known)
+		network.norms = newNorms(job)
 	}
-	b, err := newBatch(g.schema, k, known)
+	b, err := newBatch(g.schema, network.norms, job)
 	if err != nil {
 		return nil, err
 	}
 	t := newTuner(g, b)
 	t.tune()
-	p := &predictor{norms: k, residual: t.residual() * k.sd, freedom: residualFreedom}
-	if p.curve, err = t.curve(); err != nil {
+	network.weights = t.w
+	tuned := &Tuned{network: &network, residual: untunedResidual, low: -maxDeviation, high: maxDeviation}
+	if hasRuns {
+		tuned.residual = t.residual() * network.norms.sd
+	}
+	// Another organisation's job may be far slower or faster than any that pre-training saw.
+	if hasRuns && g.schema.rounded {
+		tuned.low += min(slices.Min(b.target), 0)
+		tuned.high += max(slices.Max(b.target), 0)
+	}
+	return tuned, nil
+}
+
+// Tuned is a fine-tuned network. It is safe for concurrent use.
+type Tuned struct {
+	network *General
+	// residual is the mean absolute error of ln(runtime) on the runs that it was tuned to.
+	residual float64
+	// low and high bound the standardised ln(runtime) of a prediction.
+	low, high float64
+}
+
+// Predictor returns the runtimes of a context by scale-out. Errors wrap [model.ErrInvalid] or
+// [predict.ErrNumeric].
+func (t *Tuned) Predictor(target predict.Context) (predict.Predictor, error) {
+	if err := target.Validate(); err != nil {
 		return nil, err
 	}
-	if len(runs) == 0 {
-		p.residual = untunedResidual
+	g := t.network
+	b, err := newBatch(g.schema, g.norms, []predict.History{{Context: target}})
+	if err != nil {
+		return nil, err
 	}
-	return p, nil
+	curve, err := newTuner(g, b).curve()
+	if err != nil {
+		return nil, err
+	}
+	return &predictor{tuned: t, curve: curve}, nil
 }
 
 const (
@@ -131,10 +184,8 @@ const (
 
 // predictor holds the fine-tuned f and z, of which the context is fixed.
 type predictor struct {
-	norms    norms
-	curve    *curve
-	residual float64
-	freedom  float64
+	tuned *Tuned
+	curve *curve
 }
 
 // Predict implements [predict.Predictor].
@@ -142,10 +193,11 @@ func (p *predictor) Predict(scaleOut int) (predict.Distribution, error) {
 	if err := predict.ValidateScaleOut(scaleOut); err != nil {
 		return predict.Distribution{}, err
 	}
-	v := p.curve.at(p.norms.scale(float64(scaleOut)))
-	v = p.norms.mean + p.norms.sd*min(max(v, -maxDeviation), maxDeviation)
+	t, k := p.tuned, &p.tuned.network.norms
+	v := p.curve.at(k.scale(float64(scaleOut)))
+	v = k.mean + k.sd*min(max(v, t.low), t.high)
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return predict.Distribution{}, fmt.Errorf("%w: the network predicted %g", predict.ErrNumeric, v)
 	}
-	return predict.NewDistribution(v, max(p.residual, minResidual), p.freedom)
+	return predict.NewDistribution(v, max(t.residual, minResidual), residualFreedom)
 }

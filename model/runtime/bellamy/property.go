@@ -63,6 +63,8 @@ func encodeText(s string) []float64 {
 // schema says which properties of a context are essential; all others are optional.
 type schema struct {
 	arguments []predict.WeightArgument
+	// rounded selects the encoding of [RoundedFamily].
+	rounded bool
 }
 
 func newSchema(history []predict.History) schema {
@@ -105,6 +107,9 @@ func (s schema) essentials() int {
 
 // properties returns the vectors of a context, the essential ones first.
 func (s schema) properties(c predict.Context) (essential, optional [][]float64, err error) {
+	if s.rounded {
+		c = Round(c)
+	}
 	size := 0.
 	if c.InputBytes != predict.Unknown {
 		size = math.Round(c.InputBytes / 1e6)

@@ -3,17 +3,28 @@ package bellamy
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model/runtime"
 )
 
-// Family names the network and its encoding of properties.
-const Family = "bellamy/1"
+// Families name the network and its encoding of properties.
+const (
+	// Family encodes numbers exactly, as the paper does.
+	Family = "bellamy/1"
+	// RoundedFamily encodes input sizes and numeric arguments as [Round] returns them, both in
+	// training and in prediction, so that published weights hold no exact figure. Its weights end
+	// with the ranges that they were trained on.
+	RoundedFamily = "bellamy/2"
+)
+
+// IsFamily reports whether weights of a family are a Bellamy network.
+func IsFamily(name string) bool { return name == Family || name == RoundedFamily }
 
 // normValues is the number of values of [norms].
 const normValues = 2*scaleFeatures + 2
 
-// Weights implements [predict.General]: norms, then the flat weights.
+// Weights implements [predict.General]: norms, the flat weights, then any ranges.
 func (g *General) Weights() (*predict.Weights, error) {
 	if g.weights == nil {
 		return nil, fmt.Errorf("%w: it was not pre-trained", predict.ErrNotPortable)
@@ -26,6 +37,10 @@ func (g *General) Weights() (*predict.Weights, error) {
 	w.Values = append(w.Values, g.norms.high[:]...)
 	w.Values = append(w.Values, g.norms.mean, g.norms.sd)
 	w.Values = append(w.Values, g.weights...)
+	if g.schema.rounded {
+		w.Family = RoundedFamily
+		w.Values = append(w.Values, g.ranges.encode()...)
+	}
 	return w, w.Validate()
 }
 
@@ -44,19 +59,20 @@ func FromWeights(w *predict.Weights, v Variant) (*General, error) {
 	if err := w.Validate(); err != nil {
 		return nil, err
 	}
-	if w.Family != Family {
-		return nil, fmt.Errorf("%w: family %.40q, want %q", predict.ErrWeights, w.Family, Family)
+	if !IsFamily(w.Family) {
+		return nil, fmt.Errorf("%w: family %.40q, want %q or %q", predict.ErrWeights, w.Family, Family, RoundedFamily)
 	}
 	g := &General{
-		variant: v, schema: schema{append([]predict.WeightArgument(nil), w.Arguments...)},
+		variant: v, schema: schema{arguments: slices.Clone(w.Arguments), rounded: w.Family == RoundedFamily},
 		contexts: w.Contexts, runs: w.Runs,
 	}
 	g.layout = newLayout(g.schema.essentials())
 	if len(w.Sizes) != 1 || w.Sizes[0] != g.layout.essentials {
 		return nil, fmt.Errorf("%w: sizes %v for %d essential properties", predict.ErrWeights, w.Sizes, g.layout.essentials)
 	}
-	if len(w.Values) != normValues+g.layout.total {
-		return nil, fmt.Errorf("%w: %d values, want %d", predict.ErrWeights, len(w.Values), normValues+g.layout.total)
+	networkEnd := normValues + g.layout.total
+	if want := networkEnd + g.schema.rangeValues(); len(w.Values) != want {
+		return nil, fmt.Errorf("%w: %d values, want %d", predict.ErrWeights, len(w.Values), want)
 	}
 	k, rest := &g.norms, w.Values
 	copy(k.low[:], rest)
@@ -70,6 +86,10 @@ func FromWeights(w *predict.Weights, v Variant) (*General, error) {
 	if math.Abs(k.mean) > maxMean || !(k.sd >= minSD && k.sd <= maxSD) {
 		return nil, fmt.Errorf("%w: runtimes of e^(%g ± %g) s", predict.ErrWeights, k.mean, k.sd)
 	}
-	g.weights = append([]float64(nil), rest[normValues:]...)
+	g.weights = slices.Clone(rest[normValues:networkEnd])
+	var err error
+	if g.ranges, err = decodeRanges(rest[networkEnd:]); err != nil {
+		return nil, err
+	}
 	return g, nil
 }

@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/karasu-project/karasu/model/runtime/structured"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -59,7 +58,7 @@ func runtimeExtent(r *commons.Record) (*karasuv1.RuntimeExtent, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := structured.ExtentOf(w)
+	e, err := commons.RuntimeExtent(w)
 	if err != nil {
 		return nil, err
 	}

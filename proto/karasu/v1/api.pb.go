@@ -3282,9 +3282,11 @@ type PreviewShareRequest struct {
 	// What would leave if stage models were shared, too.
 	StageModels bool `protobuf:"varint,4,opt,name=stage_models,json=stageModels,proto3" json:"stage_models,omitempty"`
 	// What would leave if what training jobs teach were shared, too.
-	Throughput    bool `protobuf:"varint,5,opt,name=throughput,proto3" json:"throughput,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Throughput bool `protobuf:"varint,5,opt,name=throughput,proto3" json:"throughput,omitempty"`
+	// Previews Bellamy networks as well.
+	BellamyWeights bool `protobuf:"varint,6,opt,name=bellamy_weights,json=bellamyWeights,proto3" json:"bellamy_weights,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PreviewShareRequest) Reset() {
@@ -3352,6 +3354,13 @@ func (x *PreviewShareRequest) GetThroughput() bool {
 	return false
 }
 
+func (x *PreviewShareRequest) GetBellamyWeights() bool {
+	if x != nil {
+		return x.BellamyWeights
+	}
+	return false
+}
+
 // SharePolicy is what records leave under.
 type SharePolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3368,9 +3377,10 @@ type SharePolicy struct {
 	StageModels bool    `protobuf:"varint,8,opt,name=stage_models,json=stageModels,proto3" json:"stage_models,omitempty"`
 	Throughput  bool    `protobuf:"varint,9,opt,name=throughput,proto3" json:"throughput,omitempty"`
 	// Time between batches of revisions; 0 publishes each immediately.
-	BatchSeconds  float64 `protobuf:"fixed64,10,opt,name=batch_seconds,json=batchSeconds,proto3" json:"batch_seconds,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BatchSeconds   float64 `protobuf:"fixed64,10,opt,name=batch_seconds,json=batchSeconds,proto3" json:"batch_seconds,omitempty"`
+	BellamyWeights bool    `protobuf:"varint,11,opt,name=bellamy_weights,json=bellamyWeights,proto3" json:"bellamy_weights,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SharePolicy) Reset() {
@@ -3471,6 +3481,13 @@ func (x *SharePolicy) GetBatchSeconds() float64 {
 		return x.BatchSeconds
 	}
 	return 0
+}
+
+func (x *SharePolicy) GetBellamyWeights() bool {
+	if x != nil {
+		return x.BellamyWeights
+	}
+	return false
 }
 
 type PreviewedRecord struct {
@@ -4096,7 +4113,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06joined\x18\n" +
 	" \x01(\bR\x06joined\">\n" +
 	"\x12ListTopicsResponse\x12(\n" +
-	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\xb1\x01\n" +
+	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\xda\x01\n" +
 	"\x13PreviewShareRequest\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12%\n" +
 	"\x0eruntime_models\x18\x02 \x01(\bR\rruntimeModels\x12\x18\n" +
@@ -4104,7 +4121,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\fstage_models\x18\x04 \x01(\bR\vstageModels\x12\x1e\n" +
 	"\n" +
 	"throughput\x18\x05 \x01(\bR\n" +
-	"throughput\"\xdc\x02\n" +
+	"throughput\x12'\n" +
+	"\x0fbellamy_weights\x18\x06 \x01(\bR\x0ebellamyWeights\"\x85\x03\n" +
 	"\vSharePolicy\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12!\n" +
 	"\fminimum_runs\x18\x02 \x01(\rR\vminimumRuns\x12+\n" +
@@ -4120,7 +4138,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"throughput\x18\t \x01(\bR\n" +
 	"throughput\x12#\n" +
 	"\rbatch_seconds\x18\n" +
-	" \x01(\x01R\fbatchSeconds\"\xb6\x04\n" +
+	" \x01(\x01R\fbatchSeconds\x12'\n" +
+	"\x0fbellamy_weights\x18\v \x01(\bR\x0ebellamyWeights\"\xb6\x04\n" +
 	"\x0fPreviewedRecord\x12)\n" +
 	"\x06record\x18\x01 \x01(\v2\x11.karasu.v1.RecordR\x06record\x12/\n" +
 	"\asummary\x18\x02 \x01(\v2\x15.karasu.v1.RunSummaryR\asummary\x12-\n" +

@@ -36,7 +36,13 @@ type PredictionTarget struct {
 	InputBytes float64     `protobuf:"fixed64,5,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
 	Arguments  []*Argument `protobuf:"bytes,6,rep,name=arguments,proto3" json:"arguments,omitempty"`
 	// Use no peer's models.
-	Solo          bool `protobuf:"varint,7,opt,name=solo,proto3" json:"solo,omitempty"`
+	Solo bool `protobuf:"varint,7,opt,name=solo,proto3" json:"solo,omitempty"`
+	// "bellamy" predicts with Bellamy's neural network. Empty or "default" is the default model,
+	// which is more accurate.
+	Method string `protobuf:"bytes,8,opt,name=method,proto3" json:"method,omitempty"`
+	// How Bellamy's network is fine-tuned: partial-unfreeze (also if empty), full-unfreeze,
+	// partial-reset, full-reset, or local, which uses no pre-trained network.
+	Variant       string `protobuf:"bytes,9,opt,name=variant,proto3" json:"variant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -118,6 +124,20 @@ func (x *PredictionTarget) GetSolo() bool {
 		return x.Solo
 	}
 	return false
+}
+
+func (x *PredictionTarget) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *PredictionTarget) GetVariant() string {
+	if x != nil {
+		return x.Variant
+	}
+	return ""
 }
 
 // RuntimePrediction is of one run. Intervals are central 80%.
@@ -801,7 +821,7 @@ var File_karasu_v1_predict_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/predict.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/runtime.proto\"\xf0\x01\n" +
+	"\x17karasu/v1/predict.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/runtime.proto\"\xa2\x02\n" +
 	"\x10PredictionTarget\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x1c\n" +
 	"\tframework\x18\x02 \x01(\tR\tframework\x12\x1c\n" +
@@ -810,7 +830,9 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\vinput_bytes\x18\x05 \x01(\x01R\n" +
 	"inputBytes\x121\n" +
 	"\targuments\x18\x06 \x03(\v2\x13.karasu.v1.ArgumentR\targuments\x12\x12\n" +
-	"\x04solo\x18\a \x01(\bR\x04solo\"\xfb\x03\n" +
+	"\x04solo\x18\a \x01(\bR\x04solo\x12\x16\n" +
+	"\x06method\x18\b \x01(\tR\x06method\x12\x18\n" +
+	"\avariant\x18\t \x01(\tR\avariant\"\xfb\x03\n" +
 	"\x11RuntimePrediction\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x14\n" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12'\n" +

@@ -2,6 +2,7 @@ package predict
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -35,21 +36,31 @@ type predictionFlags struct {
 	Job            string           `help:"Name of a job with stored runs, which provide the defaults of all other flags." placeholder:"NAME"`
 	Input          cmdutil.ByteSize `help:"Input size: 20GB, 20GiB or bytes. Default: the job's recent sizes." placeholder:"SIZE"`
 	cmdutil.ArgumentFlags
-	Solo    bool `help:"Ignore data from peers."`
-	Explain bool `help:"Show the weight of each source and the job's noise and changes."`
+	Method  string `help:"Model: default, or bellamy for Bellamy's neural network, which is less accurate." words:"default,bellamy" placeholder:"NAME"`
+	Variant string `help:"How --method bellamy fine-tunes: partial-unfreeze (default), full-unfreeze, partial-reset, full-reset or local." words:"partial-unfreeze,full-unfreeze,partial-reset,full-reset,local" placeholder:"NAME"`
+	Solo    bool   `help:"Ignore data from peers."`
+	Explain bool   `help:"Show the weight of each source and the job's noise and changes."`
 }
 
 // target is what the daemon is asked for.
 func (f predictionFlags) target() (*karasuv1.PredictionTarget, error) {
 	t := &karasuv1.PredictionTarget{
 		Infrastructure: f.Infrastructure, Framework: f.Framework, Algorithm: f.Algorithm,
-		Job: f.Job, InputBytes: float64(f.Input), Solo: f.Solo,
+		Job: f.Job, InputBytes: float64(f.Input), Solo: f.Solo, Method: f.Method, Variant: f.Variant,
 	}
 	if f.Job == "" && (f.Framework == "" || f.Algorithm == "") {
 		return nil, cmdutil.Usagef("--framework and --algorithm are missing; or name a job with stored runs: --job NAME")
 	}
 	t.Arguments = f.Arguments()
 	return t, nil
+}
+
+// checkMethod fails if the daemon ignored --method, as releases up to 0.3.0 do.
+func (f predictionFlags) checkMethod(answered *karasuv1.PredictionTarget) error {
+	if f.Method == "bellamy" && answered.GetMethod() != f.Method {
+		return errors.New("the running daemon is too old for --method bellamy; restart it with this version")
+	}
+	return nil
 }
 
 // nodeCount is a number of nodes.
@@ -83,7 +94,8 @@ Examples:
   karasu predict --framework spark --algorithm grep --machine-type m4.2xlarge --nodes 8 \
       --input 20GB -p line_length=100
   karasu predict --job nightly-grep --machine-type r4.2xlarge --nodes 4
-  karasu predict --job nightly-grep --machine-type r4.2xlarge --nodes 4 --input 40GB --json`
+  karasu predict --job nightly-grep --machine-type r4.2xlarge --nodes 4 --input 40GB --json
+  karasu predict --job nightly-grep --nodes 4 --method bellamy`
 }
 
 // Run asks for a prediction.
@@ -97,6 +109,9 @@ func (c predictOneCmd) Run(a *cmdutil.App) error {
 	}
 	res, err := cmdutil.Call(a, cmdutil.Daemon.Predict, &karasuv1.PredictRequest{Target: target, MachineType: c.MachineType, Nodes: uint32(c.Nodes)})
 	if err != nil {
+		return err
+	}
+	if err := c.checkMethod(res.GetTarget()); err != nil {
 		return err
 	}
 	return c.Show(a, res, func(w *bytes.Buffer) {

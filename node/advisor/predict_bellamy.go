@@ -1,0 +1,258 @@
+package advisor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
+	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/model/runtime/bellamy"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	// unseenScale is the scale of ln(runtime) in a context that the job has not run in, for which
+	// the network itself states no uncertainty. It makes the 80% interval a factor of 1.7 each way,
+	// which covers C3O's jobs at an input size that pre-training lacked.
+	unseenScale = .35
+	// curveScaleOuts is how many scale-outs show a job's curve to a network without pre-training.
+	curveScaleOuts = 3
+)
+
+// bellamyQuestion is a request for predictions by Bellamy's network.
+type bellamyQuestion struct {
+	workload model.Workload
+	// task is nil for a job without runs.
+	task     *task
+	machines []catalog.MachineType
+	nodes    []int
+	variant  bellamy.Variant
+	solo     bool
+}
+
+// context returns the question's context on its first machine type.
+func (q bellamyQuestion) context() predict.Context {
+	return predict.ContextOf(q.workload, q.machines[0].Name, q.machines[0].Resources)
+}
+
+// asks reports whether the question is about a context.
+func (q bellamyQuestion) asks(c predict.Context) bool {
+	return slices.ContainsFunc(q.machines, func(m catalog.MachineType) bool {
+		return sameToBellamy(c, predict.ContextOf(q.workload, m.Name, m.Resources))
+	})
+}
+
+func sameToBellamy(a, b predict.Context) bool {
+	return plain(bellamy.Round(a)).Equal(plain(bellamy.Round(b)))
+}
+
+// bellamyModel is the network that answers a question, and how it came about.
+type bellamyModel struct {
+	bellamyQuestion
+	// job has the runs for fine-tuning, and others the organisation's remaining runs of the algorithm.
+	job, others []predict.History
+	// networks are all that were considered, usable or not.
+	networks []*pretrained
+	// chosen is nil if the network was trained on the job's runs alone.
+	chosen *pretrained
+	tuned  *bellamy.Tuned
+}
+
+// forecastBellamy chooses a pre-trained network, fine-tunes it on the job's runs and predicts.
+func (a *Advisor) forecastBellamy(ctx context.Context, q bellamyQuestion, limit float64) (*predictions, error) {
+	m := &bellamyModel{bellamyQuestion: q}
+	var err error
+	if m.job, m.others, err = a.splitRuns(ctx, q); err != nil {
+		return nil, err
+	}
+	if m.networks, err = a.pretrainedNetworks(ctx, q, m.others); err != nil {
+		return nil, err
+	}
+	if err := m.train(ctx); err != nil {
+		return nil, a.suggestAlgorithm(ctx, q.workload, err)
+	}
+	options, err := a.options(ctx, q.workload.Infrastructure, q.machines, q.nodes, m.predictor)
+	if err != nil {
+		return nil, err
+	}
+	// A job's logged prices and the sizes that its history rules out do not depend on the method.
+	var byDefault *predictions
+	if q.task != nil {
+		if byDefault, err = a.forecastJob(ctx, q.task, q.machines, q.nodes, limit); err != nil {
+			return nil, err
+		}
+	}
+	f := &predictions{task: q.task, basis: m.basis(a.Organisation)}
+	for i, option := range options {
+		veto := ""
+		if byDefault != nil {
+			billed := byDefault.options[i]
+			billed.Runtime, billed.MeetsDeadline = option.Runtime, nil
+			option, veto = billed, byDefault.predictions[i].GetVeto()
+		}
+		low, high := option.Runtime.Interval(interval)
+		f.add(option, low, high, limit)
+		f.veto(i, veto, len(options))
+	}
+	return f, nil
+}
+
+// splitRuns divides the organisation's runs of the algorithm into the job's and the others. A
+// question that names no job with runs owns the runs of the contexts that it asks about.
+func (a *Advisor) splitRuns(ctx context.Context, q bellamyQuestion) (own, others []predict.History, err error) {
+	of := algorithm{framework: q.workload.Framework, name: q.workload.Algorithm, accelerated: q.machines[0].Accelerated}
+	runs, err := a.historyRuns(ctx, of)
+	if err != nil {
+		return nil, nil, err
+	}
+	if q.task == nil {
+		all, _, _ := a.groupRuns(runs, of)
+		for _, h := range all {
+			if q.asks(h.Context) {
+				own = append(own, h)
+			} else {
+				others = append(others, h)
+			}
+		}
+		return own, others, nil
+	}
+	identities := map[string]bool{}
+	for _, r := range q.task.history {
+		identities[r.Workload.Identity()] = true
+	}
+	runs = slices.DeleteFunc(runs, func(r model.Run) bool { return identities[r.Workload.Identity()] })
+	others, _, _ = a.groupRuns(runs, of)
+	latest := q.task.history[max(len(q.task.history)-job.MaxRuns, 0):]
+	own, _, _ = a.groupRuns(slices.Clone(latest), of)
+	return own, others, nil
+}
+
+// predictor implements [machinePredictor].
+func (m *bellamyModel) predictor(machineType string, r model.Resources) (predict.Predictor, error) {
+	c := predict.ContextOf(m.workload, machineType, r)
+	p, err := m.tuned.Predictor(c)
+	if err != nil || m.hasSeen(c) {
+		return p, err
+	}
+	return unseen{p}, nil
+}
+
+// hasSeen reports whether the job's runs show the network its runtimes in a context.
+func (m *bellamyModel) hasSeen(c predict.Context) bool {
+	var runs []predict.Observation
+	for _, h := range m.job {
+		if sameToBellamy(h.Context, c) {
+			runs = append(runs, h.Runs...)
+		}
+	}
+	if m.chosen == nil {
+		return len(predict.Summarise(runs)) >= curveScaleOuts
+	}
+	return len(runs) > 0
+}
+
+// unseen widens a predictor's intervals to [unseenScale].
+type unseen struct{ predict.Predictor }
+
+func (u unseen) Predict(scaleOut int) (predict.Distribution, error) {
+	d, err := u.Predictor.Predict(scaleOut)
+	d.Scale = max(d.Scale, unseenScale)
+	return d, err
+}
+
+// basis describes the evidence for the predictions.
+func (m *bellamyModel) basis(organisation string) *karasuv1.PredictionBasis {
+	b := &karasuv1.PredictionBasis{ContextRuns: uint32(countRuns(m.job)), Summary: m.summary(), Notes: m.notes()}
+	if m.chosen == nil {
+		b.Sources = append(b.Sources, &karasuv1.PredictionSource{
+			Origin: ownRuns, Organisation: organisation, Contexts: uint32(len(m.job)), Runs: b.ContextRuns, Share: 1,
+		})
+	}
+	for _, n := range m.networks {
+		s := &karasuv1.PredictionSource{Origin: peerRuns, Organisation: n.organisation, Author: n.author}
+		if n.own {
+			s.Origin = ownRuns
+			b.OtherContexts, b.OtherRuns = uint32(n.weights.Contexts), uint32(n.weights.Runs)
+		}
+		if n.weights != nil {
+			s.Contexts, s.Runs = uint32(n.weights.Contexts), uint32(n.weights.Runs)
+		}
+		if n.err != nil {
+			s.Problem = n.err.Error()
+		}
+		if n == m.chosen {
+			s.Share = 1
+			b.Sources = slices.Insert(b.Sources, 0, s)
+		} else {
+			b.Sources = append(b.Sources, s)
+		}
+	}
+	return b
+}
+
+func (m *bellamyModel) summary() string {
+	runs := english.Plural(countRuns(m.job), "run", "") + " of this job"
+	if m.chosen == nil {
+		return "Bellamy's network, trained only on " + runs
+	}
+	text := "Bellamy's network, pre-trained by " + m.chosen.organisation
+	if m.chosen.own {
+		text = "Bellamy's network, pre-trained on " + english.Plural(m.chosen.weights.Runs, "own run", "") + " of the same algorithm"
+	}
+	if len(m.job) == 0 {
+		return text
+	}
+	return text + " and fine-tuned on " + runs
+}
+
+func (m *bellamyModel) notes() []string {
+	var out []string
+	known := extentsOf(m.job)
+	if n := m.chosen; n != nil {
+		if extent := n.network.Extent(); extent != nil {
+			known.addModel(extent)
+		}
+		if usable := len(m.usableNetworks()); usable > 1 {
+			out = append(out, fmt.Sprintf("of %d pre-trained networks, %s", usable, m.choice()))
+		}
+		if !n.own && n.infrastructure != m.workload.Infrastructure {
+			out = append(out, fmt.Sprintf("the network was pre-trained on %s, where runtimes may differ", n.infrastructure))
+		}
+		for _, a := range m.workload.Arguments {
+			if !slices.ContainsFunc(n.weights.Arguments, func(known predict.WeightArgument) bool { return known.Name == a.Name }) {
+				out = append(out, fmt.Sprintf("argument %s is ignored: the network does not know it", a.Name))
+			}
+		}
+	}
+	if m.workload.InputBytes == 0 && known.input.Least <= known.input.Largest {
+		out = append(out, "no input size specified: the network was trained with sizes, so give one with --input")
+	}
+	if !m.hasSeen(m.context()) {
+		out = append(out, "the job has too few runs with this input, these arguments and this machine type, so the network may be far off")
+	}
+	return append(out, known.extrapolations(m.workload, slices.Min(m.nodes), slices.Max(m.nodes))...)
+}
+
+// choice says why the chosen network was preferred to the others.
+func (m *bellamyModel) choice() string {
+	switch {
+	case len(m.job) > 0:
+		return "this one predicts the job's runs best"
+	case m.chosen.own:
+		return "your own is used until the job has runs to compare them on"
+	}
+	return "the peer's with the median prediction is used until the job has runs to compare them on"
+}
+
+func countRuns(histories []predict.History) int {
+	n := 0
+	for _, h := range histories {
+		n += len(h.Runs)
+	}
+	return n
+}

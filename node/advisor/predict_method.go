@@ -1,0 +1,78 @@
+package advisor
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/karasu-project/karasu/model"
+	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/model/runtime/bellamy"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// Names of the prediction methods.
+const (
+	defaultPrediction = "default"
+	bellamyPrediction = "bellamy"
+)
+
+// Reasons why a peer's model does not suit a method.
+var (
+	errOnlyBellamy = errors.New("it is a Bellamy network, which only `karasu predict --method bellamy` uses")
+	errNotBellamy  = errors.New("it is not a Bellamy network")
+)
+
+// predictionMethod is the model that a prediction asks for. The zero value is the default.
+type predictionMethod struct {
+	bellamy bool
+	variant bellamy.Variant
+}
+
+func methodOf(target *karasuv1.PredictionTarget) (predictionMethod, error) {
+	method, variant := target.GetMethod(), target.GetVariant()
+	isDefault := method == "" || method == defaultPrediction
+	switch {
+	case isDefault && variant != "":
+		return predictionMethod{}, badInput("variant", "needs the method "+bellamyPrediction)
+	case isDefault:
+		return predictionMethod{}, nil
+	case method != bellamyPrediction:
+		return predictionMethod{}, badInput("method", fmt.Sprintf("must be %s or %s: %q", defaultPrediction, bellamyPrediction, model.Clip(method)))
+	case variant == "":
+		return predictionMethod{bellamy: true, variant: bellamy.PartialUnfreeze}, nil
+	}
+	var names []string
+	for _, v := range bellamy.Variants {
+		names = append(names, v.String())
+	}
+	i := slices.Index(names, variant)
+	if i < 0 {
+		return predictionMethod{}, badInput("variant", fmt.Sprintf("must be one of %s: %q", strings.Join(names, ", "), model.Clip(variant)))
+	}
+	return predictionMethod{bellamy: true, variant: bellamy.Variants[i]}, nil
+}
+
+// names returns the method and variant as a response states them: empty for the default.
+func (m predictionMethod) names() (method, variant string) {
+	if !m.bellamy {
+		return "", ""
+	}
+	return bellamyPrediction, m.variant.String()
+}
+
+// suitsDefaultMethod keeps published Bellamy networks out of every answer that did not ask for one.
+func suitsDefaultMethod(w *predict.Weights) error {
+	if w.Family == bellamy.RoundedFamily {
+		return errOnlyBellamy
+	}
+	return nil
+}
+
+func suitsBellamy(w *predict.Weights) error {
+	if !bellamy.IsFamily(w.Family) {
+		return errNotBellamy
+	}
+	return nil
+}

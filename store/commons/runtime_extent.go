@@ -1,0 +1,26 @@
+package commons
+
+import (
+	"fmt"
+
+	"github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/model/runtime/bellamy"
+	"github.com/karasu-project/karasu/model/runtime/structured"
+)
+
+// RuntimeExtent returns the ranges that a runtime model was trained on. The error wraps
+// predict.ErrWeights, also for a family that states none.
+func RuntimeExtent(w *predict.Weights) (*structured.Extent, error) {
+	if !bellamy.IsFamily(w.Family) {
+		return structured.ExtentOf(w)
+	}
+	network, err := bellamy.FromWeights(w, bellamy.PartialUnfreeze)
+	if err != nil {
+		return nil, err
+	}
+	extent := network.Extent()
+	if extent == nil {
+		return nil, fmt.Errorf("%w: family %s states no ranges", predict.ErrWeights, w.Family)
+	}
+	return extent, nil
+}
