@@ -90,6 +90,8 @@ type ShareConfig struct {
 	ExactSizes  bool       `toml:"exact_sizes"`
 	// RuntimeModels shares general models, which tell runtimes in seconds.
 	RuntimeModels bool `toml:"runtime_models"`
+	// BellamyWeights publishes pre-trained Bellamy networks, which reveal runtimes in seconds.
+	BellamyWeights bool `toml:"bellamy_weights"`
 	// StageModels shares general predictors of stages, which tell seconds and bytes.
 	StageModels bool `toml:"stage_models"`
 	// Throughput shares what training jobs teach: their sizes, speeds and memory.
@@ -320,6 +322,7 @@ func (c Config) Policy() (share.Policy, error) {
 	p := share.Policy{
 		Mode: c.Share.Policy, MinimumRuns: c.Share.MinimumRuns, Absolute: c.Share.Absolute, ExactSizes: c.Share.ExactSizes,
 		Runtimes: c.Share.RuntimeModels, Stages: c.Share.StageModels, Throughput: c.Share.Throughput,
+		Bellamy: c.Share.BellamyWeights,
 		Epsilon: c.Share.Epsilon, ValidFor: time.Duration(c.Share.ValidFor), BatchInterval: time.Duration(c.Share.BatchInterval),
 	}
 	for _, t := range c.Share.Topics {

@@ -95,6 +95,7 @@ organisation = %q
 # absolute_runtimes = false  # false: publish relative runtimes only
 # exact_sizes = false        # false: round published input sizes to a power of two
 # runtime_models = false     # true: publish runtime models, which reveal runtimes in seconds
+# bellamy_weights = false    # true: publish Bellamy networks, which reveal runtimes, sizes and arguments
 # stage_models = false       # true: publish stage predictors, which reveal durations and sizes
 # throughput = false         # true: publish training job summaries, which reveal sizes, speeds and memory
 # epsilon = 0.0              # above 0: Laplace noise of scale ln 2 / epsilon

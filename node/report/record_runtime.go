@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/karasu-project/karasu/model/runtime/bellamy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -14,10 +15,21 @@ const runtimeReveals = `  Reveals approximate runtimes of this algorithm in seco
   that never varies. Contains no job, data set or machine type names, and no string values.
 `
 
+// bellamyReveals describes what a Bellamy network reveals to its readers.
+const bellamyReveals = `  Reveals approximate runtimes of this algorithm in seconds. By probing the network, a peer can
+  find the public machine types, input sizes and numeric arguments that it was trained on, to two
+  significant digits. Contains no job or data set names, no private machine type names and no
+  string arguments.
+`
+
 // printRuntime prints a general runtime model and what it tells.
 func printRuntime(w *bytes.Buffer, m *karasuv1.RuntimeModel, e *karasuv1.RuntimeExtent) {
+	contents, reveals := Counted(int(e.GetPoints()), "synthetic point"), runtimeReveals
+	if bellamy.IsFamily(m.GetFamily()) {
+		contents, reveals = "a neural network", bellamyReveals
+	}
 	fmt.Fprintf(w, "  %s of about %s and %s: %s, %s\n", Clean(m.GetFamily()), Counted(1<<m.GetContextsLog2(), "context"), Counted(1<<m.GetRunsLog2(), "run"),
-		Counted(int(e.GetPoints()), "synthetic point"), Counted(len(m.GetValues()), "value"))
+		contents, Counted(len(m.GetValues()), "value"))
 	fmt.Fprintf(w, "  inputs of %s to %s, %.4g to %.4g nodes, runtimes of %s to %s\n",
 		Size(e.GetLeastInputBytes()), Size(e.GetLargestInputBytes()), e.GetLeastScaleOut(), e.GetLargestScaleOut(),
 		Seconds(e.GetLeastRuntimeSeconds()), Seconds(e.GetLargestRuntimeSeconds()))
@@ -35,5 +47,5 @@ func printRuntime(w *bytes.Buffer, m *karasuv1.RuntimeModel, e *karasuv1.Runtime
 		}
 		arguments = append(arguments, text)
 	}
-	fmt.Fprintf(w, "  arguments %s\n\n%s  All values: --json.\n", Dash(strings.Join(arguments, "; ")), runtimeReveals)
+	fmt.Fprintf(w, "  arguments %s\n\n%s  All values: --json.\n", Dash(strings.Join(arguments, "; ")), reveals)
 }

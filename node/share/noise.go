@@ -26,7 +26,7 @@ import (
 //   - A median that changes gets new noise, so k revisions spend k times
 //     epsilon. An unchanged median keeps its noise, so publishing it again
 //     reveals nothing.
-//   - A runtime model has its own noise and spends epsilon again.
+//   - Each family of runtime model has its own noise and spends epsilon again.
 //   - The noise does not hide that all runs of a workload, across its
 //     configurations, took longer. That is hidden by publishing only relative
 //     runtimes.

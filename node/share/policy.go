@@ -63,6 +63,10 @@ type Policy struct {
 	// includes models. Such a model reveals runtimes in seconds, regardless of
 	// Absolute.
 	Runtimes bool
+	// Bellamy publishes a pre-trained Bellamy network for each topic whose mode
+	// includes models. It reveals runtimes in seconds, and the machine types,
+	// input sizes and numeric arguments of the runs.
+	Bellamy bool
 	// Stages publishes a general stage model for each infrastructure and
 	// framework, trained on the topics whose mode includes models. It reveals
 	// seconds and bytes.
@@ -138,14 +142,13 @@ func (p Policy) ModeFor(t model.Topic) Mode {
 	return p.Mode
 }
 
-// sharesRuntimes reports whether a general runtime model of the topic may be
-// published.
-func (p Policy) sharesRuntimes(t model.Topic) bool { return p.Runtimes && p.ModeFor(t).models() }
+// sharesModels reports whether the topic's mode includes models.
+func (p Policy) sharesModels(t model.Topic) bool { return p.ModeFor(t).models() }
 
 // sharesStages reports whether a stage model may be trained on the topic's
 // runs, or published under the topic.
-func (p Policy) sharesStages(t model.Topic) bool { return p.Stages && p.ModeFor(t).models() }
+func (p Policy) sharesStages(t model.Topic) bool { return p.Stages && p.sharesModels(t) }
 
 // sharesThroughput reports whether summaries of the topic's training jobs may
 // be published.
-func (p Policy) sharesThroughput(t model.Topic) bool { return p.Throughput && p.ModeFor(t).models() }
+func (p Policy) sharesThroughput(t model.Topic) bool { return p.Throughput && p.sharesModels(t) }

@@ -37,9 +37,8 @@ type PreviewedRecord struct {
 type Trial struct {
 	// Mode replaces the mode of every topic.
 	Mode Mode
-	// Runtimes, Stages and Throughput enable the [Policy] fields of the same
-	// names.
-	Runtimes, Stages, Throughput bool
+	// These enable the [Policy] fields of the same names.
+	Runtimes, Stages, Throughput, Bellamy bool
 	// Epsilon, if above 0, replaces the policy's epsilon.
 	Epsilon float64
 }
@@ -61,6 +60,7 @@ func (p *Publisher) PreviewSource(ctx context.Context, source Source, trial Tria
 	}
 	policy.Runtimes, policy.Stages = policy.Runtimes || trial.Runtimes, policy.Stages || trial.Stages
 	policy.Throughput = policy.Throughput || trial.Throughput
+	policy.Bellamy = policy.Bellamy || trial.Bellamy
 	if trial.Epsilon != 0 {
 		policy.Epsilon = trial.Epsilon
 	}

@@ -14,6 +14,8 @@ type producer struct {
 	name    string
 	enabled bool
 	kinds   kindRules
+	// key, if set, limits the producer to that key, so that several can share a kind.
+	key string
 	// produce returns the drafts and what is withheld. After an error, the published
 	// records of its kinds stay as they are.
 	produce func(*Publisher, context.Context, *input) ([]Draft, []Withheld, error)
@@ -26,13 +28,18 @@ type kindRules map[karasuv1.RecordKind]func(model.Topic) bool
 // this list, and a published record that no entry allows is retracted.
 func producers(p Policy) []producer {
 	return slices.DeleteFunc([]producer{
-		{"workloads", true, kindRules{
+		{name: "workloads", enabled: true, produce: (*Publisher).workloadRecords, kinds: kindRules{
 			karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY:   func(t model.Topic) bool { return p.ModeFor(t).summaries() },
-			karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL: func(t model.Topic) bool { return p.ModeFor(t).models() },
-		}, (*Publisher).workloadRecords},
-		{"throughput", p.Throughput, kindRules{karasuv1.RecordKind_RECORD_KIND_THROUGHPUT: p.sharesThroughput}, (*Publisher).throughputs},
-		{"runtime models", p.Runtimes, kindRules{karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL: p.sharesRuntimes}, (*Publisher).runtimeModels},
-		{"stage models", p.Stages, kindRules{karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL: p.sharesStages}, (*Publisher).stageModels},
+			karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL: p.sharesModels,
+		}},
+		{name: "throughput", enabled: p.Throughput, produce: (*Publisher).throughputs, kinds: kindRules{
+			karasuv1.RecordKind_RECORD_KIND_THROUGHPUT: p.sharesThroughput,
+		}},
+		pointsFamily(p).producer(p),
+		bellamyFamily(p).producer(p),
+		{name: "stage models", enabled: p.Stages, produce: (*Publisher).stageModels, kinds: kindRules{
+			karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL: p.sharesStages,
+		}},
 	}, func(p producer) bool { return !p.enabled })
 }
 
@@ -40,18 +47,19 @@ func producers(p Policy) []producer {
 // publish by omitting a check.
 func (p producer) run(ctx context.Context, publisher *Publisher, in *input) ([]Draft, []Withheld, error) {
 	drafts, withheld, err := p.produce(publisher, ctx, in)
-	return slices.DeleteFunc(drafts, func(d Draft) bool { return !p.allows(d.Kind, d.Topic) }), withheld, err
+	return slices.DeleteFunc(drafts, func(d Draft) bool { return !p.allows(d.Kind, d.slot()) }), withheld, err
 }
 
-func (p producer) allows(kind karasuv1.RecordKind, topic model.Topic) bool {
-	return p.kinds[kind] != nil && p.kinds[kind](topic)
+func (p producer) allows(kind karasuv1.RecordKind, s slot) bool {
+	ownKey := p.key == "" || p.key == s.key
+	return ownKey && p.kinds[kind] != nil && p.kinds[kind](s.topic)
 }
 
 // take moves the records that the producer is responsible for out of current.
 func (p producer) take(current map[slot]*commons.Record) map[slot]*commons.Record {
 	out := make(map[slot]*commons.Record)
 	for s, r := range current {
-		if p.allows(r.Kind, s.topic) {
+		if p.allows(r.Kind, s) {
 			out[s] = r
 			delete(current, s)
 		}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/runtime"
-	"github.com/karasu-project/karasu/model/runtime/structured"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -30,7 +29,8 @@ const (
 // runtimeTrainer trains the general model of each topic. Training takes a
 // second or two, so a model is cached until its training data changes.
 type runtimeTrainer struct {
-	made map[model.Topic]trained
+	// made holds the models by family and topic.
+	made map[string]map[model.Topic]trained
 }
 
 type trained struct {
@@ -42,24 +42,24 @@ type trained struct {
 	withheld []Withheld
 }
 
-// runtimeModels produces one general runtime model per topic. It reads only the topics
-// whose runs have changed.
-func (p *Publisher) runtimeModels(ctx context.Context, in *input) (drafts []Draft, withheld []Withheld, err error) {
+// runtimeModels produces one general runtime model of a family per topic. It reads only the
+// topics whose runs have changed.
+func (p *Publisher) runtimeModels(ctx context.Context, in *input, family runtimeFamily) (drafts []Draft, withheld []Withheld, err error) {
 	byTopic := make(map[model.Topic][]SourceWorkload)
 	for _, w := range in.workloads {
-		if t := w.Workload.Topic(); in.policy.sharesRuntimes(t) {
+		if t := w.Workload.Topic(); in.policy.sharesModels(t) {
 			byTopic[t] = append(byTopic[t], w)
 		}
 	}
 	made := make(map[model.Topic]trained, len(byTopic))
 	for _, topic := range slices.SortedFunc(maps.Keys(byTopic), compareTopics) {
-		m, version := p.trainer.made[topic], in.version(byTopic[topic])
+		m, version := p.trainer.made[family.name][topic], in.version(byTopic[topic])
 		if version == "" || version != m.version {
 			runs, err := in.runs(ctx, byTopic[topic])
 			if err != nil {
 				return nil, nil, err
 			}
-			m = p.runtimeModel(ctx, topic, runs, in.policy, m)
+			m = p.runtimeModel(ctx, family, topic, runs, in.policy, m)
 			if err := ctx.Err(); err != nil {
 				return nil, nil, err
 			}
@@ -71,14 +71,17 @@ func (p *Publisher) runtimeModels(ctx context.Context, in *input) (drafts []Draf
 		made[topic] = m
 		drafts, withheld = append(drafts, m.drafts...), append(withheld, m.withheld...)
 	}
-	p.trainer.made = made
+	if p.trainer.made == nil {
+		p.trainer.made = make(map[string]map[model.Topic]trained)
+	}
+	p.trainer.made[family.name] = made
 	return drafts, withheld, nil
 }
 
 // runtimeModel trains the model of a topic, unless the last one has the same history.
-func (p *Publisher) runtimeModel(ctx context.Context, topic model.Topic, runs []model.Run, policy Policy, last trained) trained {
+func (p *Publisher) runtimeModel(ctx context.Context, family runtimeFamily, topic model.Topic, runs []model.Run, policy Policy, last trained) trained {
 	withhold := func(reason string) trained {
-		return trained{withheld: []Withheld{{Workload: topicWorkload(topic), Reason: "runtime model: " + reason}}}
+		return trained{withheld: []Withheld{{Workload: topicWorkload(topic), Reason: family.label + ": " + reason}}}
 	}
 	plain := slices.DeleteFunc(runs, func(r model.Run) bool {
 		m, _, _ := p.Lookup(r.Workload.Infrastructure, r.Configuration.MachineType)
@@ -88,7 +91,7 @@ func (p *Publisher) runtimeModel(ctx context.Context, topic model.Topic, runs []
 		return withhold("all runs are on machines with GPUs, which it cannot describe")
 	}
 	guarded, left := withEnough(plain, policy.MinimumRuns, p.Lookup)
-	quantiseInputs(guarded)
+	family.coarsen(guarded)
 	history, _ := predict.Histories(guarded, func(infrastructure, machineType string) (model.Resources, bool) {
 		r, _, ok := p.Lookup(infrastructure, machineType)
 		return r, ok
@@ -105,14 +108,14 @@ func (p *Publisher) runtimeModel(ctx context.Context, topic model.Topic, runs []
 	if of == last.of {
 		return last
 	}
-	d, err := trainRuntime(ctx, topic, history)
+	d, err := p.trainRuntime(ctx, family, topic, history)
 	if err == nil {
 		return trained{of: of, drafts: []Draft{d}}
 	}
 	if policy.Epsilon > 0 && errors.Is(err, predict.ErrWeights) {
 		err = fmt.Errorf("noise of epsilon %g is too large for %d contexts, or the runs are not of one algorithm; raise share.epsilon (0 is no noise) or wait for more runs: %w", policy.Epsilon, len(history), err)
 	}
-	return trained{of: of, withheld: []Withheld{unfit(topicWorkload(topic), fmt.Errorf("its runtime model cannot be fitted: %w", err))}}
+	return trained{of: of, withheld: []Withheld{unfit(topicWorkload(topic), fmt.Errorf("its %s cannot be fitted: %w", family.label, err))}}
 }
 
 // withEnough returns the completed runs on known machine types of the workloads
@@ -141,9 +144,9 @@ func withEnough(runs []model.Run, minimum int, lookup MachineLookup) (kept []mod
 	return kept, left
 }
 
-// trainRuntime fits the default model and verifies that peers can load it.
-func trainRuntime(ctx context.Context, topic model.Topic, history []predict.History) (Draft, error) {
-	general, err := structured.New("default", structured.Options{}).Fit(ctx, history)
+// trainRuntime fits a model and verifies that peers can load it.
+func (p *Publisher) trainRuntime(ctx context.Context, family runtimeFamily, topic model.Topic, history []predict.History) (Draft, error) {
+	general, err := family.fit(p, ctx, history)
 	if err != nil {
 		return Draft{}, err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -34,13 +35,17 @@ var runtimeFamilies = []runtimeFamily{
 		g, err := structured.FromWeights(w, structured.Options{})
 		return general(g, err)
 	}},
-	{bellamy.Family, false, func(w *predict.Weights) error {
-		_, err := bellamy.FromWeights(w, bellamy.FullUnfreeze)
-		return err
-	}, func(w *predict.Weights) (predict.General, error) {
-		g, err := bellamy.FromWeights(w, bellamy.FullUnfreeze)
-		return general(g, err)
-	}},
+	{bellamy.Family, false, checkBellamy, buildBellamy},
+	{bellamy.RoundedFamily, false, checkBellamy, buildBellamy},
+}
+
+func checkBellamy(w *predict.Weights) error {
+	_, err := buildBellamy(w)
+	return err
+}
+
+func buildBellamy(w *predict.Weights) (predict.General, error) {
+	return general(bellamy.FromWeights(w, bellamy.FullUnfreeze))
 }
 
 // general converts a constructor's result, so that an error comes with a nil
@@ -193,7 +198,11 @@ func weightsOf(m *karasuv1.RuntimeModel) (*predict.Weights, error) {
 }
 
 func unknownFamily(name string) error {
-	return fmt.Errorf("%w: %q, expected %q or %q", ErrFamily, model.Clip(name), runtimeFamilies[0].name, runtimeFamilies[1].name)
+	var known []string
+	for _, f := range runtimeFamilies {
+		known = append(known, f.name)
+	}
+	return fmt.Errorf("%w: %q, expected one of %s", ErrFamily, model.Clip(name), strings.Join(known, ", "))
 }
 
 // validateRuntime validates a runtime model record. For an unknown family, only

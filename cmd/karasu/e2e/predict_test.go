@@ -38,7 +38,7 @@ const (
 const runtimesShared = "[share]\npolicy = \"models\"\nruntime_models = true\n"
 
 // runtimeTable makes a CSV of histories.
-func runtimeTable(t *testing.T, histories []predict.History) string {
+func runtimeTable(t *testing.T, algorithm string, histories []predict.History) string {
 	t.Helper()
 	var b bytes.Buffer
 	w := csv.NewWriter(&b)
@@ -52,7 +52,7 @@ func runtimeTable(t *testing.T, histories []predict.History) string {
 		for _, r := range h.Runs {
 			start = start.Add(time.Hour) // repeats that took equally long are runs of their own
 			row := []string{
-				"aws-emr", "spark", predictAlgorithm, "nightly", h.Context.MachineType, strconv.Itoa(r.ScaleOut),
+				"aws-emr", "spark", algorithm, "nightly", h.Context.MachineType, strconv.Itoa(r.ScaleOut),
 				fmt.Sprint(r.RuntimeSeconds), fmt.Sprintf("%.0f", h.Context.InputBytes), start.Format(time.RFC3339),
 			}
 			for _, a := range h.Context.Arguments {
@@ -74,6 +74,7 @@ type sweep struct {
 		Runtime float64 `json:"runtime_seconds"`
 	} `json:"predictions"`
 	Basis struct {
+		Summary string `json:"summary"`
 		Sources []struct {
 			Origin string  `json:"origin"`
 			Share  float64 `json:"share"`
@@ -143,10 +144,15 @@ func sharer(t *testing.T, name string, histories []predict.History) *organisatio
 	t.Helper()
 	o := newOrganisation(t, name, runtimesShared)
 	o.start()
-	if out, errs, code := o.runInput(runtimeTable(t, histories), "import", "csv", "-"); code != 0 {
-		t.Fatalf("import: exit %d\n%s%s", code, out, errs)
-	}
+	o.importHistories(predictAlgorithm, histories)
 	return o
+}
+
+func (o *organisation) importHistories(algorithm string, histories []predict.History) {
+	o.t.Helper()
+	if out, errs, code := o.runInput(runtimeTable(o.t, algorithm, histories), "import", "csv", "-"); code != 0 {
+		o.t.Fatalf("import: exit %d\n%s%s", code, out, errs)
+	}
 }
 
 // runtimeModelOf reads from the commons of an organisation whose daemon is stopped the

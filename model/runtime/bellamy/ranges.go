@@ -16,16 +16,17 @@ import (
 // unrelated sizes unless both are rounded to 15 GB.
 func Round(c predict.Context) predict.Context {
 	if c.InputBytes != predict.Unknown {
-		c.InputBytes = min(twoDigits(c.InputBytes), model.MaxInputBytes)
+		c.InputBytes = min(RoundNumber(c.InputBytes), model.MaxInputBytes)
 	}
 	c.Arguments = slices.Clone(c.Arguments)
 	for i := range c.Arguments {
-		c.Arguments[i].Number = twoDigits(c.Arguments[i].Number)
+		c.Arguments[i].Number = RoundNumber(c.Arguments[i].Number)
 	}
 	return c
 }
 
-func twoDigits(v float64) float64 {
+// RoundNumber rounds to two significant digits.
+func RoundNumber(v float64) float64 {
 	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 2, 64), 64) // a formatted number parses
 	return rounded
 }
@@ -71,7 +72,7 @@ func newRanges(s schema, history []predict.History) ranges {
 	out := make(ranges, len(seen))
 	for i, values := range seen {
 		if len(values) > 0 {
-			out[i] = structured.Range{Least: twoDigits(slices.Min(values)), Largest: twoDigits(slices.Max(values))}
+			out[i] = structured.Range{Least: RoundNumber(slices.Min(values)), Largest: RoundNumber(slices.Max(values))}
 		}
 	}
 	return out
@@ -100,7 +101,7 @@ func decodeRanges(values []float64) (ranges, error) {
 		if !ordered || negativeAmount {
 			return nil, fmt.Errorf("%w: range %d is from %g to %g", predict.ErrWeights, len(out), math.Sinh(low), math.Sinh(high))
 		}
-		out = append(out, structured.Range{Least: twoDigits(math.Sinh(low)), Largest: twoDigits(math.Sinh(high))})
+		out = append(out, structured.Range{Least: RoundNumber(math.Sinh(low)), Largest: RoundNumber(math.Sinh(high))})
 	}
 	return out, nil
 }

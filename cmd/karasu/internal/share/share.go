@@ -22,11 +22,12 @@ type Cmd struct {
 }
 
 type sharePreviewCmd struct {
-	Policy        report.Policy `help:"Preview this policy for every topic: both, summaries, models or off. Default: the policy of config.toml." words:"both,summaries,models,off" placeholder:"POLICY"`
-	RuntimeModels bool          `help:"Include runtime models in the preview."`
-	StageModels   bool          `help:"Include stage models in the preview."`
-	Throughput    bool          `help:"Include training throughput in the preview."`
-	Epsilon       epsilon       `help:"Preview with noise of this epsilon, 0.1 to 100." placeholder:"EPSILON"`
+	Policy         report.Policy `help:"Preview this policy for every topic: both, summaries, models or off. Default: the policy of config.toml." words:"both,summaries,models,off" placeholder:"POLICY"`
+	RuntimeModels  bool          `help:"Include runtime models in the preview."`
+	BellamyWeights bool          `help:"Include Bellamy networks in the preview."`
+	StageModels    bool          `help:"Include stage models in the preview."`
+	Throughput     bool          `help:"Include training throughput in the preview."`
+	Epsilon        epsilon       `help:"Preview with noise of this epsilon, 0.1 to 100." placeholder:"EPSILON"`
 	cmdutil.JSONFlag
 }
 
@@ -41,6 +42,7 @@ Example:
   karasu share preview --json
   karasu share preview --policy summaries
   karasu share preview --runtime-models
+  karasu share preview --bellamy-weights
   karasu share preview --stage-models
   karasu share preview --throughput
   karasu share preview --epsilon 2`
@@ -50,7 +52,7 @@ Example:
 func (c sharePreviewCmd) Run(a *cmdutil.App) error {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.PreviewShare, &karasuv1.PreviewShareRequest{
 		Policy: string(c.Policy), RuntimeModels: c.RuntimeModels, StageModels: c.StageModels,
-		Throughput: c.Throughput, Epsilon: float64(c.Epsilon),
+		Throughput: c.Throughput, BellamyWeights: c.BellamyWeights, Epsilon: float64(c.Epsilon),
 	})
 	if err != nil {
 		return err
@@ -127,6 +129,7 @@ func (c sharePreviewCmd) settings() (lines []string) {
 	}
 	add(c.Policy != "", fmt.Sprintf("policy = %q", c.Policy))
 	add(c.RuntimeModels, "runtime_models = true")
+	add(c.BellamyWeights, "bellamy_weights = true")
 	add(c.StageModels, "stage_models = true")
 	add(c.Throughput, "throughput = true")
 	add(c.Epsilon != 0, fmt.Sprintf("epsilon = %g", float64(c.Epsilon)))
