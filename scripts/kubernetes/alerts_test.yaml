@@ -33,3 +33,15 @@ tests:
           - {labels: '{alertname="KarasuSharingHeld"}', value: 1}
           - {labels: '{alertname="KarasuPeersUnreachable"}', value: 1}
           - {labels: '{alertname="KarasuRecordsDropped"}', value: 1}
+  # A counter is absent until its first event, so a single burst shows no increase.
+  - interval: 1m
+    input_series:
+      - {series: 'karasu_records_rejected_total{reason="store_failed"}', values: _x70 40x110}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="KarasuRecordsDropped"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 170m
+        exp_samples: []

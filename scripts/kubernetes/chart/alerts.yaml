@@ -65,7 +65,9 @@ groups:
         annotations:
           summary: "No configured peer is reachable. See karasu doctor."
       - alert: KarasuRecordsDropped
-        expr: increase(karasu_records_rejected_total{reason=~"store_failed|quota_total"}[1h]) > 0
+        expr: |
+          increase(karasu_records_rejected_total{reason=~"store_failed|quota_total"}[1h]) > 0
+          or (karasu_records_rejected_total{reason=~"store_failed|quota_total"} > 0 unless karasu_records_rejected_total offset 1h)
         for: 15m
         labels: {severity: warning}
         annotations:
