@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -122,13 +123,14 @@ type runRow struct {
 
 // runs returns the history, oldest first.
 func (v *jobView) runs() []runRow {
+	// A run that is not stored has no ID, and is identified by its start.
 	tuned := map[string]*karasuv1.TunedRun{}
 	for _, t := range v.Tuning.GetHistory() {
-		tuned[t.GetStoredRunId()] = t
+		tuned[cmp.Or(t.GetStoredRunId(), instant(int64(t.GetStartUnixMillis())).UTC().Format(time.RFC3339))] = t
 	}
 	rows := make([]runRow, len(v.GetHistory()))
 	for i, r := range v.GetHistory() {
-		t := tuned[r.GetId()]
+		t := tuned[cmp.Or(r.GetId(), r.GetStart())]
 		rows[i] = runRow{r, t.GetState() == "trial", t.GetMissedDeadline()}
 	}
 	return rows

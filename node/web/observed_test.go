@@ -1,0 +1,27 @@
+package web_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+func TestAnObservedJobOfUnknownSizeHasPages(t *testing.T) {
+	d := newDaemon(t, "acme")
+	for id, seconds := range map[string]float64{"punctual": 500, "late": 900} { // they end now, so their starts differ
+		run := &karasuv1.BeginRunRequest{Job: "etl.load", RunId: id, TargetSeconds: 600, ObserveOnly: true}
+		call(t, d.tune.FinishRun, &karasuv1.FinishRunRequest{Run: run, Result: karasuv1.RunResult_RUN_RESULT_SUCCEEDED, RuntimeSeconds: seconds})
+	}
+	user := login(t, d.Server)
+	for page, want := range map[string]string{"jobs": "unknown size", "job?name=etl.load": "only observed"} {
+		status, body := user.fetch(t, page, "")
+		if status != http.StatusOK || !strings.Contains(body, want) || strings.Contains(body, "NaN") || strings.Contains(body, "0 × ") {
+			t.Errorf("%s: status %d\n%s", page, status, body)
+		}
+	}
+	if _, body := user.fetch(t, "job?name=etl.load", ""); strings.Count(body, ">missed deadline</span>") != 1 {
+		t.Errorf("one run missed its deadline:\n%s", body)
+	}
+}
