@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/gp"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -67,8 +69,7 @@ func prepareWith(runs []model.Run, policy Policy, p Pseudonymizer, summarize fun
 		}
 		summary, ok := summarize(g)
 		if n := observedRuns(summary); !ok || n < policy.MinimumRuns {
-			reason := fmt.Sprintf("%d runs with a runtime on known machine types; the policy requires %d", n, policy.MinimumRuns)
-			withheld = append(withheld, Withheld{Workload: g.Workload, Reason: reason})
+			withheld = append(withheld, Withheld{Workload: g.Workload, Reason: tooFewRuns(g, n, policy.MinimumRuns)})
 			continue
 		}
 		made, err := draft(summary, mode, policy, p)
@@ -82,6 +83,15 @@ func prepareWith(runs []model.Run, policy Policy, p Pseudonymizer, summarize fun
 		}
 	}
 	return drafts, withheld
+}
+
+// tooFewRuns explains why a group has fewer usable runs than the policy's minimum.
+func tooFewRuns(g Group, usable, minimum int) string {
+	specified := func(r model.Run) bool { return r.Configuration.MachineType != catalog.Unspecified }
+	if !slices.ContainsFunc(g.Runs, specified) {
+		return "its machine type is unspecified, so peers could not use its runs; state the type, or import the job's event logs"
+	}
+	return fmt.Sprintf("%d runs with a runtime on known machine types; the policy requires %d", usable, minimum)
 }
 
 // unfit withholds a workload because of an error.

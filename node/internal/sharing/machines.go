@@ -10,7 +10,7 @@ import (
 func MachineLookup(c *catalog.Catalog) share.MachineLookup {
 	return func(infrastructure, name string) (model.Resources, bool, bool) {
 		m, err := c.Lookup(infrastructure, name)
-		if err != nil {
+		if err != nil || m.Name == catalog.Unspecified { // a record describes a machine by its resources
 			return model.Resources{}, false, false
 		}
 		return m.Resources, c.Public(infrastructure, m), true
