@@ -36,6 +36,7 @@ tests:
   # A counter is absent until its first event, so a single burst shows no increase.
   - interval: 1m
     input_series:
+      - {series: 'up{job="karasu"}', values: 1x180}
       - {series: 'karasu_records_rejected_total{reason="store_failed"}', values: _x70 40x110}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
