@@ -61,7 +61,7 @@ func (p Plan) withWorkers(n int) Plan {
 // cost forecasts the rest of the job on n workers.
 func (d *draft) cost(n int) Cost {
 	s := d.s
-	c := Cost{USDPerHour: s.Price.of(d.plan.withWorkers(n)), SpentUSD: s.SpentUSD, Tested: s.tested(n)}
+	c := Cost{USDPerHour: s.Price.of(d.plan.withWorkers(n)), SpentUSD: s.SpentUSD, Tested: s.testedItself(n)}
 	left, known := s.pushesLeft()
 	if j := s.Job; !j.fixedWork() && j.TotalSteps > 0 { // every worker runs every step
 		left = float64(max(j.TotalSteps-cmp.Or(s.Last, &Report{}).Step, 0)) * float64(n)

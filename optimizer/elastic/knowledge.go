@@ -12,6 +12,9 @@ import (
 type Knowledge struct {
 	// Jobs that ran, own ones (oldest first) and peers'.
 	Jobs []Summary `json:"jobs,omitempty"`
+	// Curves are peers' speeds, one summary with Speeds per author and description. They size a job
+	// with a deadline that own jobs have measured no speed for.
+	Curves []Summary `json:"-"`
 	// Factors of machine types, by which caps carry over from one to the other, one list
 	// an author. Those that the caps of Jobs tell are found without.
 	Factors [][]throughput.Factor `json:"factors,omitempty"`

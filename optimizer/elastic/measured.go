@@ -12,13 +12,12 @@ import (
 // a lasting change after two runs.
 const recentRuns = 3
 
-// matches reports whether a past job of the same model and mode measured j's speed curve.
-// Values that either job leaves unspecified match, as does the batch in a DLRover master's first request.
-func (s Summary) matches(j Job, servers int) bool {
-	same := func(a, b float64) bool { return a == b || a == 0 || b == 0 }
+// sameSetup reports whether a past job of the same model and mode ran on j's kind of workers and
+// servers. Values that either job leaves unspecified match.
+func (s Summary) sameSetup(j Job, servers int) bool {
 	pod := j.Current.Workers.Pod
-	return s.Topic == j.Topic && !s.elsewhere(j) && s.GlobalBatch == j.GlobalBatch && same(s.job().batch(), j.batch()) &&
-		s.WorkerGPUs == pod.GPU && same(s.WorkerCores, pod.CPU) && !otherServers(s.Servers, servers)
+	sameCores := s.WorkerCores == pod.CPU || s.WorkerCores == 0 || pod.CPU == 0
+	return s.Topic == j.Topic && !s.elsewhere(j) && s.WorkerGPUs == pod.GPU && sameCores && !otherServers(s.Servers, servers)
 }
 
 // latestCurve returns the speeds, by ascending size, of the last job that measured any and of
@@ -77,24 +76,30 @@ func (c *Controller) unfinished(j Job) (out []Summary) {
 }
 
 // measured returns the job's speeds, and past speeds at the other sizes, by ascending size.
-// Past speeds are rescaled to agree on the common sizes, since code and data change between runs.
 func (s *JobState) measured() []Speed {
-	var past []Speed
+	past := slices.DeleteFunc(slices.Clone(s.Past), func(v Speed) bool { return otherServers(v.Servers, s.servers()) })
+	return fillIn(s.Speeds, past)
+}
+
+// fillIn returns speeds, and older speeds at the other sizes, by ascending size. The older ones are
+// rescaled to agree on the common sizes, since code and data change between runs.
+func fillIn(speeds, older []Speed) []Speed {
+	var added []Speed
 	var shift, minutes float64
-	for _, v := range s.Past {
-		switch own := s.speedOf(v.Workers); {
-		case otherServers(v.Servers, s.servers()):
-		case own == nil:
-			past = append(past, v)
-		default:
-			minutes += own.Minutes
-			shift += (own.Log - v.Log - shift) * own.Minutes / minutes
+	for _, v := range older {
+		i := slices.IndexFunc(speeds, func(newer Speed) bool { return newer.Workers == v.Workers })
+		if i < 0 {
+			added = append(added, v)
+			continue
 		}
+		newer := speeds[i]
+		minutes += newer.Minutes
+		shift += (newer.Log - v.Log - shift) * newer.Minutes / minutes
 	}
-	for i := range past {
-		past[i].Log += shift
+	for i := range added {
+		added[i].Log += shift
 	}
-	return slices.SortedFunc(slices.Values(append(past, s.Speeds...)), func(a, b Speed) int { return a.Workers - b.Workers })
+	return slices.SortedFunc(slices.Values(append(added, speeds...)), func(a, b Speed) int { return a.Workers - b.Workers })
 }
 
 // locate returns the index in s.known of the first size of at least n workers, and whether it is n.
@@ -106,6 +111,12 @@ func (s *running) locate(n int) (int, bool) {
 func (s *running) tested(n int) bool {
 	_, ok := s.locate(n)
 	return ok
+}
+
+// testedItself reports whether n workers were measured by the job or an identical own one.
+func (s *running) testedItself(n int) bool {
+	i, ok := s.locate(n)
+	return ok && s.known[i].Source == ""
 }
 
 // logSpeed is the expected ln(pushes/s) of n workers: the measurement, or else the scaling model
@@ -146,7 +157,7 @@ func (s *running) lowLogSpeed(n int) float64 {
 // setSizes lists the sizes to consider, including the given ones and those of past runs.
 func (s *running) setSizes(planned ...int) {
 	j, usual := s.Job, s.Job.Current.Workers.Replicas
-	if j.FixedSize && len(s.Past) > 0 {
+	if j.FixedSize && len(s.Past) > 0 && !s.usesPeerSpeeds() {
 		usual = max(usual, s.Past[len(s.Past)-1].Workers)
 	}
 	if j.Bounds.MaxWorkers == 0 && j.units(usual) > maxUnits && j.allows(usual) {

@@ -100,7 +100,14 @@ func (x change) evidence(s *running) []Evidence {
 // measurements lists the known speeds as evidence.
 func (s *running) measurements() (out []Evidence) {
 	for _, v := range s.measured() {
-		out = append(out, Evidence{fmt.Sprintf("measured at %s over %.0f min", workers(v.Workers), v.Minutes), math.Exp(v.Log), "pushes/s"})
+		name := fmt.Sprintf("measured at %s over %.0f min", workers(v.Workers), v.Minutes)
+		switch v.Source {
+		case OtherBatch:
+			name = fmt.Sprintf("estimated at %s from another batch", workers(v.Workers))
+		case Peer:
+			name = "measured by a peer at " + workers(v.Workers)
+		}
+		out = append(out, Evidence{name, math.Exp(v.Log), "pushes/s"})
 	}
 	return out
 }

@@ -25,6 +25,7 @@ func (s *running) speed(r Report, minutes float64) {
 	if minutes <= 0 {
 		return
 	}
+	s.forgetPeerSpeeds()
 	s.Speeds = slices.DeleteFunc(s.Speeds, func(v Speed) bool { return otherServers(v.Servers, r.Servers) })
 	log := math.Log(s.pushes(r))
 	if v := s.speedOf(r.Workers); v != nil {

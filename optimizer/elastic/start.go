@@ -25,7 +25,7 @@ func (c *Controller) Start(now time.Time, j Job, k Knowledge, cluster Cluster) (
 	if err := cmp.Or(j.room(cluster), k.Price.validate(), j.checkGoal(k.Price)); err != nil {
 		return Decision{}, err
 	}
-	for _, s := range k.Jobs {
+	for _, s := range slices.Concat(k.Jobs, k.Curves) {
 		if err := s.Validate(); err != nil {
 			return Decision{}, err
 		}
@@ -52,27 +52,26 @@ func (c *Controller) Start(now time.Time, j Job, k Knowledge, cluster Cluster) (
 	jobs, _ := c.present(now)
 	jobs = without(jobs, s) // it takes nothing yet
 	d := c.draft(now, s)
-	d.start(p, free(jobs, c.waiting(now, jobs, cluster), cluster))
+	d.start(p, k.Curves, free(jobs, c.waiting(now, jobs, cluster), cluster))
 	return d.out, nil
 }
 
 // start chooses the first plan.
-func (d *draft) start(p prior, free Cluster) {
+func (d *draft) start(p prior, peerCurves []Summary, free Cluster) {
 	s, j := d.s, d.s.Job
 	asked := Plan{Workers: Group{Pod: j.Current.Workers.Pod}, Servers: j.Current.Servers, Pods: j.Current.clone().Pods}
 	d.plan = asked.clone()
 	d.startPods(p, 0) // speeds and costs depend on the servers
-	var same []Summary
-	s.Past, same = latestCurve(only(p.own, func(o Summary) bool { return o.matches(j, d.plan.Servers.Replicas) }))
-	s.setSizes()
+	wanted, why, measured := d.fromSpeeds(p.own, peerCurves)
 	belief := *s.posterior()
-	wanted, why := d.wanted(p, &belief)
-	measured := len(s.Past) >= minSizes || len(s.Past) > 0 && (j.FixedSize || j.Bounds.hasGoal())
-	if measured {
-		wanted, why = d.fromPast()
-		why, s.History = why+", based on "+prior{jobs: same}.who(j), fromOwn
-	} else if j.Bounds.hasGoal() {
+	if !measured {
+		wanted, why = d.wanted(p, &belief)
+	}
+	if !measured && j.Bounds.hasGoal() {
 		why += "; the deadline or budget cannot be checked until a speed is measured"
+	}
+	if s.usesPeerSpeeds() {
+		asked.Servers.Replicas = d.plan.Servers.Replicas // the peers' speeds hold for this number only
 	}
 	runs := j.Current.Workers.Replicas
 	if runs > 0 {
@@ -133,6 +132,26 @@ func (d *draft) start(p prior, free Cluster) {
 		evidence = append(evidence, Evidence{"cap of one parameter server", math.Exp(p.cap.Log), "pushes/s"})
 	}
 	d.decide(Start, workers(s.sizes[best])+why+pods.words+room, append(evidence, s.measurements()...)...)
+}
+
+// fromSpeeds sets the job's past speeds, and chooses the first size from them if they suffice. Own
+// jobs' speeds come first. Peers' serve only a deadline, which cannot be checked without a speed.
+func (d *draft) fromSpeeds(own, peerCurves []Summary) (rung int, why string, measured bool) {
+	s, j := d.s, d.s.Job
+	curve := curveFor(j, d.plan.Servers.Replicas, own)
+	s.usePast(curve.speeds)
+	oneSizeSuffices := j.FixedSize || j.Bounds.hasGoal()
+	switch {
+	case len(s.Past) >= minSizes || len(s.Past) > 0 && oneSizeSuffices:
+		s.History = fromOwn
+		rung, why = d.fromPast()
+		return rung, why + ", based on " + curve.basis(j), true
+	case j.Bounds.DeadlineSeconds > 0:
+		if rung, why, measured = d.fromPeerCurves(peerCurves); measured {
+			s.History = fromPeers
+		}
+	}
+	return rung, why, measured
 }
 
 // keeps says why a job that runs already is planned as it is.

@@ -78,7 +78,7 @@ type JobState struct {
 	Number    int        `json:"number"`
 	// LastDecision may be one that changed nothing.
 	LastDecision Decision `json:"last_decision"`
-	// Past holds the speeds of earlier identical jobs. They are not part of the job's Summary.
+	// Past holds the speeds of earlier jobs like this one. They are not part of the job's Summary.
 	Past []Speed `json:"past,omitempty"`
 	// Price of the machine type, and the cost up to the last report.
 	Price    Price   `json:"price,omitzero"`
@@ -103,6 +103,8 @@ type Speed struct {
 	// Against is for how many minutes in a row reports have contradicted the mean: they were
 	// faster or, if it is negative, slower.
 	Against float64 `json:"against,omitempty"`
+	// Source is set for a past speed that no identical own job measured.
+	Source SpeedSource `json:"source,omitempty"`
 }
 
 func (v Speed) valid() bool {

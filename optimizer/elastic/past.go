@@ -1,0 +1,185 @@
+package elastic
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+)
+
+// SpeedSource says where a past speed was measured, if not by an identical job of the organisation.
+type SpeedSource string
+
+// Sources of speeds. The zero value is the job itself or an identical own job.
+const (
+	// OtherBatch is an own job with a slightly different batch.
+	OtherBatch SpeedSource = "other batch"
+	// Peer is another organisation's job.
+	Peer SpeedSource = "peer"
+)
+
+// maxBatchChange is the largest ratio of two batch sizes between which speeds carry over. It also
+// bounds how far [atBatch] can underestimate a speed.
+const maxBatchChange = 1.25
+
+// pastCurve is what finished jobs measured of a new job's speed.
+type pastCurve struct {
+	// speeds are by ascending size.
+	speeds []Speed
+	// identical are the jobs with the new job's batch, and similar those with a slightly different one.
+	identical, similar []Summary
+}
+
+// curveFor returns the speeds that jobs of the same model and mode measured for j. Jobs with a
+// slightly different batch supply the sizes that jobs with j's batch have not run at.
+func curveFor(j Job, servers int, jobs []Summary) pastCurve {
+	jobs = only(jobs, func(s Summary) bool { return len(s.Speeds) > 0 && s.sameSetup(j, servers) })
+	nearest := maxBatchChange
+	for _, s := range jobs {
+		if change := s.batchChange(j); change > 1 {
+			nearest = min(nearest, change)
+		}
+	}
+	var c pastCurve
+	var carried []Speed
+	c.speeds, c.identical = latestCurve(only(jobs, func(s Summary) bool { return s.batchChange(j) == 1 }))
+	carried, c.similar = latestCurve(only(jobs, func(s Summary) bool { return s.batchChange(j) == nearest }))
+	if len(c.similar) == 0 {
+		return c
+	}
+	merged := fillIn(c.speeds, atBatch(carried, c.similar[0].job().batch(), j.batch()))
+	if len(merged) == len(c.speeds) || len(merged) > maxSpeeds {
+		c.similar = nil
+		return c
+	}
+	c.speeds = merged
+	return c
+}
+
+// batchChange is the ratio, at least 1, between the batches of a past job and j. It is 1 if either
+// is unknown, as in a DLRover master's first request, and +Inf if only one of them is global.
+func (s Summary) batchChange(j Job) float64 {
+	past, now := s.job().batch(), j.batch()
+	switch {
+	case (s.GlobalBatch > 0) != (j.GlobalBatch > 0):
+		return math.Inf(1)
+	case past == 0 || now == 0:
+		return 1
+	}
+	return max(past, now) / min(past, now)
+}
+
+// atBatch converts speeds from one batch size to another, erring on the slow side: a step with
+// fewer samples is assumed to be no faster, and a step with more to take longer in proportion.
+func atBatch(speeds []Speed, from, to float64) []Speed {
+	out := slices.Clone(speeds)
+	for i := range out {
+		out[i].Log -= math.Log(max(to/from, 1))
+		out[i].Source = OtherBatch
+	}
+	return out
+}
+
+// basis names the own jobs that the curve is based on.
+func (c pastCurve) basis(j Job) string {
+	text := prior{jobs: slices.Concat(c.identical, c.similar)}.who(j)
+	if len(c.identical) > 0 && len(c.similar) > 0 {
+		text += fmt.Sprintf(", %d", len(c.similar))
+	}
+	return text + c.otherBatch()
+}
+
+func (c pastCurve) otherBatch() string {
+	if len(c.similar) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" with a batch of %.0f", c.similar[0].job().batch())
+}
+
+// usePast makes a curve the job's past speeds.
+func (s *running) usePast(speeds []Speed) {
+	s.Past = speeds
+	s.setSizes()
+}
+
+// fromPeerCurves chooses the first size of a job with a deadline from the speeds that peers measured.
+// Each organisation's curve proposes a size, and the median one is used, so that a malicious peer
+// beside two honest ones cannot move the size beyond theirs. Of two, the larger size is used.
+func (d *draft) fromPeerCurves(curves []Summary) (rung int, why string, found bool) {
+	s, j := d.s, d.s.Job
+	type proposal struct {
+		pastCurve
+		workers int
+	}
+	// Unlike among own jobs, an unspecified machine type or batch matches nothing.
+	described := func(c Summary) bool {
+		return c.Mode == j.Mode && c.MachineType != "" && c.MachineType == j.MachineType && c.job().batch() > 0 && j.batch() > 0
+	}
+	var proposals []proposal
+	for _, organisation := range voices(only(curves, described)) {
+		c := curveFor(j, d.plan.Servers.Replicas, organisation)
+		if len(c.speeds) == 0 {
+			continue
+		}
+		for i := range c.speeds {
+			c.speeds[i].Source = Peer
+		}
+		s.usePast(c.speeds)
+		rung, _ := d.fromPast()
+		proposals = append(proposals, proposal{c, s.sizes[rung]})
+	}
+	if len(proposals) == 0 {
+		return 0, "", false
+	}
+	slices.SortStableFunc(proposals, func(a, b proposal) int { return cmp.Compare(a.workers, b.workers) })
+	median := proposals[len(proposals)/2]
+	s.usePast(median.speeds)
+	rung, why = d.fromPast()
+	why += fmt.Sprintf(", based on speeds of %s on %s that %s measured", j.Topic.Algorithm, j.MachineType, english.Plural(len(proposals), "other organisation", ""))
+	if len(median.identical) == 0 {
+		why += median.otherBatch()
+	}
+	return rung, why, true
+}
+
+// forgetPeerSpeeds is called when the job has measured its own speed. Peers' speeds cannot be
+// checked at the sizes that the job does not run at, so they choose only its first size.
+func (s *running) forgetPeerSpeeds() {
+	if s.usesPeerSpeeds() {
+		s.Past = nil
+	}
+}
+
+func (s *JobState) usesPeerSpeeds() bool { return len(s.Past) > 0 && s.Past[0].Source == Peer }
+
+// Curve is the speed by size that an organisation's jobs of one description measured.
+type Curve struct {
+	// Summary has the description, and the speeds by ascending size.
+	Summary
+	// Jobs is the number of jobs that measured a speed.
+	Jobs int
+}
+
+// Curves returns one curve for each description among the jobs, which must be oldest first.
+func Curves(jobs []Summary) []Curve {
+	var order []description
+	groups := map[description][]Summary{}
+	for _, s := range only(jobs, func(s Summary) bool { return len(s.Speeds) > 0 }) {
+		d := s.description()
+		if groups[d] == nil {
+			order = append(order, d)
+		}
+		groups[d] = append(groups[d], s)
+	}
+	var out []Curve
+	for _, d := range order {
+		speeds, used := latestCurve(groups[d])
+		out = append(out, Curve{Jobs: len(used), Summary: Summary{
+			Topic: d.topic, MachineType: d.machineType, Mode: d.mode, Batch: d.batch, GlobalBatch: d.globalBatch,
+			Servers: d.servers, WorkerCores: d.workerCores, WorkerGPUs: d.workerGPUs, Speeds: speeds,
+		}})
+	}
+	return out
+}
