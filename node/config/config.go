@@ -94,10 +94,12 @@ type ShareConfig struct {
 	BellamyWeights bool `toml:"bellamy_weights"`
 	// StageModels shares general predictors of stages, which tell seconds and bytes.
 	StageModels bool `toml:"stage_models"`
-	// Throughput shares what training jobs teach: their sizes, speeds and memory.
-	Throughput bool     `toml:"throughput"`
-	Epsilon    float64  `toml:"epsilon"`
-	ValidFor   Duration `toml:"valid_for"`
+	// Throughput shares what training jobs teach: their sizes, scaling and memory.
+	Throughput bool `toml:"throughput"`
+	// TrainingSpeeds publishes the measured speeds of training jobs by size.
+	TrainingSpeeds bool     `toml:"training_speeds"`
+	Epsilon        float64  `toml:"epsilon"`
+	ValidFor       Duration `toml:"valid_for"`
 	// BatchInterval is the time between batches of revisions; 0 publishes each immediately.
 	BatchInterval Duration `toml:"batch_interval"`
 	// Topics override the policy by topic pattern; the first that matches counts.
@@ -322,7 +324,7 @@ func (c Config) Policy() (share.Policy, error) {
 	p := share.Policy{
 		Mode: c.Share.Policy, MinimumRuns: c.Share.MinimumRuns, Absolute: c.Share.Absolute, ExactSizes: c.Share.ExactSizes,
 		Runtimes: c.Share.RuntimeModels, Stages: c.Share.StageModels, Throughput: c.Share.Throughput,
-		Bellamy: c.Share.BellamyWeights,
+		Bellamy: c.Share.BellamyWeights, TrainingSpeeds: c.Share.TrainingSpeeds,
 		Epsilon: c.Share.Epsilon, ValidFor: time.Duration(c.Share.ValidFor), BatchInterval: time.Duration(c.Share.BatchInterval),
 	}
 	for _, t := range c.Share.Topics {

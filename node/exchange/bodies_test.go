@@ -13,7 +13,8 @@ import (
 )
 
 // TestBodiesOfEveryKind: for every kind of record, a body that does not decode
-// is rejected on every path. A kind from a later version is stored.
+// is refused on every path. Its sender is penalised unless a release relays such
+// records unchecked. A kind from a later version is stored.
 func TestBodiesOfEveryKind(t *testing.T) {
 	n := startNode(t, nil)
 	author := newKey(t)
@@ -41,10 +42,17 @@ func TestBodiesOfEveryKind(t *testing.T) {
 			continue // rejected earlier, or has no body
 		}
 		t.Run(k.String(), func(t *testing.T) {
-			if refusal := of(k, "stage/stage-trees/1"); refusal == nil || refusal.Reason != BadBody || refusal.Verdict != Reject || refusal.text() == string(BadBody) {
+			verdict := Reject
+			if k == karasuv1.RecordKind_RECORD_KIND_TRAINING_SPEEDS {
+				verdict = Ignore
+			}
+			if refusal := of(k, "stage/stage-trees/1"); refusal == nil || refusal.Reason != BadBody || refusal.Verdict != verdict || refusal.text() == string(BadBody) {
 				t.Errorf("refusal %v, want %s with what is wrong", refusal, BadBody)
 			}
 		})
+	}
+	if refusal := of(karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL, "runtime/bellamy/2"); refusal == nil || refusal.Verdict != Ignore {
+		t.Errorf("a family that releases relay unchecked: %v", refusal)
 	}
 	if refusal := of(12345, "later/1"); refusal != nil {
 		t.Errorf("a kind of a later version: %v", refusal)

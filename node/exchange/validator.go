@@ -103,6 +103,8 @@ func (v *Validator) judge(r *commons.Record, topic model.Topic, from Source) *Re
 	switch err := commons.ValidateBody(r); {
 	case errors.Is(err, commons.ErrDelegation):
 		return reject(Undelegated, err)
+	case err != nil && commons.RelayedUnchecked(r):
+		return ignore(BadBody, err)
 	case err != nil:
 		return reject(BadBody, err)
 	}

@@ -27,12 +27,13 @@ type RecordBody interface {
 
 // printers lists the kinds with a layout of their own; others are printed as protobuf text.
 var printers = map[karasuv1.RecordKind]func(*bytes.Buffer, RecordBody){
-	karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY:   func(w *bytes.Buffer, b RecordBody) { printSummary(w, b.GetSummary()) },
-	karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL: func(w *bytes.Buffer, b RecordBody) { printSupport(w, b.GetModel()) },
-	karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL: func(w *bytes.Buffer, b RecordBody) { printRuntime(w, b.GetRuntime(), b.GetRuntimeExtent()) },
-	karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL:   func(w *bytes.Buffer, b RecordBody) { printStage(w, b.GetStage(), b.GetStageExtent()) },
-	karasuv1.RecordKind_RECORD_KIND_THROUGHPUT:    func(w *bytes.Buffer, b RecordBody) { printThroughput(w, b.GetThroughput()) },
-	karasuv1.RecordKind_RECORD_KIND_ANNOUNCEMENT:  func(w *bytes.Buffer, b RecordBody) { printAnnouncement(w, b.GetAnnouncement()) },
+	karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY:     func(w *bytes.Buffer, b RecordBody) { printSummary(w, b.GetSummary()) },
+	karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL:   func(w *bytes.Buffer, b RecordBody) { printSupport(w, b.GetModel()) },
+	karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL:   func(w *bytes.Buffer, b RecordBody) { printRuntime(w, b.GetRuntime(), b.GetRuntimeExtent()) },
+	karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL:     func(w *bytes.Buffer, b RecordBody) { printStage(w, b.GetStage(), b.GetStageExtent()) },
+	karasuv1.RecordKind_RECORD_KIND_THROUGHPUT:      func(w *bytes.Buffer, b RecordBody) { printThroughput(w, b.GetThroughput()) },
+	karasuv1.RecordKind_RECORD_KIND_TRAINING_SPEEDS: func(w *bytes.Buffer, b RecordBody) { printSpeeds(w, b.GetRecord()) },
+	karasuv1.RecordKind_RECORD_KIND_ANNOUNCEMENT:    func(w *bytes.Buffer, b RecordBody) { printAnnouncement(w, b.GetAnnouncement()) },
 }
 
 // RecordKind is the name of a kind of record; an unknown one is its number.

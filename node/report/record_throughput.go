@@ -9,9 +9,9 @@ import (
 )
 
 // throughputReveals says in words what a record of training jobs tells its readers.
-const throughputReveals = `  Reveals approximate scaling, speed and memory use of your training jobs, by machine type
-  and batch size, and roughly how many there were. Each row covers several jobs. Contains no
-  job name, user, time or duration; custom machine types are hashed.
+const throughputReveals = `  Reveals approximate scaling, parameter server throughput and memory use of your training
+  jobs, by machine type and batch size, and roughly how many there were. Each row covers several
+  jobs. Contains no job name, user, time or duration; custom machine types are hashed.
 `
 
 // printThroughput prints what training jobs teach.

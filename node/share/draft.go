@@ -29,6 +29,7 @@ type Draft struct {
 	Runtime    *karasuv1.RuntimeModel
 	Stage      *karasuv1.StageModel
 	Throughput *karasuv1.Throughput
+	Speeds     *karasuv1.TrainingSpeeds
 
 	// of is the workload; nil for a record about a whole topic.
 	of *model.Workload

@@ -72,9 +72,12 @@ type Policy struct {
 	// seconds and bytes.
 	Stages bool
 	// Throughput publishes summaries of finished training jobs, for the topics
-	// whose mode includes models. They reveal the jobs' sizes, speeds and memory
-	// use.
+	// whose mode includes models. They reveal the jobs' sizes, scaling and memory
+	// use, and the maximum throughput of parameter servers.
 	Throughput bool
+	// TrainingSpeeds publishes the measured speeds of finished training jobs by
+	// size, for the topics whose mode includes models.
+	TrainingSpeeds bool
 	// Epsilon, if above 0, adds Laplace noise to every log runtime; see
 	// [Policy.NoiseScale] for the guarantee.
 	Epsilon float64

@@ -38,7 +38,7 @@ type Trial struct {
 	// Mode replaces the mode of every topic.
 	Mode Mode
 	// These enable the [Policy] fields of the same names.
-	Runtimes, Stages, Throughput, Bellamy bool
+	Runtimes, Stages, Throughput, Bellamy, TrainingSpeeds bool
 	// Epsilon, if above 0, replaces the policy's epsilon.
 	Epsilon float64
 }
@@ -61,6 +61,7 @@ func (p *Publisher) PreviewSource(ctx context.Context, source Source, trial Tria
 	policy.Runtimes, policy.Stages = policy.Runtimes || trial.Runtimes, policy.Stages || trial.Stages
 	policy.Throughput = policy.Throughput || trial.Throughput
 	policy.Bellamy = policy.Bellamy || trial.Bellamy
+	policy.TrainingSpeeds = policy.TrainingSpeeds || trial.TrainingSpeeds
 	if trial.Epsilon != 0 {
 		policy.Epsilon = trial.Epsilon
 	}

@@ -35,6 +35,9 @@ func producers(p Policy) []producer {
 		{name: "throughput", enabled: p.Throughput, produce: (*Publisher).throughputs, kinds: kindRules{
 			karasuv1.RecordKind_RECORD_KIND_THROUGHPUT: p.sharesThroughput,
 		}},
+		{name: "training speeds", enabled: p.TrainingSpeeds, produce: (*Publisher).trainingSpeeds, kinds: kindRules{
+			karasuv1.RecordKind_RECORD_KIND_TRAINING_SPEEDS: p.sharesModels,
+		}},
 		pointsFamily(p).producer(p),
 		bellamyFamily(p).producer(p),
 		{name: "stage models", enabled: p.Stages, produce: (*Publisher).stageModels, kinds: kindRules{

@@ -40,7 +40,9 @@ type Publisher struct {
 	Stages StageSource
 	// Training supplies the finished training jobs. It may be nil.
 	Training TrainingSource
-	Commons  Commons
+	// Speeds supplies the speeds of finished training jobs. It may be nil.
+	Speeds  SpeedSource
+	Commons Commons
 	// Held describes the stored records, including retractions, as [commons.DB.Held] does. If it
 	// is nil, a retraction with a wrong date is not signed again.
 	Held func(match func(model.Topic) bool) []commons.Held

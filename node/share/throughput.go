@@ -111,14 +111,18 @@ func draftThroughput(topic model.Topic, t *commons.Throughput) (Draft, error) {
 	return d, d.encode(m)
 }
 
+// isPublicTrainingMachine reports whether a training job's machine type may be published by name.
+// Training jobs need no catalog entry, so a new built-in name may have been private so far.
+func isPublicTrainingMachine(lookup MachineLookup, infrastructure, machineType string) bool {
+	_, public, _ := lookup(infrastructure, machineType)
+	return public && !catalog.AddedLater(infrastructure, machineType)
+}
+
 // hide replaces the name of one of the organisation's own machine types with a
 // pseudonym, and removes values that peers would reject.
 func (j TrainedJob) hide(p Pseudonymizer, lookup MachineLookup) TrainedJob {
-	if j.MachineType != "" {
-		// Training jobs need no catalog entry, so a new built-in name may have been private so far.
-		if _, public, _ := lookup(j.Topic.Infrastructure, j.MachineType); !public || catalog.AddedLater(j.Topic.Infrastructure, j.MachineType) {
-			j.MachineType = p.machine(j.MachineType)
-		}
+	if j.MachineType != "" && !isPublicTrainingMachine(lookup, j.Topic.Infrastructure, j.MachineType) {
+		j.MachineType = p.machine(j.MachineType)
 	}
 	for _, f := range []struct {
 		value, sd *float64

@@ -68,7 +68,7 @@ func checkRecord(rep *Report, key, payload []byte) *meta {
 	if _, err := Open(r.Envelope); err != nil {
 		rep.Problemf("record %s: %v", r.ID, err)
 	}
-	if err := ValidateBody(r); err != nil {
+	if err := ValidateBody(r); err != nil && !RelayedUnchecked(r) {
 		rep.Problemf("record %s: %v", r.ID, err)
 	}
 	return metaOf(r, own)

@@ -62,7 +62,7 @@ func (q *Throughputs) For(topic model.Topic, self Writer) (usable, skipped []Sha
 	next := make(map[ID]*SharedThroughput)
 	authors, each := make(map[peer.ID]bool), 0
 	var last peer.ID
-	for _, m := range q.ranked(topic, self) {
+	for _, m := range q.ranked(karasuv1.RecordKind_RECORD_KIND_THROUGHPUT, topic, self) {
 		if m.author != last {
 			last, each = m.author, 0
 		}
@@ -98,13 +98,13 @@ func (q *Throughputs) For(topic model.Topic, self Writer) (usable, skipped []Sha
 	return usable, skipped, nil
 }
 
-// ranked lists the records of a framework in order of preference.
-func (q *Throughputs) ranked(topic model.Topic, self Writer) []*meta {
+// ranked lists a framework's records of one kind in order of preference.
+func (q *Throughputs) ranked(kind karasuv1.RecordKind, topic model.Topic, self Writer) []*meta {
 	q.db.mu.RLock()
 	metas := q.db.current(func(t model.Topic) bool { return t.Framework == topic.Framework }, usable)
 	q.db.mu.RUnlock()
 	metas = slices.DeleteFunc(metas, func(m *meta) bool {
-		return m.kind != karasuv1.RecordKind_RECORD_KIND_THROUGHPUT || m.author == self.Organisation && m.writer == self.Name
+		return m.kind != kind || m.author == self.Organisation && m.writer == self.Name
 	})
 	distance := func(t model.Topic) int {
 		d := 0

@@ -271,17 +271,58 @@ func testExchange(t *testing.T, _ release, old *organisation) {
 	}
 	exchanged("a large batch is exchanged", func(own int) bool { return own >= 50 })
 	for _, o := range both {
-		var list struct {
-			Peers []struct {
-				Connected  bool
-				Score      float64
-				Refusals   []any
-				Greylisted float64 `json:"greylisted_seconds"`
-			}
-		}
-		o.query(&list, "peers")
-		if p := list.Peers; len(p) != 1 || !p[0].Connected || p[0].Score < 0 || p[0].Greylisted > 0 || len(p[0].Refusals) > 0 {
-			t.Errorf("%s penalises its peer: %+v", o.home, p)
+		o.penalisesNobody()
+	}
+}
+
+// penalisesNobody checks that an organisation has one peer, and nothing against it.
+func (o *organisation) penalisesNobody() {
+	o.t.Helper()
+	var list struct {
+		Peers []struct {
+			Connected  bool
+			Score      float64
+			Refusals   []any
+			Greylisted float64 `json:"greylisted_seconds"`
 		}
 	}
+	o.query(&list, "peers")
+	if p := list.Peers; len(p) != 1 || !p[0].Connected || p[0].Score < 0 || p[0].Greylisted > 0 || len(p[0].Refusals) > 0 {
+		o.t.Errorf("%s penalises its peer: %+v", o.home, p)
+	}
+}
+
+func TestReleasedDaemonRelaysNewRecords(t *testing.T) { sinceRelease(t, "0.1.0", testRelay) }
+
+// testRelay sends a Bellamy network and training speeds through a release that knows neither.
+func testRelay(t *testing.T, _ release, old *organisation) {
+	old.configure("released", "")
+	old.start()
+	author := newOrganisation(t, "author", old.bootstrap()+"[share]\nbellamy_weights = true\ntraining_speeds = true\n")
+	author.start()
+	author.reportViT()
+	for i := range 3 {
+		author.importSweep(fmt.Sprint("job", i), "r5.xlarge", 2000+700*float64(i))
+	}
+	author.must("share", "publish")
+	old.eventually("the release holds the new records", func() bool {
+		held := old.must("records", "list", "--json")
+		return strings.Contains(held, `"runtime/bellamy/2"`) && strings.Contains(held, `"training-speeds"`)
+	})
+	old.penalisesNobody()
+	author.penalisesNobody()
+	old.must("records", "list")
+	question := []string{"predict", "--framework", "spark", "--algorithm", "sort", "--input", "20GB", "--machine-type", "r5.xlarge", "--nodes", "4"}
+	if out, errs, _ := old.run(question...); !strings.Contains(errs, "no runtimes can be predicted") {
+		t.Errorf("the release uses the network: %s%s", out, errs)
+	}
+	author.stop()
+
+	reader := newOrganisation(t, "reader", old.bootstrap())
+	reader.start()
+	reader.eventually("the records are relayed", func() bool { return reader.hasRecord("runtime/bellamy/2") && reader.hasRecord("training-speeds") })
+	reader.plansViT(1536, 4, "1 other organisation")
+	reader.must(append(question, "--method", "bellamy")...)
+	old.stop()
+	old.must("fsck")
 }

@@ -88,7 +88,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
 	s.publisher = &share.Publisher{
 		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private,
-		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private}, Training: trainingSource{s},
+		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,
 		},

@@ -20,33 +20,44 @@ import (
 const maxPeerSummaries = 32
 
 // trainingSource lists the training jobs of the node that have finished, but for those
-// that the user took back. It implements share.TrainingSource.
+// that the user took back. It implements share.TrainingSource and share.SpeedSource.
 type trainingSource struct{ *Service }
 
 func (s trainingSource) Trained(ctx context.Context) ([]share.TrainedJob, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	var jobs []elastic.Summary
-	for _, f := range s.finished() {
-		if f.Summary.Reports > 0 && !s.retracted.job(f.State.Job.ID) {
-			jobs = append(jobs, f.Summary)
-		}
-	}
 	var out []share.TrainedJob
-	for _, x := range elastic.Pooled(jobs) {
+	for _, x := range elastic.Pooled(s.jobs()) {
 		j := share.TrainedJob{Topic: x.Topic, TrainingSummary: commons.TrainingSummary{
 			Mode: x.Mode, MachineType: x.MachineType, Batch: x.Batch, GlobalBatch: x.GlobalBatch, WorkerCores: x.WorkerCores, WorkerGPUs: x.WorkerGPUs,
 			Communication: x.Communication, CommunicationSD: x.CommunicationSD,
 			Knee: x.Knee, KneeSD: x.KneeSD, Cap: x.Cap, CapSD: x.CapSD, WorkerMemory: x.WorkerMemory, ServerMemory: x.ServerMemory,
 			Workers: x.Workers, Servers: x.Servers, Reports: x.Reports,
 		}}
-		if m, err := s.catalog.Lookup(x.Topic.Infrastructure, x.MachineType); err == nil {
-			j.MachineType = m.Name // as others spell it
-		}
+		j.MachineType = s.catalogName(x.Topic, x.MachineType)
 		out = append(out, j)
 	}
 	return out, nil
+}
+
+// jobs returns the summaries that may be published, oldest first.
+func (s trainingSource) jobs() []elastic.Summary {
+	var jobs []elastic.Summary
+	for _, f := range s.finished() {
+		if f.Summary.Reports > 0 && !s.retracted.job(f.State.Job.ID) {
+			jobs = append(jobs, f.Summary)
+		}
+	}
+	return jobs
+}
+
+// catalogName returns a machine type's name as other organisations spell it.
+func (s *Service) catalogName(topic model.Topic, machineType string) string {
+	if m, err := s.catalog.Lookup(topic.Infrastructure, machineType); err == nil {
+		return m.Name
+	}
+	return machineType
 }
 
 // trained says whether a training job of that name has finished, by the name as
@@ -80,7 +91,9 @@ func (s *Service) Knowledge(ctx context.Context, j elastic.Job) (elastic.Knowled
 	for _, r := range skipped {
 		s.logger.DebugContext(ctx, "ignoring a peer's throughput record", "organisation", r.Organisation, "author", r.Author, "record", r.ID, "error", r.Err)
 	}
-	return peersKnowledge(j, usable, s.catalog.Lookup), nil
+	k := peersKnowledge(j, usable, s.catalog.Lookup)
+	k.Curves, err = s.peerCurves(j)
+	return k, err
 }
 
 // peersKnowledge is what records say about jobs like one, the nearest of each author

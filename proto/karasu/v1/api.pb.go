@@ -3285,6 +3285,8 @@ type PreviewShareRequest struct {
 	Throughput bool `protobuf:"varint,5,opt,name=throughput,proto3" json:"throughput,omitempty"`
 	// Previews Bellamy networks as well.
 	BellamyWeights bool `protobuf:"varint,6,opt,name=bellamy_weights,json=bellamyWeights,proto3" json:"bellamy_weights,omitempty"`
+	// Previews the speeds of training jobs as well.
+	TrainingSpeeds bool `protobuf:"varint,7,opt,name=training_speeds,json=trainingSpeeds,proto3" json:"training_speeds,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3361,6 +3363,13 @@ func (x *PreviewShareRequest) GetBellamyWeights() bool {
 	return false
 }
 
+func (x *PreviewShareRequest) GetTrainingSpeeds() bool {
+	if x != nil {
+		return x.TrainingSpeeds
+	}
+	return false
+}
+
 // SharePolicy is what records leave under.
 type SharePolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3379,6 +3388,7 @@ type SharePolicy struct {
 	// Time between batches of revisions; 0 publishes each immediately.
 	BatchSeconds   float64 `protobuf:"fixed64,10,opt,name=batch_seconds,json=batchSeconds,proto3" json:"batch_seconds,omitempty"`
 	BellamyWeights bool    `protobuf:"varint,11,opt,name=bellamy_weights,json=bellamyWeights,proto3" json:"bellamy_weights,omitempty"`
+	TrainingSpeeds bool    `protobuf:"varint,12,opt,name=training_speeds,json=trainingSpeeds,proto3" json:"training_speeds,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3490,11 +3500,18 @@ func (x *SharePolicy) GetBellamyWeights() bool {
 	return false
 }
 
+func (x *SharePolicy) GetTrainingSpeeds() bool {
+	if x != nil {
+		return x.TrainingSpeeds
+	}
+	return false
+}
+
 type PreviewedRecord struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Record *Record                `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`
-	// Exactly one of summary, model, runtime, stage and throughput is set, decoded from the
-	// record's body.
+	// Exactly one of summary, model, runtime, stage, throughput and training_speeds is set,
+	// decoded from the record's body.
 	Summary *RunSummary   `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
 	Model   *SupportModel `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
 	// Size of the signed envelope.
@@ -3511,9 +3528,10 @@ type PreviewedRecord struct {
 	// Set only in other_records.
 	Announcement *Announcement `protobuf:"bytes,11,opt,name=announcement,proto3" json:"announcement,omitempty"`
 	// Id of the published record that this one replaces at the next batch.
-	Replaces      string `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Replaces       string          `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	TrainingSpeeds *TrainingSpeeds `protobuf:"bytes,13,opt,name=training_speeds,json=trainingSpeeds,proto3" json:"training_speeds,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PreviewedRecord) Reset() {
@@ -3628,6 +3646,13 @@ func (x *PreviewedRecord) GetReplaces() string {
 		return x.Replaces
 	}
 	return ""
+}
+
+func (x *PreviewedRecord) GetTrainingSpeeds() *TrainingSpeeds {
+	if x != nil {
+		return x.TrainingSpeeds
+	}
+	return nil
 }
 
 type WithheldWorkload struct {
@@ -4113,7 +4138,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06joined\x18\n" +
 	" \x01(\bR\x06joined\">\n" +
 	"\x12ListTopicsResponse\x12(\n" +
-	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\xda\x01\n" +
+	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\x83\x02\n" +
 	"\x13PreviewShareRequest\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12%\n" +
 	"\x0eruntime_models\x18\x02 \x01(\bR\rruntimeModels\x12\x18\n" +
@@ -4122,7 +4147,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"throughput\x18\x05 \x01(\bR\n" +
 	"throughput\x12'\n" +
-	"\x0fbellamy_weights\x18\x06 \x01(\bR\x0ebellamyWeights\"\x85\x03\n" +
+	"\x0fbellamy_weights\x18\x06 \x01(\bR\x0ebellamyWeights\x12'\n" +
+	"\x0ftraining_speeds\x18\a \x01(\bR\x0etrainingSpeeds\"\xae\x03\n" +
 	"\vSharePolicy\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12!\n" +
 	"\fminimum_runs\x18\x02 \x01(\rR\vminimumRuns\x12+\n" +
@@ -4139,7 +4165,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"throughput\x12#\n" +
 	"\rbatch_seconds\x18\n" +
 	" \x01(\x01R\fbatchSeconds\x12'\n" +
-	"\x0fbellamy_weights\x18\v \x01(\bR\x0ebellamyWeights\"\xb6\x04\n" +
+	"\x0fbellamy_weights\x18\v \x01(\bR\x0ebellamyWeights\x12'\n" +
+	"\x0ftraining_speeds\x18\f \x01(\bR\x0etrainingSpeeds\"\xfa\x04\n" +
 	"\x0fPreviewedRecord\x12)\n" +
 	"\x06record\x18\x01 \x01(\v2\x11.karasu.v1.RecordR\x06record\x12/\n" +
 	"\asummary\x18\x02 \x01(\v2\x15.karasu.v1.RunSummaryR\asummary\x12-\n" +
@@ -4155,7 +4182,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\v2\x15.karasu.v1.ThroughputR\n" +
 	"throughput\x12;\n" +
 	"\fannouncement\x18\v \x01(\v2\x17.karasu.v1.AnnouncementR\fannouncement\x12\x1a\n" +
-	"\breplaces\x18\f \x01(\tR\breplaces\"R\n" +
+	"\breplaces\x18\f \x01(\tR\breplaces\x12B\n" +
+	"\x0ftraining_speeds\x18\r \x01(\v2\x19.karasu.v1.TrainingSpeedsR\x0etrainingSpeeds\"R\n" +
 	"\x10WithheldWorkload\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x16\n" +
@@ -4310,62 +4338,63 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*StageExtent)(nil),                  // 62: karasu.v1.StageExtent
 	(*Throughput)(nil),                   // 63: karasu.v1.Throughput
 	(*Announcement)(nil),                 // 64: karasu.v1.Announcement
-	(*ImportExecutionsRequest)(nil),      // 65: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 66: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 67: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 68: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 69: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 70: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 71: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 72: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 73: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 74: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 75: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 76: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 77: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 78: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 79: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 80: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 81: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 82: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 83: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 84: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 85: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 86: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 87: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 88: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 89: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 90: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 91: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 92: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 93: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 94: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 95: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 96: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 97: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 98: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 99: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 100: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 101: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 102: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 103: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 104: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 105: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 106: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 107: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 108: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 109: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 110: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 111: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 112: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 113: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 114: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 115: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 116: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 117: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 118: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 119: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 120: karasu.v1.BackupResponse
+	(*TrainingSpeeds)(nil),               // 65: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 66: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 67: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 68: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 69: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 70: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 71: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 72: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 73: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 74: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 75: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 76: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 77: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 78: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 79: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 80: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 81: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 82: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 83: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 84: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 85: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 86: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 87: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 88: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 89: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 90: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 91: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 92: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 93: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 94: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 95: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 96: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 97: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 98: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 99: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 100: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 101: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 102: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 103: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 104: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 105: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 106: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 107: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 108: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 109: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 110: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 111: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 112: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 113: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 114: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 115: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 116: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 117: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 118: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 119: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 120: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 121: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
 	47,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
@@ -4430,102 +4459,103 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	62,  // 59: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
 	63,  // 60: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
 	64,  // 61: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	43,  // 62: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	44,  // 63: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	42,  // 64: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	43,  // 65: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	46,  // 66: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	5,   // 67: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 68: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 69: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 70: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	65,  // 71: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	66,  // 72: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	67,  // 73: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	68,  // 74: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	69,  // 75: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 76: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 77: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 78: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 79: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 80: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 81: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 82: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 83: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	70,  // 84: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	71,  // 85: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	72,  // 86: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	73,  // 87: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	74,  // 88: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	75,  // 89: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	76,  // 90: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	77,  // 91: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	78,  // 92: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	79,  // 93: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	80,  // 94: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	81,  // 95: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	35,  // 96: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	82,  // 97: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	83,  // 98: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	38,  // 99: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	84,  // 100: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	85,  // 101: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	86,  // 102: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	87,  // 103: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	88,  // 104: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	41,  // 105: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	89,  // 106: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	90,  // 107: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	91,  // 108: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	92,  // 109: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 110: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 111: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 112: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 113: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	93,  // 114: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	94,  // 115: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	95,  // 116: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	96,  // 117: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	97,  // 118: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 119: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 120: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 121: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 122: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 123: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 124: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 125: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 126: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	98,  // 127: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	99,  // 128: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	100, // 129: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	101, // 130: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	102, // 131: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	103, // 132: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	104, // 133: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	105, // 134: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	106, // 135: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	107, // 136: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	108, // 137: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	109, // 138: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	37,  // 139: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	110, // 140: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	111, // 141: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	40,  // 142: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	112, // 143: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	113, // 144: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	114, // 145: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	115, // 146: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	116, // 147: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	45,  // 148: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	117, // 149: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	118, // 150: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	119, // 151: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	120, // 152: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	110, // [110:153] is the sub-list for method output_type
-	67,  // [67:110] is the sub-list for method input_type
-	67,  // [67:67] is the sub-list for extension type_name
-	67,  // [67:67] is the sub-list for extension extendee
-	0,   // [0:67] is the sub-list for field type_name
+	65,  // 62: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	43,  // 63: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	44,  // 64: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	42,  // 65: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	43,  // 66: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	46,  // 67: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	5,   // 68: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 69: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 70: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 71: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	66,  // 72: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	67,  // 73: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	68,  // 74: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	69,  // 75: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	70,  // 76: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 77: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 78: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 79: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 80: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 81: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 82: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 83: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 84: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	71,  // 85: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	72,  // 86: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	73,  // 87: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	74,  // 88: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	75,  // 89: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	76,  // 90: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	77,  // 91: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	78,  // 92: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	79,  // 93: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	80,  // 94: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	81,  // 95: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	82,  // 96: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	35,  // 97: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	83,  // 98: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	84,  // 99: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	38,  // 100: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	85,  // 101: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	86,  // 102: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	87,  // 103: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	88,  // 104: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	89,  // 105: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	41,  // 106: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	90,  // 107: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	91,  // 108: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	92,  // 109: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	93,  // 110: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 111: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 112: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 113: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 114: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	94,  // 115: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	95,  // 116: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	96,  // 117: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	97,  // 118: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	98,  // 119: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 120: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 121: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 122: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 123: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 124: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 125: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 126: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 127: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	99,  // 128: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	100, // 129: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	101, // 130: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	102, // 131: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	103, // 132: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	104, // 133: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	105, // 134: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	106, // 135: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	107, // 136: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	108, // 137: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	109, // 138: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	110, // 139: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	37,  // 140: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	111, // 141: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	112, // 142: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	40,  // 143: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	113, // 144: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	114, // 145: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	115, // 146: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	116, // 147: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	117, // 148: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	45,  // 149: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	118, // 150: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	119, // 151: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	120, // 152: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	121, // 153: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	111, // [111:154] is the sub-list for method output_type
+	68,  // [68:111] is the sub-list for method input_type
+	68,  // [68:68] is the sub-list for extension type_name
+	68,  // [68:68] is the sub-list for extension extendee
+	0,   // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -420,13 +420,14 @@ type GetRecordResponse struct {
 	BodyProblem string `protobuf:"bytes,8,opt,name=body_problem,json=bodyProblem,proto3" json:"body_problem,omitempty"`
 	// Peer id of the host that signed it in the author's name; empty where the author
 	// signed it itself.
-	Host          string        `protobuf:"bytes,11,opt,name=host,proto3" json:"host,omitempty"`
-	Stage         *StageModel   `protobuf:"bytes,9,opt,name=stage,proto3" json:"stage,omitempty"`
-	StageExtent   *StageExtent  `protobuf:"bytes,10,opt,name=stage_extent,json=stageExtent,proto3" json:"stage_extent,omitempty"`
-	Throughput    *Throughput   `protobuf:"bytes,12,opt,name=throughput,proto3" json:"throughput,omitempty"`
-	Announcement  *Announcement `protobuf:"bytes,13,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Host           string          `protobuf:"bytes,11,opt,name=host,proto3" json:"host,omitempty"`
+	Stage          *StageModel     `protobuf:"bytes,9,opt,name=stage,proto3" json:"stage,omitempty"`
+	StageExtent    *StageExtent    `protobuf:"bytes,10,opt,name=stage_extent,json=stageExtent,proto3" json:"stage_extent,omitempty"`
+	Throughput     *Throughput     `protobuf:"bytes,12,opt,name=throughput,proto3" json:"throughput,omitempty"`
+	Announcement   *Announcement   `protobuf:"bytes,13,opt,name=announcement,proto3" json:"announcement,omitempty"`
+	TrainingSpeeds *TrainingSpeeds `protobuf:"bytes,14,opt,name=training_speeds,json=trainingSpeeds,proto3" json:"training_speeds,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetRecordResponse) Reset() {
@@ -546,6 +547,13 @@ func (x *GetRecordResponse) GetThroughput() *Throughput {
 func (x *GetRecordResponse) GetAnnouncement() *Announcement {
 	if x != nil {
 		return x.Announcement
+	}
+	return nil
+}
+
+func (x *GetRecordResponse) GetTrainingSpeeds() *TrainingSpeeds {
+	if x != nil {
+		return x.TrainingSpeeds
 	}
 	return nil
 }
@@ -936,7 +944,7 @@ const file_karasu_v1_operations_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x03(\v2\x15.karasu.v1.HeldRecordR\arecords\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\rR\x05total\"\"\n" +
 	"\x10GetRecordRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xfd\x04\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xc1\x05\n" +
 	"\x11GetRecordResponse\x12)\n" +
 	"\x04held\x18\x01 \x01(\v2\x15.karasu.v1.HeldRecordR\x04held\x12)\n" +
 	"\x06record\x18\x02 \x01(\v2\x11.karasu.v1.RecordR\x06record\x12/\n" +
@@ -953,7 +961,8 @@ const file_karasu_v1_operations_proto_rawDesc = "" +
 	"\n" +
 	"throughput\x18\f \x01(\v2\x15.karasu.v1.ThroughputR\n" +
 	"throughput\x12;\n" +
-	"\fannouncement\x18\r \x01(\v2\x17.karasu.v1.AnnouncementR\fannouncement\"\xea\x01\n" +
+	"\fannouncement\x18\r \x01(\v2\x17.karasu.v1.AnnouncementR\fannouncement\x12B\n" +
+	"\x0ftraining_speeds\x18\x0e \x01(\v2\x19.karasu.v1.TrainingSpeedsR\x0etrainingSpeeds\"\xea\x01\n" +
 	"\n" +
 	"AuditEntry\x12\x1f\n" +
 	"\vunix_millis\x18\x01 \x01(\x03R\n" +
@@ -1027,6 +1036,7 @@ var file_karasu_v1_operations_proto_goTypes = []any{
 	(*StageExtent)(nil),         // 18: karasu.v1.StageExtent
 	(*Throughput)(nil),          // 19: karasu.v1.Throughput
 	(*Announcement)(nil),        // 20: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),      // 21: karasu.v1.TrainingSpeeds
 }
 var file_karasu_v1_operations_proto_depIdxs = []int32{
 	11, // 0: karasu.v1.HeldRecord.kind:type_name -> karasu.v1.RecordKind
@@ -1043,13 +1053,14 @@ var file_karasu_v1_operations_proto_depIdxs = []int32{
 	18, // 11: karasu.v1.GetRecordResponse.stage_extent:type_name -> karasu.v1.StageExtent
 	19, // 12: karasu.v1.GetRecordResponse.throughput:type_name -> karasu.v1.Throughput
 	20, // 13: karasu.v1.GetRecordResponse.announcement:type_name -> karasu.v1.Announcement
-	11, // 14: karasu.v1.AuditEntry.kind:type_name -> karasu.v1.RecordKind
-	6,  // 15: karasu.v1.ListAuditResponse.entries:type_name -> karasu.v1.AuditEntry
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	21, // 14: karasu.v1.GetRecordResponse.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	11, // 15: karasu.v1.AuditEntry.kind:type_name -> karasu.v1.RecordKind
+	6,  // 16: karasu.v1.ListAuditResponse.entries:type_name -> karasu.v1.AuditEntry
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_operations_proto_init() }

@@ -46,33 +46,37 @@ const (
 	RecordKind_RECORD_KIND_ANNOUNCEMENT RecordKind = 8
 	// body is an OrganisationKeys, signed by the organisation's own key.
 	RecordKind_RECORD_KIND_DELEGATION RecordKind = 9
+	// body is a TrainingSpeeds.
+	RecordKind_RECORD_KIND_TRAINING_SPEEDS RecordKind = 10
 )
 
 // Enum value maps for RecordKind.
 var (
 	RecordKind_name = map[int32]string{
-		0: "RECORD_KIND_UNSPECIFIED",
-		1: "RECORD_KIND_RUN_SUMMARY",
-		2: "RECORD_KIND_SUPPORT_MODEL",
-		3: "RECORD_KIND_RETRACTION",
-		4: "RECORD_KIND_RUNTIME_MODEL",
-		5: "RECORD_KIND_STAGE_MODEL",
-		6: "RECORD_KIND_THROUGHPUT",
-		7: "RECORD_KIND_MEMBERSHIP",
-		8: "RECORD_KIND_ANNOUNCEMENT",
-		9: "RECORD_KIND_DELEGATION",
+		0:  "RECORD_KIND_UNSPECIFIED",
+		1:  "RECORD_KIND_RUN_SUMMARY",
+		2:  "RECORD_KIND_SUPPORT_MODEL",
+		3:  "RECORD_KIND_RETRACTION",
+		4:  "RECORD_KIND_RUNTIME_MODEL",
+		5:  "RECORD_KIND_STAGE_MODEL",
+		6:  "RECORD_KIND_THROUGHPUT",
+		7:  "RECORD_KIND_MEMBERSHIP",
+		8:  "RECORD_KIND_ANNOUNCEMENT",
+		9:  "RECORD_KIND_DELEGATION",
+		10: "RECORD_KIND_TRAINING_SPEEDS",
 	}
 	RecordKind_value = map[string]int32{
-		"RECORD_KIND_UNSPECIFIED":   0,
-		"RECORD_KIND_RUN_SUMMARY":   1,
-		"RECORD_KIND_SUPPORT_MODEL": 2,
-		"RECORD_KIND_RETRACTION":    3,
-		"RECORD_KIND_RUNTIME_MODEL": 4,
-		"RECORD_KIND_STAGE_MODEL":   5,
-		"RECORD_KIND_THROUGHPUT":    6,
-		"RECORD_KIND_MEMBERSHIP":    7,
-		"RECORD_KIND_ANNOUNCEMENT":  8,
-		"RECORD_KIND_DELEGATION":    9,
+		"RECORD_KIND_UNSPECIFIED":     0,
+		"RECORD_KIND_RUN_SUMMARY":     1,
+		"RECORD_KIND_SUPPORT_MODEL":   2,
+		"RECORD_KIND_RETRACTION":      3,
+		"RECORD_KIND_RUNTIME_MODEL":   4,
+		"RECORD_KIND_STAGE_MODEL":     5,
+		"RECORD_KIND_THROUGHPUT":      6,
+		"RECORD_KIND_MEMBERSHIP":      7,
+		"RECORD_KIND_ANNOUNCEMENT":    8,
+		"RECORD_KIND_DELEGATION":      9,
+		"RECORD_KIND_TRAINING_SPEEDS": 10,
 	}
 )
 
@@ -116,7 +120,7 @@ type Record struct {
 	Kind  RecordKind `protobuf:"varint,4,opt,name=kind,proto3,enum=karasu.v1.RecordKind" json:"kind,omitempty"`
 	// The author's stable name for this piece of knowledge:
 	// "<pseudonym>/summary" or "<pseudonym>/model" of a workload, "runtime/<family>",
-	// "stage/<family>" or "throughput/<family>" of a topic.
+	// "stage/<family>", "throughput/<family>" or "training-speeds" of a topic.
 	Key string `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
 	// Starts at 1, grows with each new body.
 	Revision uint64 `protobuf:"varint,6,opt,name=revision,proto3" json:"revision,omitempty"`
@@ -770,7 +774,7 @@ const file_karasu_v1_record_proto_rawDesc = "" +
 	"\vinput_bytes\x18\n" +
 	" \x01(\x01H\x00R\n" +
 	"inputBytes\x88\x01\x01B\x0e\n" +
-	"\f_input_bytes*\xaf\x02\n" +
+	"\f_input_bytes*\xd0\x02\n" +
 	"\n" +
 	"RecordKind\x12\x1b\n" +
 	"\x17RECORD_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
@@ -782,7 +786,9 @@ const file_karasu_v1_record_proto_rawDesc = "" +
 	"\x16RECORD_KIND_THROUGHPUT\x10\x06\x12\x1a\n" +
 	"\x16RECORD_KIND_MEMBERSHIP\x10\a\x12\x1c\n" +
 	"\x18RECORD_KIND_ANNOUNCEMENT\x10\b\x12\x1a\n" +
-	"\x16RECORD_KIND_DELEGATION\x10\tB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x16RECORD_KIND_DELEGATION\x10\t\x12\x1f\n" +
+	"\x1bRECORD_KIND_TRAINING_SPEEDS\x10\n" +
+	"B;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_record_proto_rawDescOnce sync.Once

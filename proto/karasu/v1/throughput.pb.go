@@ -357,6 +357,171 @@ func (x *TrainingSummary) GetWorkerGpus() uint32 {
 	return 0
 }
 
+// TrainingSpeeds holds the speeds that an organisation's finished training jobs of a topic
+// measured. It is a record kind of its own, because released nodes reject a Throughput with more
+// than 4 KiB of fields that they do not know.
+type TrainingSpeeds struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by the fields from mode to servers, none twice.
+	Curves        []*SpeedCurve `protobuf:"bytes,1,rep,name=curves,proto3" json:"curves,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrainingSpeeds) Reset() {
+	*x = TrainingSpeeds{}
+	mi := &file_karasu_v1_throughput_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrainingSpeeds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrainingSpeeds) ProtoMessage() {}
+
+func (x *TrainingSpeeds) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_throughput_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrainingSpeeds.ProtoReflect.Descriptor instead.
+func (*TrainingSpeeds) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_throughput_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TrainingSpeeds) GetCurves() []*SpeedCurve {
+	if x != nil {
+		return x.Curves
+	}
+	return nil
+}
+
+// SpeedCurve is the speed by size of the jobs of one description.
+type SpeedCurve struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// async, sync or allreduce.
+	Mode string `protobuf:"bytes,1,opt,name=mode,proto3" json:"mode,omitempty"`
+	// A public machine type.
+	MachineType string `protobuf:"bytes,2,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	// Samples of one worker's step, and of all workers' where they share it. At least one is set.
+	Batch       uint32 `protobuf:"varint,3,opt,name=batch,proto3" json:"batch,omitempty"`
+	GlobalBatch uint32 `protobuf:"varint,4,opt,name=global_batch,json=globalBatch,proto3" json:"global_batch,omitempty"`
+	// Of one worker; 0 cores is unknown.
+	WorkerGpus  uint32  `protobuf:"varint,5,opt,name=worker_gpus,json=workerGpus,proto3" json:"worker_gpus,omitempty"`
+	WorkerCores float64 `protobuf:"fixed64,6,opt,name=worker_cores,json=workerCores,proto3" json:"worker_cores,omitempty"`
+	// Parameter servers; 0 is none or unknown.
+	Servers uint32 `protobuf:"varint,7,opt,name=servers,proto3" json:"servers,omitempty"`
+	// The measured sizes, ascending.
+	Workers []uint32 `protobuf:"varint,8,rep,packed,name=workers,proto3" json:"workers,omitempty"`
+	// For each size, the natural logarithm of the batches processed per second by all workers
+	// together. With a global batch, that is the steps per second.
+	LogSpeeds     []float64 `protobuf:"fixed64,9,rep,packed,name=log_speeds,json=logSpeeds,proto3" json:"log_speeds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpeedCurve) Reset() {
+	*x = SpeedCurve{}
+	mi := &file_karasu_v1_throughput_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpeedCurve) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpeedCurve) ProtoMessage() {}
+
+func (x *SpeedCurve) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_throughput_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpeedCurve.ProtoReflect.Descriptor instead.
+func (*SpeedCurve) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_throughput_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SpeedCurve) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *SpeedCurve) GetMachineType() string {
+	if x != nil {
+		return x.MachineType
+	}
+	return ""
+}
+
+func (x *SpeedCurve) GetBatch() uint32 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+func (x *SpeedCurve) GetGlobalBatch() uint32 {
+	if x != nil {
+		return x.GlobalBatch
+	}
+	return 0
+}
+
+func (x *SpeedCurve) GetWorkerGpus() uint32 {
+	if x != nil {
+		return x.WorkerGpus
+	}
+	return 0
+}
+
+func (x *SpeedCurve) GetWorkerCores() float64 {
+	if x != nil {
+		return x.WorkerCores
+	}
+	return 0
+}
+
+func (x *SpeedCurve) GetServers() uint32 {
+	if x != nil {
+		return x.Servers
+	}
+	return 0
+}
+
+func (x *SpeedCurve) GetWorkers() []uint32 {
+	if x != nil {
+		return x.Workers
+	}
+	return nil
+}
+
+func (x *SpeedCurve) GetLogSpeeds() []float64 {
+	if x != nil {
+		return x.LogSpeeds
+	}
+	return nil
+}
+
 var File_karasu_v1_throughput_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_throughput_proto_rawDesc = "" +
@@ -392,7 +557,22 @@ const file_karasu_v1_throughput_proto_rawDesc = "" +
 	"\rcommunication\x18\x10 \x01(\x01R\rcommunication\x12)\n" +
 	"\x10communication_sd\x18\x11 \x01(\x01R\x0fcommunicationSd\x12\x1f\n" +
 	"\vworker_gpus\x18\x12 \x01(\rR\n" +
-	"workerGpusB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"workerGpus\"?\n" +
+	"\x0eTrainingSpeeds\x12-\n" +
+	"\x06curves\x18\x01 \x03(\v2\x15.karasu.v1.SpeedCurveR\x06curves\"\x93\x02\n" +
+	"\n" +
+	"SpeedCurve\x12\x12\n" +
+	"\x04mode\x18\x01 \x01(\tR\x04mode\x12!\n" +
+	"\fmachine_type\x18\x02 \x01(\tR\vmachineType\x12\x14\n" +
+	"\x05batch\x18\x03 \x01(\rR\x05batch\x12!\n" +
+	"\fglobal_batch\x18\x04 \x01(\rR\vglobalBatch\x12\x1f\n" +
+	"\vworker_gpus\x18\x05 \x01(\rR\n" +
+	"workerGpus\x12!\n" +
+	"\fworker_cores\x18\x06 \x01(\x01R\vworkerCores\x12\x18\n" +
+	"\aservers\x18\a \x01(\rR\aservers\x12\x18\n" +
+	"\aworkers\x18\b \x03(\rR\aworkers\x12\x1d\n" +
+	"\n" +
+	"log_speeds\x18\t \x03(\x01R\tlogSpeedsB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_throughput_proto_rawDescOnce sync.Once
@@ -406,20 +586,23 @@ func file_karasu_v1_throughput_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_throughput_proto_rawDescData
 }
 
-var file_karasu_v1_throughput_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_karasu_v1_throughput_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_karasu_v1_throughput_proto_goTypes = []any{
 	(*Throughput)(nil),      // 0: karasu.v1.Throughput
 	(*MachineFactor)(nil),   // 1: karasu.v1.MachineFactor
 	(*TrainingSummary)(nil), // 2: karasu.v1.TrainingSummary
+	(*TrainingSpeeds)(nil),  // 3: karasu.v1.TrainingSpeeds
+	(*SpeedCurve)(nil),      // 4: karasu.v1.SpeedCurve
 }
 var file_karasu_v1_throughput_proto_depIdxs = []int32{
 	1, // 0: karasu.v1.Throughput.factors:type_name -> karasu.v1.MachineFactor
 	2, // 1: karasu.v1.Throughput.jobs:type_name -> karasu.v1.TrainingSummary
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	4, // 2: karasu.v1.TrainingSpeeds.curves:type_name -> karasu.v1.SpeedCurve
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_throughput_proto_init() }
@@ -433,7 +616,7 @@ func file_karasu_v1_throughput_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_throughput_proto_rawDesc), len(file_karasu_v1_throughput_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

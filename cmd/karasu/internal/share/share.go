@@ -27,6 +27,7 @@ type sharePreviewCmd struct {
 	BellamyWeights bool          `help:"Include Bellamy networks in the preview."`
 	StageModels    bool          `help:"Include stage models in the preview."`
 	Throughput     bool          `help:"Include training throughput in the preview."`
+	TrainingSpeeds bool          `help:"Include the speeds of training jobs in the preview."`
 	Epsilon        epsilon       `help:"Preview with noise of this epsilon, 0.1 to 100." placeholder:"EPSILON"`
 	cmdutil.JSONFlag
 }
@@ -44,7 +45,7 @@ Example:
   karasu share preview --runtime-models
   karasu share preview --bellamy-weights
   karasu share preview --stage-models
-  karasu share preview --throughput
+  karasu share preview --throughput --training-speeds
   karasu share preview --epsilon 2`
 }
 
@@ -52,7 +53,7 @@ Example:
 func (c sharePreviewCmd) Run(a *cmdutil.App) error {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.PreviewShare, &karasuv1.PreviewShareRequest{
 		Policy: string(c.Policy), RuntimeModels: c.RuntimeModels, StageModels: c.StageModels,
-		Throughput: c.Throughput, BellamyWeights: c.BellamyWeights, Epsilon: float64(c.Epsilon),
+		Throughput: c.Throughput, BellamyWeights: c.BellamyWeights, TrainingSpeeds: c.TrainingSpeeds, Epsilon: float64(c.Epsilon),
 	})
 	if err != nil {
 		return err
@@ -132,6 +133,7 @@ func (c sharePreviewCmd) settings() (lines []string) {
 	add(c.BellamyWeights, "bellamy_weights = true")
 	add(c.StageModels, "stage_models = true")
 	add(c.Throughput, "throughput = true")
+	add(c.TrainingSpeeds, "training_speeds = true")
 	add(c.Epsilon != 0, fmt.Sprintf("epsilon = %g", float64(c.Epsilon)))
 	return lines
 }

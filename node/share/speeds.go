@@ -1,0 +1,100 @@
+package share
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// speedStep is the resolution of a published log speed. The rounding error of at most 0.5% is small
+// beside the reserve of 10% that a plan keeps for a deadline.
+const speedStep = 0.01
+
+// MeasuredCurve is the speed by size that finished training jobs of one description measured.
+type MeasuredCurve struct {
+	Topic model.Topic
+	// Curve is at full precision. Its machine type may be private or empty.
+	Curve *karasuv1.SpeedCurve
+	// Jobs is the number of jobs that it is based on.
+	Jobs int
+}
+
+// SpeedSource lists the curves of finished training jobs, one per topic and description.
+type SpeedSource interface {
+	Curves(ctx context.Context) ([]MeasuredCurve, error)
+}
+
+// trainingSpeeds produces one record of speed curves per topic.
+func (p *Publisher) trainingSpeeds(ctx context.Context, in *input) (drafts []Draft, withheld []Withheld, err error) {
+	if p.Speeds == nil {
+		return nil, nil, nil
+	}
+	curves, err := p.Speeds.Curves(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	withhold := func(c MeasuredCurve, reason error) {
+		text := fmt.Sprintf("training speeds on %s with a batch of %d: %v", cmp.Or(c.Curve.GetMachineType(), "an unnamed machine type"), cmp.Or(c.Curve.GetGlobalBatch(), c.Curve.GetBatch()), reason)
+		withheld = append(withheld, Withheld{Workload: topicWorkload(c.Topic), Reason: text})
+	}
+	// If a record cannot hold all curves of its topic, those of the most jobs are published.
+	slices.SortStableFunc(curves, func(a, b MeasuredCurve) int { return cmp.Compare(b.Jobs, a.Jobs) })
+	byTopic := make(map[model.Topic][]MeasuredCurve)
+	for _, c := range curves {
+		if !in.policy.sharesModels(c.Topic) {
+			continue
+		}
+		if err := p.checkCurve(c, in.policy); err != nil {
+			withhold(c, err)
+		} else if len(byTopic[c.Topic]) == commons.MaxSpeedCurves {
+			withhold(c, fmt.Errorf("a record holds at most %d curves", commons.MaxSpeedCurves))
+		} else {
+			byTopic[c.Topic] = append(byTopic[c.Topic], c)
+		}
+	}
+	for _, topic := range slices.SortedFunc(maps.Keys(byTopic), compareTopics) {
+		d, err := draftSpeeds(topic, byTopic[topic])
+		if err != nil {
+			return nil, nil, err
+		}
+		drafts = append(drafts, d)
+	}
+	return drafts, withheld, nil
+}
+
+// checkCurve returns why a curve is withheld, or nil.
+func (p *Publisher) checkCurve(c MeasuredCurve, policy Policy) error {
+	switch {
+	case policy.Epsilon > 0:
+		return errors.New("they would be published without the noise that share.epsilon requires")
+	case !isPublicTrainingMachine(p.Lookup, c.Topic.Infrastructure, c.Curve.GetMachineType()):
+		return errors.New("the machine type is not public, so no peer could use them")
+	case c.Jobs < policy.MinimumRuns:
+		return fmt.Errorf("the minimum is %d finished jobs with the same mode, workers and servers, and there are %d", policy.MinimumRuns, c.Jobs)
+	}
+	return commons.ValidateSpeedCurve(c.Curve)
+}
+
+func draftSpeeds(topic model.Topic, curves []MeasuredCurve) (Draft, error) {
+	m := &karasuv1.TrainingSpeeds{}
+	d := Draft{Topic: topic, Kind: karasuv1.RecordKind_RECORD_KIND_TRAINING_SPEEDS, Key: commons.SpeedsKey, Speeds: m}
+	for _, c := range curves {
+		rounded := proto.CloneOf(c.Curve)
+		for i, v := range rounded.GetLogSpeeds() {
+			rounded.LogSpeeds[i] = roundTo(v, speedStep)
+		}
+		m.Curves = append(m.Curves, rounded)
+		d.basis += c.Jobs
+	}
+	slices.SortFunc(m.GetCurves(), commons.CompareSpeedCurves)
+	return d, d.encode(m)
+}
