@@ -13,16 +13,24 @@ var ErrUnfinished = errors.New("the run has not finished or never started")
 
 var withoutSeparators = strings.NewReplacer("_", "", "-", "", " ", "", ".", "")
 
-// ParseOutcome parses the final states of Spark, YARN, EMR, Dataproc, Databricks, Airflow,
-// Slurm and Kubernetes, in any letter case. States of unfinished runs are errors.
-func ParseOutcome(s string) (model.Outcome, error) {
+// stateWord returns a state in lower case, without separators.
+func stateWord(s string) string {
 	word, _, _ := strings.Cut(strings.ToLower(fold(s)), " by ") // Slurm: CANCELLED by 1000
-	switch withoutSeparators.Replace(word) {
+	return withoutSeparators.Replace(word)
+}
+
+// ParseOutcome parses the final states of Spark, YARN, EMR, Dataproc, Databricks, Airflow,
+// Slurm and Kubernetes, in any letter case. States of unfinished runs are errors. An
+// [Interruption] is a failure.
+func ParseOutcome(s string) (model.Outcome, error) {
+	if _, interrupted := ParseInterruption(s); interrupted {
+		return model.Failed, nil
+	}
+	switch stateWord(s) {
 	case "ok", "success", "successful", "succeeded", "finished", "complete", "completed", "done", "pass", "passed":
 		return model.OK, nil
 	case "failed", "fail", "failure", "error", "errored", "internalerror", "crashed", "dead", "lost",
-		"killed", "cancelled", "canceled", "aborted", "interrupted", "stopped", "preempted", "evicted",
-		"oom", "oomkilled", "outofmemory", "nodefail", "terminatedwitherrors":
+		"killed", "aborted", "interrupted", "stopped", "oom", "oomkilled", "outofmemory", "terminatedwitherrors":
 		return model.Failed, nil
 	case "timeout", "timedout", "deadline", "deadlineexceeded":
 		return model.Timeout, nil

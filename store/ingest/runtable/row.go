@@ -161,6 +161,9 @@ func (p *plan) outcome(record []string) (model.Outcome, error) {
 	case s == "":
 		return model.OK, nil
 	}
+	if how, interrupted := units.ParseInterruption(s); interrupted {
+		return 0, &skipError{fmt.Sprintf("the run was %s, which says nothing about its size", how)}
+	}
 	o, err := parseOutcome(s, p.units["outcome"])
 	if err != nil {
 		return 0, field("outcome", err)

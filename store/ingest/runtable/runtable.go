@@ -114,7 +114,7 @@ type Table struct {
 	skipped []Skipped
 }
 
-// Skipped counts rows that a mapping leaves out for one reason.
+// Skipped counts rows that are left out on purpose for one reason.
 type Skipped struct {
 	Reason string
 	Rows   int
@@ -166,7 +166,7 @@ func (t *Table) Progress() (done, total int) {
 // Preset returns the preset that was used or recognised, once the table has been read.
 func (t *Table) Preset() string { return t.preset }
 
-// Skipped returns the rows that the mapping left out, by reason in the order of their
+// Skipped returns the rows that were left out on purpose, by reason in the order of their
 // first row, once the table has been read.
 func (t *Table) Skipped() []Skipped { return t.skipped }
 

@@ -104,6 +104,9 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 		Runs: staged.Runs, Repeated: staged.Repeated, Bad: staged.Bad, DryRun: c.DryRun,
 		Workloads: tally.groups, workloads: len(tally.index), IgnoredColumns: table.Ignored(), Notes: table.Notes(),
 	}
+	for _, s := range table.Skipped() {
+		r.Skipped += s.Rows
+	}
 	if !c.DryRun && r.Runs > 0 {
 		r.Imported, r.Unchanged, err = sendStaged(a, staged)
 	}

@@ -20,6 +20,7 @@ type importResult struct {
 	Runs      int            `json:"runs"`
 	Workloads []importGroup  `json:"workloads"`
 	Bad       int            `json:"bad"`
+	Skipped   int            `json:"skipped"`
 	Repeated  int            `json:"repeated"`
 	Imported  uint32         `json:"imported"`
 	Unchanged uint32         `json:"unchanged"`
@@ -75,6 +76,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		}
 		all.Files = append(all.Files, r)
 		all.Runs, all.Bad, all.Repeated = all.Runs+r.Runs, all.Bad+r.Bad, all.Repeated+r.Repeated
+		all.Skipped += r.Skipped
 		all.Imported, all.Unchanged = all.Imported+r.Imported, all.Unchanged+r.Unchanged
 	}
 	all.Workloads = sumGroups(all.Files)
@@ -155,7 +157,7 @@ func (r importResult) print(w *bytes.Buffer) {
 	case r.Runs == 0:
 		fmt.Fprintln(w, noRuns)
 	default:
-		printCounts(w, r.workloads, r.Imported, r.Unchanged, r.Repeated, r.Bad)
+		r.printCounts(w)
 	}
 }
 
@@ -167,13 +169,16 @@ func countedOnce(repeated int) string {
 	return fmt.Sprintf("; %s counted once", report.Counted(repeated, "repeated line"))
 }
 
-func printCounts(w *bytes.Buffer, workloads int, imported, unchanged uint32, repeated, bad int) {
-	fmt.Fprintf(w, "Imported %s of %s%s", report.Counted(imported, "run"), report.Counted(workloads, "workload"), countedOnce(repeated))
-	if unchanged > 0 {
-		fmt.Fprintf(w, "; %s already stored", report.Number(unchanged))
+func (r importResult) printCounts(w *bytes.Buffer) {
+	fmt.Fprintf(w, "Imported %s of %s%s", report.Counted(r.Imported, "run"), report.Counted(r.workloads, "workload"), countedOnce(r.Repeated))
+	if r.Unchanged > 0 {
+		fmt.Fprintf(w, "; %s already stored", report.Number(r.Unchanged))
 	}
-	if bad > 0 {
-		fmt.Fprintf(w, "; %s skipped", report.Counted(bad, "bad line"))
+	if r.Skipped > 0 {
+		fmt.Fprintf(w, "; %s skipped", report.Counted(r.Skipped, "row"))
+	}
+	if r.Bad > 0 {
+		fmt.Fprintf(w, "; %s skipped", report.Counted(r.Bad, "bad line"))
 	}
 	fmt.Fprintln(w, ".")
 }
