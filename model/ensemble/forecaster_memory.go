@@ -1,7 +1,6 @@
 package ensemble
 
 import (
-	"cmp"
 	"math"
 	"slices"
 )
@@ -30,8 +29,7 @@ func (f *Forecaster) Cliff(from, to Cluster) (out MemoryCliff) {
 			}
 		}
 		// On one machine type, its speed cancels.
-		machineType := nearestInMemory(r.points, after).machineType
-		onType := slices.DeleteFunc(slices.Clone(r.points), func(p relativePoint) bool { return p.machineType != machineType })
+		onType := r.onType[nearestInMemory(r.points, after).machineType]
 		if high, low, found := memoryStep(onType, before, after); found && !low.failed {
 			beyondLinear := low.logRuntime - high.logRuntime - (high.cores - low.cores)
 			slowdowns = append(slowdowns, opinion{r, min(beyondLinear, maxCliff), 1})
@@ -62,7 +60,13 @@ func memoryStep(points []relativePoint, before, after float64) (high, low relati
 }
 
 func nearestInMemory(points []relativePoint, memory float64) relativePoint {
-	return slices.MinFunc(points, func(a, b relativePoint) int { return cmp.Compare(math.Abs(a.memory-memory), math.Abs(b.memory-memory)) })
+	nearest := 0
+	for i := range points {
+		if math.Abs(points[i].memory-memory) < math.Abs(points[nearest].memory-memory) {
+			nearest = i
+		}
+	}
+	return points[nearest]
 }
 
 // Managed counts the organisations with a job that completed with as little memory as a cluster

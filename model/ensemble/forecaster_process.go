@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"unique"
 
 	"gonum.org/v1/gonum/floats"
 
@@ -18,7 +19,8 @@ type site struct {
 	cores, memory float64
 	// node is the log of vCPUs per node, and slowness the expected effect of the machine type.
 	node, slowness float64
-	family, series string
+	// family and series are interned, because sites are compared and hashed in the inner loops.
+	family, series unique.Handle[string]
 	accelerated    bool
 }
 
@@ -38,12 +40,12 @@ func (f *Forecaster) newSite(c Cluster) site {
 	name, vcpus := c.Configuration.MachineType, c.Resources.VCPUs
 	s := site{cores: math.Log(cores / ownCores), memory: math.Log(memory / ownMemory), node: math.Log(max(vcpus, 1)), accelerated: c.Resources.Accelerated}
 	if executor, ok := model.ParseExecutorShape(name); ok {
-		s.family = strconv.Itoa(executor.Cores)
+		s.family = unique.Make(strconv.Itoa(executor.Cores))
 		s.series = s.family
 		return s
 	}
 	family, series, score := f.job.Processor(name)
-	s.family, s.series = cmp.Or(family, name), cmp.Or(series, name)
+	s.family, s.series = unique.Make(cmp.Or(family, name)), unique.Make(cmp.Or(series, name))
 	s.slowness = scoreSlope*(cmp.Or(score, typicalScore)-typicalScore) + reservedVCPUs/max(vcpus, 2) + contention*min(vcpus, 32)
 	return s
 }

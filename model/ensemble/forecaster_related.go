@@ -16,6 +16,8 @@ type relative struct {
 	index  int
 	owner  string
 	points []relativePoint
+	// onType has the points by machine type.
+	onType map[string][]relativePoint
 	// process is nil if fewer than two points have a runtime.
 	process *siteProcess
 	// fit, up to maxFit, is how well it explains the job's measurements; 1 is no evidence either way.
@@ -84,9 +86,11 @@ func (f *Forecaster) newRelative(index int, job *RelatedJob) *relative {
 	slices.SortStableFunc(r.points, func(a, b relativePoint) int { return cmp.Compare(math.Abs(a.cores), math.Abs(b.cores)) })
 	r.points = r.points[:min(len(r.points), pointsPerJob)]
 
+	r.onType = map[string][]relativePoint{}
 	var sites []site
 	var deviations []float64
 	for _, p := range r.points {
+		r.onType[p.machineType] = append(r.onType[p.machineType], p)
 		if !p.failed {
 			sites, deviations = append(sites, p.site), append(deviations, p.logRuntime-p.expected())
 		}
