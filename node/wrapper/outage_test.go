@@ -2,7 +2,9 @@ package wrapper
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -34,5 +36,22 @@ func TestSharedOutageCases(t *testing.T) {
 		if d.stored != len(c.Runs) {
 			t.Errorf("%s: %d reports", c.Name, d.stored)
 		}
+	}
+}
+
+func TestARunThatCannotBeRecordedHasTheUsersSettings(t *testing.T) {
+	d, spool := new(flakyDaemon), NewSpool(t.TempDir(), "")
+	nodesOf(t, d, spool, "true")
+	// A file in place of the folder fails every write, as a full disk does, even for root.
+	pending := filepath.Join(spool.dir, pendingDir)
+	if err := errors.Join(os.RemoveAll(pending), os.WriteFile(pending, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if got := nodesOf(t, d, spool, "true"); got != "2" {
+		t.Errorf("with a daemon to record it, the run had %s nodes", got)
+	}
+	d.failBegin = 99
+	if got := nodesOf(t, d, spool, "exit 1"); got != "16" {
+		t.Errorf("without one, the run had %s nodes", got)
 	}
 }

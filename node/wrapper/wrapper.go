@@ -239,29 +239,45 @@ func (a *attempt) environment() []string {
 	return env
 }
 
-func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) int {
+// preRecord stores what gets reported if the wrapper is killed, and returns the command to run.
+// The entry can be used even after an error.
+func (j *Job) preRecord(a *attempt) (_ *entry, argv []string, err error) {
 	r, start := a.report, time.Now()
-	// This is what gets reported if the wrapper is killed.
 	r.Result, r.Note, r.StartUnixMillis = karasuv1.RunResult_RUN_RESULT_UNKNOWN, "karasu run was killed", wire.FromTime(start)
 	r.Killed = true
 	e, err := j.Spool.create(r)
 	r.Killed = false
-	defer e.release()
-	argv, logDir := a.command.build(r, e.eventDir())
-	e.LogDir, e.SearchedUnixMillis = logDir, start.Add(-fileTimeSlack).UnixMilli()
-	if err == nil {
-		err = e.save()
-	}
 	if baseline := a.answer.GetBaseline(); err == nil && !r.GetOnBaseline() {
 		// If the wrapper is killed while the daemon is down, the next run must not repeat the size.
 		if err = j.setLastGood(r.GetRun(), baseline, baseline, 0); err == nil && a.answer.GetState() == "pinned" {
 			err = j.Spool.setPin(r.GetRun().GetJob(), baseline, r.GetConfiguration())
 		}
 	}
+	if err != nil && a.usesLastGood() {
+		r.Configuration, r.OnBaseline = a.answer.GetBaseline(), true
+		j.Note("using your own settings, %s, because a failure on another size could not be recorded", report.TunedConfiguration(r.GetConfiguration()))
+	}
+	argv, logDir := a.command.build(r, e.eventDir())
+	e.LogDir, e.SearchedUnixMillis = logDir, start.Add(-fileTimeSlack).UnixMilli()
+	if err == nil {
+		err = e.save()
+	}
+	return e, argv, err
+}
+
+// usesLastGood reports whether the run has a tuned size from the spool. A pin is the user's own choice.
+func (a *attempt) usesLastGood() bool {
+	pinned := proto.Equal(a.answer.GetLastGood(), a.answer.GetBaseline())
+	return !a.online && !a.report.GetOnBaseline() && !pinned
+}
+
+func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) int {
+	e, argv, err := j.preRecord(a)
+	defer e.release()
 	if err != nil {
 		j.Note("the result will be lost if the daemon is unreachable: %v", err)
 	}
-	start = time.Now()
+	r, start := a.report, time.Now()
 	end := j.launch(ctx, argv, a.environment(), signals)
 	r.Result, r.Note = end.result, end.note
 	if end.started {
