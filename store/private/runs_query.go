@@ -61,7 +61,8 @@ func (d *DB) PageRuns(ctx context.Context, f Filter, token string, size int) (Pa
 	sources, total := d.sources(f)
 	r := kv.Range{After: after}
 	switch {
-	case token == "" && f.Latest > 0:
+	// Badger's reverse scan also reads every version of the key before the index, which may be large.
+	case token == "" && f.Latest > 0 && total > f.Latest:
 		r.Reverse, r.Limit = true, f.Latest
 	case size > 0:
 		r.Limit = size + 1
