@@ -93,6 +93,12 @@ demo:
 	go run ./cmd/karasu analyze scripts/sparklogs/simulated
 	go run ./cmd/karasu demo
 
+# Simulated years of tuning, on seeds that chose no parameter: see docs/benchmarks/tuning.md.
+.PHONY: years
+YEARS ?= 200
+years:
+	go run ./node/internal/years/simulate -first 1001 -years $(YEARS)
+
 # Every decoder of bytes from outside, FUZZTIME each.
 FUZZTIME ?= 30s
 fuzz:

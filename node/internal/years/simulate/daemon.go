@@ -1,0 +1,129 @@
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/model"
+	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/importer"
+	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/tuning"
+	"github.com/karasu-project/karasu/node/internal/years"
+	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/private"
+)
+
+// daemon is the daemon's tuning service on a real database, with a simulated clock and no network.
+type daemon struct {
+	*tuning.Service
+	now      time.Time
+	db       *private.DB
+	advisor  *advisor.Advisor
+	received published
+}
+
+// live runs one year on a daemon of its own.
+func live(ctx context.Context, y *years.Year) (_ *years.Life, err error) {
+	dir, err := os.MkdirTemp("", "karasu-year")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	d := &daemon{received: publish(y.PeerRuns())}
+	if d.db, err = private.Open(ctx, filepath.Join(dir, "private"), private.Options{}, nil); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, d.db.Close()) }()
+	defer d.stop()
+	if err := d.Restart(ctx); err != nil {
+		return nil, err
+	}
+	return years.Live(ctx, y, d)
+}
+
+// SetClock implements [years.Daemon].
+func (d *daemon) SetClock(now time.Time) { d.now = now }
+
+// Restart implements [years.Daemon].
+func (d *daemon) Restart(ctx context.Context) (err error) {
+	d.stop()
+	d.advisor, err = advisor.New(advisor.Options{ //nolint:contextcheck // its background work ends with Close
+		Organisation: "acme", Self: func() commons.Writer { return commons.Writer{} }, Runs: jobs.Share(d.db), Commons: d.received, RuntimeModels: d.received,
+		Catalog: catalog.Builtin(), Lookup: lookup, Pseudonyms: share.NewPseudonymizer(make([]byte, 32)),
+		Join: func(context.Context, model.Topic) {}, Now: func() time.Time { return d.now },
+	})
+	if err != nil {
+		return err
+	}
+	logs, err := importer.New(config.Home{}, config.Default("acme"), catalog.Builtin(), d.db, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	d.Service, err = tuning.New(ctx, d.db, d.advisor, logs)
+	return err
+}
+
+func (d *daemon) stop() {
+	if d.advisor != nil {
+		d.advisor.Close()
+	}
+}
+
+func lookup(infrastructure, name string) (resources model.Resources, public, known bool) {
+	resources, known = catalog.Builtin().ResourcesOf(infrastructure, name)
+	return resources, true, known
+}
+
+// published holds the summaries of peers' runs, as the commons would.
+type published []*commons.Record
+
+func publish(byPeer [][]model.Run) (p published) {
+	for i, runs := range byPeer {
+		name := fmt.Sprint("peer", i)
+		drafts, _ := share.Prepare(runs, share.Policy{Mode: share.Both, MinimumRuns: 3}, share.NewPseudonymizer([]byte(name)), lookup)
+		for _, d := range drafts {
+			r := &commons.Record{ID: sha256.Sum256(fmt.Append(nil, name, d.Key)), Author: peer.ID(name), Organisation: name}
+			r.Topic, r.Kind, r.Key, r.Body = d.Topic, d.Kind, d.Key, d.Body
+			p = append(p, r)
+		}
+	}
+	return p
+}
+
+// Usable lists the records of matching topics; nil matches all.
+func (p published) Usable(match func(model.Topic) bool) (out []commons.Entry) {
+	for _, r := range p {
+		if match == nil || match(r.Topic) {
+			out = append(out, commons.Entry{ID: r.ID, Topic: r.Topic})
+		}
+	}
+	return out
+}
+
+// Get returns one record.
+func (p published) Get(id commons.ID) (*commons.Record, error) {
+	i := slices.IndexFunc(p, func(r *commons.Record) bool { return r.ID == id })
+	if i < 0 {
+		return nil, commons.ErrNotFound
+	}
+	return p[i], nil
+}
+
+// For returns no runtime models, since the peers publish none.
+func (published) For(model.Topic, commons.Writer, func(*predict.Weights) error) (usable, skipped []commons.RuntimeModel, err error) {
+	return nil, nil, nil
+}

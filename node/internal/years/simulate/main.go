@@ -1,0 +1,87 @@
+// Simulate runs years of tuning and compares them with the truth; see package years.
+//
+//	go run ./node/internal/years/simulate -first 1001 -years 200
+//	go run ./node/internal/years/simulate -first 1007 -years 1 -trace
+//
+// It exits with status 1 if a year breaks a guarantee.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/karasu-project/karasu/node/internal/years"
+)
+
+type options struct {
+	first       uint64
+	count       int
+	trace, json bool
+}
+
+func main() {
+	var o options
+	flag.Uint64Var(&o.first, "first", 1, "seed of the first year")
+	flag.IntVar(&o.count, "years", 20, "number of years")
+	flag.BoolVar(&o.trace, "trace", false, "print every run")
+	flag.BoolVar(&o.json, "json", false, "print one JSON object for each year")
+	flag.Parse()
+	if err := run(o); err != nil {
+		fmt.Fprintln(os.Stderr, "simulate:", err)
+		os.Exit(1)
+	}
+}
+
+func run(o options) error {
+	if o.count < 1 {
+		return fmt.Errorf("-years must be 1 or more: %d", o.count)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	results := make([]years.Result, o.count)
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i := range results {
+		group.Go(func() error {
+			life, err := live(ctx, years.Generate(o.first+uint64(i)))
+			if err != nil {
+				return err
+			}
+			results[i] = years.Score(life)
+			return o.print(life, results[i])
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	if !o.json {
+		fmt.Print(summary(results))
+	}
+	for _, r := range results {
+		if len(violations(r)) > 0 {
+			return errors.New("a year broke a guarantee")
+		}
+	}
+	return nil
+}
+
+// print writes a year as soon as it has ended, which also shows the progress.
+func (o options) print(life *years.Life, r years.Result) error {
+	if o.json {
+		return json.NewEncoder(os.Stdout).Encode(r)
+	}
+	text := line(r)
+	if o.trace {
+		text = trace(life) + text
+	}
+	_, err := fmt.Print(text)
+	return err
+}
