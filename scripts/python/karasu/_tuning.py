@@ -86,12 +86,8 @@ class Tuner:
         run = Run(str(uuid.uuid4()), baseline, request["inputBytes"])
         begin = {**request, "runId": run.id, "baseline": baseline.to_json()}
         self._begin(run, begin)
+        good = self._withdraw_last_good(run, begin, baseline)
         log.info("karasu: running on %s (%s): %s", run.configuration, run.state, run.reason)
-        good = None
-        with tolerate("cannot save the last good configuration"):
-            # Until this run has succeeded, a run during an outage must not repeat its size.
-            if not self._state.pinned(begin) and (good := self._state.last_good(begin)):
-                self._state.save_last_good(begin, begin["baseline"])
         start_unix, start = time.time(), time.monotonic()
         failure = None
         try:
@@ -117,6 +113,22 @@ class Tuner:
                     "mayBeDetached": not run.runtime_seconds,
                 }
                 self.finish(report)
+
+    def _withdraw_last_good(
+        self, run: Run, begin: Message, baseline: Configuration
+    ) -> Configuration | None:
+        """Keep later runs during an outage from repeating a size until this run has succeeded.
+
+        If that cannot be saved, neither could a failure, so an offline run gets the baseline.
+        """
+        with tolerate("cannot save the last good configuration"):
+            good = None if self._state.pinned(begin) else self._state.last_good(begin)
+            if good:
+                self._state.save_last_good(begin, begin["baseline"])
+            return good
+        if run.state == "offline":
+            run.configuration = baseline
+        return None
 
     def flush(self, timeout: float) -> int:
         """Send queued reports and return how many were accepted."""
