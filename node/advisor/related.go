@@ -22,6 +22,12 @@ const maxOwnRelated = 16
 // several configurations. Own jobs have their name as pseudonym, and count only if the algorithm
 // is more than a coarse class, as do peers' runtime models. It does not use the network.
 func (a *Advisor) Related(ctx context.Context, topic model.Topic) ([]search.Support, error) {
+	return a.RelatedTo(ctx, model.Workload{Infrastructure: topic.Infrastructure, Framework: topic.Framework, Algorithm: topic.Algorithm})
+}
+
+// RelatedTo is [Advisor.Related] without the workload's own job, whose summary changes with every run.
+func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]search.Support, error) {
+	topic := target.Topic()
 	if topic.Framework == jobs.UnknownFramework && topic.Algorithm == model.ClassBatch {
 		return nil, nil
 	}
@@ -41,7 +47,10 @@ func (a *Advisor) Related(ctx context.Context, topic model.Topic) ([]search.Supp
 	if err != nil {
 		return nil, err
 	}
-	workloads = slices.DeleteFunc(workloads, func(w private.WorkloadCount) bool { return w.Configurations < 2 })
+	workloads = slices.DeleteFunc(workloads, func(w private.WorkloadCount) bool {
+		itself := target.Job != "" && w.Workload.Job == target.Job
+		return itself || w.Configurations < 2
+	})
 	own, err := a.summaries(ctx, topWorkloads(workloads, maxOwnRelated, func(w *private.WorkloadCount) float64 { return float64(w.Configurations) }))
 	for _, o := range own {
 		o.support.Summary.Pseudonym = o.workload.Job

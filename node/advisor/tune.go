@@ -79,7 +79,7 @@ func (a *Advisor) Tune(ctx context.Context, r TuneRequest) (*TuneResult, error) 
 	if j.Changed().After(r.Since) {
 		out.Reopened = j.Changed()
 	}
-	for run, c := range j.Compare(nil) {
+	for run, c := range j.Compare() {
 		out.BaselineSeconds[run.ID()] = c.Usual
 	}
 	return out, nil
@@ -96,11 +96,11 @@ func (r *TuneRequest) attempts(runs []*history.Run) (out []*harm.Attempt) {
 			Chosen: chosen[c], Forgiven: run.Start.Before(r.Since), Reported: true,
 			Deadline: r.TargetSeconds, Late: r.TargetSeconds > 0 && run.RuntimeSeconds > r.TargetSeconds,
 		}
-		out = append(out, &harm.Attempt{Tuning: run.Tuning, Start: run.Start, Result: results[run.Outcome], Baseline: c == r.Baseline, Trial: trial})
+		out = append(out, &harm.Attempt{Tuning: run.Tuning, Result: results[run.Outcome], Configuration: c, Baseline: c == r.Baseline, Trial: trial})
 	}
 	for _, c := range r.Pending {
 		_, tried := chosen[c]
-		out = append(out, &harm.Attempt{Tuning: history.Tuning{Chosen: c != r.Baseline}, Trial: !tried})
+		out = append(out, &harm.Attempt{Tuning: history.Tuning{Chosen: c != r.Baseline}, Configuration: c, Trial: !tried})
 	}
 	return out
 }

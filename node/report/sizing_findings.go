@@ -131,7 +131,7 @@ var findingTexts = map[FindingKind]string{
 	FindingNoSuccess:       "No run succeeded, and none is known to have run out of memory.",
 	FindingLocal:           "The job runs in local mode, so there are no executors to resize.",
 	FindingStreaming:       "This is a streaming job: size it by batch duration and backlog, not by runtime.",
-	FindingMixedJob:        "No advice: this job mixes different programs or environments. Separate them with karasu workloads split --job NAME, or give each its own rule or karasu run --job name.",
+	FindingMixedJob:        "No advice: this job mixes different programs or environments. Separate them with karasu jobs split --job NAME, or give each its own rule or karasu run --job name.",
 	FindingMixedExecutors:  "The job uses executors of different sizes, so one executor count does not describe it.",
 	FindingDiskBound:       "Fewer workers would be cheaper, but their disks would not hold the job's shuffle files.",
 	FindingUnfinishedBound: "Fewer workers would do for the completed runs, but not for those that did not complete.",

@@ -77,7 +77,7 @@ func RunResult(r *karasuv1.TunedRun) string {
 		text += " late"
 	}
 	if r.GetResult() == karasuv1.RunResult_RUN_RESULT_EXCUSED && r.GetVerdict() == string(harm.Lost) {
-		return "failed (too many excuses)"
+		return "failed (second excuse in a row)"
 	}
 	return text
 }

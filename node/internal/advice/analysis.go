@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/calendar"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -194,7 +195,7 @@ func warnings(j *sizing.Assessment, advice *karasuv1.SizingAdvice, stored int) (
 	warn(j.Latest.Start.IsZero() && j.Tried(j.Current()) < j.Runs(), report.FindingAssumedSize)
 	warn(len(runs) < stored, report.FindingOtherRuns, float64(stored-len(runs)))
 	warn(!j.Machine(j.Current()).Rate.Known(), report.FindingNoPrice)
-	warn(j.Latest.Chosen && j.Calendar() != nil, report.FindingSizedPerRun)
+	warn(j.Latest.Chosen && calendar.Of(j.History).Varies(), report.FindingSizedPerRun)
 	if short := slices.DeleteFunc(runs, func(r *history.Run) bool { return !r.Incomplete }); len(short) > 0 {
 		warn(true, report.FindingIncomplete, float64(len(short)), float64(short[len(short)-1].Start.Unix()))
 	}

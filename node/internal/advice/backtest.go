@@ -56,8 +56,8 @@ func describe(j *sizing.Assessment, b *backtest.Result, m *karasuv1.Backtest, a 
 		if b.Days <= 1 {
 			period = "On " + report.Counted(b.Priced, "run")
 		}
-		if j.History.OffPeak {
-			period += ", apart from peaks,"
+		if j.History.Partial {
+			period += classPhrases[j.History.Class]
 		}
 		spent := report.Dollars(b.Spent)
 		if len(j.Failures())+len(j.History.Killed) > 0 {
@@ -118,4 +118,11 @@ func RuledOut(j *sizing.Assessment, rejections []policy.Rejection) (out []*karas
 		out = append(out, &karasuv1.RuledOut{MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), CostUsd: j.Option(c).CostUSD, Constraint: string(v.Rule), Reason: v.Reason})
 	}
 	return out
+}
+
+// classPhrases qualify a period of which only one class of runs is counted.
+var classPhrases = map[history.Class]string{
+	history.Ordinary: ", on ordinary days,",
+	history.Peak:     ", on peaks,",
+	history.Quiet:    ", at quiet times,",
 }

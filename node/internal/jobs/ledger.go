@@ -39,7 +39,17 @@ func ExcludesOverhead(e *karasuv1.TunedRun) bool { return e.GetImported() || e.G
 func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 	t := history.Tuning{
 		Chosen: !e.GetOnBaseline() && e.GetState() != string(search.TuningPinned), Unconfirmed: e.GetSizeUnconfirmed(), Forgiven: e.GetForgiven(),
-		Reported: !e.GetResultFromLog(), Late: e.GetMissedDeadline(), Deadline: e.GetTargetSeconds(), Peak: e.GetPeak(),
+		Reported: !e.GetResultFromLog(), Late: e.GetMissedDeadline(), Deadline: e.GetTargetSeconds(),
+		Expected: history.Expectation{
+			Seconds: e.GetExpected().GetRuntimeSeconds(), BaselineSeconds: e.GetExpected().GetBaselineSeconds(),
+			LateFactor: e.GetExpected().GetLateFactor(), InputBytes: e.GetExpected().GetInputBytes(), Slowdown: e.GetExpected().GetSlowdown(),
+		},
+	}
+	switch {
+	case e.GetPeak():
+		t.Class = history.Peak
+	case e.GetQuiet():
+		t.Class = history.Quiet
 	}
 	t.Scheduled, _ = wire.ToTime("scheduled", e.GetScheduledUnixMillis()) // validated on entry
 	return t
@@ -49,7 +59,7 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 // requested, a tuned run has the configuration that was requested, which under dynamic
 // allocation is not its peak.
 func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool) history.History {
-	h := history.History{Deadline: state.GetSettings().GetTargetSeconds()}
+	h := history.History{Deadline: state.GetSettings().GetTargetSeconds(), Timeout: state.GetSettings().GetLimitSeconds()}
 	entries, byID := state.GetStatus().GetHistory(), map[string]*history.Run{}
 	for _, r := range runs {
 		if h.Runs = append(h.Runs, new(*r)); len(entries) > 0 {
@@ -61,6 +71,7 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 	}
 	mergeOwnPeaks(h, state, byID)
 	latest, overheads := h.Latest().Workload, []float64{}
+	var tuned []*history.Run
 	for _, e := range entries {
 		if e.GetGeneration() == state.GetGeneration() {
 			if h.Since.IsZero() && state.GetGeneration() > 1 {
@@ -87,6 +98,7 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 			}
 		}
 		applyEntry(r, e, requested)
+		tuned = append(tuned, r)
 		// Resuming forgets bad runs, but not the peak that may have caused one.
 		peak := r.Outcome == model.OK && e.GetInputBytes() > params.MaxInputGrowth*latest.InputBytes
 		r.Excluded = r.Excluded || r.Forgiven && !e.GetOnBaseline() && harm.Verdict(e.GetVerdict()).Harmful() && !peak
@@ -94,6 +106,7 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 	if len(overheads) > 0 {
 		h.Overhead = stats.Median(overheads)
 	}
+	history.ExcludeBursts(tuned)
 	history.MarkIncomplete(h.Runs)
 	return h
 }

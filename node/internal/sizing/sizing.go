@@ -9,6 +9,7 @@
 //	cluster   configurations, machines and platforms
 //	sparklog  one Spark log
 //	history   the runs of a job
+//	calendar  recurring peaks and quiet times
 //	harm      verdicts on tuned runs, and the bound on harm
 //	facts     what a job's own runs show
 //	memory    executor memory
@@ -114,8 +115,8 @@ func (a *Assessment) Basis() forecast.Source { return a.forecasts.Basis() }
 func (a *Assessment) Memory() memory.Assessment { return memory.Assess(a.Job, a.use, 0) }
 
 // Compare is [savings.Compare].
-func (a *Assessment) Compare(calendar *facts.Calendar) map[*history.Run]savings.Comparison {
-	return savings.Compare(a.Job, a.forecasts, calendar)
+func (a *Assessment) Compare() map[*history.Run]savings.Comparison {
+	return savings.Compare(a.Job, a.forecasts)
 }
 
 // MinWorkers returns the size of the smallest cluster on an infrastructure.

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/savings"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -40,7 +41,7 @@ func (l *ledger) baselineBilled() bool {
 			controls = append(controls, e)
 		}
 	}
-	recent := controls[max(0, len(controls)-params.RecentRuns):]
+	recent := controls[max(0, len(controls)-params.UsualRuns):]
 	billed := 0
 	for _, e := range recent {
 		if jobs.ExcludesOverhead(e) {
@@ -52,7 +53,7 @@ func (l *ledger) baselineBilled() bool {
 
 // price sets an entry's cost and what it would have cost on the baseline, or leaves them unknown.
 // m is the entry's comparison with the job's present baseline, or the zero value.
-func (b biller) price(e *karasuv1.TunedRun, m measurement) {
+func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 	stated, verdict := e.GetPricing(), harm.Verdict(e.GetVerdict())
 	e.CostUsd, e.BaselineCostUsd, e.MarginUsd = nil, nil, 0
 	e.UnpricedReason = pricing.Unknown(stated, b.machines)
@@ -78,9 +79,13 @@ func (b biller) price(e *karasuv1.TunedRun, m measurement) {
 		e.BaselineCostUsd = new(float64)
 	case stated.GetUnbilledQueue() && !b.baselineBilled:
 		e.UnpricedReason = unbilledBaselineReason
-	case m.BaselineRuns >= params.MinBaselineRuns:
-		e.BaselineCostUsd = cost(b.job.History.Baseline.MachineType, m.Workers, m.Seconds)
-		e.MarginUsd = m.Margin * e.GetBaselineCostUsd()
+	case m.Seconds > 0:
+		baseline := cost(b.job.History.Baseline.MachineType, m.Workers, m.Seconds)
+		// A saving has to be confirmed, whereas extra cost is shown at once.
+		confirmed := m.BaselineRuns >= params.MinBaselineRuns && verdict != harm.Unverified
+		if baseline != nil && (confirmed || *baseline < e.GetCostUsd()) {
+			e.BaselineCostUsd, e.MarginUsd = baseline, m.Margin**baseline
+		}
 	}
 }
 

@@ -39,7 +39,9 @@ func (s *Service) GetTuning(ctx context.Context, req *connect.Request[karasuv1.G
 	if err != nil {
 		return nil, err
 	}
-	if l.publishPeaks(v); len(v.decision.Candidates) > 0 {
+	l.account(v)
+	l.publishPeaks(v)
+	if len(v.decision.Candidates) > 0 {
 		next := v.decision.Configuration
 		l.status.PeerWeight, l.status.Backtest = v.decision.PeerWeight, advice.Backtest(v.job, policy.Choice(next))
 		l.status.Peers = advice.PeersInDecision(v.job, v.guard, v.decision)

@@ -3,18 +3,17 @@ package tuning
 import (
 	"cmp"
 	"context"
-	"slices"
+	"fmt"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
-	"github.com/karasu-project/karasu/node/internal/sizing/savings"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -23,20 +22,8 @@ import (
 
 const observedReason = "the job is only observed, so it keeps its own settings"
 
-// review is a ledger brought up to date, with the engine's view of the job.
-type review struct {
-	// job covers every run; calendar is nil unless it has recurring peaks.
-	job      *sizing.Assessment
-	calendar *facts.Calendar
-	// request is the question about that job, without its history and goal.
-	request sizing.Request
-	guard   policy.Guard
-	// decision is for a run that may be a peak.
-	decision *policy.Decision
-}
-
-// review links, judges and prices the runs, and writes the next run's configuration into the status.
-func (l *ledger) review(ctx context.Context, rerun bool) (*review, error) {
+// review links and judges the runs, and writes the next run's configuration into the status.
+func (l *ledger) review(ctx context.Context, rerun bool) (*view, error) {
 	if err := l.matchImports(ctx); err != nil {
 		return nil, err
 	}
@@ -45,74 +32,27 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*review, error) {
 		t.Pin.MachineType = t.GetBaseline().GetMachineType()
 	}
 	w, _ := l.workload()
-	machines := pricing.Apply(given.GetPricing(), jobs.Machines(l.advisor.Catalog, w.Infrastructure))
-	v := &review{request: sizing.Request{Machines: machines}, guard: l.guard(w)}
-	var err error
-	if v.request.Related, err = l.advisor.Related(ctx, w.Topic()); err != nil {
-		return nil, err
-	}
-	measured, err := l.fit(ctx, v)
+	guard := l.guard(w)
+	v, err := l.view(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var changed bool
-	if v.guard.Standing, changed = l.judge(v.job, measured); changed {
-		if measured, err = l.fit(ctx, v); err != nil {
+	if guard.Standing, changed = l.judge(v); changed {
+		if v, err = l.view(ctx); err != nil {
 			return nil, err
 		}
 	}
-	l.account(v.job, measured)
-	// The history of light runs may not show what keeps the whole job from being tuned.
-	v.guard.Obstacle = cmp.Or(v.guard.Obstacle, v.job.Obstacle().Reason)
-	if v.guard.Rerun, l.suspension = rerun, v.guard.Suspension; given.GetVaryMachineType() && v.guard.Obstacle == "" {
-		v.guard.Machines = l.advisor.Alternatives(w.Infrastructure, v.job.History.Baseline)
+	// The runs of one class may not show what keeps the whole job from being tuned.
+	guard.Obstacle = cmp.Or(guard.Obstacle, facts.ObstacleOf(v.all).Reason)
+	guard.Rerun = rerun
+	if given.GetVaryMachineType() && guard.Obstacle == "" {
+		guard.Machines = l.advisor.Alternatives(w.Infrastructure, v.all.Baseline)
 	}
+	v.guard, v.job = guard, v.class(v.calendar.Heaviest())
 	v.decision = l.decide(v.job, v.guard)
 	l.publish(v)
 	return v, ctx.Err()
-}
-
-// assess asks the engine about a history of the job. inputBytes 0 covers any input.
-func (v *review) assess(h history.History, inputBytes float64) *sizing.Assessment {
-	r := v.request
-	r.History, r.Goal = h, facts.Goal{InputBytes: inputBytes, Deadline: h.Deadline, Stance: facts.Experimental}
-	return sizing.Assess(r)
-}
-
-// measurement is a run as the engine sees it, compared with the baseline.
-type measurement struct {
-	run *history.Run
-	savings.Comparison
-}
-
-// fit gives the engine the job's history, and returns its measurements by stored run ID.
-func (l *ledger) fit(ctx context.Context, v *review) (map[string]measurement, error) {
-	l.storeReports()
-	w, _ := l.workload()
-	w, _ = history.Identify(model.Workload{Infrastructure: w.Infrastructure}, l.runs)
-	selected := history.Select(w, l.runs)
-	if len(selected) < len(l.runs) { // tuned runs count whatever their labels
-		keep := l.linked()
-		for i := range selected {
-			keep[selected[i].ID()] = nil
-		}
-		selected = slices.DeleteFunc(slices.Clone(l.runs), func(r model.Run) bool { _, ok := keep[r.ID()]; return !ok })
-	}
-	runs, err := l.jobs.WithLogs(ctx, selected)
-	if err != nil {
-		return nil, err
-	}
-	h := jobs.Assemble(runs, l.state, true)
-	if h.Killed, err = l.jobs.Killed(ctx, l.status.GetJob()); err != nil {
-		return nil, err
-	}
-	v.job = v.assess(h, 0)
-	v.calendar = v.job.Calendar()
-	out, comparisons := make(map[string]measurement, len(runs)), v.job.Compare(v.calendar)
-	for i := range selected {
-		out[selected[i].ID()] = measurement{&v.job.All[i], comparisons[&v.job.All[i]]}
-	}
-	return out, nil
 }
 
 func (l *ledger) guard(w model.Workload) policy.Guard {
@@ -141,10 +81,13 @@ func (l *ledger) guard(w model.Workload) policy.Guard {
 func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 	d := j.Tune(g)
 	resume := "karasu tune resume --job " + terminal.ShellWord(l.status.GetJob())
-	if d.State == policy.Suspended {
+	switch {
+	case d.State == policy.Suspended && l.state.GetSuspension() != "":
 		d.Reason += "; the job keeps its own settings until " + resume
-	} else if d.State == search.TuningSettled && d.Misses >= search.DefaultMaxMisses {
-		d.Reason += "; to reopen them, including the rejected sizes, use " + resume
+	case d.State == policy.Suspended:
+		d.Reason += fmt.Sprintf("; the job keeps its own settings for %s, or until %s", report.Counted(g.SuspendedRuns, "more run"), resume)
+	case d.State == search.TuningSettled && d.Misses >= search.DefaultMaxMisses:
+		d.Reason += "; to reopen them now, including the rejected sizes, use " + resume
 	}
 	for _, e := range l.status.GetHistory() {
 		if cause := e.GetPauseCause(); cause != "" && d.State == search.TuningPaused {
@@ -154,37 +97,36 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 	return d
 }
 
-// narrow decides for a run that is known to be light, or to have a given input.
-func (l *ledger) narrow(v *review, offPeak bool, inputBytes float64) (*sizing.Assessment, *policy.Decision) {
-	h := v.job.History
-	if offPeak && !v.calendar.Exceeds(inputBytes) {
-		h = v.calendar.Light
-	} else if inputBytes == 0 {
-		return v.job, v.decision
+// decideFor decides for the runs that an assessment describes.
+func (l *ledger) decideFor(v *view, j *sizing.Assessment) *policy.Decision {
+	if j == v.job {
+		return v.decision
 	}
-	j := v.assess(h, inputBytes)
-	return j, l.decide(j, v.guard)
+	return l.decide(j, v.guard)
 }
 
-func (l *ledger) publish(v *review) {
-	t, d := l.status, v.decision
+func (l *ledger) publish(v *view) {
+	t, d, ordinary := l.status, v.decision, v.class(history.Ordinary)
 	t.State, t.Reason, t.TargetSeconds = string(d.State), d.Reason, d.Deadline
 	t.PeerOutcomes = advice.PeerOutcomes(t.GetHistory())
 	t.BudgetRuns, t.SpentRuns, t.ExpectedSaving = d.Budget, d.Spent, d.Saving
-	controls, _ := v.job.Controls()
+	controls, _ := ordinary.Controls()
 	t.HarmedRuns, t.ExcusedRuns, t.BaselineRuns = uint32(v.guard.Harmed), uint32(v.guard.Excused), uint32(len(controls))
 	if t.GetBaseline() != nil {
 		t.Next, t.LastGood = wire.FromConfiguration(d.Configuration), wire.FromConfiguration(d.Incumbent)
 	}
-	if t.Reopened = ""; len(t.GetHistory()) > 0 && v.job.Changed().After(jobs.Start(t.GetHistory()[0])) && v.job.Changed().After(v.job.History.Since) {
-		t.Reopened = advice.Timestamp(v.job.Changed())
+	changed := ordinary.Changed()
+	changedUnderTuning := len(t.GetHistory()) > 0 && changed.After(jobs.Start(t.GetHistory()[0]))
+	t.Reopened = ""
+	if changedUnderTuning && changed.After(v.all.Since) {
+		t.Reopened = advice.Timestamp(changed)
 	}
 }
 
-// publishPeaks adds what light runs get. BeginRun leaves this to the report of its run.
-func (l *ledger) publishPeaks(v *review) {
-	if l.status.Peaks, l.status.OffPeak = v.calendar.String(), nil; v.calendar != nil && l.status.GetBaseline() != nil {
-		_, light := l.narrow(v, true, 0)
-		l.status.OffPeak = wire.FromConfiguration(light.Configuration)
+// publishPeaks adds what ordinary runs get. BeginRun leaves this to the report of its run.
+func (l *ledger) publishPeaks(v *view) {
+	l.status.Peaks, l.status.OffPeak = v.calendar.Peaks(), nil
+	if l.status.GetPeaks() != "" && l.status.GetBaseline() != nil {
+		l.status.OffPeak = wire.FromConfiguration(l.decideFor(v, v.class(history.Ordinary)).Configuration)
 	}
 }

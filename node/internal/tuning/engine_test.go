@@ -106,8 +106,14 @@ func TestCommandsAgree(t *testing.T) {
 			}
 
 			run := s.dryRun()
-			check("run", run.GetConfiguration().GetScaleOut(), run.GetRuntimeSeconds(), true)
-			if run.GetState() == stateTrial && a.GetScalingBasis() == report.BasisStages && a.GetAdvice().GetAction() != report.ActionAddMemory {
+			// Without an input, run forecasts the peak that it sizes for, whereas predict forecasts a typical run.
+			size, seconds := run.GetConfiguration().GetScaleOut(), run.GetRuntimeSeconds()
+			forPeak := input == 0 && (strings.HasPrefix(run.GetReason(), "sized for the peaks") || s.get().GetPeaks() != "" && seconds > 2*a.GetRuntimeSeconds())
+			if forPeak {
+				seconds = must(s.advisor.Sweep(ctx, &karasuv1.SweepRequest{Target: job, Nodes: []uint32{size}, DeadlineSeconds: target})).GetPredictions()[0].GetRuntimeSeconds()
+			}
+			check("run", size, seconds, true)
+			if run.GetState() == stateTrial && !forPeak && a.GetScalingBasis() == report.BasisStages && a.GetAdvice().GetAction() != report.ActionAddMemory {
 				if trials++; run.GetConfiguration().GetScaleOut() != advised.GetScaleOut() {
 					t.Errorf("run: %v; analyze: %v", run, advised)
 				}

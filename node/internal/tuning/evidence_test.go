@@ -78,16 +78,10 @@ func TestContextsAddUp(t *testing.T) {
 	}
 }
 
-func TestSuspensionLastsUntilResume(t *testing.T) {
+func TestSuspensionOutlastsDeletionsAndRestarts(t *testing.T) {
 	d := newDaily(t)
 	d.days(8)
-	for range 12 {
-		r := d.begin("")
-		if r.GetConfiguration().GetScaleOut() != 32 {
-			r.Result = failed
-		}
-		d.finish(r)
-	}
+	d.failUntilSuspended()
 	for _, e := range d.get().GetHistory() {
 		if e.GetResult() == failed {
 			if _, _, err := d.db.DeleteRuns(t.Context(), []string{e.GetStoredRunId()}); err != nil {
@@ -97,7 +91,7 @@ func TestSuspensionLastsUntilResume(t *testing.T) {
 	}
 	d.restart()
 	d.factor = 0.5
-	if s := d.days(65); s.GetState() != "suspended" || s.GetLastGood().GetScaleOut() != 32 || s.GetSavings().GetFailures() != 3 || !strings.Contains(s.GetReason(), "tune resume") {
+	if s := d.days(59); s.GetState() != "suspended" || s.GetLastGood().GetScaleOut() != 32 || s.GetSavings().GetFailures() != 3 || !strings.Contains(s.GetReason(), "tune resume") {
 		t.Fatal(table(s))
 	}
 	d.change(&karasuv1.UpdateTuningRequest{Paused: new(false), Unpin: true})

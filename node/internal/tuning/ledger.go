@@ -45,8 +45,6 @@ type ledger struct {
 	runs    []model.Run
 	added   []model.Run
 	removed []string
-	// suspension is set by review.
-	suspension string
 }
 
 // open reads a job's ledger, or starts an empty one.
@@ -103,15 +101,13 @@ func (l *ledger) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	l.account(v)
 	l.publishPeaks(v)
 	return l.save(ctx)
 }
 
 func (l *ledger) save(ctx context.Context) error {
 	for len(l.status.GetHistory()) > maxHistory {
-		if oldest := l.status.GetHistory()[0]; !oldest.GetOnBaseline() && oldest.GetVerdict() != string(harm.Good) {
-			l.state.Suspension = l.suspension
-		}
 		l.state.Archived = report.AddSavings(l.state.GetArchived(), savingsOf(l.status.GetHistory()[0]))
 		l.status.History = l.status.GetHistory()[1:]
 	}

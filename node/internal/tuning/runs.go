@@ -16,6 +16,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -103,9 +104,9 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if err != nil {
 		return nil, err
 	}
-	scheduled, _ := wire.ToTime("scheduled time", r.GetScheduledUnixMillis()) // checked above
-	scheduled = cmp.Or(scheduled, s.advisor.Now())
-	j, d := l.narrow(v, v.calendar.OffPeak(scheduled), r.GetInputBytes())
+	due := dueTime(r, s.advisor.Now())
+	j := v.assessRun(due, r.GetInputBytes())
+	d := l.decideFor(v, j)
 	out := answer(nil, string(d.State), d.Reason)
 	if out.RuntimeSeconds = d.Prediction.RuntimeSeconds; t.GetBaseline() != nil {
 		out.Configuration, out.Memory = wire.FromConfiguration(d.Configuration), advice.Memory(d)
@@ -113,8 +114,8 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	switch {
 	case pin != nil && t.GetPin() == nil:
 		out.Reason += "; the pin has ended, because the job's own size changed"
-	case v.calendar != nil && j == v.job && (d.State == search.TuningTrial || d.State == search.TuningSettled):
-		out.Reason = fmt.Sprintf("sized for the peaks %s; %s", v.calendar, d.Reason)
+	case j.History.Class == history.Peak && (d.State == search.TuningTrial || d.State == search.TuningSettled):
+		out.Reason = fmt.Sprintf("sized for the peaks %s; %s", v.calendar.Peaks(), d.Reason)
 	}
 	if d.State == search.TuningTrial {
 		out.Backtest = advice.Backtest(j, policy.Choice(d.Configuration))
@@ -122,14 +123,20 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if out.Peers = advice.PeersInDecision(j, v.guard, d); !r.GetDryRun() {
 		e := l.enter(r, s.advisor.Now())
 		e.Peers = out.GetPeers()
-		e.Peak = v.calendar.Peak(scheduled)
 		l.assign(e, out.GetConfiguration(), out.GetState())
+		v.expect(e, j, due, d.Configuration)
 		e.Memory = out.GetMemory()
 		if err := l.save(ctx); err != nil {
 			return nil, err
 		}
 	}
 	return connect.NewResponse(out), nil
+}
+
+// dueTime returns when the run of a valid request was scheduled, or else its start.
+func dueTime(r *karasuv1.BeginRunRequest, start time.Time) time.Time {
+	scheduled, _ := wire.ToTime("scheduled time", r.GetScheduledUnixMillis())
+	return cmp.Or(scheduled, start)
 }
 
 // checkFinish validates a request and returns its job and its start, which may be zero.
@@ -173,7 +180,7 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 	}
 	e := l.find(r.GetRun().GetRunId())
 	if e == nil {
-		if e, err = l.enterLate(ctx, r.GetRun(), cmp.Or(start, s.advisor.Now().Add(-duration(r.GetRuntimeSeconds())))); err != nil {
+		if e, err = l.enterLate(ctx, r, cmp.Or(start, s.advisor.Now().Add(-duration(r.GetRuntimeSeconds())))); err != nil {
 			return nil, err
 		}
 	}
@@ -219,15 +226,26 @@ func (s *Service) importLogs(ctx context.Context, job string, r *karasuv1.Finish
 
 // enterLate adds a run that began without the daemon. Its settings apply only if no later
 // run has given newer ones.
-func (l *ledger) enterLate(ctx context.Context, r *karasuv1.BeginRunRequest, start time.Time) (*karasuv1.TunedRun, error) {
+func (l *ledger) enterLate(ctx context.Context, report *karasuv1.FinishRunRequest, start time.Time) (*karasuv1.TunedRun, error) {
+	r := report.GetRun()
 	if !slices.ContainsFunc(l.status.GetHistory(), func(e *karasuv1.TunedRun) bool { return jobs.Start(e).After(start) }) {
 		if err := l.configure(ctx, r); err != nil {
 			return nil, err
 		}
 	}
-	e := l.enter(r, start)
+	used, err := l.spelled(report.GetConfiguration())
+	if err != nil {
+		return nil, err
+	}
+	// The report's logs are imported already, but must not inform what the run is judged against.
+	earlier := slices.DeleteFunc(l.comparableRuns(), func(stored model.Run) bool { return !stored.Start.Before(start) })
+	v, err := l.viewOf(ctx, earlier)
+	if err != nil {
+		return nil, err
+	}
+	e, due := l.enter(r, start), dueTime(r, start)
 	l.assign(e, l.status.GetBaseline(), stateOffline)
-	var err error
+	v.expect(e, v.assessRun(due, r.GetInputBytes()), due, jobs.Configuration(cmp.Or(used, l.status.GetBaseline())))
 	if r.GetBaseline() != nil && !proto.Equal(r.GetBaseline(), l.state.GetSettings().GetBaseline()) {
 		e.Generation--
 		e.Configuration, err = l.spelled(r.GetBaseline())
@@ -242,6 +260,9 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 		return err
 	case r.GetOnBaseline() && !e.GetOnBaseline():
 		l.assign(e, l.status.GetBaseline(), stateOffline)
+		if e.GetExpected() != nil {
+			e.Expected.RuntimeSeconds, e.Expected.Slowdown = e.GetExpected().GetBaselineSeconds(), 1
+		}
 	case used != nil && l.status.GetBaseline() == nil:
 		l.status.Baseline, e.Configuration = used, used
 	case used != nil && !r.GetOnBaseline() && !proto.Equal(used, e.GetConfiguration()):

@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/internal/sizing/savings"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -18,15 +19,15 @@ const repricedRuns = 64
 const ceilingReason = "the size is only a maximum until an event log shows the executors held; import the job's logs"
 
 // account prices the runs and adds up the savings.
-func (l *ledger) account(j *sizing.Assessment, measured map[string]measurement) {
-	entries, bill := l.status.GetHistory(), l.biller(j)
+func (l *ledger) account(v *view) {
+	entries, bill, comparisons := l.status.GetHistory(), l.biller(v.class(history.Ordinary)), v.comparisons()
 	total := report.AddSavings(&karasuv1.RealisedSavings{}, l.state.GetArchived())
 	for i, e := range entries {
 		current := e.GetGeneration() == l.state.GetGeneration() && !(e.GetForgiven() && e.GetMissedDeadline() && e.BaselineCostUsd != nil)
 		if e.CostUsd == nil || current && (e.BaselineCostUsd == nil || i >= len(entries)-repricedRuns) {
-			var comparison measurement
+			var comparison savings.Comparison
 			if current {
-				comparison = measured[e.GetStoredRunId()]
+				comparison = comparisons[v.stored[e.GetStoredRunId()]]
 			}
 			if current && e.GetPricing() == nil { // older clients did not send it
 				e.Pricing = l.state.GetSettings().GetPricing()

@@ -1,6 +1,7 @@
 package tuning
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
@@ -24,6 +25,20 @@ func (l *ledger) upgrade() {
 			l.upgradeUnjudged(e)
 		}
 	}
+	if !l.state.GetSuspensionsExpire() {
+		l.state.Suspension = cmp.Or(l.state.GetSuspension(), l.legacySuspension())
+		l.state.SuspensionsExpire = true
+	}
+}
+
+// legacySuspension returns why the verdicts of an earlier release suspended the job, or "". That
+// release told the user that the job would wait for them.
+func (l *ledger) legacySuspension() string {
+	var attempts []*harm.Attempt
+	for _, e := range l.status.GetHistory() {
+		attempts = append(attempts, l.attempt(e))
+	}
+	return harm.FirstSuspension(attempts)
 }
 
 func upgradeNote(e *karasuv1.TunedRun) {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -20,24 +19,26 @@ const (
 	incompleteNote = "it ended without doing the job's usual work"
 )
 
-// judge gives every entry its verdict. It reports whether any has changed, which outdates the job.
-func (l *ledger) judge(j *sizing.Assessment, measured map[string]measurement) (standing harm.Standing, changed bool) {
+// judge gives every entry its verdict. It reports whether any has changed, which outdates the view.
+func (l *ledger) judge(v *view) (standing harm.Standing, changed bool) {
 	entries := l.status.GetHistory()
 	attempts := make([]*harm.Attempt, len(entries))
 	for i, e := range entries {
-		l.examine(e, measured[e.GetStoredRunId()], j.LateFactor())
-		attempts[i] = &harm.Attempt{
-			Tuning: jobs.TuningOf(e), Start: jobs.Start(e), Result: l.resultOf(e), Baseline: e.GetOnBaseline(), Trial: e.GetState() == stateTrial,
-			Incomplete: e.GetIncomplete(), OutOfMemory: e.GetOutOfMemory(), Excuse: e.GetLostNode() || e.GetResult() == excused,
+		run := v.stored[e.GetStoredRunId()]
+		l.examine(e, run)
+		attempts[i] = l.attempt(e)
+		if run != nil {
+			attempts[i].Class = v.calendar.ClassOf(run)
 		}
 	}
-	standing = harm.Judge(attempts, slices.DeleteFunc(slices.Clone(j.History.Runs), func(r *history.Run) bool {
+	standing = harm.Judge(attempts, slices.DeleteFunc(slices.Clone(v.all.Runs), func(r *history.Run) bool {
 		return len(entries) == 0 || l.state.GetArchived() != nil || !r.Start.Before(jobs.Start(entries[0]))
 	}))
 	for i, e := range entries {
 		verdict := attempts[i].Verdict
 		routine := (verdict == harm.Good || verdict == harm.Pending) && e.GetVerdict() == string(harm.Pending)
-		changed, e.Verdict = changed || e.GetVerdict() != string(verdict) && !routine, string(verdict)
+		changed = changed || e.GetVerdict() != string(verdict) && !routine
+		e.Verdict, e.MissedDeadline = string(verdict), attempts[i].Late
 		if verdict == harm.Excused && e.GetResult() == failed && !e.GetOnBaseline() && !e.GetIncomplete() {
 			if e.Result = excused; !e.GetLostNode() {
 				e.Note = "the job failed on the baseline too"
@@ -51,22 +52,29 @@ func (l *ledger) judge(j *sizing.Assessment, measured map[string]measurement) (s
 	return standing, changed
 }
 
-// examine records whether an entry is overdue, incomplete or late.
-func (l *ledger) examine(e *karasuv1.TunedRun, m measurement, lateFactor float64) {
+func (l *ledger) attempt(e *karasuv1.TunedRun) *harm.Attempt {
+	return &harm.Attempt{
+		Tuning: jobs.TuningOf(e), Result: l.resultOf(e), Verdict: harm.Verdict(e.GetVerdict()),
+		Configuration: jobs.Configuration(e.GetConfiguration()), Seconds: e.GetRuntimeSeconds(), InputBytes: e.GetInputBytes(),
+		Baseline: e.GetOnBaseline(), Trial: e.GetState() == stateTrial,
+		Incomplete: e.GetIncomplete(), OutOfMemory: e.GetOutOfMemory(), Excuse: e.GetLostNode() || e.GetResult() == excused,
+	}
+}
+
+// examine records whether an entry is overdue or incomplete, or has missed its target. run may be nil.
+func (l *ledger) examine(e *karasuv1.TunedRun, run *history.Run) {
 	if e.GetResult() == running && l.overdue(e, reportDelay) {
 		e.Result, e.Overdue, e.Note = unknown, true, "no result was reported"
 	}
-	if m.run != nil && (m.run.Log != nil || !e.GetImported()) && m.run.Incomplete != e.GetIncomplete() {
-		if e.Incomplete, e.Result, e.Note = m.run.Incomplete, succeeded, ""; e.GetIncomplete() {
+	examined := run != nil && (run.Logged() || !e.GetImported())
+	if examined && run.Incomplete != e.GetIncomplete() {
+		e.Incomplete, e.Result, e.Note = run.Incomplete, succeeded, ""
+		if e.GetIncomplete() {
 			e.Note = incompleteNote
 		}
 	}
-	switch {
-	case e.GetTargetSeconds() > 0:
+	if e.GetTargetSeconds() > 0 {
 		e.MissedDeadline = wallSeconds(e) > e.GetTargetSeconds()
-	case e.GetOnBaseline() || e.GetVerdict() != string(harm.Pending) && e.GetVerdict() != string(harm.Lost): // later drift changes nothing
-	case m.Usual > 0:
-		e.MissedDeadline = e.GetRuntimeSeconds() > lateFactor*m.Usual
 	}
 }
 

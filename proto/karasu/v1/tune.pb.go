@@ -33,7 +33,7 @@ const (
 	// Held against the configuration, unless the job goes on to fail on the baseline too.
 	RunResult_RUN_RESULT_FAILED RunResult = 2
 	// Failed for a reason other than the configuration: a bug in the job, a lost node.
-	// More excuses than the baseline's failure rate explains are held against the configuration.
+	// The second excuse in a row is held against the configuration.
 	RunResult_RUN_RESULT_EXCUSED RunResult = 3
 	// Not measured: the client was killed, or the job continues after its submitter returned.
 	// The result is filled in when the run's log is imported.
@@ -1090,7 +1090,7 @@ type TuningStatus struct {
 	// Share of the predictions that is based on peers' records. Only GetTuning sets it.
 	PeerWeight float64 `protobuf:"fixed64,17,opt,name=peer_weight,json=peerWeight,proto3" json:"peer_weight,omitempty"`
 	// Of the latest 60 runs since tuning was resumed, those on a tuned size that were lost or late,
-	// and those that were excused. Tuning is suspended at 3, or at 5 of both kinds.
+	// and those that were excused. Tuning is suspended at 3, or at 5 of both kinds, for 60 runs the first time.
 	HarmedRuns  uint32 `protobuf:"varint,18,opt,name=harmed_runs,json=harmedRuns,proto3" json:"harmed_runs,omitempty"`
 	ExcusedRuns uint32 `protobuf:"varint,19,opt,name=excused_runs,json=excusedRuns,proto3" json:"excused_runs,omitempty"`
 	// Completed runs on the baseline since the job's runtime last changed.
@@ -1355,7 +1355,8 @@ type TunedRun struct {
 	LostNode bool `protobuf:"varint,19,opt,name=lost_node,json=lostNode,proto3" json:"lost_node,omitempty"`
 	// As in BeginRunRequest, until a log shows the configuration. Irrelevant on the baseline.
 	SizeUnconfirmed bool `protobuf:"varint,20,opt,name=size_unconfirmed,json=sizeUnconfirmed,proto3" json:"size_unconfirmed,omitempty"`
-	// pending, good, late, lost, excused, or idle if there was little work to do.
+	// pending, good, late, lost, excused, idle if there was little work to do, or unverified if the
+	// run took long on an input that no baseline run has had.
 	Verdict string `protobuf:"bytes,21,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	// The run ended without doing the job's usual work.
 	Incomplete bool `protobuf:"varint,22,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
@@ -1390,6 +1391,10 @@ type TunedRun struct {
 	UnpricedReason string `protobuf:"bytes,38,opt,name=unpriced_reason,json=unpricedReason,proto3" json:"unpriced_reason,omitempty"`
 	// As in FinishRunRequest.
 	LimitSeconds float64 `protobuf:"fixed64,39,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
+	// The run fell on a time at which the job is regularly quiet.
+	Quiet bool `protobuf:"varint,40,opt,name=quiet,proto3" json:"quiet,omitempty"`
+	// Absent if the baseline had not been measured when the run began.
+	Expected *RunExpectation `protobuf:"bytes,41,opt,name=expected,proto3" json:"expected,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1699,11 +1704,106 @@ func (x *TunedRun) GetLimitSeconds() float64 {
 	return 0
 }
 
+func (x *TunedRun) GetQuiet() bool {
+	if x != nil {
+		return x.Quiet
+	}
+	return false
+}
+
+func (x *TunedRun) GetExpected() *RunExpectation {
+	if x != nil {
+		return x.Expected
+	}
+	return nil
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
 	}
 	return nil
+}
+
+// RunExpectation is what was forecast for a run before it began. It is never revised.
+type RunExpectation struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Median runtimes on the run's configuration and on the baseline.
+	RuntimeSeconds  float64 `protobuf:"fixed64,1,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
+	BaselineSeconds float64 `protobuf:"fixed64,2,opt,name=baseline_seconds,json=baselineSeconds,proto3" json:"baseline_seconds,omitempty"`
+	// Without a target, the run is late from this multiple of the baseline's runtime.
+	LateFactor float64 `protobuf:"fixed64,3,opt,name=late_factor,json=lateFactor,proto3" json:"late_factor,omitempty"`
+	// The input that the runtimes are for; 0 is unknown.
+	InputBytes float64 `protobuf:"fixed64,4,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
+	// The runtime of an ordinary run on the configuration, relative to the baseline; 0 is unknown.
+	Slowdown      float64 `protobuf:"fixed64,5,opt,name=slowdown,proto3" json:"slowdown,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunExpectation) Reset() {
+	*x = RunExpectation{}
+	mi := &file_karasu_v1_tune_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunExpectation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunExpectation) ProtoMessage() {}
+
+func (x *RunExpectation) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_tune_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunExpectation.ProtoReflect.Descriptor instead.
+func (*RunExpectation) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RunExpectation) GetRuntimeSeconds() float64 {
+	if x != nil {
+		return x.RuntimeSeconds
+	}
+	return 0
+}
+
+func (x *RunExpectation) GetBaselineSeconds() float64 {
+	if x != nil {
+		return x.BaselineSeconds
+	}
+	return 0
+}
+
+func (x *RunExpectation) GetLateFactor() float64 {
+	if x != nil {
+		return x.LateFactor
+	}
+	return 0
+}
+
+func (x *RunExpectation) GetInputBytes() float64 {
+	if x != nil {
+		return x.InputBytes
+	}
+	return 0
+}
+
+func (x *RunExpectation) GetSlowdown() float64 {
+	if x != nil {
+		return x.Slowdown
+	}
+	return 0
 }
 
 var File_karasu_v1_tune_proto protoreflect.FileDescriptor
@@ -1832,7 +1932,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\x9d\f\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xea\f\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -1881,13 +1981,23 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\apricing\x18$ \x01(\v2\x12.karasu.v1.PricingR\apricing\x12\x16\n" +
 	"\x06billed\x18% \x01(\bR\x06billed\x12'\n" +
 	"\x0funpriced_reason\x18& \x01(\tR\x0eunpricedReason\x12#\n" +
-	"\rlimit_seconds\x18' \x01(\x01R\flimitSeconds\x12+\n" +
+	"\rlimit_seconds\x18' \x01(\x01R\flimitSeconds\x12\x14\n" +
+	"\x05quiet\x18( \x01(\bR\x05quiet\x125\n" +
+	"\bexpected\x18) \x01(\v2\x19.karasu.v1.RunExpectationR\bexpected\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\v\n" +
 	"\t_cost_usdB\x14\n" +
-	"\x12_baseline_cost_usd*\xa2\x01\n" +
+	"\x12_baseline_cost_usd\"\xc2\x01\n" +
+	"\x0eRunExpectation\x12'\n" +
+	"\x0fruntime_seconds\x18\x01 \x01(\x01R\x0eruntimeSeconds\x12)\n" +
+	"\x10baseline_seconds\x18\x02 \x01(\x01R\x0fbaselineSeconds\x12\x1f\n" +
+	"\vlate_factor\x18\x03 \x01(\x01R\n" +
+	"lateFactor\x12\x1f\n" +
+	"\vinput_bytes\x18\x04 \x01(\x01R\n" +
+	"inputBytes\x12\x1a\n" +
+	"\bslowdown\x18\x05 \x01(\x01R\bslowdown*\xa2\x01\n" +
 	"\tRunResult\x12\x1a\n" +
 	"\x16RUN_RESULT_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RUN_RESULT_SUCCEEDED\x10\x01\x12\x15\n" +
@@ -1915,7 +2025,7 @@ func file_karasu_v1_tune_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_tune_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_karasu_v1_tune_proto_goTypes = []any{
 	(RunResult)(0),               // 0: karasu.v1.RunResult
 	(*BeginRunRequest)(nil),      // 1: karasu.v1.BeginRunRequest
@@ -1931,71 +2041,73 @@ var file_karasu_v1_tune_proto_goTypes = []any{
 	(*TuningBounds)(nil),         // 11: karasu.v1.TuningBounds
 	(*TuningStatus)(nil),         // 12: karasu.v1.TuningStatus
 	(*TunedRun)(nil),             // 13: karasu.v1.TunedRun
-	nil,                          // 14: karasu.v1.BeginRunResponse.MemoryEntry
-	nil,                          // 15: karasu.v1.TunedRun.MemoryEntry
-	(*Configuration)(nil),        // 16: karasu.v1.Configuration
-	(*Pricing)(nil),              // 17: karasu.v1.Pricing
-	(*Backtest)(nil),             // 18: karasu.v1.Backtest
-	(*PeerEffect)(nil),           // 19: karasu.v1.PeerEffect
-	(*Execution)(nil),            // 20: karasu.v1.Execution
-	(*RealisedSavings)(nil),      // 21: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),             // 22: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),         // 23: karasu.v1.PeerOutcomes
+	(*RunExpectation)(nil),       // 14: karasu.v1.RunExpectation
+	nil,                          // 15: karasu.v1.BeginRunResponse.MemoryEntry
+	nil,                          // 16: karasu.v1.TunedRun.MemoryEntry
+	(*Configuration)(nil),        // 17: karasu.v1.Configuration
+	(*Pricing)(nil),              // 18: karasu.v1.Pricing
+	(*Backtest)(nil),             // 19: karasu.v1.Backtest
+	(*PeerEffect)(nil),           // 20: karasu.v1.PeerEffect
+	(*Execution)(nil),            // 21: karasu.v1.Execution
+	(*RealisedSavings)(nil),      // 22: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),             // 23: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),         // 24: karasu.v1.PeerOutcomes
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
-	16, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
-	17, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
-	16, // 2: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	16, // 3: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	16, // 4: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	18, // 5: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	14, // 6: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	19, // 7: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	17, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
+	18, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
+	17, // 2: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	17, // 3: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	17, // 4: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	19, // 5: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	15, // 6: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	20, // 7: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
 	1,  // 8: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	16, // 9: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	17, // 9: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
 	0,  // 10: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	20, // 11: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	20, // 12: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	21, // 11: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	21, // 12: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
 	12, // 13: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
 	13, // 14: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
 	12, // 15: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	21, // 16: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	22, // 16: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
 	12, // 17: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	16, // 18: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	17, // 18: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
 	11, // 19: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
 	12, // 20: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	16, // 21: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	16, // 22: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	16, // 23: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	16, // 24: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	17, // 21: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	17, // 22: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	17, // 23: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	17, // 24: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
 	11, // 25: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	21, // 26: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	22, // 26: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
 	13, // 27: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	16, // 28: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	18, // 29: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	22, // 30: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	19, // 31: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	23, // 32: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	16, // 33: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	17, // 28: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	19, // 29: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	23, // 30: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	20, // 31: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	24, // 32: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	17, // 33: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
 	0,  // 34: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	15, // 35: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	17, // 36: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	19, // 37: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	1,  // 38: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	3,  // 39: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	5,  // 40: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	7,  // 41: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	9,  // 42: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	2,  // 43: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	4,  // 44: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	6,  // 45: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	8,  // 46: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	10, // 47: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	43, // [43:48] is the sub-list for method output_type
-	38, // [38:43] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	16, // 35: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	18, // 36: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	14, // 37: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	20, // 38: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	1,  // 39: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	3,  // 40: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	5,  // 41: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	7,  // 42: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	9,  // 43: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	2,  // 44: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	4,  // 45: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	6,  // 46: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	8,  // 47: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	10, // 48: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	44, // [44:49] is the sub-list for method output_type
+	39, // [39:44] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }
@@ -2016,7 +2128,7 @@ func file_karasu_v1_tune_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_tune_proto_rawDesc), len(file_karasu_v1_tune_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

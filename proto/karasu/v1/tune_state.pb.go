@@ -40,12 +40,14 @@ type StoredTuning struct {
 	Obstacle string `protobuf:"bytes,6,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
 	// Written by release 0.2.0 in place of TunedRun.forgiven: when trials were last reopened.
 	ResumedUnixMillis float64 `protobuf:"fixed64,7,opt,name=resumed_unix_millis,json=resumedUnixMillis,proto3" json:"resumed_unix_millis,omitempty"`
-	// Why tuning is suspended, once the runs that caused it start to leave the history.
+	// Why a release up to 0.3.0 suspended tuning. Such a suspension lasts until the user resumes.
 	Suspension string `protobuf:"bytes,8,opt,name=suspension,proto3" json:"suspension,omitempty"`
 	// When to check again whether a run is overdue.
 	ReviewUnixMillis float64 `protobuf:"fixed64,9,opt,name=review_unix_millis,json=reviewUnixMillis,proto3" json:"review_unix_millis,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Set once the history has been checked for a suspension by such a release.
+	SuspensionsExpire bool `protobuf:"varint,10,opt,name=suspensions_expire,json=suspensionsExpire,proto3" json:"suspensions_expire,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StoredTuning) Reset() {
@@ -141,6 +143,13 @@ func (x *StoredTuning) GetReviewUnixMillis() float64 {
 	return 0
 }
 
+func (x *StoredTuning) GetSuspensionsExpire() bool {
+	if x != nil {
+		return x.SuspensionsExpire
+	}
+	return false
+}
+
 // PendingRun is the wrapper's record of a run that the daemon has not acknowledged.
 type PendingRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -208,7 +217,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\x85\x03\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xb4\x03\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -222,7 +231,9 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
 	"suspension\x18\b \x01(\tR\n" +
 	"suspension\x12,\n" +
-	"\x12review_unix_millis\x18\t \x01(\x01R\x10reviewUnixMillis\"\x8c\x01\n" +
+	"\x12review_unix_millis\x18\t \x01(\x01R\x10reviewUnixMillis\x12-\n" +
+	"\x12suspensions_expire\x18\n" +
+	" \x01(\bR\x11suspensionsExpire\"\x8c\x01\n" +
 	"\n" +
 	"PendingRun\x123\n" +
 	"\x06report\x18\x01 \x01(\v2\x1b.karasu.v1.FinishRunRequestR\x06report\x12\x17\n" +

@@ -279,12 +279,13 @@ def guarded(dags: Any, daemon: Daemon, client: Client) -> None:
 
 @pytest.mark.usefixtures("guarded")
 def test_a_timeout_is_not_a_target(client: Client) -> None:
-    targets = {"tight": 0, "near": 0.8 * (29 * 60), "generous": 0, "target": 5400}
-    for task, seconds in targets.items():
+    sizes = {}
+    for task, target in {"tight": 0, "near": 0, "generous": 0, "target": 5400}.items():
         (run,) = history(client, f"guarded.{task}")
-        assert run.get("targetSeconds", 0) == seconds
-        assert run["configuration"]["scaleOut"] <= 8
-        assert (run["state"] == "offline") == (task == "tight")
+        assert run.get("targetSeconds", 0) == target
+        sizes[task] = run["configuration"]["scaleOut"]
+    assert sizes["generous"] <= sizes["near"] <= sizes["tight"] == 8
+    assert sizes["generous"] < 8
 
 
 def test_a_step_near_its_timeout_keeps_the_cluster_from_shrinking(

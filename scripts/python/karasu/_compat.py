@@ -25,6 +25,8 @@ def call(transport: Transport, method: str, request: Message, timeout: float) ->
 
 def _without_newer_fields(request: Message) -> Message:
     older = {key: value for key, value in request.items() if key not in _NEWER_FIELDS}
+    if request.get("limitSeconds") and "run" not in request:
+        older["noTrial"] = True  # The daemon could choose a size that runs into the limit.
     if "run" in older:
         older["run"] = _without_newer_fields(older["run"])
     return older

@@ -95,6 +95,9 @@ def test_an_outage_uses_the_last_good_size_and_loses_no_run(job: str) -> None:
             offline.runtime_seconds = 1000
         assert offline.state == "offline"
         assert offline.configuration == interrupted.configuration != BASELINE
+        full_disk = mock.patch("tempfile.mkstemp", side_effect=OSError("no space left"))
+        with full_disk, daemon.client().run(job, BASELINE, **LABELS) as unrecorded:
+            assert unrecorded.configuration == BASELINE
 
         daemon.start()
         with ThreadPoolExecutor() as pool:
@@ -165,7 +168,7 @@ def test_a_limit_reaches_the_daemon(client: Client, job: str) -> None:
     assert call.call_args_list[0].args[2]["limitSeconds"] == 3600
 
 
-def test_an_older_daemon_gets_no_newer_field(client: Client, job: str) -> None:
+def test_an_older_daemon_makes_no_trial_under_a_limit(client: Client, job: str) -> None:
     real_call = Transport.call
 
     def older_call(transport: Transport, method: str, request: Any, timeout: float) -> Any:
@@ -173,8 +176,9 @@ def test_an_older_daemon_gets_no_newer_field(client: Client, job: str) -> None:
             raise KarasuError("invalid_argument", 'proto: (line 1:9): unknown field "limitSeconds"')
         return real_call(transport, method, request, timeout)
 
-    older = mock.patch.object(Transport, "call", older_call)
-    with older, client.run(job, BASELINE, limit=3600, **LABELS) as run:
-        run.runtime_seconds = 900
-    assert run.state == "baseline"
-    assert [entry["result"] for entry in history(client, job)] == ["RUN_RESULT_SUCCEEDED"]
+    with mock.patch.object(Transport, "call", older_call):
+        for _ in range(3):
+            with client.run(job, BASELINE, limit=36000, **LABELS) as run:
+                run.runtime_seconds = 900
+            assert run.state not in ("offline", "trial")
+    assert [entry["result"] for entry in history(client, job)] == 3 * ["RUN_RESULT_SUCCEEDED"]

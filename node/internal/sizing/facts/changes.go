@@ -48,13 +48,14 @@ func (j *Job) SecondsToday(r *history.Run) float64 {
 }
 
 // LateFactor is the multiple of the baseline's usual runtime from which a run without a target is
-// late. It is higher for a job so noisy that the baseline would exceed the default too.
-func (j *Job) LateFactor() float64 {
-	if !j.Recurring {
-		return scaling.MaxSlowdown
+// late on a configuration. The default slowdown compares sizes on the same day, so a single run is
+// allowed its noise. Until a size is confirmed, only unusual noise is allowed for.
+func (j *Job) LateFactor(c model.Configuration) float64 {
+	noise := j.Noise()
+	if !j.Proven(c) || j.Tried(c) < params.ConfirmingRuns {
+		noise = calc.Excess(noise, params.UsualNoise)
 	}
-	extraNoise := max(0, j.Noise()-params.UsualNoise)
-	return min(params.MaxLateFactor, scaling.MaxSlowdown*math.Exp(params.NoiseAllowance*extraNoise))
+	return min(params.MaxLateFactor, scaling.MaxSlowdown*math.Exp(noise))
 }
 
 // warmed limits a tuned job's first runtime to that of its next baseline runs. Trials follow

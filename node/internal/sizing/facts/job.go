@@ -210,8 +210,11 @@ func (j *Job) ApplicationSeconds() float64 {
 }
 
 // Similar reports whether a run had about [Job.Input].
-func (j *Job) Similar(r *history.Run) bool {
-	return calc.LogDistance(r.Input(), j.Input()) <= math.Log(params.SimilarInput)
+func (j *Job) Similar(r *history.Run) bool { return j.SimilarInput(r.Input()) }
+
+// SimilarInput reports whether an input is about [Job.Input], or either is unknown.
+func (j *Job) SimilarInput(bytes float64) bool {
+	return calc.LogDistance(bytes, j.Input()) <= math.Log(params.SimilarInput)
 }
 
 // BeyondGoal reports whether a run had far more input than is planned for, so that its trouble does not apply.
@@ -220,9 +223,14 @@ func (j *Job) BeyondGoal(r *history.Run) bool {
 }
 
 // Proven reports whether the job has completed on a configuration with about the largest input
-// to plan for, since the user last changed its baseline.
+// to plan for, since the user last changed its baseline. Tuning cannot wait for a peak that follows
+// no pattern, so there the usual input suffices, and the backtest covers the peak.
 func (j *Job) Proven(c model.Configuration) bool {
-	proves := func(r *history.Run) bool { return j.StillValid(r) && r.Covers(j.PeakInput) }
+	input := j.PeakInput
+	if j.Stance == Experimental {
+		input = j.Input()
+	}
+	proves := func(r *history.Run) bool { return j.StillValid(r) && r.Covers(input) }
 	return c == j.Own() || j.Tried(c) > 0 && slices.ContainsFunc(j.on[c], proves)
 }
 

@@ -20,12 +20,20 @@ type Obstacle struct {
 // Exists reports whether there is an obstacle.
 func (o Obstacle) Exists() bool { return o.Kind != "" }
 
+// ObstacleOf returns the [Job.Obstacle] of a history without fitting a model to it.
+func ObstacleOf(h history.History) Obstacle {
+	j := &Job{History: h}
+	j.selectRuns()
+	j.mixed = j.findMixed
+	return j.Obstacle()
+}
+
 // Obstacle returns why the job has no size to change.
 func (j *Job) Obstacle() Obstacle {
 	switch v := j.Latest.Log; {
 	case v == nil:
 	case j.Mixed():
-		return Obstacle{finding.MixedJob, "the job mixes different programs or environments; see karasu workloads split"}
+		return Obstacle{finding.MixedJob, "the job mixes different programs or environments; see karasu jobs split"}
 	case v.Local():
 		return Obstacle{finding.Local, "the job runs in local mode, which has no executors to resize"}
 	case v.Streaming:

@@ -12,14 +12,17 @@ import (
 
 // Standing is what a job's attempts allow next.
 type Standing struct {
-	// Harmed, Excused and Pending count the chosen runs among the latest [params.HarmWindow].
-	Harmed, Excused, Pending int
-	// Suspension, if set, says why the job must use the user's settings until the user resumes tuning.
-	Suspension string
+	// Harmed and Excused count the chosen runs among the latest [params.HarmWindow], and Unknown
+	// those that are pending or unverified.
+	Harmed, Excused, Unknown int
+	// TrialSizes counts the distinct configurations of the trials among those runs.
+	TrialSizes int
+	// Suspension, if set, says why the job must use the user's settings for another SuspendedRuns.
+	Suspension    string
+	SuspendedRuns int
 	// Fallback says why the next run must use the user's settings.
 	Fallback     Fallback
 	TrialPending bool
-	Attempts     []*Attempt
 }
 
 // Fallback is a reason to return to the user's settings for one run.
@@ -32,7 +35,8 @@ const (
 	WorkingSizeWasLate
 	TrialWasLate
 	RunFailed
-	TooManyUnreported
+	RunUnverified
+	TooManyUnknown
 )
 
 // String returns the reason as a clause for users.
@@ -43,40 +47,59 @@ func (f Fallback) String() string {
 		WorkingSizeWasLate: "a size that had worked missed the deadline; checking whether the job has changed",
 		TrialWasLate:       "the previous trial missed the deadline",
 		RunFailed:          "the previous run did not succeed",
-		TooManyUnreported:  "earlier runs on tuned sizes have not reported yet, and may have been killed",
+		RunUnverified:      "the previous run had more input than any run on the baseline, and took longer than usual",
+		TooManyUnknown:     "earlier runs on tuned sizes have not reported yet or are unverified, and may have done harm",
 	}[f]
 }
 
 // Judge gives each attempt its verdict. They are in order of start, and before are the job's runs
 // from before tuning.
 func Judge(attempts []*Attempt, before []*history.Run) Standing {
-	s, own, recent := Standing{Attempts: attempts}, recordOf(before), window{verdicts: map[Verdict]int{}}
+	var s Standing
+	idles := slices.ContainsFunc(before, func(r *history.Run) bool { return r.Incomplete })
+	recent, nextSuspension := window{}, params.HarmWindow
 	for i, a := range attempts {
-		if i >= params.HarmWindow {
-			recent.add(attempts[i-params.HarmWindow], -1)
+		a.Verdict = a.judge(setting{attempts[:i], attempts[i+1:], idles})
+		idles = idles || a.Baseline && a.Incomplete
+		recent.advance(attempts, i)
+		s.count(recent)
+		s.SuspendedRuns = max(0, s.SuspendedRuns-1)
+		if s.SuspendedRuns == 0 && s.reachesBound(0) {
+			s.Suspension, s.SuspendedRuns = s.describeHarm(), nextSuspension
+			nextSuspension *= 2
 		}
-		excusesLeft := recent.verdicts[Excused] < own.excuses(recent.chosen+1)
-		a.Verdict = a.judge(attempts[i+1:], own.idles, excusesLeft)
-		own.add(a)
-		recent.add(a, 1)
-		s.Harmed = recent.verdicts[Late] + recent.verdicts[Lost]
-		s.Excused, s.Pending = recent.verdicts[Excused], recent.verdicts[Pending]
-		if s.Suspension == "" && s.reachesBound(0) {
-			s.Suspension = s.describeHarm()
-		}
-		if a.Trial && a.Verdict == Pending && !a.Forgiven {
-			s.TrialPending = true
-		}
+		s.TrialPending = s.TrialPending || a.Trial && a.Verdict == Pending && !a.Forgiven
 	}
+	if s.SuspendedRuns == 0 {
+		s.Suspension = ""
+	}
+	s.TrialSizes = countTrialSizes(seq.Last(attempts, params.HarmWindow))
 	s.Fallback = fallbackAfter(attempts)
 	if s.Fallback == NoFallback && s.AtRisk() {
-		s.Fallback = TooManyUnreported
+		s.Fallback = TooManyUnknown
 	}
 	return s
 }
 
-// AtRisk reports whether the bound is reached if the runs that have not reported were lost.
-func (s *Standing) AtRisk() bool { return s.reachesBound(s.Pending) }
+// FirstSuspension returns why attempts first reached the bound under the verdicts that they have, or "".
+func FirstSuspension(attempts []*Attempt) string {
+	var s Standing
+	recent := window{}
+	for i := range attempts {
+		recent.advance(attempts, i)
+		if s.count(recent); s.reachesBound(0) {
+			return s.describeHarm()
+		}
+	}
+	return ""
+}
+
+func (s *Standing) count(w window) {
+	s.Harmed, s.Excused, s.Unknown = w[Late]+w[Lost], w[Excused], w[Pending]+w[Unverified]
+}
+
+// AtRisk reports whether the bound is reached if the runs with an unknown effect did harm.
+func (s *Standing) AtRisk() bool { return s.reachesBound(s.Unknown) }
 
 func (s *Standing) reachesBound(moreLost int) bool {
 	lost := s.Harmed + moreLost
@@ -92,46 +115,31 @@ func (s *Standing) describeHarm() string {
 }
 
 // window counts the verdicts of the chosen runs that the bound applies to.
-type window struct {
-	verdicts map[Verdict]int
-	chosen   int
+type window map[Verdict]int
+
+// advance moves the end of the window to the attempt with an index.
+func (w window) advance(attempts []*Attempt, i int) {
+	w.add(attempts[i], 1)
+	if i >= params.HarmWindow {
+		w.add(attempts[i-params.HarmWindow], -1)
+	}
 }
 
-func (w *window) add(a *Attempt, n int) {
+func (w window) add(a *Attempt, n int) {
 	if a.Chosen && !a.Forgiven {
-		w.verdicts[a.Verdict] += n
-		w.chosen += n
+		w[a.Verdict] += n
 	}
 }
 
-// record is how the job has fared on the user's own settings.
-type record struct {
-	runs, failures int
-	idles          bool
-}
-
-func recordOf(runs []*history.Run) record {
-	return record{
-		runs:     len(runs),
-		failures: seq.Count(runs, func(r *history.Run) bool { return r.Outcome != model.OK }),
-		idles:    slices.ContainsFunc(runs, func(r *history.Run) bool { return r.Incomplete }),
+func countTrialSizes(attempts []*Attempt) int {
+	sizes := map[model.Configuration]bool{}
+	for _, a := range attempts {
+		if a.Trial && !a.Forgiven {
+			sizes[a.Configuration] = true
+		}
 	}
+	return len(sizes)
 }
-
-func (r *record) add(a *Attempt) {
-	if !a.Baseline || a.Verdict == Pending {
-		return
-	}
-	r.runs++
-	r.idles = r.idles || a.Incomplete
-	if a.Result == Failed || a.Verdict == Excused {
-		r.failures++
-	}
-}
-
-// excuses returns how many of a number of chosen runs may be excused. One excuse is free; more
-// need failures on the user's settings at half that rate.
-func (r *record) excuses(chosen int) int { return 1 + 2*r.failures*chosen/max(r.runs, 1) }
 
 // fallbackAfter looks back for a bad run that no success has followed yet.
 func fallbackAfter(attempts []*Attempt) Fallback {
@@ -148,6 +156,8 @@ func fallbackAfter(attempts []*Attempt) Fallback {
 		case a.Verdict == Late && !a.Trial && changeUnconfirmed:
 			return WorkingSizeWasLate
 		case successes > 0:
+		case a.Verdict == Unverified:
+			return RunUnverified
 		case a.Verdict == Late:
 			return TrialWasLate
 		default:

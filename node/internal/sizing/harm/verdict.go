@@ -1,11 +1,21 @@
 // Package harm judges the runs that were made under tuning, and applies the bound on harm that
 // package params states. A run is assumed to have done harm unless there is evidence to the contrary.
+//
+// It uses no model of the job. A run is compared with what was expected before it began, and with
+// runs on the baseline.
 package harm
 
 import (
-	"time"
+	"cmp"
+	"iter"
+	"math"
+	"slices"
 
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
 // Result is how a tuned run ended, according to the platform or else to its log.
@@ -34,6 +44,8 @@ const (
 	Excused Verdict = "excused"
 	// Idle is a success with little to do, of a job that has such runs on its own settings too.
 	Idle Verdict = "idle"
+	// Unverified is a success that took longer than usual, on an input that no baseline run has had.
+	Unverified Verdict = "unverified"
 )
 
 // Harmful reports whether a verdict is held against the size.
@@ -41,35 +53,51 @@ func (v Verdict) Harmful() bool { return v == Late || v == Lost }
 
 // Attempt is one run under tuning.
 type Attempt struct {
+	// Of Tuning, [Judge] sets Late for a chosen run without a deadline. Class is that which the run
+	// turned out to have.
 	history.Tuning
-	Start  time.Time
-	Result Result
+	Result        Result
+	Configuration model.Configuration
+	// Seconds is the runtime. InputBytes 0 is unknown.
+	Seconds, InputBytes float64
 	// Baseline is true if the run had the user's own settings. A pinned run is neither that nor chosen.
 	Baseline, Trial         bool
 	Incomplete, OutOfMemory bool
 	// Excuse is true if the log shows a lost node, or the caller names another cause than the size.
 	Excuse bool
-	// Verdict is set by [Judge].
+	// Verdict is the previous one, if any, until [Judge] replaces it.
 	Verdict Verdict
 }
 
 // succeeded reports whether the attempt did the job's work, in time or not.
 func (a *Attempt) succeeded() bool { return a.Result == Succeeded && !a.Incomplete }
 
-// judge returns the verdict, given the attempts after this one. idlesAnyway is true if the job has had
-// runs with little to do on the user's settings.
-func (a *Attempt) judge(later []*Attempt, idlesAnyway, excusesLeft bool) Verdict {
-	shortButPunctual := a.Result == Succeeded && a.Incomplete && !a.Late
-	mayIdle := a.Baseline || a.Reported && idlesAnyway
-	excusable := !a.OutOfMemory && (excusesLeft || !a.Chosen)
-	switch {
-	case a.Result == Running || a.Result == Submitted:
+// setting is what an attempt is judged in.
+type setting struct {
+	earlier, later []*Attempt
+	// idlesAnyway is true if the job has had runs with little to do on the user's settings.
+	idlesAnyway bool
+}
+
+func (a *Attempt) judge(s setting) Verdict {
+	if a.Result == Running || a.Result == Submitted {
 		return Pending
+	}
+	verified := true
+	if a.needsDefaultDeadline() {
+		a.Late, verified = a.missedDefaultDeadline(s)
+	}
+	shortButPunctual := a.Result == Succeeded && a.Incomplete && !a.Late
+	mayIdle := a.Baseline || a.Reported && s.idlesAnyway
+	hasExcuse := a.Excuse && !a.repeatsExcuse(s.earlier) || a.baselineDidAsBadly(s.later)
+	switch {
+	case !verified:
+		return Unverified
 	case a.succeeded() && !a.Late:
 		return Good
 	case shortButPunctual && mayIdle:
 		return Idle
-	case excusable && (a.Excuse || a.jobWasBroken(later)):
+	case hasExcuse && !a.OutOfMemory:
 		return Excused
 	case a.succeeded():
 		return Late
@@ -77,11 +105,76 @@ func (a *Attempt) judge(later []*Attempt, idlesAnyway, excusesLeft bool) Verdict
 	return Lost
 }
 
-// jobWasBroken reports whether the attempt failed, and the job then failed on the user's settings
-// too before its next success.
-func (a *Attempt) jobWasBroken(later []*Attempt) bool {
-	if a.succeeded() || a.Result == Stopped || a.Baseline {
+// needsDefaultDeadline is false once a run has been found good, so that later drift changes nothing.
+func (a *Attempt) needsDefaultDeadline() bool {
+	return a.succeeded() && !a.Baseline && a.Deadline == 0 && a.Verdict != Good
+}
+
+// missedDefaultDeadline compares a run with its expectation. If it exceeds that, a baseline run of
+// its kind may show that the job was slower on any size.
+func (a *Attempt) missedDefaultDeadline(s setting) (late, verified bool) {
+	limit, applies := a.Expected.Limit(a.InputBytes)
+	if a.Seconds <= limit {
+		return false, true
+	}
+	witness := a.firstComparable(slices.Values(s.later))
+	if witness == nil && !applies {
+		witness = a.firstComparable(backward(s.earlier))
+	}
+	if witness == nil {
+		beyondAnyGrowth := limit > 0 && a.Seconds > a.Expected.LateFactor*a.Expected.MaxBaselineSeconds(a.InputBytes)
+		late = applies || beyondAnyGrowth
+		return late, late
+	}
+	limit, _ = history.Expectation{
+		BaselineSeconds: witness.Seconds, InputBytes: witness.InputBytes, LateFactor: cmp.Or(a.Expected.LateFactor, scaling.MaxSlowdown),
+	}.Limit(a.InputBytes)
+	return a.Seconds > limit, true
+}
+
+// firstComparable returns the first success on the baseline with the attempt's class and about its input, or nil.
+func (a *Attempt) firstComparable(others iter.Seq[*Attempt]) *Attempt {
+	for other := range others {
+		similarInput := calc.LogDistance(other.InputBytes, a.InputBytes) <= math.Log(params.MaxInputGrowth)
+		if other.Baseline && other.succeeded() && other.Class == a.Class && similarInput {
+			return other
+		}
+	}
+	return nil
+}
+
+func backward(attempts []*Attempt) iter.Seq[*Attempt] {
+	return func(yield func(*Attempt) bool) {
+		for _, a := range slices.Backward(attempts) {
+			if !yield(a) {
+				return
+			}
+		}
+	}
+}
+
+// repeatsExcuse reports whether the previous run on the attempt's chosen size needed an excuse too.
+func (a *Attempt) repeatsExcuse(earlier []*Attempt) bool {
+	for previous := range backward(earlier) {
+		if previous.Configuration == a.Configuration && previous.Verdict != Pending {
+			return a.Chosen && !previous.Forgiven && previous.Excuse && previous.Verdict != Good
+		}
+	}
+	return false
+}
+
+// baselineDidAsBadly reports whether the user's own settings went on to miss the same target, or to
+// fail before the job's next success.
+func (a *Attempt) baselineDidAsBadly(later []*Attempt) bool {
+	switch {
+	case a.Baseline || a.Result == Stopped:
 		return false
+	case a.succeeded():
+		if !a.Late || a.Deadline == 0 {
+			return false
+		}
+		witness := a.firstComparable(slices.Values(later))
+		return witness != nil && witness.Late
 	}
 	for _, next := range later {
 		switch {

@@ -22,13 +22,16 @@ type History struct {
 	Baseline model.Configuration
 	// Killed are the job's applications whose log has no end. They last until its last event.
 	Killed []model.Run
-	// OffPeak is true if the runs of recurring peaks are left out.
-	OffPeak bool
+	// Partial is true if Runs are only those of one Class.
+	Partial bool
+	Class   Class
 	// Since is when the user last changed the baseline. Earlier runs prove no size.
 	Since time.Time
 	// Deadline is the job's stored target, and Overhead how much longer than its logged
 	// runtime a run takes from submission, both in seconds.
 	Deadline, Overhead float64
+	// Timeout is when the job's scheduler stops a run, in seconds; 0 is never.
+	Timeout float64
 }
 
 // Latest returns the latest completed run, else the latest run, else an empty one.

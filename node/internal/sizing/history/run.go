@@ -37,9 +37,11 @@ type Tuning struct {
 	// Late is true if the run missed Deadline, which is 0 for the default.
 	Late     bool
 	Deadline float64
-	// Scheduled is zero unless the caller gave it. Peak is true if the run fell on a recurring peak.
+	// Scheduled is zero unless the caller gave it.
 	Scheduled time.Time
-	Peak      bool
+	// Class and Expected were decided before the run began.
+	Class    Class
+	Expected Expectation
 }
 
 // Wrap converts stored runs to those of a history.

@@ -32,6 +32,9 @@ const (
 	MinRepeats = 2
 	// SimilarInput is the factor within which a run's input shows how a size copes with another.
 	SimilarInput = 2
+	// BurstRuns that overlap are a backfill, unless over MaxBurstShare of the job's runs overlap like that.
+	BurstRuns     = 3
+	MaxBurstShare = 0.3
 	// MaxInputGrowth is how much larger than a run's input a planned input may be for the run to
 	// apply. More input means more tasks, which fill the idle slots.
 	MaxInputGrowth = 1.5
@@ -55,15 +58,28 @@ const (
 
 // Peaks.
 const (
-	// PeakLoad is the multiple of the usual load from which a run is a peak.
-	PeakLoad = 1.8
-	// UsualLoadQuantile is below the median, so that a job with peaks on half of its days still has light ones.
-	UsualLoadQuantile = 0.4
-	// MaxPeakSlotShare is the maximum share of all runs that one slot of peaks may contain.
-	MaxPeakSlotShare = 0.55
+	// A run is a peak if its load exceeds the usual one by PeakSDs standard deviations of the job's
+	// log load, and at the latest from PeakLoad times the usual one. It is quiet if it falls short by QuietSDs.
+	PeakSDs, QuietSDs = 4, 2
+	PeakLoad          = 1.8
+	// MinLoadRuns is the minimum number of runs that define the usual load of a period.
+	MinLoadRuns = 5
+	// MinLoadContrast is the minimum factor between the usual load and that of a peak or a quiet run.
+	MinLoadContrast = 1.15
+	// PeakLoadQuantile finds the real peak among a month end's seven runs.
+	PeakLoadQuantile = 0.9
+	// A slot is recognised once it had a peak on MinPeakRepeats of its RecentOccasions, or was quiet
+	// on all of its last QuietOccasions.
+	MinPeakRepeats  = 2
+	RecentOccasions = 4
+	QuietOccasions  = 3
+	// MaxSlotShare is the maximum share of all runs that one slot may contain.
+	MaxSlotShare = 0.55
+	// PeakConcentration is how many times as common as overall peaks must be in a slot where they are a minority.
+	PeakConcentration = 2
 	// CentredSlotBonus breaks ties between overlapping slots in favour of the one centred on the peaks.
 	CentredSlotBonus = 0.05
-	// UsualStartTolerance is how near to the time of earlier light runs a run must start to count as one.
+	// UsualStartTolerance is how early or late a run may be and still be at its usual time.
 	UsualStartTolerance = 90 * time.Minute
 	// PeakMargin allows for the next peak being larger than the few that are stored.
 	PeakMargin = 1.15
@@ -118,13 +134,18 @@ const (
 	MinBacktestRuns = 5
 	// MaxExtraLateness is the factor by which a size may slow a run that is late anyway.
 	MaxExtraLateness = 1.1
-	// A job with more noise than UsualNoise is late from a higher multiple of its usual runtime, by
-	// NoiseAllowance standard deviations and up to MaxLateFactor. At a noise of 0.15 that is 1.74.
-	UsualNoise     = 0.1
-	NoiseAllowance = 3
-	MaxLateFactor  = 2
-	// ToleratedFailureRate is the share of bad runs that a tuned size may have: one bad day does not
-	// discard a long record, but a second one does.
+	// A run without a target is late once it exceeds the default slowdown by the job's noise, or
+	// MaxLateFactor. At a noise of 0.05 that is 1.58 baseline runtimes. A size that is not confirmed
+	// gets only the noise beyond UsualNoise.
+	UsualNoise    = 0.1
+	MaxLateFactor = 2
+	// LimitInputExponent relates the default deadline to somewhat more input than expected. On an
+	// oversized baseline, about half of the runtime depends on the input.
+	LimitInputExponent = 0.5
+	// TimeoutConfidence is the probability with which a smaller size must finish before a timeout.
+	TimeoutConfidence = 0.99
+	// ToleratedFailureRate is the share of bad runs that a tuned size may have, unless two of them
+	// are among its last UsualRuns. An occasional bad day does not discard a long record.
 	ToleratedFailureRate = 0.05
 	// A size of the user's is rejected if over MostlyFailing of its runs failed, and over
 	// BackgroundFailureFactor times as many as on the current size.
@@ -133,6 +154,10 @@ const (
 	// MaxMemoryStep is the factor by which a trial may reduce the memory that has worked, unless the
 	// job's stages show that it neither caches nor spills.
 	MaxMemoryStep = 2
+	// CliffMargin is the factor by which a tuned size must exceed the memory with which a run met a cliff.
+	CliffMargin = 1.2
+	// CliffSlowdown is the multiple of its forecast from which a run is taken to have met one.
+	CliffSlowdown = 2
 	// NominalMemory is how much machine types of one nominal size differ, such as 7.5 and 8 GiB.
 	NominalMemory = 1.1
 	// SameMemoryPerCore is the share of the memory per vCPU that still counts as the same.
@@ -228,7 +253,8 @@ const (
 )
 
 // The bound on harm: of any HarmWindow runs of a job, at most MaxHarmed are lost or late on a size
-// that Karasu chose, and at most MaxWithExcused if excused runs are included.
+// that Karasu chose, and at most MaxWithExcused if excused runs are included. A job that reaches it is
+// suspended for HarmWindow runs, and for twice as many each further time.
 const (
 	HarmWindow     = 60
 	MaxHarmed      = 3
@@ -237,7 +263,7 @@ const (
 
 // Trials.
 const (
-	// MaxTrials bounds the trials between two changes of the job.
+	// MaxTrials bounds the distinct sizes that are tried within HarmWindow runs.
 	MaxTrials = 20
 	// LastingShare is the part of the horizon for which a trial's gain counts, since later trials supersede it.
 	LastingShare = 0.7
@@ -245,12 +271,19 @@ const (
 	// the same machine type, where a small step also opens the way to the next.
 	MinTrialGain = 0.02
 	MinStepGain  = 0.01
-	// MissPenalty is what a late trial is taken to cost, in runs of the baseline.
+	// Trials consider every size within a factor of StepReach, or StepReachWithStages, of the best so far.
+	StepReach           = 2.0
+	StepReachWithStages = 1.2
+	// MinTunedSaving is the forecast saving from which a job with stages tries another size.
+	MinTunedSaving = 0.02
+	// MissPenalty is what a late run is taken to cost, in runs of the baseline.
 	MissPenalty = 2
 	// ConfirmingRuns is how often a size is run before a saving within noise is given up.
 	ConfirmingRuns = 4
 	// ErraticSpread is the ratio of the longest to the shortest baseline run from which a job is erratic.
 	ErraticSpread = 2
+	// SafeTrialRisk is the risk of being late that a trial may have if the bound allows only one more miss.
+	SafeTrialRisk = 0.01
 	// RescueChance is the probability of being in time that a trial needs, if the job is as likely to be late without it.
 	RescueChance = 2.0 / 3
 	// A probe for a memory cliff has ProbeMemory times the memory, and costs at most ProbeCost times as
@@ -258,7 +291,7 @@ const (
 	ProbeMemory  = 2
 	ProbeCost    = 1.25
 	ProbedMemory = 1.5
-	// UnseenInput is the multiple of the largest input so far from which a run gets the baseline.
+	// UnseenInput is the multiple of the baseline's largest input from which a run gets the baseline.
 	UnseenInput = 2
 )
 

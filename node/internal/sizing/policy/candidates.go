@@ -24,9 +24,15 @@ func (p *Planner) switches() []model.Configuration {
 	return seq.Filter(p.onMachines(p.job.Current(), p.forecasts.KnownTypes(), 1), p.forecasts.Evidenced)
 }
 
-// smallSteps returns sizes about 5% apart, from half to twice a configuration.
-func smallSteps(from model.Configuration) (out []model.Configuration) {
-	for n := (from.ScaleOut + 1) / 2; n <= min(2*from.ScaleOut, model.MaxScaleOut); n += max(1, n/20) {
+// smallSteps returns sizes about 5% apart around a configuration. With stages, the default sizes
+// find the right region at once, and only its details are left.
+func (p *Planner) smallSteps(from model.Configuration) (out []model.Configuration) {
+	reach := params.StepReach
+	if p.forecasts.HasStages() {
+		reach = params.StepReachWithStages
+	}
+	smallest, largest := int(math.Ceil(float64(from.ScaleOut)/reach)), int(float64(from.ScaleOut)*reach)
+	for n := smallest; n <= min(largest, model.MaxScaleOut); n += max(1, n/20) {
 		out = append(out, cluster.Resized(from, n))
 	}
 	return out

@@ -18,6 +18,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/memory"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/node/internal/sizing/savings"
 )
@@ -46,7 +47,7 @@ func (p *Planner) choose(candidates []model.Configuration) model.Configuration {
 	for _, group := range [][]model.Configuration{resizes, switches} { // another machine type must beat a mere resize
 		mustChange := p.rules.Inadequate(best) || !slices.Contains(candidates, best)
 		i := slices.IndexFunc(group, func(c model.Configuration) bool {
-			clearlyCheaper := p.score(c) < (1-scaling.MinSaving)*p.score(best)
+			clearlyCheaper := p.score(c) < (1-p.minSaving())*p.score(best)
 			return (mustChange || clearlyCheaper && p.founded(c)) && p.rules.Allowed(c)
 		})
 		if i >= 0 {
@@ -54,6 +55,14 @@ func (p *Planner) choose(candidates []model.Configuration) model.Configuration {
 		}
 	}
 	return best
+}
+
+// minSaving is the saving that is worth a change. Tuning needs less than advice, since nobody has to make it.
+func (p *Planner) minSaving() float64 {
+	if p.job.Stance == facts.Experimental {
+		return params.MinTunedSaving
+	}
+	return scaling.MinSaving
 }
 
 // founded reports whether a saving on a machine type is based on more than its processor's score.
@@ -83,13 +92,13 @@ func (p *Planner) worthMovingTo(c model.Configuration) bool {
 	return saving > scaling.MinSaving
 }
 
-// score is the expected cost of a run. A tuned job also pays a baseline run for being late,
+// score is the expected cost of a run. A tuned job also pays a penalty for being late,
 // since three misses suspend it. A trial's risk is taken only once, so it is left out.
 func (p *Planner) score(c model.Configuration) float64 {
 	if !p.job.Tuned() || !p.job.Proven(c) {
 		return p.forecasts.Cost(c)
 	}
-	return p.forecasts.Cost(c) + p.forecasts.Cost(p.job.Own())*(1-p.rules.InTime(c))
+	return p.forecasts.Cost(c) + params.MissPenalty*p.forecasts.Cost(p.job.Own())*p.rules.LateRisk(c)
 }
 
 // closest returns the candidate that comes closest to meeting the deadline.

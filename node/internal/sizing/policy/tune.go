@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/memory"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -87,6 +88,18 @@ func (p *Planner) Tune(g Guard) *Decision {
 	return d
 }
 
+// Expect returns what a run on a configuration is later judged against. It is zero until the job
+// has completed on its baseline.
+func (p *Planner) Expect(c model.Configuration) history.Expectation {
+	j := p.job
+	if !j.Tuned() {
+		return history.Expectation{}
+	}
+	return history.Expectation{
+		Seconds: p.forecasts.Of(c).Seconds, BaselineSeconds: p.forecasts.Of(j.Own()).Seconds, LateFactor: j.LateFactor(c), InputBytes: j.Input(),
+	}
+}
+
 // obstacle returns why only the baseline can be used for now, or "".
 func (t tuner) obstacle() string {
 	if reason := cmp.Or(t.guard.Obstacle, t.job.Obstacle().Reason); reason != "" {
@@ -100,7 +113,7 @@ func (t tuner) obstacle() string {
 	return ""
 }
 
-// appraise finds the incumbent and counts the trials since the job or its baseline last changed.
+// appraise finds the incumbent, and what is left of the allowance for trials.
 func (t tuner) appraise() {
 	j, d, own := t.job, t.decision, t.job.Own()
 	d.Candidates = seq.Filter(t.Candidates(), t.applicable)
@@ -112,11 +125,7 @@ func (t tuner) appraise() {
 	if d.Spent > d.Budget && j.Grows(d.Incumbent) && !t.rules.Inadequate(own) {
 		d.Incumbent = own
 	}
-	reopened := j.Reopened()
-	trials := seq.Filter(t.guard.Attempts, func(a *harm.Attempt) bool { return a.Trial && !a.Forgiven && !a.Start.Before(reopened) })
-	missed := seq.Count(trials, func(a *harm.Attempt) bool { return a.Verdict.Harmful() })
-	d.Trials = len(trials)
-	d.Misses = max(missed, t.guard.Harmed) // the last run that the bound allows is not spent on a trial
+	d.Trials, d.Misses = t.guard.TrialSizes, t.guard.Harmed
 	for _, w := range slices.Sorted(maps.Values(t.forecasts.PeerWeights())) {
 		d.PeerWeight += w / float64(len(j.TriedSizes))
 	}
@@ -159,17 +168,25 @@ func (t tuner) decide(obstacle string) {
 	case g.TrialPending:
 		t.run(d.Incumbent, search.TuningWaiting, "another run of this job is already a trial")
 	case t.unseenInput() && !t.rules.Inadequate(baseline):
-		t.run(baseline, search.TuningBaseline, "the job has never had this much input")
+		t.run(baseline, search.TuningBaseline, "the job has never had this much input on its own settings")
 	case t.job.ControlDue() && !t.rules.Inadequate(baseline):
 		t.run(baseline, search.TuningBaseline, "a control run, to measure the saving")
-	case d.Misses >= cmp.Or(g.MaxMisses, search.DefaultMaxMisses):
-		t.run(d.Incumbent, search.TuningSettled, fmt.Sprintf("trials have ended: %d missed the deadline or failed", d.Misses))
+	case t.lastMissLeft():
+		t.sizeTrial()
+		if d.State == search.TuningSettled {
+			d.Reason = fmt.Sprintf("no smaller size is tried while %d of the last %d runs were lost or late", d.Misses, params.HarmWindow)
+		}
 	default:
 		t.sizeTrial()
 		if d.State == search.TuningSettled {
 			t.memoryTrial()
 		}
 	}
+}
+
+// lastMissLeft reports whether one more miss would suspend the job. It is not spent on exploring.
+func (t tuner) lastMissLeft() bool {
+	return t.decision.Misses >= cmp.Or(t.guard.MaxMisses, search.DefaultMaxMisses)
 }
 
 func (t tuner) run(c model.Configuration, state search.TuningState, reason string) {
@@ -185,10 +202,12 @@ func (t tuner) safest() model.Configuration {
 	return baseline
 }
 
-// unseenInput reports whether the planned input is far above that of every completed run.
+// unseenInput reports whether the planned input is far above that of every completed baseline run,
+// so that no run could be compared with this one.
 func (t tuner) unseenInput() bool {
-	_, largest := t.job.InputRange()
-	return largest > 0 && t.job.InputBytes > params.UnseenInput*largest
+	j := t.job
+	farBelow := func(r *history.Run) bool { return calc.Ratio(j.InputBytes, r.Input()) > params.UnseenInput }
+	return seq.All(history.Completed(j.On(j.Own())), farBelow)
 }
 
 // confirmedSaving returns the incumbent's saving, or 0 until the baseline and the size are certain.

@@ -129,7 +129,7 @@ func (t tuner) raiseMemory(last *history.Run) bool {
 func (t tuner) keepRaisedMemory(failed, worked *history.Run) bool {
 	j := t.job
 	expectedInput := cmp.Or(j.InputBytes, j.Latest.Input())
-	if j.InputBytes == 0 && j.Calendar() != nil { // light runs are sized from a history of their own
+	if j.InputBytes == 0 && j.History.Class == history.Peak {
 		expectedInput = j.PeakInput
 	}
 	mayRecur := calc.Ratio(failed.Input(), expectedInput) <= params.MaxInputGrowth

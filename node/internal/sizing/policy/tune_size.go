@@ -22,9 +22,7 @@ import (
 func (t tuner) sizeTrial() {
 	d := t.decision
 	leader := t.leader()
-	if !t.forecasts.HasStages() {
-		d.Candidates = cluster.Distinct(d.Candidates, smallSteps(leader))
-	}
+	d.Candidates = cluster.Distinct(d.Candidates, seq.Filter(t.smallSteps(leader), t.applicable))
 	candidates := t.trialCandidates(leader)
 	if d.Trials >= params.MaxTrials || d.Spent >= d.Budget {
 		t.settle(candidates, leader)
@@ -68,8 +66,17 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 		// Another CPU architecture needs the user's consent: bounds that name the type.
 		needsConsent := !j.Proven(c) && cluster.OtherArchitecture(c, j.Own()) && !slices.Contains(t.guard.MachineTypes, c.MachineType)
 		grows := c != d.Incumbent && j.Grows(c)
-		return !needsConsent && (mayGrow || !grows)
+		tooRisky := t.lastMissLeft() && !j.Proven(c) && !t.safeRetreat(c)
+		return !needsConsent && !tooRisky && (mayGrow || !grows)
 	})
+}
+
+// safeRetreat reports whether an untried size lies between the baseline and one that has worked,
+// and is all but certain to be in time.
+func (t tuner) safeRetreat(c model.Configuration) bool {
+	j := t.job
+	workedBelow := slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool { return cluster.Smaller(tried, c) && j.Proven(tried) })
+	return workedBelow && cluster.Smaller(c, j.Own()) && t.rules.LateRisk(c) <= params.SafeTrialRisk
 }
 
 // otherMachines returns the trials on other machine types, if the caller can apply them: the default
@@ -180,6 +187,8 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 	alreadyProbed := slices.Max(seq.Map(j.TriedSizes, j.MemoryGiB)) > params.ProbedMemory*j.MemoryGiB(from)
 	switch {
 	case j.Logged(), j.Latest.Unconfirmed, alreadyProbed, t.decision.Misses > 0, cluster.Smaller(from, j.Own()):
+		return model.Configuration{}, false
+	case t.rules.NearTimeout(from): // fewer workers were not tried, so nothing suggests a cliff
 		return model.Configuration{}, false
 	}
 	worthwhile := seq.Filter(candidates, func(c model.Configuration) bool {

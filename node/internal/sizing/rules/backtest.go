@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
@@ -31,9 +32,27 @@ func (k *Checker) harms(c model.Configuration, r backtest.Replayed) bool {
 		peak := j.Deadline > 0 && !j.Similar(r.Run)
 		return peak && punctual && r.Late()
 	}
+	if k.lateByAccident(r.Run) {
+		return false
+	}
 	// A peak that tuning made late has never been measured on the baseline, where it may be in time.
 	mayBePunctual := punctual || r.Run.Chosen && cluster.Smaller(c, j.Own())
 	endangered := r.High > r.Limit && (r.Late() || r.Seconds > r.Unchanged)
 	muchLater := r.Late() && r.Seconds > params.MaxExtraLateness*r.Unchanged
 	return mayBePunctual && endangered || muchLater
+}
+
+// lateByAccident reports whether a run with the usual input was late on a chosen size for a reason
+// that says nothing about others: a cliff, for which that size is rejected, or a single slow day.
+func (k *Checker) lateByAccident(r *history.Run) bool {
+	lateWithUsualInput := func(r *history.Run) bool {
+		usualInput := r.Input() > 0 && r.Input() <= params.MaxInputGrowth*r.Expected.InputBytes
+		return r.Chosen && r.Late && usualInput
+	}
+	if !lateWithUsualInput(r) {
+		return false
+	}
+	rejected := func(r *history.Run) bool { return k.failures(r.Configuration) != "" }
+	slowDays := seq.Count(k.job.Cases, func(r *history.Run) bool { return lateWithUsualInput(r) && !rejected(r) })
+	return rejected(r) || slowDays == 1
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
-	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -52,18 +51,19 @@ func (k *Checker) FailedBelowCurrent() bool {
 }
 
 // findRejections returns the latest bad run of each configuration that has too many.
-func findRejections(j *facts.Job) (out []*history.Run) {
+func (k *Checker) findRejections() (out []*history.Run) {
+	j := k.job
 	background := 1 - j.SuccessRate(j.Own())
 	for _, c := range j.AttemptedSizes() {
 		runs := j.On(c)
-		bad := seq.Filter(runs, func(r *history.Run) bool { return speaksAgainstSize(j, r) })
+		bad := seq.Filter(runs, k.speaksAgainstSize)
 		if c == j.Own() || len(bad) == 0 {
 			continue
 		}
 		last, rate := bad[len(bad)-1], float64(len(bad))/float64(len(runs))
 		rejected := last == runs[len(runs)-1] || rate > max(params.MostlyFailing, params.BackgroundFailureFactor*background)
 		if last.Chosen {
-			rejected = len(bad) > 1 || rate > params.ToleratedFailureRate
+			rejected = k.metCliff(last) || rate > params.ToleratedFailureRate
 		}
 		if rejected {
 			out = append(out, last)
@@ -73,7 +73,8 @@ func findRejections(j *facts.Job) (out []*history.Run) {
 }
 
 // speaksAgainstSize reports whether a run is bad for the present goal.
-func speaksAgainstSize(j *facts.Job, r *history.Run) bool {
+func (k *Checker) speaksAgainstSize(r *history.Run) bool {
+	j := k.job
 	switch {
 	case r.Forgiven, j.BeyondGoal(r):
 		return false
@@ -81,8 +82,17 @@ func speaksAgainstSize(j *facts.Job, r *history.Run) bool {
 		return true
 	}
 	deadlineRelaxed := j.Deadline > max(r.Deadline, r.RuntimeSeconds+j.History.Overhead)
-	fasterNow := j.ChangeSince(r) < 1
-	return r.Late && !deadlineRelaxed && !fasterNow
+	return r.Late && !deadlineRelaxed && !k.fasterSince(r)
+}
+
+// fasterSince reports whether the job has become faster on its own size since a run.
+func (k *Checker) fasterSince(r *history.Run) bool {
+	changed := k.job.ChangeSince(r) < 1
+	if r.Expected.BaselineSeconds == 0 {
+		return changed
+	}
+	// The run itself may be why the job model sees a change.
+	return changed && k.forecasts.Of(k.job.Own()).Seconds < params.SurprisingSpeed*r.Expected.BaselineSeconds
 }
 
 // unfinished covers runs on the user's own settings that no backtest can replay. One that filled

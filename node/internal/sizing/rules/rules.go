@@ -52,10 +52,12 @@ func all() []rule {
 		{Disk, Veto, (*Checker).disk},
 		{"session", Veto, (*Checker).session},
 		{"failures", Veto, (*Checker).failures},
+		{"cliff", Veto, (*Checker).cliff},
 		{Unfinished, Veto, (*Checker).unfinished},
 		{"unconfirmed", Veto, (*Checker).unconfirmed},
 		{Memory, Veto, (*Checker).memory},
 		{Backtest, Veto, (*Checker).backtest},
+		{"timeout", Veto, (*Checker).timeout},
 		{"step", Caution, (*Checker).step},
 		{Evidence, Caution, (*Checker).evidence},
 		{Evidence, Goal, (*Checker).comparable},
@@ -93,7 +95,7 @@ type question struct {
 func New(j *facts.Job, use memory.Use, forecasts *forecast.Forecaster, tester *backtest.Tester) *Checker {
 	k := &Checker{job: j, use: use, forecasts: forecasts, tester: tester, checked: map[question]*Objection{}}
 	if j.Runs() > 0 {
-		k.rejections, k.workedGiB = findRejections(j), workedMemory(j)
+		k.rejections, k.workedGiB = k.findRejections(), workedMemory(j)
 	}
 	return k
 }

@@ -22,19 +22,18 @@ type Comparison struct {
 	Seconds, Workers, Margin float64
 	// Usual is the baseline's typical runtime for such a run, without this run's own luck.
 	Usual float64
-	// BaselineRuns counts the runs that it is based on. With none, only Usual is estimated.
+	// BaselineRuns counts the runs that it is based on. With none, Seconds is an upper bound, or 0.
 	BaselineRuns int
 }
 
 // Compare returns a comparison for each completed run of [facts.Job.All]. Runs are compared only with
-// baseline runs of similar input, of the same kind of day, and between the same changes of the job.
-// calendar may be nil.
-func Compare(j *facts.Job, forecasts *forecast.Forecaster, calendar *facts.Calendar) map[*history.Run]Comparison {
+// baseline runs of similar input, between the same changes of the job.
+func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comparison {
 	if !j.Tuned() {
 		return nil
 	}
 	out := make(map[*history.Run]Comparison, len(j.Counted))
-	for _, members := range classify(j, calendar) {
+	for _, members := range classify(j) {
 		compareAmong(j, forecasts, members, out)
 	}
 	return out
@@ -44,11 +43,10 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster, calendar *facts.Calen
 type class struct {
 	// period counts the changes of the job before a run, and input its size in factors of four.
 	period, input int
-	peak          bool
 }
 
 // classify returns indices of [facts.Job.Counted].
-func classify(j *facts.Job, calendar *facts.Calendar) map[class][]int {
+func classify(j *facts.Job) map[class][]int {
 	changes, classes := j.Changes(), map[class][]int{}
 	for i, r := range j.Counted {
 		if !r.Completed() {
@@ -57,7 +55,6 @@ func classify(j *facts.Job, calendar *facts.Calendar) map[class][]int {
 		k := class{
 			period: seq.Count(changes, func(c job.Change) bool { return !r.Start.Before(c.Start) }),
 			input:  int(math.Round(math.Log2(calc.Ratio(r.Input(), j.TypicalInput())) / 2)),
-			peak:   r.Input() == 0 && calendar.Peak(r.When()),
 		}
 		classes[k] = append(classes[k], i)
 	}
@@ -72,26 +69,33 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, o
 	for _, i := range members {
 		on[j.Counted[i].Configuration] = append(on[j.Counted[i].Configuration], i)
 	}
-	controls := seq.Last(on[j.Own()], params.RecentRuns)
+	controls := seq.Last(on[j.Own()], params.UsualRuns)
 	if len(controls) == 0 {
 		for _, i := range members {
 			r := j.Counted[i]
 			factor, _ := forecasts.Slowdown(r, j.Own())
-			out[r] = Comparison{Usual: factor * r.RuntimeSeconds}
+			out[r] = Comparison{Usual: factor * r.RuntimeSeconds, Seconds: r.Expected.MaxBaselineSeconds(r.Input()), Workers: forecasts.Held(j.Own())}
 		}
 		return
 	}
 	baseline := baselineSeconds(seq.Map(controls, seconds))
 	workers := seq.Median(controls, func(i int) float64 { return j.Counted[i].MeanScaleOut() })
+	baselineCores := workers * j.Cores(j.Own()) / float64(j.Own().ScaleOut)
 	for _, there := range on {
 		typical := seq.Median(there, seconds)
 		margin := calc.Z95 * j.Noise() * math.Sqrt(medianVariance/float64(len(controls))+1/float64(len(there)))
 		for _, i := range there {
 			r := j.Counted[i]
-			out[r] = Comparison{
-				Seconds: r.RuntimeSeconds * baseline / typical, Usual: r.RuntimeSeconds * baseline / seconds(i),
-				Workers: workers, Margin: margin, BaselineRuns: len(controls),
+			usual := r.RuntimeSeconds * baseline / seconds(i)
+			// Luck would have been the same on the baseline, but not the extra time of an unusually long run.
+			// If its input is unknown, that may have been parallel work, which costs the same on any size.
+			ordinaryShare := min(1, params.OrdinarySlowdown*typical/seconds(i))
+			total := ordinaryShare * r.RuntimeSeconds * baseline / typical
+			if r.Input() == 0 {
+				cores := j.Cores(r.Configuration) * r.MeanScaleOut() / float64(r.Configuration.ScaleOut)
+				total += (1 - ordinaryShare) * r.RuntimeSeconds * min(baseline/typical, cores/baselineCores)
 			}
+			out[r] = Comparison{Seconds: total, Usual: usual, Workers: workers, Margin: margin, BaselineRuns: len(controls)}
 		}
 	}
 }

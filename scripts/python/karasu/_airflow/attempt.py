@@ -258,8 +258,7 @@ class Attempt:
         if self._instance.try_number > 1:
             return Obstacle("a retry runs on the task's own settings")
         self._daemon.catch_up()
-        may_have_limit = run["limitSeconds"] or self._created
-        return self._daemon.respect_limit(run) if may_have_limit else None
+        return None
 
     def _begin_by_macro(self, count: int, machine_type: str, infrastructure: str) -> None:
         if count < 1:

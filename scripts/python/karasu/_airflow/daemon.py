@@ -7,16 +7,7 @@ import time
 from .. import _compat
 from .._errors import KarasuError, log, tolerate
 from .._messages import Configuration, Message
-from .eligibility import Obstacle
 from .settings import WAIT_SECONDS, client
-
-# A run must end within this share of the time after which it would be killed.
-TIMEOUT_SHARE = 0.8
-# The default deadline is at least 1.5 times the baseline's runtime. A limit of this share of it
-# leaves the baseline 20% to spare; with less, the limit would become a reason to grow.
-MIN_SHARE_OF_DEFAULT = 0.8
-
-_TIGHT = Obstacle("the job already runs close to its time limit", "raise the timeout")
 
 
 class Daemon:
@@ -41,9 +32,9 @@ class Daemon:
                 return str(request["job"])
             raise
 
-    def preview(self, run: Message, **changes: object) -> Message:
+    def preview(self, run: Message) -> Message:
         """Return what BeginRun would, without storing anything."""
-        return self._call("TuneService/BeginRun", {**run, **changes, "runId": "", "dryRun": True})
+        return self._call("TuneService/BeginRun", {**run, "runId": "", "dryRun": True})
 
     def begin(self, run: Message) -> Message:
         """Begin a run and return the BeginRunResponse."""
@@ -65,29 +56,6 @@ class Daemon:
         note = "the try was cleared or killed"
         report = {"run": run, "result": "RUN_RESULT_UNKNOWN", "note": note}
         self._call("TuneService/FinishRun", report)
-
-    def respect_limit(self, run: Message) -> Obstacle | None:
-        """Keep a run from shrinking into its timeout, or into those of its steps.
-
-        The timeout may shorten the run's deadline, but never so far that the job would grow.
-        """
-        free = self.preview(run, targetSeconds=0, varyMachineType=False)
-        timeout = free.get("limitSeconds") or run["limitSeconds"]  # Older daemons return none.
-        limit, target = TIMEOUT_SHARE * timeout, run["targetSeconds"]
-        if not limit or 0 < target <= limit:
-            return None
-        default = free.get("targetSeconds", 0)
-        unmeasured = not default  # The run then gets the baseline.
-        if unmeasured or free["state"] == "pinned" or (not target and default <= limit):
-            return None
-        if limit < MIN_SHARE_OF_DEFAULT * default:
-            return _TIGHT
-        limited = self.preview(run, targetSeconds=limit, varyMachineType=False)
-        sizes = (free["baseline"]["scaleOut"], free["configuration"]["scaleOut"])
-        if limited["configuration"]["scaleOut"] > max(sizes):
-            return _TIGHT
-        run.update(targetSeconds=limit, varyMachineType=False)
-        return None
 
     def finish(self, report: Message) -> None:
         """Queue a FinishRunRequest and try to send it. This has its own time limit."""

@@ -1,0 +1,227 @@
+// Package calendar finds when a job's runs are regularly heavier or lighter than usual, and splits
+// its history into peak, ordinary and quiet runs. Tuning treats each class as a job of its own, so
+// that runs are compared, and sizes proven, only among their like.
+package calendar
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/stats"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Calendar is the pattern of a job's load.
+type Calendar struct {
+	all history.History
+	// recent are the runs of the last [params.Window], by the time at which they were due.
+	recent       []*history.Run
+	loads        map[*history.Run]float64
+	peaks, quiet []slot
+	// peakLoad is the load from which a run is a peak, and confirmingLoad that for a run that was
+	// expected to be one. Up to quietLoad, a run is quiet.
+	peakLoad, confirmingLoad, quietLoad float64
+}
+
+// Of returns the calendar of a history. Without a pattern, all runs are ordinary.
+func Of(h history.History) *Calendar {
+	runs := seq.Filter(h.Runs, func(r *history.Run) bool { return !r.Start.IsZero() && !r.Ignored() })
+	slices.SortStableFunc(runs, func(a, b *history.Run) int { return a.When().Compare(b.When()) })
+	c := &Calendar{all: h, recent: history.InWindow(runs), loads: loadsOf(runs, h.Baseline)}
+	if len(runs) == 0 {
+		return c
+	}
+	slots := slotsOf(c.recent)
+	c.findThresholds()
+	c.peaks, c.quiet = c.findPeaks(slots), seq.Filter(slots, c.alwaysQuiet)
+	if !c.History(history.Ordinary).Latest().Completed() {
+		c.peaks, c.quiet = nil, nil
+	}
+	return c
+}
+
+// findThresholds sets the loads that stand out from the job's ordinary variation.
+func (c *Calendar) findThresholds() {
+	const sdPerDeviation = 1.483 // of a normal distribution, per median absolute deviation
+	sd := sdPerDeviation * seq.Median(c.recent, func(r *history.Run) float64 { return calc.LogDistance(c.loads[r], 1) })
+	c.peakLoad = min(max(math.Exp(params.PeakSDs*sd), params.OrdinarySlowdown), params.PeakLoad)
+	c.quietLoad = 1 / min(max(math.Exp(params.QuietSDs*sd), params.MinLoadContrast), params.OrdinarySlowdown)
+
+	// On the large size that a peak gets, it may take little longer than usual, and must not be
+	// forgotten for that. Halfway to the known peaks is enough.
+	c.confirmingLoad = params.OrdinarySlowdown
+	if expected := c.expected(history.Peak); len(expected) > 0 {
+		heaviest := stats.Quantile(seq.Map(expected, func(r *history.Run) float64 { return c.loads[r] }), params.PeakLoadQuantile)
+		c.confirmingLoad = min(max(math.Sqrt(heaviest), params.MinLoadContrast), params.PeakLoad)
+	}
+}
+
+// expected returns the recent runs that had a class when they began.
+func (c *Calendar) expected(class history.Class) []*history.Run {
+	return seq.Filter(c.recent, func(r *history.Run) bool { return r.Class == class })
+}
+
+// heavy reports whether a run was a peak. One that was lost shows no load, unless its input is known.
+func (c *Calendar) heavy(r *history.Run, expected bool) bool {
+	load, known := c.loads[r]
+	switch {
+	case !known:
+		return r.Lost && c.lostWeekly(r)
+	case expected:
+		return load >= c.confirmingLoad
+	}
+	return load >= c.peakLoad
+}
+
+// lostWeekly reports whether another run was lost at the same time of the previous or the next week.
+// Any weaker pattern could be chance, and would free the size that the run failed on.
+func (c *Calendar) lostWeekly(r *history.Run) bool {
+	return slices.ContainsFunc(c.recent, func(other *history.Run) bool {
+		apart := r.When().Sub(other.When()).Abs()
+		return other.Lost && (apart-week).Abs() <= params.UsualStartTolerance
+	})
+}
+
+// findPeaks picks slots until no recurring peak is left, those with the most concentrated peaks first.
+func (c *Calendar) findPeaks(slots []slot) (found []slot) {
+	all := seq.Filter(c.recent, func(r *history.Run) bool { return c.heavy(r, r.Class == history.Peak) })
+	for peaks := all; len(peaks) > 1; {
+		eligible := seq.Filter(slots, func(s slot) bool { return c.recurs(s, peaks) && c.standsOut(s, all) })
+		if len(eligible) == 0 {
+			break
+		}
+		best := seq.MinBy(eligible, func(s slot) float64 {
+			return s.share(c.recent) - s.share(peaks) - params.CentredSlotBonus*s.middle().share(peaks)
+		})
+		found = append(found, best)
+		peaks = seq.Filter(peaks, func(r *history.Run) bool { return !best.contains(r.When()) })
+	}
+	return found
+}
+
+// recurs reports whether a slot had a peak on most occasions, or repeatedly on the latest ones.
+func (c *Calendar) recurs(s slot, peaks []*history.Run) bool {
+	occasions, withPeak := s.occasions(c.recent), s.occasions(peaks)
+	if len(withPeak) < params.MinPeakRepeats {
+		return false
+	}
+	latest := seq.Last(occasions, params.RecentOccasions)
+	repeatedSince := seq.Last(withPeak, params.MinPeakRepeats)[0][0].When()
+	return 2*len(withPeak) > len(occasions) || !repeatedSince.Before(latest[0][0].When())
+}
+
+// standsOut rejects slots that contain most runs, or that have peaks only because they have many runs.
+func (c *Calendar) standsOut(s slot, peaks []*history.Run) bool {
+	shareOfRuns, shareOfPeaks := s.share(c.recent), s.share(peaks)
+	mostlyPeaks := 2*shareOfPeaks*float64(len(peaks)) >= shareOfRuns*float64(len(c.recent))
+	return shareOfRuns <= params.MaxSlotShare && (mostlyPeaks || shareOfPeaks >= params.PeakConcentration*shareOfRuns)
+}
+
+// alwaysQuiet reports whether all runs were light on a slot's latest occasions. These cover at least
+// a week, so that a long weekend does not make an hour quiet.
+func (c *Calendar) alwaysQuiet(s slot) bool {
+	needed := max(params.QuietOccasions, int(week/s.period))
+	latest := seq.Last(s.occasions(c.recent), needed)
+	if len(latest) < needed || s.share(c.recent) > params.MaxSlotShare {
+		return false
+	}
+	return seq.All(slices.Concat(latest...), func(r *history.Run) bool {
+		_, known := c.loads[r]
+		return !known || c.light(r, r.Class == history.Quiet)
+	})
+}
+
+// light reports whether a run was quiet. One that was expected to be needs only half the contrast.
+func (c *Calendar) light(r *history.Run, expected bool) bool {
+	load, known := c.loads[r]
+	if expected {
+		return !known || load <= math.Sqrt(c.quietLoad)
+	}
+	return known && load <= c.quietLoad
+}
+
+// Expect returns the class of a run that is due at a time. Near a peak's slot, it is a peak.
+func (c *Calendar) Expect(t time.Time) history.Class {
+	switch {
+	case slices.ContainsFunc(c.peaks, func(s slot) bool { return s.near(t) }):
+		return history.Peak
+	case slices.ContainsFunc(c.quiet, func(s slot) bool { return s.middle().contains(t) }):
+		return history.Quiet
+	}
+	return history.Ordinary
+}
+
+// SizeFor returns the class whose size a run at a time gets. At an unusual time of day that is the
+// heaviest, because the run may be a delayed peak or a backfill.
+func (c *Calendar) SizeFor(t time.Time) history.Class {
+	usualTime := slices.ContainsFunc(c.recent, func(r *history.Run) bool {
+		return t.Sub(r.When()).Abs() > params.Day/2 && sameTimeOfDay(t, r.When())
+	})
+	if !usualTime {
+		return c.Heaviest()
+	}
+	return c.Expect(t)
+}
+
+// Heaviest returns the class whose size is safe for any run.
+func (c *Calendar) Heaviest() history.Class {
+	if len(c.peaks) > 0 {
+		return history.Peak
+	}
+	return history.Ordinary
+}
+
+// ClassOf returns the class that a run of the history turned out to have. Peaks that follow no
+// pattern are ordinary, since any ordinary run may be one.
+func (c *Calendar) ClassOf(r *history.Run) history.Class {
+	expected := func(class history.Class) bool { return r.Class == class || c.Expect(r.When()) == class }
+	// A size must stay rejected for the class that it harmed, whatever the run's load seems to be.
+	harmed := func(class history.Class) bool { return r.Class == class && r.Chosen && (r.Late || r.Lost) }
+	switch {
+	case len(c.peaks) > 0 && (harmed(history.Peak) || expected(history.Peak) && c.heavy(r, true)):
+		return history.Peak
+	// Even after its slot has ended, a quiet run must not make its size look sufficient for others.
+	case harmed(history.Quiet) || expected(history.Quiet) && c.light(r, true):
+		return history.Quiet
+	}
+	return history.Ordinary
+}
+
+// History returns the job's history with the runs of one class.
+func (c *Calendar) History(class history.Class) history.History {
+	h := c.all
+	if !c.Varies() {
+		return h
+	}
+	h.Partial, h.Class = true, class
+	h.Runs = seq.Filter(h.Runs, func(r *history.Run) bool { return c.ClassOf(r) == class })
+	h.Killed = seq.Filter(h.Killed, func(r model.Run) bool { return c.Expect(r.Start) == class })
+	return h
+}
+
+// Classes returns the classes that the job's runs have.
+func (c *Calendar) Classes() []history.Class {
+	classes := []history.Class{history.Ordinary}
+	if len(c.peaks) > 0 {
+		classes = append(classes, history.Peak)
+	}
+	wasQuiet := func(r *history.Run) bool { return r.Class == history.Quiet }
+	if len(c.quiet) > 0 || slices.ContainsFunc(c.all.Runs, wasQuiet) {
+		classes = append(classes, history.Quiet)
+	}
+	return classes
+}
+
+// Varies reports whether the job has more than one class of runs.
+func (c *Calendar) Varies() bool { return len(c.Classes()) > 1 }
+
+// Peaks describes the peaks, as in "on Sundays and at month ends"; "" is none.
+func (c *Calendar) Peaks() string {
+	return strings.Join(seq.Map(c.peaks, func(s slot) string { return s.name }), " and ")
+}

@@ -1,0 +1,45 @@
+package history
+
+import (
+	"math"
+
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Class is how heavy a run is in its job's calendar.
+type Class int
+
+// The classes of runs.
+const (
+	Ordinary Class = iota
+	Peak
+	Quiet
+)
+
+// Expectation is what was forecast for a tuned run before it began. It is never revised, so that
+// no run can shape the standard that it is judged by. Zero values are unknown.
+type Expectation struct {
+	// Seconds is the median runtime on the run's configuration, and BaselineSeconds on the baseline.
+	Seconds, BaselineSeconds float64
+	// LateFactor is the multiple of the baseline's runtime from which a run without a target is late.
+	LateFactor float64
+	// InputBytes is the input that the runtimes are for.
+	InputBytes float64
+	// Slowdown is how many times as long as on the baseline an ordinary run takes on the
+	// configuration. It makes runtimes on different sizes comparable, whatever their class.
+	Slowdown float64
+}
+
+// MaxBaselineSeconds returns the baseline's runtime if all of it grew in proportion to the input.
+func (e Expectation) MaxBaselineSeconds(inputBytes float64) float64 {
+	return e.BaselineSeconds * max(1, calc.Ratio(inputBytes, e.InputBytes))
+}
+
+// Limit returns the default deadline for a run's actual input. It does not apply to a run with far
+// more input than expected, for which only a baseline run can show what is normal.
+func (e Expectation) Limit(inputBytes float64) (seconds float64, applies bool) {
+	growth := max(1, calc.Ratio(inputBytes, e.InputBytes))
+	allowance := math.Pow(min(growth, params.MaxInputGrowth), params.LimitInputExponent)
+	return e.LateFactor * e.BaselineSeconds * allowance, e.BaselineSeconds > 0 && growth <= params.MaxInputGrowth
+}

@@ -1,0 +1,40 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// cliff keeps a margin from a memory cliff that tuning has met. The cliff moves with each run's
+// input, so the next larger size would soon meet it too, even if it has worked so far.
+func (k *Checker) cliff(c model.Configuration) string {
+	j := k.job
+	for _, r := range k.rejections {
+		if !r.Chosen || !cluster.Smaller(r.Configuration, c) || !j.Shrinks(c) {
+			continue
+		}
+		growth := max(1, calc.Ratio(j.Input(), r.Input()))
+		tooNear := j.MemoryGiB(c) < params.CliffMargin*growth*j.MemoryGiB(r.Configuration)
+		if tooNear && k.metCliff(r) {
+			return fmt.Sprintf("it is too near to %s, which seems to have had too little memory", r.Configuration)
+		}
+	}
+	return ""
+}
+
+// metCliff reports whether a bad run points to a lack of memory rather than to a bad day. It ran out,
+// took far longer than its input explains, was the first on its size and failed, or repeated a recent one.
+func (k *Checker) metCliff(r *history.Run) bool {
+	runs := k.job.On(r.Configuration)
+	explained := r.Expected.Seconds * max(1, calc.Ratio(r.Input(), r.Expected.InputBytes))
+	farSlower := r.Input() > 0 && explained > 0 && r.RuntimeSeconds > params.CliffSlowdown*explained
+	failedAtOnce := r.Outcome == model.Failed && runs[0] == r
+	repeated := seq.Count(seq.Last(runs, params.UsualRuns), k.speaksAgainstSize) > 1
+	return r.RanOutOfMemory() || farSlower || failedAtOnce || repeated
+}

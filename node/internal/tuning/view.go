@@ -1,0 +1,132 @@
+package tuning
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/pricing"
+	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/node/internal/sizing/calendar"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/sizing/savings"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// view is a ledger as the engine sees it. The engine assesses each class of the job's runs on its own.
+type view struct {
+	all      history.History
+	calendar *calendar.Calendar
+	// stored has the runs of the history by their stored IDs.
+	stored map[string]*history.Run
+	// request is the question about the job, without its history and goal.
+	request sizing.Request
+	classes map[history.Class]*sizing.Assessment
+
+	// job is the heaviest class, and decision is for a run that may belong to it. [ledger.review] sets these.
+	job      *sizing.Assessment
+	guard    policy.Guard
+	decision *policy.Decision
+}
+
+func (l *ledger) view(ctx context.Context) (*view, error) {
+	l.storeReports()
+	return l.viewOf(ctx, l.comparableRuns())
+}
+
+func (l *ledger) viewOf(ctx context.Context, selected []model.Run) (*view, error) {
+	runs, err := l.jobs.WithLogs(ctx, selected)
+	if err != nil {
+		return nil, err
+	}
+	v := &view{all: jobs.Assemble(runs, l.state, true), stored: map[string]*history.Run{}, classes: map[history.Class]*sizing.Assessment{}}
+	if v.all.Killed, err = l.jobs.Killed(ctx, l.status.GetJob()); err != nil {
+		return nil, err
+	}
+	for i := range selected {
+		v.stored[selected[i].ID()] = v.all.Runs[i]
+	}
+	v.calendar = calendar.Of(v.all)
+	w, _ := l.workload()
+	v.request.Machines = pricing.Apply(l.state.GetSettings().GetPricing(), jobs.Machines(l.advisor.Catalog, w.Infrastructure))
+	v.request.Related, err = l.advisor.RelatedTo(ctx, w)
+	return v, err
+}
+
+// comparableRuns returns the stored runs with the job's present labels, and the tuned ones whatever their labels.
+func (l *ledger) comparableRuns() []model.Run {
+	w, _ := l.workload()
+	w, _ = history.Identify(model.Workload{Infrastructure: w.Infrastructure}, l.runs)
+	selected := history.Select(w, l.runs)
+	if len(selected) == len(l.runs) {
+		return selected
+	}
+	keep := l.linked()
+	for i := range selected {
+		keep[selected[i].ID()] = nil
+	}
+	return slices.DeleteFunc(slices.Clone(l.runs), func(r model.Run) bool { _, ok := keep[r.ID()]; return !ok })
+}
+
+// assess asks the engine about a history of the job. inputBytes 0 covers any input.
+func (v *view) assess(h history.History, inputBytes float64) *sizing.Assessment {
+	r := v.request
+	r.History, r.Goal = h, facts.Goal{InputBytes: inputBytes, Deadline: h.Deadline, Stance: facts.Experimental}
+	return sizing.Assess(r)
+}
+
+// class returns the assessment of one class of runs.
+func (v *view) class(c history.Class) *sizing.Assessment {
+	if v.classes[c] == nil {
+		v.classes[c] = v.assess(v.calendar.History(c), 0)
+	}
+	return v.classes[c]
+}
+
+// assessRun returns the assessment for a run that is due at a time. An unusual input is planned for
+// with all of the job's runs, since it says more about the run than its time does.
+func (v *view) assessRun(due time.Time, inputBytes float64) *sizing.Assessment {
+	j := v.class(v.calendar.SizeFor(due))
+	switch {
+	case inputBytes == 0:
+		return j
+	case j.Runs() > 0 && j.SimilarInput(inputBytes) && v.class(history.Ordinary).SimilarInput(inputBytes):
+		return v.assess(j.History, inputBytes)
+	}
+	return v.assess(v.all, inputBytes)
+}
+
+// expect stores an entry's class and forecast. The entry's result must not be in the view.
+func (v *view) expect(e *karasuv1.TunedRun, j *sizing.Assessment, due time.Time, c model.Configuration) {
+	class := v.calendar.Expect(due)
+	e.Peak, e.Quiet = class == history.Peak, class == history.Quiet
+	x := j.Expect(c)
+	if x.BaselineSeconds == 0 {
+		return
+	}
+	e.Expected = &karasuv1.RunExpectation{RuntimeSeconds: x.Seconds, BaselineSeconds: x.BaselineSeconds, LateFactor: x.LateFactor, InputBytes: x.InputBytes}
+	// The forecasts of another class would confirm that class for any run that is given it.
+	if j.InputBytes == 0 {
+		x = v.class(history.Ordinary).Expect(c)
+	}
+	if x.BaselineSeconds > 0 {
+		e.Expected.Slowdown = x.Seconds / x.BaselineSeconds
+	}
+}
+
+// comparisons returns how the history's completed runs compare with baseline runs of their class.
+func (v *view) comparisons() map[*history.Run]savings.Comparison {
+	out := make(map[*history.Run]savings.Comparison, len(v.all.Runs))
+	for _, class := range v.calendar.Classes() {
+		j := v.class(class)
+		compared := j.Compare()
+		for i, original := range j.History.Runs {
+			out[original] = compared[&j.All[i]]
+		}
+	}
+	return out
+}

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"fmt"
+	"reflect"
+	"testing"
+
+	"github.com/karasu-project/karasu/node/internal/years"
+)
+
+func TestYears(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a year takes several seconds")
+	}
+	// Between them these have every mode, with and without a target. make years runs hundreds.
+	for _, seed := range []uint64{4, 7, 17, 28, 34, 36} {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			life, err := live(t.Context(), years.Generate(seed))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r := years.Score(life); len(violations(r)) > 0 || r.Share() < 0.6 {
+				t.Errorf("%sSee every run with: go run ./node/internal/years/simulate -years 1 -trace -first %d", line(r), seed)
+			}
+		})
+	}
+}
+
+func TestAYearRepeats(t *testing.T) {
+	var outcomes [2][]years.Outcome
+	for i := range outcomes {
+		y := years.Generate(25)
+		y.Runs = y.Runs[:30]
+		life, err := live(t.Context(), y)
+		if err != nil {
+			t.Fatal(err)
+		}
+		outcomes[i] = life.Outcomes
+	}
+	if !reflect.DeepEqual(outcomes[0], outcomes[1]) {
+		t.Errorf("the same seed gave\n%v\nand\n%v", outcomes[0], outcomes[1])
+	}
+}
