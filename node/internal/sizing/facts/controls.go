@@ -33,6 +33,17 @@ func (j *Job) Controls() (controls []*history.Run, since int) {
 	return controls, since
 }
 
+// RecentBaselineSeconds returns the runtimes of the latest control runs of a job without input sizes.
+// If such a job grows, the job model moves all sizes alike, although small ones slow down more. Only
+// these runs show the baseline as it is.
+func (j *Job) RecentBaselineSeconds() []float64 {
+	if j.Input() > 0 {
+		return nil
+	}
+	controls, _ := j.Controls()
+	return seq.Map(seq.Last(controls, params.MinBaselineRuns), func(r *history.Run) float64 { return r.RuntimeSeconds })
+}
+
 // ControlDue reports whether to measure the baseline again. Controls alternate with the first
 // trials. They come early after a new size, whose effect may really be a change of the job.
 func (j *Job) ControlDue() bool {

@@ -139,6 +139,8 @@ const (
 	// gets only the noise beyond UsualNoise.
 	UsualNoise    = 0.1
 	MaxLateFactor = 2
+	// SlowdownMargin is how far a size's measured slowdown must stay below the default limit.
+	SlowdownMargin = 1.03
 	// LimitInputExponent relates the default deadline to somewhat more input than expected. On an
 	// oversized baseline, about half of the runtime depends on the input.
 	LimitInputExponent = 0.5

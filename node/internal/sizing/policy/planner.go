@@ -98,7 +98,7 @@ func (p *Planner) score(c model.Configuration) float64 {
 	if !p.job.Tuned() || !p.job.Proven(c) {
 		return p.forecasts.Cost(c)
 	}
-	return p.forecasts.Cost(c) + params.MissPenalty*p.forecasts.Cost(p.job.Own())*p.rules.LateRisk(c)
+	return p.forecasts.Cost(c) + params.MissPenalty*p.forecasts.Cost(p.job.Own())*(1-p.rules.InTime(c))
 }
 
 // closest returns the candidate that comes closest to meeting the deadline.

@@ -95,9 +95,11 @@ func (p *Planner) Expect(c model.Configuration) history.Expectation {
 	if !j.Tuned() {
 		return history.Expectation{}
 	}
-	return history.Expectation{
-		Seconds: p.forecasts.Of(c).Seconds, BaselineSeconds: p.forecasts.Of(j.Own()).Seconds, LateFactor: j.LateFactor(c), InputBytes: j.Input(),
+	baseline := p.forecasts.Of(j.Own()).Seconds
+	if measured := j.RecentBaselineSeconds(); len(measured) >= params.MinBaselineRuns {
+		baseline = min(baseline, slices.Max(measured))
 	}
+	return history.Expectation{Seconds: p.forecasts.Of(c).Seconds, BaselineSeconds: baseline, LateFactor: j.LateFactor(c), InputBytes: j.Input()}
 }
 
 // obstacle returns why only the baseline can be used for now, or "".

@@ -76,7 +76,7 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 func (t tuner) safeRetreat(c model.Configuration) bool {
 	j := t.job
 	workedBelow := slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool { return cluster.Smaller(tried, c) && j.Proven(tried) })
-	return workedBelow && cluster.Smaller(c, j.Own()) && t.rules.LateRisk(c) <= params.SafeTrialRisk
+	return workedBelow && cluster.Smaller(c, j.Own()) && t.rules.InTime(c) >= 1-params.SafeTrialRisk
 }
 
 // otherMachines returns the trials on other machine types, if the caller can apply them: the default

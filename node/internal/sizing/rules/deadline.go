@@ -78,16 +78,6 @@ func (k *Checker) InTime(c model.Configuration) float64 {
 	return min(chance, f.Within(f.Typical, k.Limit()))
 }
 
-// LateRisk returns the probability that a tuned job's run is judged late.
-func (k *Checker) LateRisk(c model.Configuration) float64 {
-	j, f := k.job, k.forecasts.Of(c)
-	if j.Deadline > 0 || c == j.Own() {
-		return 1 - k.InTime(c)
-	}
-	limit := j.LateFactor(c) * k.forecasts.Of(j.Own()).Seconds
-	return 1 - f.Within(calc.Widen(f.Typical, calc.Z90*j.Noise()), limit)
-}
-
 // Chance returns the probability that a run succeeds within the requested deadline and budget.
 func (k *Checker) Chance(c model.Configuration) float64 {
 	if len(k.job.On(c)) == 0 && k.failures(c) != "" {

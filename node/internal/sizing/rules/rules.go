@@ -4,6 +4,8 @@
 package rules
 
 import (
+	"sync"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
@@ -57,6 +59,7 @@ func all() []rule {
 		{"unconfirmed", Veto, (*Checker).unconfirmed},
 		{Memory, Veto, (*Checker).memory},
 		{Backtest, Veto, (*Checker).backtest},
+		{"slowdown", Veto, (*Checker).slowdown},
 		{"timeout", Veto, (*Checker).timeout},
 		{"step", Caution, (*Checker).step},
 		{Evidence, Caution, (*Checker).evidence},
@@ -83,6 +86,7 @@ type Checker struct {
 	rejections []*history.Run
 	// workedGiB is the minimum total memory on which the job has completed its peak input.
 	workedGiB float64
+	slowSizes func() []slowSize
 	checked   map[question]*Objection
 }
 
@@ -94,6 +98,7 @@ type question struct {
 // New returns a checker.
 func New(j *facts.Job, use memory.Use, forecasts *forecast.Forecaster, tester *backtest.Tester) *Checker {
 	k := &Checker{job: j, use: use, forecasts: forecasts, tester: tester, checked: map[question]*Objection{}}
+	k.slowSizes = sync.OnceValue(k.findSlowSizes)
 	if j.Runs() > 0 {
 		k.rejections, k.workedGiB = k.findRejections(), workedMemory(j)
 	}

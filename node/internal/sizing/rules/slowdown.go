@@ -1,0 +1,52 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/model/stats"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// slowdown rules out a size, and smaller ones, whose latest runs have come close to the default
+// limit. It compares measurements alone, since forecasts lag behind a job that grows.
+func (k *Checker) slowdown(c model.Configuration) string {
+	j := k.job
+	if j.Deadline > 0 || !cluster.Smaller(c, j.Own()) {
+		return ""
+	}
+	for _, m := range k.slowSizes() {
+		if c == m.size || cluster.Smaller(c, m.size) {
+			return fmt.Sprintf("recent runs on %s took %.2f times as long as on the baseline", m.size, m.factor)
+		}
+	}
+	return ""
+}
+
+type slowSize struct {
+	size   model.Configuration
+	factor float64
+}
+
+func (k *Checker) findSlowSizes() (out []slowSize) {
+	j, baseline := k.job, k.job.RecentBaselineSeconds()
+	if len(baseline) == 0 {
+		return nil
+	}
+	reopened := j.Reopened()
+	for _, size := range j.TriedSizes {
+		runs := seq.Filter(j.On(size), func(r *history.Run) bool { return r.Completed() && !r.Late && !r.Start.Before(reopened) })
+		if len(runs) == 0 {
+			continue
+		}
+		seconds := seq.Median(seq.Last(runs, params.UsualRuns), func(r *history.Run) float64 { return r.RuntimeSeconds })
+		if factor := seconds / stats.Median(baseline); factor*params.SlowdownMargin > scaling.MaxSlowdown {
+			out = append(out, slowSize{size, factor})
+		}
+	}
+	return out
+}
