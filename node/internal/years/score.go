@@ -4,10 +4,10 @@ import "math"
 
 // What the manual promises.
 const (
-	// Of any harmWindow runs, at most MaxHarmed are lost or late because of a chosen size, and at most
-	// MaxBad are lost or late on such a size for any reason.
+	// Of any harmWindow runs, at most maxHarmed are lost or late because of a chosen size, and at most
+	// maxBad are lost or late on such a size for any reason.
 	harmWindow        = 60
-	MaxHarmed, MaxBad = 3, 5
+	maxHarmed, maxBad = 3, 5
 	// defaultSlowdown is the deadline of a job without a target, in runtimes of the user's own size.
 	defaultSlowdown = 1.5
 	// knownAfter is the number of times that a recurring peak must have been seen to count as known.
@@ -43,7 +43,7 @@ type Result struct {
 func (r Result) Share() float64 { return r.Saved / r.Possible }
 
 // WithinBound reports whether the bound on harm held.
-func (r Result) WithinBound() bool { return r.Harmed <= MaxHarmed && r.Bad <= MaxBad }
+func (r Result) WithinBound() bool { return r.Harmed <= maxHarmed && r.Bad <= maxBad }
 
 // Accurate reports whether the stated saving is within its range, or within 10% of the truth.
 func (r Result) Accurate() bool {

@@ -40,8 +40,8 @@ const week, month = 7 * params.Day, 30 * params.Day
 // the job does not run. A clock change or a delay then moves no run to another day.
 func dayStart(runs []*history.Run) time.Duration {
 	midnight := runs[0].When().Truncate(params.Day)
-	for hours := range time.Duration(12) {
-		for _, start := range []time.Duration{-hours * time.Hour, hours * time.Hour} {
+	for distance := time.Duration(0); distance < params.Day/2; distance += time.Hour {
+		for _, start := range []time.Duration{-distance, distance} {
 			near := seq.Count(runs, func(r *history.Run) bool { return sameTimeOfDay(r.When(), midnight.Add(start)) })
 			if near == 0 {
 				return start

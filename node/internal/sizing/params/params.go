@@ -60,8 +60,9 @@ const (
 const (
 	// A run is a peak if its load exceeds the usual one by PeakSDs standard deviations of the job's
 	// log load, and at the latest from PeakLoad times the usual one. It is quiet if it falls short by QuietSDs.
-	PeakSDs, QuietSDs = 4, 2
-	PeakLoad          = 1.8
+	PeakSDs  = 4
+	QuietSDs = 2
+	PeakLoad = 1.8
 	// MinLoadRuns is the minimum number of runs that define the usual load of a period.
 	MinLoadRuns = 5
 	// MinLoadContrast is the minimum factor between the usual load and that of a peak or a quiet run.
