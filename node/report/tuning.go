@@ -76,6 +76,9 @@ func RunResult(r *karasuv1.TunedRun) string {
 	if r.GetMissedDeadline() {
 		text += " late"
 	}
+	if r.GetVerdict() == string(harm.Unverified) {
+		text += " unverified"
+	}
 	if r.GetResult() == karasuv1.RunResult_RUN_RESULT_EXCUSED && r.GetVerdict() == string(harm.Lost) {
 		return "failed (second excuse in a row)"
 	}

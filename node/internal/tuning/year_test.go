@@ -105,7 +105,7 @@ func TestAnUnverifiedRunClaimsNoSaving(t *testing.T) {
 	d.request.TargetSeconds, d.input = 0, 1e11
 	d.days(12)
 	d.input, d.factor = 4e11, 2
-	if e := d.run("settled", succeeded); e.GetVerdict() != "unverified" || e.GetBaselineCostUsd() > e.GetCostUsd() {
+	if e := d.run("settled", succeeded); !strings.Contains(table(d.get()), "succeeded unverified") || e.GetBaselineCostUsd() > e.GetCostUsd() {
 		t.Fatal(e)
 	}
 	d.run("fallback", succeeded)
@@ -203,5 +203,18 @@ func TestABackfillIsNoChangeOfTheJob(t *testing.T) {
 	}
 	if s := d.get(); s.GetLastGood().GetScaleOut() != before || s.GetReopened() != "" {
 		t.Error(table(s))
+	}
+}
+
+func TestALaterSlowdownDoesNotInflateEarlierSavings(t *testing.T) {
+	d := newDaily(t)
+	d.request.TargetSeconds, d.request.Baseline.ScaleOut = 0, 16
+	for day, factor := range []float64{1.02, 1.02, 0.98, 1.96, 2.03, 2.02, 2.01, 1.98, 2} {
+		r := d.begin("")
+		r.RuntimeSeconds = factor * (900 + 4800/float64(r.GetConfiguration().GetScaleOut()))
+		d.finish(r)
+		if runs := d.get().GetHistory(); day > 0 && runs[1].GetBaselineCostUsd() > 1.2*runs[0].GetCostUsd() {
+			t.Fatal(table(d.get()))
+		}
 	}
 }

@@ -95,6 +95,10 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, o
 				cores := j.Cores(r.Configuration) * r.MeanScaleOut() / float64(r.Configuration.ScaleOut)
 				total += (1 - ordinaryShare) * r.RuntimeSeconds * min(baseline/typical, cores/baselineCores)
 			}
+			// Until a slowdown of the job is recognised, later baseline runs would inflate earlier savings.
+			if expected := r.Expected.MaxBaselineSeconds(r.Input()); expected > 0 && j.Shrinks(r.Configuration) {
+				total = min(total, max(expected, r.RuntimeSeconds))
+			}
 			out[r] = Comparison{Seconds: total, Usual: usual, Workers: workers, Margin: margin, BaselineRuns: len(controls)}
 		}
 	}
