@@ -245,7 +245,9 @@ def test_the_macro_tunes_any_operator(dags: Any, client: Client) -> None:
     for task in expected:
         seed(client, f"macro.{task}", "unspecified", 0.001)
         client.call("TuneService/UpdateTuning", {"job": f"macro.{task}", "pin": {"scaleOut": 4}})
-    assert dags["macro"].test().state == "success"
+    with mock("karasu._errors.log") as log:
+        assert dags["macro"].test().state == "success"
+    assert not [call for call in log.warning.call_args_list if call.kwargs.get("exc_info")]
     for task, outcomes in expected.items():
         assert runs(client, f"macro.{task}") == outcomes
         sizes = re.findall(r"--num-executors (\d+)", " ".join(submitted(f"macro.{task}")))

@@ -54,7 +54,7 @@ class State:
 
     def _last_good_file(self, begin: Message) -> Path:
         # A baseline that the user changes during an outage must take effect.
-        key = {k: begin[k] for k in ("job", "baseline", "varyMachineType")}
+        key = {k: begin.get(k) for k in ("job", "baseline", "varyMachineType")}
         return self._directory / f"last-good-{_digest(key)}.json"
 
     def _write(self, path: Path, message: Message) -> None:
