@@ -2,15 +2,29 @@ package advisor
 
 import (
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/pricing"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
+
+// machines returns the catalog at the prices that the task's definition states.
+func (a *Advisor) machines(t *task) cluster.Catalog {
+	return pricing.Apply(t.settings.GetPricing(), jobs.Machines(a.Catalog, t.workload.Infrastructure))
+}
 
 // billed returns the task's candidate at the infrastructure's billing rate instead of the
 // list price.
 func (a *Advisor) billed(t *task, choice catalog.Choice) search.Candidate {
 	c, r := t.candidate(choice), a.Catalog.LoggedRate(t.workload.Infrastructure, choice.Machine, t.billing())
+	if t.settings.GetPricing() != nil {
+		r = a.machines(t)(choice.Machine.Name).Billed(t.billing()).Rate
+	}
 	c.USDPerHour, c.DriverUSDPerHour, c.MinimumSeconds = r.WorkerUSDPerHour, r.DriverUSDPerHour, r.MinimumSeconds
+	if r.Surcharge != nil { // it is fixed for a candidate's size
+		c.DriverUSDPerHour += r.Surcharge.USDPerHour(float64(c.Configuration.ScaleOut))
+	}
 	return c
 }
 
@@ -25,7 +39,11 @@ func (a *Advisor) costBasis(t *task, infrastructure, machineType string) string 
 	if err != nil {
 		return ""
 	}
-	return a.Catalog.LoggedCostBasis(infrastructure, m, t.billing())
+	basis := a.Catalog.LoggedCostBasis(infrastructure, m, t.billing())
+	if basis != "" && t != nil && t.settings.GetPricing() != nil {
+		return "Costs follow the definition's groups, driver and execution class, at the catalog's rates."
+	}
+	return basis
 }
 
 // billing returns what the logs of the task's job state about the price. t may be nil.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -34,7 +33,7 @@ func (a *Advisor) fitJob(ctx context.Context, t *task) error {
 	}
 	t.models = &jobModels{Advisor: a, ctx: ctx, workload: w, solo: s.GetSolo()}
 	request := sizing.Request{
-		History: h, Machines: jobs.Machines(a.Catalog, w.Infrastructure), Effect: t.effect.ArgumentEffect, Models: t.models,
+		History: h, Machines: a.machines(t), Effect: t.effect.ArgumentEffect, Models: t.models,
 		Goal: facts.Goal{
 			InputBytes: w.InputBytes, Arguments: w.Arguments, Deadline: s.GetTargetSeconds(),
 			BudgetUSD: s.GetBudgetUsd(), Confidence: s.GetConfidence(), Stance: t.stance,

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -39,6 +40,9 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 	if s.GetWorkload() == nil {
 		return nil, badInput("workload", "is missing")
 	}
+	if err := pricing.Validate(s.GetPricing()); err != nil {
+		return nil, err
+	}
 	described := proto.CloneOf(s.GetWorkload())
 	history, err := a.identify(ctx, described)
 	if err != nil {
@@ -57,6 +61,7 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 		}
 	}
 	out := &karasuv1.SearchSettings{
+		Pricing:  s.GetPricing(),
 		Workload: wire.FromWorkload(w), TargetSeconds: s.GetTargetSeconds(),
 		Objective: cmp.Or(s.GetObjective(), string(search.Cost)),
 		Method:    cmp.Or(s.GetMethod(), DefaultMethod),

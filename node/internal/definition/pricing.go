@@ -44,6 +44,8 @@ func (l *layout) checkedPricing() *karasuv1.Pricing {
 		l.pricing.DriverType = m.Name
 		if err != nil {
 			l.unpriced("the driver's machine type is not in the catalog")
+		} else if m.USDPerHour == 0 {
+			l.unpriced("the catalog has no price for the driver's machine type")
 		}
 	}
 	if pricing.Validate(l.pricing) != nil {

@@ -1106,7 +1106,9 @@ type SearchSettings struct {
 	// Cost in USD that one run must not exceed; 0 is none.
 	BudgetUsd float64 `protobuf:"fixed64,11,opt,name=budget_usd,json=budgetUsd,proto3" json:"budget_usd,omitempty"`
 	// Region whose grid carbon is counted for; the infrastructure's default if empty.
-	Region        string `protobuf:"bytes,12,opt,name=region,proto3" json:"region,omitempty"`
+	Region string `protobuf:"bytes,12,opt,name=region,proto3" json:"region,omitempty"`
+	// What the job's definition states about its price, as ResizeDefinition returns it.
+	Pricing       *Pricing `protobuf:"bytes,13,opt,name=pricing,proto3" json:"pricing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1223,6 +1225,13 @@ func (x *SearchSettings) GetRegion() string {
 		return x.Region
 	}
 	return ""
+}
+
+func (x *SearchSettings) GetPricing() *Pricing {
+	if x != nil {
+		return x.Pricing
+	}
+	return nil
 }
 
 // Prediction of what a configuration would do. Intervals are central 80%.
@@ -3826,7 +3835,7 @@ var File_karasu_v1_api_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
+	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x17karasu/v1/pricing.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
 	"\bWorkload\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x1c\n" +
 	"\tframework\x18\x02 \x01(\tR\tframework\x12\x1c\n" +
@@ -3921,7 +3930,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x02 \x01(\tR\x03job\"J\n" +
 	"\x12DeleteRunsResponse\x12\x18\n" +
 	"\adeleted\x18\x01 \x01(\rR\adeleted\x12\x1a\n" +
-	"\bsearches\x18\x02 \x01(\rR\bsearches\"\xa3\x03\n" +
+	"\bsearches\x18\x02 \x01(\rR\bsearches\"\xd1\x03\n" +
 	"\x0eSearchSettings\x12/\n" +
 	"\bworkload\x18\x01 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12%\n" +
 	"\x0etarget_seconds\x18\x02 \x01(\x01R\rtargetSeconds\x12\x1c\n" +
@@ -3939,7 +3948,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"confidence\x12\x1d\n" +
 	"\n" +
 	"budget_usd\x18\v \x01(\x01R\tbudgetUsd\x12\x16\n" +
-	"\x06region\x18\f \x01(\tR\x06region\"\xbe\x04\n" +
+	"\x06region\x18\f \x01(\tR\x06region\x12,\n" +
+	"\apricing\x18\r \x01(\v2\x12.karasu.v1.PricingR\apricing\"\xbe\x04\n" +
 	"\n" +
 	"Prediction\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -4323,78 +4333,79 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*Argument)(nil),                     // 47: karasu.v1.Argument
 	(*ResourceMetrics)(nil),              // 48: karasu.v1.ResourceMetrics
 	(*WatchedFolder)(nil),                // 49: karasu.v1.WatchedFolder
-	(*JobModel)(nil),                     // 50: karasu.v1.JobModel
-	(*JobAnalysis)(nil),                  // 51: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 52: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 53: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 54: karasu.v1.PeerEffect
-	(*Refusal)(nil),                      // 55: karasu.v1.Refusal
-	(*Record)(nil),                       // 56: karasu.v1.Record
-	(*RunSummary)(nil),                   // 57: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 58: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 59: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 60: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 61: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 62: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 63: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 64: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 65: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 66: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 67: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 68: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 69: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 70: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 71: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 72: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 73: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 74: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 75: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 76: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 77: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 78: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 79: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 80: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 81: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 82: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 83: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 84: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 85: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 86: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 87: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 88: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 89: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 90: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 91: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 92: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 93: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 94: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 95: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 96: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 97: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 98: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 99: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 100: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 101: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 102: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 103: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 104: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 105: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 106: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 107: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 108: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 109: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 110: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 111: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 112: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 113: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 114: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 115: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 116: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 117: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 118: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 119: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 120: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 121: karasu.v1.BackupResponse
+	(*Pricing)(nil),                      // 50: karasu.v1.Pricing
+	(*JobModel)(nil),                     // 51: karasu.v1.JobModel
+	(*JobAnalysis)(nil),                  // 52: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 53: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 54: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 55: karasu.v1.PeerEffect
+	(*Refusal)(nil),                      // 56: karasu.v1.Refusal
+	(*Record)(nil),                       // 57: karasu.v1.Record
+	(*RunSummary)(nil),                   // 58: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 59: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 60: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 61: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 62: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 63: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 64: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 65: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 66: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 67: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 68: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 69: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 70: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 71: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 72: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 73: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 74: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 75: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 76: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 77: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 78: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 79: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 80: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 81: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 82: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 83: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 84: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 85: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 86: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 87: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 88: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 89: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 90: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 91: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 92: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 93: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 94: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 95: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 96: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 97: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 98: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 99: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 100: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 101: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 102: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 103: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 104: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 105: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 106: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 107: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 108: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 109: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 110: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 111: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 112: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 113: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 114: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 115: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 116: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 117: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 118: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 119: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 120: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 121: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 122: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
 	47,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
@@ -4408,154 +4419,155 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	3,   // 8: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
 	1,   // 9: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
 	2,   // 10: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	2,   // 11: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	14,  // 12: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	15,  // 13: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	14,  // 14: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	14,  // 15: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	3,   // 16: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	13,  // 17: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	17,  // 18: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	14,  // 19: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	15,  // 20: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	16,  // 21: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	17,  // 22: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	2,   // 23: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	50,  // 24: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	13,  // 25: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	18,  // 26: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 27: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	2,   // 28: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 29: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	18,  // 30: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	14,  // 31: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	18,  // 32: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 33: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	18,  // 34: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	18,  // 35: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	13,  // 36: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	2,   // 37: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	14,  // 38: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	15,  // 39: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	14,  // 40: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	14,  // 41: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	16,  // 42: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	51,  // 43: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	50,  // 44: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	2,   // 45: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	14,  // 46: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	52,  // 47: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	53,  // 48: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	54,  // 49: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	55,  // 50: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	36,  // 51: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	39,  // 52: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	56,  // 53: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	57,  // 54: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	58,  // 55: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	59,  // 56: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	60,  // 57: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	61,  // 58: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	62,  // 59: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	63,  // 60: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	64,  // 61: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	65,  // 62: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	43,  // 63: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	44,  // 64: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	42,  // 65: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	43,  // 66: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	46,  // 67: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	5,   // 68: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 69: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 70: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 71: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	66,  // 72: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	67,  // 73: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	68,  // 74: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	69,  // 75: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	70,  // 76: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 77: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 78: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 79: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 80: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 81: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 82: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 83: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 84: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	71,  // 85: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	72,  // 86: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	73,  // 87: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	74,  // 88: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	75,  // 89: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	76,  // 90: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	77,  // 91: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	78,  // 92: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	79,  // 93: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	80,  // 94: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	81,  // 95: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	82,  // 96: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	35,  // 97: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	83,  // 98: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	84,  // 99: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	38,  // 100: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	85,  // 101: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	86,  // 102: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	87,  // 103: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	88,  // 104: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	89,  // 105: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	41,  // 106: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	90,  // 107: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	91,  // 108: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	92,  // 109: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	93,  // 110: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 111: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 112: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 113: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 114: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	94,  // 115: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	95,  // 116: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	96,  // 117: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	97,  // 118: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	98,  // 119: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 120: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 121: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 122: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 123: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 124: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 125: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 126: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 127: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	99,  // 128: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	100, // 129: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	101, // 130: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	102, // 131: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	103, // 132: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	104, // 133: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	105, // 134: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	106, // 135: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	107, // 136: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	108, // 137: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	109, // 138: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	110, // 139: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	37,  // 140: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	111, // 141: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	112, // 142: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	40,  // 143: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	113, // 144: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	114, // 145: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	115, // 146: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	116, // 147: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	117, // 148: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	45,  // 149: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	118, // 150: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	119, // 151: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	120, // 152: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	121, // 153: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	111, // [111:154] is the sub-list for method output_type
-	68,  // [68:111] is the sub-list for method input_type
-	68,  // [68:68] is the sub-list for extension type_name
-	68,  // [68:68] is the sub-list for extension extendee
-	0,   // [0:68] is the sub-list for field type_name
+	50,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	2,   // 12: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	14,  // 13: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	15,  // 14: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	14,  // 15: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	14,  // 16: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	3,   // 17: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	13,  // 18: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	17,  // 19: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	14,  // 20: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	15,  // 21: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	16,  // 22: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	17,  // 23: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	2,   // 24: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	51,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	13,  // 26: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	18,  // 27: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 28: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	2,   // 29: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 30: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	18,  // 31: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	14,  // 32: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	18,  // 33: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	3,   // 34: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	18,  // 35: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	18,  // 36: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	13,  // 37: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	2,   // 38: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	14,  // 39: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	15,  // 40: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	14,  // 41: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	14,  // 42: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	16,  // 43: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	52,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	51,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	2,   // 46: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	14,  // 47: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	53,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	54,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	55,  // 50: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	56,  // 51: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	36,  // 52: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	39,  // 53: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	57,  // 54: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	58,  // 55: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	59,  // 56: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	60,  // 57: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	61,  // 58: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	62,  // 59: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	63,  // 60: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	64,  // 61: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	65,  // 62: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	66,  // 63: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	43,  // 64: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	44,  // 65: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	42,  // 66: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	43,  // 67: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	46,  // 68: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	5,   // 69: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 70: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 71: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 72: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	67,  // 73: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	68,  // 74: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	69,  // 75: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	70,  // 76: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	71,  // 77: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 78: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 79: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 80: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 81: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 82: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 83: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 84: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 85: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	72,  // 86: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	73,  // 87: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	74,  // 88: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	75,  // 89: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	76,  // 90: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	77,  // 91: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	78,  // 92: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	79,  // 93: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	80,  // 94: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	81,  // 95: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	82,  // 96: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	83,  // 97: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	35,  // 98: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	84,  // 99: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	85,  // 100: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	38,  // 101: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	86,  // 102: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	87,  // 103: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	88,  // 104: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	89,  // 105: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	90,  // 106: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	41,  // 107: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	91,  // 108: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	92,  // 109: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	93,  // 110: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	94,  // 111: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 112: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 113: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 114: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 115: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	95,  // 116: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	96,  // 117: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	97,  // 118: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	98,  // 119: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	99,  // 120: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 121: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 122: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 123: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 124: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 125: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 126: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 127: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 128: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	100, // 129: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	101, // 130: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	102, // 131: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	103, // 132: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	104, // 133: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	105, // 134: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	106, // 135: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	107, // 136: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	108, // 137: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	109, // 138: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	110, // 139: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	111, // 140: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	37,  // 141: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	112, // 142: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	113, // 143: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	40,  // 144: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	114, // 145: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	115, // 146: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	116, // 147: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	117, // 148: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	118, // 149: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	45,  // 150: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	119, // 151: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	120, // 152: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	121, // 153: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	122, // 154: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	112, // [112:155] is the sub-list for method output_type
+	69,  // [69:112] is the sub-list for method input_type
+	69,  // [69:69] is the sub-list for extension type_name
+	69,  // [69:69] is the sub-list for extension extendee
+	0,   // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -4572,6 +4584,7 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_network_proto_init()
 	file_karasu_v1_operations_proto_init()
 	file_karasu_v1_predict_proto_init()
+	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_record_proto_init()
 	file_karasu_v1_runtime_proto_init()
 	file_karasu_v1_stage_proto_init()

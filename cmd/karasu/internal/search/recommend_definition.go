@@ -35,6 +35,15 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 	if read.GetReason() == "" && own != "" && own != present {
 		a.Note("the definition states %s, but the job runs on %s; check that it belongs to this job", report.Clean(present), report.Clean(own))
 	}
+	unpriced := read.GetPricing().GetUnknownReason()
+	if read.GetPricing() != nil && unpriced == "" {
+		settings.Pricing = read.GetPricing()
+		repriced, err := c.ask(a, client, settings)
+		if err != nil {
+			return err
+		}
+		r = repriced.Msg
+	}
 	for read.GetReason() == "" && len(r.GetPredictions()) > 0 {
 		if reason := notAdvised(settings, r, read); reason != "" {
 			out = &karasuv1.ResizeDefinitionResponse{Definition: text, Reason: reason}
@@ -59,7 +68,11 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 		r = again.Msg
 	}
 	var advice bytes.Buffer
-	report.PrintRecommendation(&advice, settings, r)
+	if unpriced == "" {
+		report.PrintRecommendation(&advice, settings, r)
+	} else {
+		fmt.Fprintf(&advice, "Costs and savings are withheld, because %s. Sizes were compared at list prices.\n", report.Clean(unpriced))
+	}
 	if _, err := advice.WriteTo(a.Stderr); err != nil {
 		return err
 	}
