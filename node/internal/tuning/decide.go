@@ -108,7 +108,6 @@ func (l *ledger) decideFor(v *view, j *sizing.Assessment) *policy.Decision {
 func (l *ledger) publish(v *view) {
 	t, d, ordinary := l.status, v.decision, v.class(history.Ordinary)
 	t.State, t.Reason, t.TargetSeconds = string(d.State), d.Reason, d.Deadline
-	t.PeerOutcomes = advice.PeerOutcomes(t.GetHistory())
 	t.BudgetRuns, t.SpentRuns, t.ExpectedSaving = d.Budget, d.Spent, d.Saving
 	controls, _ := ordinary.Controls()
 	t.HarmedRuns, t.ExcusedRuns, t.BaselineRuns = uint32(v.guard.Harmed), uint32(v.guard.Excused), uint32(len(controls))

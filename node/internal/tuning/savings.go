@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -39,7 +40,7 @@ func (l *ledger) account(v *view) {
 		}
 		total = report.AddSavings(total, savingsOf(e))
 	}
-	l.status.Savings = total
+	l.status.Savings, l.status.PeerOutcomes = total, advice.PeerOutcomes(entries)
 }
 
 // sizeUnknown says why the size that a run was billed for is unknown, or is "".

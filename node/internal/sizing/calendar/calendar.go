@@ -72,7 +72,7 @@ func (c *Calendar) heavy(r *history.Run, expected bool) bool {
 	load, known := c.loads[r]
 	switch {
 	case !known:
-		return r.Lost && c.lostWeekly(r)
+		return r.Lost && (r.Class == history.Peak || c.lostWeekly(r))
 	case expected:
 		return load >= c.confirmingLoad
 	}

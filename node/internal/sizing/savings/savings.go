@@ -95,13 +95,22 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, o
 				cores := j.Cores(r.Configuration) * r.MeanScaleOut() / float64(r.Configuration.ScaleOut)
 				total += (1 - ordinaryShare) * r.RuntimeSeconds * min(baseline/typical, cores/baselineCores)
 			}
-			// Until a slowdown of the job is recognised, later baseline runs would inflate earlier savings.
-			if expected := r.Expected.MaxBaselineSeconds(r.Input()); expected > 0 && j.Shrinks(r.Configuration) {
-				total = min(total, max(expected, r.RuntimeSeconds))
+			if j.Shrinks(r.Configuration) {
+				total = min(total, maxOnLargerSize(r))
 			}
 			out[r] = Comparison{Seconds: total, Usual: usual, Workers: workers, Margin: margin, BaselineRuns: len(controls)}
 		}
 	}
+}
+
+// maxOnLargerSize bounds what a run on a smaller size would have taken on the baseline. Without it,
+// baseline runs that were heavier for an unknown reason would inflate the saving.
+func maxOnLargerSize(r *history.Run) float64 {
+	// The forecast slowdown is that of ordinary runs, and quiet ones gain less from workers.
+	if r.Class == history.Quiet || r.Input() > 0 {
+		return r.RuntimeSeconds
+	}
+	return r.RuntimeSeconds / max(1, r.Expected.Slowdown/params.OrdinarySlowdown)
 }
 
 // baselineSeconds is the lower median, unless the two latest runs show that the baseline has
