@@ -48,8 +48,7 @@ func Of(h history.History) *Calendar {
 
 // findThresholds sets the loads that stand out from the job's ordinary variation.
 func (c *Calendar) findThresholds() {
-	const sdPerDeviation = 1.483 // of a normal distribution, per median absolute deviation
-	sd := sdPerDeviation * seq.Median(c.recent, func(r *history.Run) float64 { return calc.LogDistance(c.loads[r], 1) })
+	sd := c.noise()
 	c.peakLoad = min(max(math.Exp(params.PeakSDs*sd), params.OrdinarySlowdown), params.PeakLoad)
 	c.quietLoad = 1 / min(max(math.Exp(params.QuietSDs*sd), params.MinLoadContrast), params.OrdinarySlowdown)
 
@@ -60,6 +59,25 @@ func (c *Calendar) findThresholds() {
 		heaviest := stats.Quantile(seq.Map(expected, func(r *history.Run) float64 { return c.loads[r] }), params.PeakLoadQuantile)
 		c.confirmingLoad = min(max(math.Sqrt(heaviest), params.MinLoadContrast), params.PeakLoad)
 	}
+}
+
+// noise returns the standard deviation of log load between runs at the same hour of consecutive
+// weeks, which no daily or weekly pattern inflates. Without such runs, it is that around the usual load.
+func (c *Calendar) noise() float64 {
+	const sdPerDeviation = 1.483 // of a normal distribution, per median absolute deviation
+	var weekly []float64
+	atHour := map[time.Time]*history.Run{}
+	for _, r := range c.recent {
+		hour := r.When().Truncate(time.Hour)
+		if earlier := atHour[hour.Add(-week)]; earlier != nil {
+			weekly = append(weekly, calc.LogDistance(c.loads[r], c.loads[earlier])/math.Sqrt2)
+		}
+		atHour[hour] = r
+	}
+	if len(weekly) >= params.MinLoadRuns {
+		return sdPerDeviation * stats.Median(weekly)
+	}
+	return sdPerDeviation * seq.Median(c.recent, func(r *history.Run) float64 { return calc.LogDistance(c.loads[r], 1) })
 }
 
 // expected returns the recent runs that had a class when they began.
