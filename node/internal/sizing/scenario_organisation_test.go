@@ -79,7 +79,7 @@ func (o *organisation) describeJob(a arguments) string {
 	o.workload = model.Workload{Job: jobName, Infrastructure: a.text("on", "aws-ec2"), Framework: "spark", Algorithm: a.text("algorithm", "kmeans")}
 	o.settings = &karasuv1.BeginRunRequest{
 		Job: jobName, Infrastructure: o.workload.Infrastructure, Framework: "spark", Algorithm: o.workload.Algorithm, Baseline: wire.FromConfiguration(o.size),
-		TargetSeconds: a.seconds("target", 0), BudgetRuns: a.number("budget", 0), VaryMachineType: a.flag("vary-machine-type"),
+		TargetSeconds: a.seconds("target", 0), LimitSeconds: a.seconds("timeout", 0), BudgetRuns: a.number("budget", 0), VaryMachineType: a.flag("vary-machine-type"),
 		CanSetMemory: a.flag("tune-memory"), SizeUnconfirmed: a.flag("size-unconfirmed"),
 	}
 	return ""
