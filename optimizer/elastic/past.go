@@ -115,7 +115,9 @@ func (d *draft) fromPeerCurves(curves []Summary) (rung int, why string, found bo
 	}
 	// Unlike among own jobs, an unspecified machine type or batch matches nothing.
 	described := func(c Summary) bool {
-		return c.Mode == j.Mode && c.MachineType != "" && c.MachineType == j.MachineType && c.job().batch() > 0 && j.batch() > 0
+		sameMachines := c.MachineType != "" && c.MachineType == j.MachineType
+		batchesKnown := c.job().batch() > 0 && j.batch() > 0
+		return c.Mode == j.Mode && sameMachines && batchesKnown
 	}
 	var proposals []proposal
 	for _, organisation := range voices(only(curves, described)) {

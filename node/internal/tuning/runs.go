@@ -186,7 +186,8 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 	}
 	// The platform's outcome outranks the log's.
 	overrules := e.GetResultFromLog() && r.GetResult() != unknown && !l.onlySubmitted(e, r)
-	duplicate := !overrules && (!unresolved(e) || e.GetResult() == r.GetResult() && !e.GetOverdue())
+	repeatsResult := e.GetResult() == r.GetResult() && !e.GetOverdue()
+	duplicate := !overrules && (!unresolved(e) || repeatsResult)
 	if !duplicate {
 		if err := l.record(e, r); err != nil {
 			return nil, err

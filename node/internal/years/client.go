@@ -141,7 +141,9 @@ func (c *client) ask(ctx context.Context, o *Outcome, request *karasuv1.BeginRun
 	if o.Trouble == Outage || o.Trouble == FullDisk {
 		answer := &karasuv1.BeginRunResponse{State: "offline", Baseline: request.GetBaseline(), Configuration: request.GetBaseline()}
 		canRecord := o.Trouble != FullDisk
-		if canRecord && c.lastGood != nil && c.lastOwn == o.Own && c.Mode != Input {
+		// Only the daemon knows which announced inputs a size covers.
+		lastGoodApplies := c.lastGood != nil && c.lastOwn == o.Own && c.Mode != Input
+		if canRecord && lastGoodApplies {
 			answer.Configuration = &karasuv1.Configuration{MachineType: request.GetBaseline().GetMachineType(), ScaleOut: c.lastGood.GetScaleOut()}
 		}
 		return answer, nil

@@ -120,7 +120,8 @@ func (g generator) addMonthlyPeak() {
 	firstDay := func(t time.Time) bool { return t.Day() == 1 }
 	lastDay := func(t time.Time) bool { return t.AddDate(0, 0, 1).Day() == 1 }
 	firstWorkingDay := func(t time.Time) bool {
-		return firstDay(t) && !isWeekend(t) || t.Weekday() == time.Monday && t.Day() <= 3
+		afterFirstWeekend := t.Weekday() == time.Monday && t.Day() <= 3
+		return afterFirstWeekend || firstDay(t) && !isWeekend(t)
 	}
 	matches := pick(g, firstDay, lastDay, firstWorkingDay)
 	g.addPeak(func(due time.Time) string {

@@ -31,15 +31,20 @@ type Expectation struct {
 	Slowdown float64
 }
 
+// Growth returns how many times the expected input a run had. It is 1 for less, or if either is unknown.
+func (e Expectation) Growth(inputBytes float64) float64 {
+	return max(1, calc.Ratio(inputBytes, e.InputBytes))
+}
+
 // MaxBaselineSeconds returns the baseline's runtime if all of it grew in proportion to the input.
 func (e Expectation) MaxBaselineSeconds(inputBytes float64) float64 {
-	return e.BaselineSeconds * max(1, calc.Ratio(inputBytes, e.InputBytes))
+	return e.BaselineSeconds * e.Growth(inputBytes)
 }
 
 // Limit returns the default deadline for a run's actual input. It does not apply to a run with far
 // more input than expected, for which only a baseline run can show what is normal.
 func (e Expectation) Limit(inputBytes float64) (seconds float64, applies bool) {
-	growth := max(1, calc.Ratio(inputBytes, e.InputBytes))
+	growth := e.Growth(inputBytes)
 	allowance := math.Pow(min(growth, params.MaxInputGrowth), params.LimitInputExponent)
 	return e.LateFactor * e.BaselineSeconds * allowance, e.BaselineSeconds > 0 && growth <= params.MaxInputGrowth
 }

@@ -32,7 +32,7 @@ func (k *Checker) cliff(c model.Configuration) string {
 // took far longer than its input explains, was the first on its size and failed, or repeated a recent one.
 func (k *Checker) metCliff(r *history.Run) bool {
 	runs := k.job.On(r.Configuration)
-	explained := r.Expected.Seconds * max(1, calc.Ratio(r.Input(), r.Expected.InputBytes))
+	explained := r.Expected.Seconds * r.Expected.Growth(r.Input())
 	farSlower := r.Input() > 0 && explained > 0 && r.RuntimeSeconds > params.CliffSlowdown*explained
 	failedAtOnce := r.Outcome == model.Failed && runs[0] == r
 	repeated := seq.Count(seq.Last(runs, params.UsualRuns), k.speaksAgainstSize) > 1
