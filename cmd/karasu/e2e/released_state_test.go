@@ -59,6 +59,9 @@ func (o *organisation) tuningFacts(job string) object {
 	var runs []any
 	for _, run := range tuning["history"].([]any) {
 		runs = append(runs, pick(run, "run_id stored_run_id start_unix_millis configuration state result runtime_seconds input_bytes target_seconds"))
+		if expected := run.(object)["expected"]; expected != nil { // stored since 0.4.0
+			runs[len(runs)-1].(object)["expected"] = expected
+		}
 	}
 	facts := pick(tuning, "job baseline target_seconds budget_runs paused pin bounds")
 	facts["history"] = runs
@@ -67,7 +70,7 @@ func (o *organisation) tuningFacts(job string) object {
 
 func TestReleasedTuningState(t *testing.T) { sinceRelease(t, "0.2.0", testTuningState) }
 
-func testTuningState(t *testing.T, _ release, o *organisation) {
+func testTuningState(t *testing.T, r release, o *organisation) {
 	api := freeAddress(t)
 	o.configure("released", fmt.Sprintf("[api]\ntcp = %q\n", api))
 	o.start()
@@ -99,6 +102,9 @@ func testTuningState(t *testing.T, _ release, o *organisation) {
 		facts[job], keys["tune status --job "+job] = o.tuningFacts(job), o.answer("tune status --job "+job)
 	}
 	keys["tune status"] = o.answer("tune status")
+	if storesForecasts := r.version >= "0.4.0"; storesForecasts && !strings.Contains(fmt.Sprint(facts["free"]), "baseline_seconds") {
+		t.Errorf("the release stored no forecast with its runs: %v", facts["free"])
+	}
 	file := filepath.Join(t.TempDir(), "backup.tgz")
 	o.must("backup", file)
 	o.stop()

@@ -20,7 +20,7 @@ type release struct {
 	commands int
 }
 
-var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}}
+var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 112}}
 
 // sinceRelease runs a test for each release from a version on, with a home that the release's
 // binary has initialised and runs on.
@@ -294,7 +294,7 @@ func (o *organisation) penalisesNobody() {
 
 func TestReleasedDaemonRelaysNewRecords(t *testing.T) { sinceRelease(t, "0.1.0", testRelay) }
 
-// testRelay sends a Bellamy network and training speeds through a release that knows neither.
+// testRelay sends a Bellamy network and training speeds through a release. Those before 0.4.0 know neither.
 func testRelay(t *testing.T, _ release, old *organisation) {
 	old.configure("released", "")
 	old.start()
@@ -325,4 +325,31 @@ func testRelay(t *testing.T, _ release, old *organisation) {
 	reader.must(append(question, "--method", "bellamy")...)
 	old.stop()
 	old.must("fsck")
+}
+
+func TestReleasedRecordFiles(t *testing.T) { sinceRelease(t, "0.4.0", testRecordFiles) }
+
+// testRecordFiles exchanges records and then a retraction in both directions, without a connection.
+func testRecordFiles(t *testing.T, _ release, old *organisation) {
+	current := newOrganisation(t, "current", "")
+	for _, o := range []*organisation{old, current} {
+		o.start()
+		o.importSweep("kept", "m5.xlarge", 4000)
+		o.importSweep("retracted", "r5.xlarge", 3000)
+	}
+	transfer := func(from, to *organisation, want int) {
+		t.Helper()
+		file := filepath.Join(t.TempDir(), "knowledge.karasu")
+		from.must("share", "publish")
+		from.must("records", "export", file)
+		to.must("records", "import", file)
+		if got := to.status().ReceivedRecords; got != want {
+			t.Errorf("%s has %d records of %s, want %d", to.home, got, from.home, want)
+		}
+	}
+	for from, to := range map[*organisation]*organisation{old: current, current: old} {
+		transfer(from, to, 4)
+		from.must("share", "retract", "--job", "retracted")
+		transfer(from, to, 2)
+	}
 }
