@@ -8,8 +8,6 @@ package advisor
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -53,7 +51,7 @@ type Commons interface {
 	Get(id commons.ID) (*commons.Record, error)
 }
 
-// Options of an [Advisor]. All fields but Join and Analyze are needed.
+// Options of an [Advisor]. All fields but Join, Analyze and Methods are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
@@ -71,12 +69,14 @@ type Options struct {
 	Now  func() time.Time
 	// Analyze, if set, replaces the analysis that is attached to a recommendation.
 	Analyze func(context.Context, *karasuv1.AnalyzeJobRequest) (*karasuv1.JobAnalysis, error)
+	// Methods are search methods besides those of [search.Names].
+	Methods []search.Method
 }
 
 // Advisor is safe for concurrent use.
 type Advisor struct {
 	Options
-	methods map[string]search.Method
+	methods methods
 	jobs    *jobs.Loader
 	// mu serialises changes of searches.
 	mu     sync.Mutex
@@ -86,14 +86,11 @@ type Advisor struct {
 
 // New returns an advisor.
 func New(o Options) (*Advisor, error) {
-	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: map[string]search.Method{}}
-	for _, name := range search.Names() {
-		m, err := search.New(name)
-		if err != nil {
-			return nil, err
-		}
-		a.methods[name] = m
+	all, err := newMethods(o.Methods)
+	if err != nil {
+		return nil, err
 	}
+	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all}
 	a.models.open(o.Runs)
 	return a, nil
 }
@@ -102,14 +99,6 @@ func New(o Options) (*Advisor, error) {
 // the background.
 func (a *Advisor) Close() {
 	a.models.close()
-}
-
-func (a *Advisor) method(name string) (search.Method, error) {
-	m, ok := a.methods[name]
-	if !ok {
-		return nil, badInput("method", fmt.Sprintf("must be one of %s: %q", strings.Join(search.Names(), ", "), name))
-	}
-	return m, nil
 }
 
 func badInput(field, problem string) error { return &model.FieldError{Field: field, Problem: problem} }

@@ -69,11 +69,7 @@ func (a *Advisor) Undo(ctx context.Context, job string) (*karasuv1.SearchState, 
 // Expect returns what is expected now of a configuration in a search; nil where it
 // is no candidate, and while nothing says how long the job takes.
 func (a *Advisor) Expect(ctx context.Context, job string, c *karasuv1.Configuration) (*karasuv1.Prediction, error) {
-	s, err := a.load(ctx, job)
-	if err != nil {
-		return nil, err
-	}
-	t, err := a.resume(ctx, s)
+	t, err := a.open(ctx, job)
 	if err != nil {
 		return nil, err
 	}
@@ -86,14 +82,9 @@ func (a *Advisor) Expect(ctx context.Context, job string, c *karasuv1.Configurat
 		return nil, err
 	}
 	want.MachineType = m.Name
-	p, e, err := a.evaluate(ctx, t)
-	if err != nil {
+	ev, err := a.evaluate(ctx, t)
+	if err != nil || !ev.levelKnown() {
 		return nil, err
 	}
-	for i := range p.Candidates {
-		if levelKnown(t, p) && p.Candidates[i].Configuration == want {
-			return prediction(p, e, i), nil
-		}
-	}
-	return nil, nil
+	return ev.prediction(want), nil
 }

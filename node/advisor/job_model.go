@@ -45,6 +45,7 @@ func (a *Advisor) fitJob(ctx context.Context, t *task) error {
 		}
 	}
 	t.job = sizing.Assess(request)
+	t.kind = t.classify()
 	return nil
 }
 
@@ -61,7 +62,7 @@ func (t *task) heldShare(c model.Configuration) float64 {
 func (t *task) confidence() float64 {
 	s := t.settings
 	limited := s.GetTargetSeconds() > 0 || s.GetBudgetUsd() > 0
-	if s.GetConfidence() == 0 && limited && s.GetMethod() == DefaultMethod && t.job.Spread(t.workload.InputBytes) >= varyingInput {
+	if s.GetConfidence() == 0 && limited && t.capabilities().JobModel && t.job.Spread(t.workload.InputBytes) >= varyingInput {
 		return varyingConfidence
 	}
 	return s.GetConfidence()
@@ -99,7 +100,7 @@ func (t *task) applyJob(p *search.Problem, e *search.Evaluation) {
 // their own trials after a failure.
 func (t *task) trials(p *search.Problem) map[model.Configuration]bool {
 	open := t.openCandidates(p)
-	if t.settings.GetMethod() == DefaultMethod {
+	if t.capabilities().JobModel {
 		open = t.job.Retries(open, model.Failed)
 	}
 	set := make(map[model.Configuration]bool, len(open))

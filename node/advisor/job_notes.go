@@ -55,7 +55,7 @@ func (t *task) retryNotes() []string {
 		}
 	}
 	if len(failed) == 0 {
-		if !t.isRetry() { // a search handles timeouts in its own model
+		if !t.usesFirstRunRule() { // a search handles timeouts in its own model
 			return nil
 		}
 		largest := slices.MaxFunc(t.job.AttemptedSizes(), by(t.job.Cores))

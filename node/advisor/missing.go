@@ -76,7 +76,7 @@ func (a *Advisor) notes(t *task, e *search.Evaluation, p *search.Problem) []stri
 		}
 	}
 	if e.Next >= 0 {
-		if t.settings.GetMethod() == DefaultMethod {
+		if t.capabilities().JobModel {
 			out = append(out, t.retryNotes()...)
 		}
 		out = append(out, t.backtestNote(p.Candidates[e.Next].Configuration)...)

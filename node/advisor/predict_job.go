@@ -37,7 +37,7 @@ func (a *Advisor) knownJob(ctx context.Context, target *karasuv1.PredictionTarge
 	if !slices.ContainsFunc(history, func(r model.Run) bool { return r.Outcome == model.OK }) {
 		return nil, nil
 	}
-	t, err := newTask(&karasuv1.SearchSettings{Workload: m, Objective: string(search.Runtime), Method: DefaultMethod, Solo: target.GetSolo()})
+	t, err := a.newTask(&karasuv1.SearchSettings{Workload: m, Objective: string(search.Runtime), Method: DefaultMethod, Solo: target.GetSolo()})
 	if err != nil {
 		return nil, err
 	}
@@ -72,13 +72,13 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 	if err := a.adopt(t, t.history); err != nil {
 		return nil, err
 	}
-	p, e, err := a.evaluate(ctx, t)
+	ev, err := a.evaluate(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	f := &predictions{task: t, basis: a.jobBasis(t, asked)}
 	for i := range asked {
-		c, q := &p.Candidates[i], &e.Predictions[i]
+		c, q := &ev.problem.Candidates[i], &ev.result.Predictions[i]
 		d, err := predict.NewDistribution(math.Log(q.RuntimeSeconds), q.LogSD, predict.MaxFreedom)
 		if err != nil {
 			return nil, err

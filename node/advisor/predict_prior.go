@@ -28,8 +28,8 @@ var errKinds = errors.New("some candidates have GPUs and some have none")
 // are left out of the prediction: the search has them. Nothing that is wrong with a
 // prediction stops a search.
 func (a *Advisor) foresee(ctx context.Context, t *task, p *search.Problem, observed []search.Observation) error {
-	if t.settings.GetMethod() != DefaultMethod {
-		return nil // the published methods know no such prior
+	if !t.capabilities().RuntimePrior {
+		return nil
 	}
 	t.foreseen, t.unforeseen = "", ""
 	wait, cancel := context.WithTimeout(ctx, foreseeLimit)

@@ -17,9 +17,6 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// DefaultMethod is used where a search names none.
-const DefaultMethod = "evidence"
-
 // begin makes a task of settings as a client gives them, and fetches what peers know
 // of its topic unless it is solo.
 func (a *Advisor) begin(ctx context.Context, s *karasuv1.SearchSettings, needJob bool) (*task, error) {
@@ -71,10 +68,7 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 	if err := normalizeGoal(out, s.GetRegion(), w.Infrastructure); err != nil {
 		return nil, err
 	}
-	if _, err := a.method(out.GetMethod()); err != nil {
-		return nil, err
-	}
-	t, err := newTask(out)
+	t, err := a.newTask(out)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +160,7 @@ func (a *Advisor) problem(ctx context.Context, t *task, observed []search.Observ
 		if p.Supports, err = a.supports(ctx, p, t.workload, observed); err != nil {
 			return nil, err
 		}
-		if mean, sd := level(p); sd > 0 && t.isFirstAnswer() || contradicts(p, mean, sd) {
+		if mean, sd := level(p); sd > 0 && t.usesFirstRunRule() || contradicts(p, mean, sd) {
 			p.LevelMean, p.LevelSD, p.LevelDoubt = mean, sd, levelDoubt
 		}
 		if err := a.foresee(ctx, t, p, observed); err != nil {

@@ -217,20 +217,20 @@ func (a *Advisor) List(ctx context.Context) ([]*karasuv1.SearchState, error) {
 // listed returns the steps of a search and its number of candidates, without
 // predictions unless they decide what is valid.
 func (a *Advisor) listed(ctx context.Context, t *task) (steps []*karasuv1.SearchStep, candidates int, err error) {
-	p, e := &search.Problem{}, (*search.Evaluation)(nil)
+	ev := &evaluation{task: t, problem: &search.Problem{}}
 	if err := a.fitJob(ctx, t); err != nil {
 		return nil, 0, err
 	}
 	if t.confidence() > 0 {
-		p, e, err = a.evaluate(ctx, t)
+		ev, err = a.evaluate(ctx, t)
 	} else {
-		p.Candidates, err = a.candidates(t)
+		ev.problem.Candidates, err = a.candidates(t)
 	}
 	if err != nil {
 		return nil, 0, err
 	}
-	steps, _ = a.steps(t, p, e)
-	return steps, len(p.Candidates), nil
+	steps, _ = a.steps(t, ev.problem, ev.result)
+	return steps, len(ev.problem.Candidates), nil
 }
 
 // Delete forgets a search. Its runs stay among the private runs.

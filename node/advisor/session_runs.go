@@ -14,7 +14,7 @@ import (
 
 // resume opens a stored search with the job's current runs, so that imports feed it.
 func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*task, error) {
-	t, err := openTask(s)
+	t, err := a.openTask(s)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,68 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
+// steps lists the runs with what they are worth, and a hint while none is valid.
+// Where a confidence is asked for, e says which configurations are valid.
+func (a *Advisor) steps(t *task, p *search.Problem, e *search.Evaluation) (steps []*karasuv1.SearchStep, hint string) {
+	var best *float64
+	// surest kept to the limits and lacks only confidence; unpriced costs nobody knows what.
+	var nearest, surest, unpriced *model.Run
+	var least, most float64
+	anyValid, answers := false, t.answers(p, e)
+	for i := range t.runs {
+		r := &t.runs[i]
+		step := a.step(t, p, e, r)
+		step.AdjustedRuntimeSeconds = t.job.All[i].Adjusted
+		anyValid = anyValid || step.Valid
+		if seconds, valid := answers[r.Configuration]; valid && r.Outcome == model.OK {
+			step.TypicalObjective = objectiveValue(&p.Candidates[candidateIndex(p, r.Configuration)], t.objective(), seconds)
+		}
+		if v := step.TypicalObjective; v != nil && (best == nil || *v < *best) {
+			best = v
+		}
+		step.Best = best
+		steps = append(steps, step)
+		if r.Outcome == model.OK && t.settings.GetBudgetUsd() > 0 && step.CostUsd == nil {
+			unpriced = r
+			continue
+		}
+		if d := excess(t.settings, step); r.Outcome == model.OK && (nearest == nil || d < least) {
+			nearest, least = r, d
+		}
+		if q := likely(p, e, r); p.Confidence > 0 && !step.Valid && keeps(t.settings, step) && q != nil && (surest == nil || *q > most) {
+			surest, most = r, *q
+		}
+	}
+	switch {
+	case len(answers) == 0 && t.job.Recurring && t.nearestMiss(p, e) != "":
+		hint = t.nearestMiss(p, e)
+	case len(steps) == 0 || anyValid:
+	case nearest == nil && unpriced != nil:
+		did := missed(t.settings)
+		hint = fmt.Sprintf("%s; the cost of %s is unknown", noneOf(len(steps), did, did), unpriced.Configuration)
+	case nearest == nil:
+		hint = noneOf(len(steps), "was completed", "been completed")
+	case surest != nil:
+		did := missed(t.settings)
+		hint = fmt.Sprintf("%s; %s with %s met the %s, but another run would only with %.0f%% probability",
+			noneOf(len(steps), did, did), surest.Configuration, seconds(surest.RuntimeSeconds), limits(p), 100*most)
+	default:
+		did := missed(t.settings)
+		hint = fmt.Sprintf("%s; the closest was %s with %s", noneOf(len(steps), did, did), nearest.Configuration, seconds(nearest.RuntimeSeconds))
+	}
+	return steps, hint
+}
+
+// noAnswer says why a search with valid runs has no answer yet.
+func noAnswer(p *search.Problem, steps []*karasuv1.SearchStep) string {
+	for _, s := range steps {
+		if s.GetValid() && !s.GetOutside() {
+			return "there are valid runs, but the runs of one configuration vary too much for a recommendation; repeat the best one"
+		}
+	}
+	return "there are valid runs, but only on configurations outside this search's candidates"
+}
+
 // step says what a run is worth to its search.
 func (a *Advisor) step(t *task, p *search.Problem, e *search.Evaluation, r *model.Run) *karasuv1.SearchStep {
 	c := candidateIndex(p, r.Configuration)

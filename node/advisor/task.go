@@ -18,6 +18,7 @@ import (
 // the runs so far.
 type task struct {
 	settings *karasuv1.SearchSettings
+	method   search.Method
 	workload model.Workload
 	runs     []model.Run
 	// history holds the workload's stored runs when a request begins.
@@ -34,8 +35,9 @@ type task struct {
 	// that were also imported.
 	reports      []model.Run
 	importedRuns []string
-	// job is set by fitJob; anchored is true if the problem's level is taken from it.
+	// job and kind are set by fitJob; anchored is true if the problem's level is taken from the job.
 	job      *sizing.Assessment
+	kind     jobKind
 	anchored bool
 	// models are those that the engine could use for the job.
 	models *jobModels
@@ -55,8 +57,9 @@ type task struct {
 	// claimedRuns are the IDs of runs whose configurations had been claimed.
 	claimedRuns []string
 	// compared is a configuration that is kept among the candidates whatever is known of
-	// it; the zero value is none.
-	compared model.Configuration
+	// it; the zero value is none. comparedAdded is true if it was no candidate otherwise.
+	compared      model.Configuration
+	comparedAdded bool
 	// created is when the search was started, in milliseconds since 1970 UTC.
 	created float64
 	// knownTypes extend the default space while it is being frozen, which has accelerators
@@ -76,12 +79,15 @@ type task struct {
 	gramsPerKWh float64
 }
 
-func newTask(s *karasuv1.SearchSettings) (*task, error) {
+func (a *Advisor) newTask(s *karasuv1.SearchSettings) (*task, error) {
 	w, err := wire.ToWorkload(s.GetWorkload())
 	if err != nil {
 		return nil, err
 	}
 	t := &task{settings: s, workload: w, stance: facts.Speculative}
+	if t.method, err = a.methods.named(s.GetMethod()); err != nil {
+		return nil, err
+	}
 	if t.objectives, err = search.ParseObjectives(s.GetObjective()); err != nil {
 		return nil, err
 	}
@@ -91,8 +97,8 @@ func newTask(s *karasuv1.SearchSettings) (*task, error) {
 	return t, nil
 }
 
-func openTask(s *karasuv1.Search) (*task, error) {
-	t, err := newTask(s.GetSettings())
+func (a *Advisor) openTask(s *karasuv1.Search) (*task, error) {
+	t, err := a.newTask(s.GetSettings())
 	if err != nil {
 		return nil, fmt.Errorf("stored search: %w", err)
 	}
@@ -156,7 +162,7 @@ func (a *Advisor) observations(t *task) ([]search.Observation, error) {
 	}
 	of := kindsOf(candidates)
 	out := slices.DeleteFunc(t.job.Observations(), func(o search.Observation) bool { return !of.has(o.Resources) })
-	if t.isFirstAnswer() { // runs that did not complete only narrow the candidates
+	if t.usesFirstRunRule() { // runs that did not complete only narrow the candidates
 		out = nil
 	}
 	t.measured = slices.ContainsFunc(out, func(o search.Observation) bool { return o.Outcome != model.Failed && o.RuntimeSeconds > 0 })

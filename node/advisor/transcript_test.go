@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -15,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -99,6 +101,21 @@ func (w world) transcribe(t *testing.T, f fixture, method string) string {
 		r.add("search next --claim", claimed, err)
 	}
 	return r.String()
+}
+
+type renamedMethod struct{ *search.Evidence }
+
+func (renamedMethod) Name() string { return "renamed" }
+
+func TestAMethodsNameChangesNoAnswer(t *testing.T) {
+	eachWorld(t, 20, allHistories, func(t *testing.T, w world) {
+		want := w.transcribe(t, w.open(t), advisor.DefaultMethod)
+		f := w.open(t, func(o *advisor.Options) { o.Methods = []search.Method{renamedMethod{search.NewEvidence()}} })
+		got := strings.ReplaceAll(w.transcribe(t, f, "renamed"), `"method": "renamed"`, `"method": "evidence"`)
+		if got != want {
+			t.Errorf("-default +renamed:\n%s", cmp.Diff(want, got))
+		}
+	})
 }
 
 // With -record, this also writes the answers, so that diff -r shows what a change did to them.

@@ -54,6 +54,11 @@ func (m *Evidence) WithoutIntervals() *Evidence {
 // Name returns "evidence".
 func (*Evidence) Name() string { return "evidence" }
 
+// Capabilities returns all that there are.
+func (*Evidence) Capabilities() Capabilities {
+	return Capabilities{FirstRun: true, RuntimePrior: true, JobModel: true}
+}
+
 // Evaluate implements [Method]. What does not depend on the observations is kept
 // for the problems evaluated last, so that the next evaluation of the same
 // problem only conditions on what is new.

@@ -12,11 +12,11 @@ import (
 
 // predictedFront returns the Pareto front of those given candidates that are likely to meet
 // the limits, by rising first objective.
-func predictedFront(p *search.Problem, e *search.Evaluation, among []int) []int {
+func (ev *evaluation) predictedFront(among []int) []int {
 	var likely []int
 	var points [][]float64
 	for _, i := range among {
-		if point := expectedObjectives(p, e, i); point != nil && e.Predictions[i].MeetsTarget >= requiredConfidence(p) {
+		if point := ev.expectedObjectives(i); point != nil && ev.chanceOf(i) >= ev.requiredConfidence() {
 			likely, points = append(likely, i), append(points, point)
 		}
 	}
@@ -30,9 +30,9 @@ func predictedFront(p *search.Problem, e *search.Evaluation, among []int) []int 
 
 // spanFront picks the candidates that represent a front, in its order: the best in each objective,
 // the best tried ones, and then whichever is farthest from those picked, in log objectives.
-func (t *task) spanFront(p *search.Problem, e *search.Evaluation, front []int) []int {
-	point := func(i int) []float64 { return expectedObjectives(p, e, i) }
-	tried := slices.DeleteFunc(slices.Clone(front), func(i int) bool { return t.job.Tried(p.Candidates[i].Configuration) == 0 })
+func (ev *evaluation) spanFront(front []int) []int {
+	point := ev.expectedObjectives
+	tried := slices.DeleteFunc(slices.Clone(front), func(i int) bool { return ev.job.Tried(ev.configuration(i)) == 0 })
 	var picked []int
 	pick := func(among []int, score func(i int) float64) {
 		if len(among) == 0 || len(picked) == recommended {
@@ -44,7 +44,7 @@ func (t *task) spanFront(p *search.Problem, e *search.Evaluation, front []int) [
 		}
 	}
 	for _, among := range [][]int{front, tried} {
-		for k := range p.Objectives {
+		for k := range ev.objectives {
 			pick(among, func(i int) float64 { return point(i)[k] })
 		}
 	}

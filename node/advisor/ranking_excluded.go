@@ -13,14 +13,13 @@ import (
 // ruledOutCaveats reports candidates that the job's history rules out and that the user would miss:
 // whole machine types that were asked for, and configurations that would have been optimal. For
 // cost alone, the engine lists the latter in the response's ruled_out. ranked are all candidates, best first.
-func (t *task) ruledOutCaveats(p *search.Problem, e *search.Evaluation, ranked []int, asked *karasuv1.SearchSettings) (out []string) {
-	ruledOut := func(i int) bool { return t.ruledOut(p.Candidates[i].Configuration) }
-	machineType := func(i int) string { return p.Candidates[i].Configuration.MachineType }
+func (ev *evaluation) ruledOutCaveats(ranked []int, asked *karasuv1.SearchSettings) (out []string) {
+	machineType := func(i int) string { return ev.configuration(i).MachineType }
 	objection := func(i int) (model.Configuration, string) {
-		c := p.Candidates[i].Configuration
-		return c, t.job.Option(c).RuledOut().Reason
+		c := ev.configuration(i)
+		return c, ev.job.Option(c).RuledOut().Reason
 	}
-	eligible := slices.DeleteFunc(slices.Clone(ranked), ruledOut)
+	eligible := slices.DeleteFunc(slices.Clone(ranked), ev.isRuledOut)
 	if len(eligible) == 0 { // the notes explain an empty answer
 		return nil
 	}
@@ -35,10 +34,10 @@ func (t *task) ruledOutCaveats(p *search.Problem, e *search.Evaluation, ranked [
 			out = append(out, fmt.Sprintf("every size of %s is ruled out, such as %s: %s", name, c, reason))
 		}
 	}
-	if t.settings.GetObjective() == string(search.Cost) {
+	if ev.settings.GetObjective() == string(search.Cost) {
 		return out
 	}
-	optimal := slices.DeleteFunc(predictedFront(p, e, ranked), func(i int) bool { return !ruledOut(i) })
+	optimal := slices.DeleteFunc(ev.predictedFront(ranked), func(i int) bool { return !ev.isRuledOut(i) })
 	switch n := len(optimal); {
 	case n == 1:
 		c, reason := objection(optimal[0])

@@ -1,0 +1,60 @@
+package advisor
+
+import (
+	"context"
+
+	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// answer is a recommendation before it is rendered. One function for each [jobKind] builds it, and
+// nothing changes it afterwards.
+type answer struct {
+	// model has the forecasts and the limits that the options were ranked by.
+	model   *evaluation
+	ranking ranking
+	credits credits
+	// alone is the first option without other jobs' runs, and peers how peers changed it. Both may be nil.
+	alone *option
+	peers *karasuv1.PeerEffect
+	// caveats are those of the job's kind.
+	caveats []string
+	// review is empty unless the job is in production.
+	review review
+}
+
+// question is a request for a recommendation.
+type question struct {
+	// settings are as the client gave them, without defaults.
+	settings *karasuv1.SearchSettings
+	// baseline is the configuration to compare with, or nil.
+	baseline *karasuv1.Configuration
+}
+
+// listsSizes reports whether the user chose the numbers of nodes.
+func (q question) listsSizes() bool {
+	return len(q.settings.GetScaleOuts())+len(q.settings.GetConfigurations()) > 0
+}
+
+// answer evaluates a question, and answers it as the job's kind requires.
+func (a *Advisor) answer(ctx context.Context, q question) (*answer, error) {
+	ev, err := a.evaluateQuestion(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case ev.kind == productionJob:
+		return a.answerProduction(ctx, q, ev)
+	case ev.usesFirstRunRule():
+		return a.answerNew(q, ev)
+	}
+	return a.answerProfiled(ctx, q, ev)
+}
+
+func configurationsOf(options []option) []model.Configuration {
+	out := make([]model.Configuration, len(options))
+	for i, o := range options {
+		out[i] = o.Configuration
+	}
+	return out
+}

@@ -1,0 +1,125 @@
+package advisor
+
+import (
+	"context"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/advice"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// review is what the engine adds to the ranking of a job in production. Any part may be missing.
+type review struct {
+	// backtest is that of the first option.
+	backtest *karasuv1.Backtest
+	ruledOut []*karasuv1.RuledOut
+	analysis *karasuv1.JobAnalysis
+}
+
+// answerProduction ranks the candidates by their forecasts, after the engine's advice if that
+// minimises the objective.
+func (a *Advisor) answerProduction(ctx context.Context, q question, ev *evaluation) (_ *answer, err error) {
+	if ev.job.InProduction() && ev.limited() {
+		ev = ev.requiring(ev.job.Confidence)
+	}
+	ranked, reviewed := ev.rank(), review{}
+	if ev.engineChooses(ranked.options) {
+		if ranked, reviewed, err = a.advise(ctx, q, ev, ranked); err != nil {
+			return nil, err
+		}
+	}
+	if reviewed.backtest == nil && len(ranked.options) > 0 {
+		reviewed.backtest = advice.Backtest(ev.job, policy.Choice(ranked.options[0].Configuration))
+	}
+	peers := reviewed.analysis.GetAdvice().GetPeers()
+	if reviewed.analysis == nil {
+		if peers, err = a.peerEffect(ctx, q, ev, ranked); err != nil {
+			return nil, err
+		}
+	}
+	alone, err := a.aloneAfterRuns(ev, ranked, peers)
+	if err != nil {
+		return nil, err
+	}
+	return &answer{model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), alone: alone, peers: peers, review: reviewed}, nil
+}
+
+// engineChooses reports whether the engine minimises the task's objective. Without prices it compares
+// the node time of the job's own machine type, which is proportional to core hours on that type only.
+func (t *task) engineChooses(ranked []option) bool {
+	if len(t.objectives) > 1 || !t.capabilities().JobModel {
+		return false
+	}
+	staysOnType := len(ranked) == 0 || ranked[0].Configuration.MachineType == t.job.Current().MachineType
+	return t.objective() == search.Cost || t.costReplaced && staysOnType
+}
+
+// advise returns the ranking with the engine's choice first, and the engine's review of that choice.
+// If no candidate meets the goal, the ranking is unchanged, since it has the most likely ones.
+func (a *Advisor) advise(ctx context.Context, q question, ev *evaluation, ranked ranking) (_ ranking, reviewed review, err error) {
+	j, candidates := ev.job, ev.adviceCandidates(q, ranked)
+	chosen := j.Advise(candidates)
+	analysis := advice.Analysis(j, chosen, ev.history)
+	isCandidate := slices.Contains(candidates, chosen.Size)
+	meetsGoal := chosen.Reason.Kind != finding.DeadlineUnmet && (isCandidate || j.Runs() == 0)
+	if meetsGoal || len(ranked.options) == 0 {
+		ranked = ranked.ledBy(a.proposed(ev.task, chosen.Size, analysis.GetAdvice().GetProposed().GetMachineType()))
+		reviewed.backtest = analysis.GetAdvice().GetBacktest()
+	}
+	if j.Runs() > 0 {
+		reviewed.ruledOut = advice.RuledOut(j, j.Explain(candidates, chosen.Size))
+	}
+	hasSparkLog := j.Memory().Latest != nil
+	comparesWithCurrent := ev.compared.ScaleOut == 0 || ev.compared == j.Current()
+	applies := reviewed.backtest != nil || isCandidate
+	if hasSparkLog && comparesWithCurrent && applies {
+		reviewed.analysis, err = a.completeAnalysis(ctx, ev.task, analysis, reviewed.ruledOut)
+	}
+	return ranked, reviewed, err
+}
+
+// completeAnalysis returns the analysis that karasu analyze would show.
+func (a *Advisor) completeAnalysis(ctx context.Context, t *task, analysis *karasuv1.JobAnalysis, ruledOut []*karasuv1.RuledOut) (*karasuv1.JobAnalysis, error) {
+	if a.Analyze != nil {
+		return a.Analyze(ctx, &karasuv1.AnalyzeJobRequest{Job: t.workload.Job, InputBytes: t.job.InputBytes, DeadlineSeconds: t.job.Deadline, Solo: t.settings.GetSolo()})
+	}
+	analysis.CostBasis = a.costBasis(t, t.workload.Infrastructure, analysis.GetMachineType())
+	analysis.Realised = a.jobs.Summary(t.workload.Job).GetStatus().GetSavings()
+	analysis.Advice.RuledOut = ruledOut
+	return analysis, nil
+}
+
+// adviceCandidates gives the job's own machine type the engine's sizes, unless the user listed sizes.
+func (ev *evaluation) adviceCandidates(q question, ranked ranking) []model.Configuration {
+	listed := configurationsOf(ev.options(ranked.considered))
+	if len(ev.runs) == 0 || q.listsSizes() {
+		return listed
+	}
+	own := slices.DeleteFunc(ev.job.Candidates(), func(c model.Configuration) bool {
+		typeIsListed := slices.ContainsFunc(listed, func(l model.Configuration) bool { return l.MachineType == c.MachineType })
+		return len(q.settings.GetMachineTypes()) > 0 && !typeIsListed
+	})
+	if ev.stance == facts.Conservative { // the same candidates as in analyze
+		return own
+	}
+	otherTypes := slices.DeleteFunc(listed, func(c model.Configuration) bool { return c.MachineType == ev.job.Current().MachineType })
+	return append(own, otherTypes...)
+}
+
+// proposed describes a size that the engine proposes, which may come with executors of another shape.
+func (a *Advisor) proposed(t *task, size model.Configuration, machineType string) option {
+	c := model.Configuration{MachineType: machineType, ScaleOut: size.ScaleOut}
+	m, err := a.Catalog.Lookup(t.workload.Infrastructure, c.MachineType)
+	if err != nil || t.job.Runs() == 0 {
+		return option{Candidate: search.Candidate{Configuration: c}}
+	}
+	candidate := a.billed(t, catalog.Choice{Configuration: c, Machine: m})
+	candidate.USDPerHour *= t.heldShare(size)
+	return option{candidate, new(t.job.Prediction(size)), t.job.Deadline+t.job.BudgetUSD > 0}
+}

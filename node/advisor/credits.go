@@ -1,0 +1,197 @@
+package advisor
+
+import (
+	"fmt"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// ownPrior names the weight that rests on no other workload.
+const ownPrior = "own prior"
+
+// foresight names the weight of a prediction of the job's runtimes.
+const foresight = "prediction"
+
+// othersLevel names the weight that takes from other workloads how long the job takes,
+// and nothing else.
+const othersLevel = "level"
+
+// ownHistory names the weight that rests on other workloads of the organisation.
+const ownHistory = "own history"
+
+// credits say what an answer is based on.
+type credits struct {
+	weights []*karasuv1.Weight
+	// basis completes the sentence "Based on".
+	basis string
+}
+
+// credits returns those of the model that forecast some options.
+func (a *Advisor) credits(ev *evaluation, options []option) credits {
+	if ev.forecastByEngine() {
+		return a.engineCredits(ev.task, ev.problem, configurationsOf(options))
+	}
+	return credits{weights(ev.problem, ev.result.Weights), ev.methodBasis()}
+}
+
+// sources are what the engine's forecasts for some configurations used besides the job's own runs.
+type sources struct {
+	credits []forecast.Credit
+	// generalShare is the share of the untried configurations that the general runtime model predicted.
+	generalShare float64
+}
+
+func (t *task) sourcesOf(configurations []model.Configuration) sources {
+	untried, general := 0, 0
+	for _, c := range configurations {
+		if t.job.Tried(c) == 0 {
+			untried++
+		}
+		if t.job.Option(c).Source == forecast.FromGeneralModel {
+			general++
+		}
+	}
+	return sources{t.job.Credits(configurations...), float64(general) / float64(max(untried, 1))}
+}
+
+// engineCredits returns the credits of the engine's forecasts for some configurations.
+func (a *Advisor) engineCredits(t *task, p *search.Problem, listed []model.Configuration) credits {
+	used := t.sourcesOf(listed)
+	own := &karasuv1.Weight{Origin: ownPrior, Share: 1}
+	weights, basis := []*karasuv1.Weight{own}, t.describeRuns(p)
+	if used.generalShare > 0 {
+		basis += ", a prediction of the job's runtimes from " + t.models.general.basis(a.Organisation).GetSummary()
+		weights = append(weights, &karasuv1.Weight{Origin: foresight, Topic: p.Topic.String(), Share: used.generalShare})
+		own.Share -= used.generalShare
+	}
+	for _, c := range used.credits {
+		weights = append(weights, supportWeight(c.Support, c.Share))
+		own.Share = max(0, own.GetShare()-c.Share)
+	}
+	switch stages := t.job.Basis() == forecast.FromStages; {
+	case stages && len(used.credits) > 0:
+		basis += ", a replay of its stages and the runs of " + english.Plural(len(used.credits), "other workload", "")
+	case stages:
+		basis += " and a replay of its stages"
+	case len(used.credits) > 0:
+		basis += " and the scaling of " + english.Plural(len(used.credits), "other workload", "")
+	case used.generalShare == 0:
+		basis += " and a generic prior"
+	}
+	return credits{weights, basis + t.includeOtherKind(p)}
+}
+
+// methodBasis says what the search method's forecasts are based on and, if so, how little that is.
+func (ev *evaluation) methodBasis() string {
+	t, p, e := ev.task, ev.problem, ev.result
+	used, predicted := 0, 0.0
+	for _, w := range e.Weights {
+		switch {
+		case w.Support < 0 || w.Share < smallWeight:
+		case p.Supports[w.Support].Author == search.PredictionAuthor:
+			predicted += w.Share
+		default:
+			used++
+		}
+	}
+	var parts []string
+	switch {
+	case len(t.runs)+t.apart > 0:
+		parts = append(parts, t.describeRuns(p))
+	case p.InputBytes > 0 && predicted == 0:
+		parts = append(parts, "the job's input size")
+	}
+	if predicted > 0 {
+		parts = append(parts, "a prediction of the job's runtimes from "+t.foreseen)
+	}
+	switch {
+	case used > 0:
+		parts = append(parts, "the scaling of "+english.Plural(used, "other workload", ""))
+	case predicted == 0 && (e.OthersLevel < smallWeight || len(parts) == 0):
+		parts = append(parts, "a generic prior")
+	}
+	text := english.WordSeries(parts, "and")
+	if e.OthersLevel >= smallWeight {
+		text += fmt.Sprintf("; the baseline runtime is estimated %.0f%% from %s", 100*e.OthersLevel, levelOf(p))
+	}
+	if t.unforeseen != "" && t.job.Runs() == 0 {
+		text += ". No general runtime model is used: " + t.unforeseen
+	}
+	switch {
+	case !ev.levelKnown():
+		text += ". The runtime is unknown, so only ratios between configurations are meaningful"
+	case len(t.runs) == 0 && t.foreseen == "":
+		text += ". The runtime is guessed from other workloads of the same framework and algorithm, so it is rough"
+	}
+	return text + t.includeOtherKind(p)
+}
+
+func (t *task) describeRuns(p *search.Problem) string {
+	noun := "own run"
+	if t.job.Runs() == 0 && len(t.runs) > 0 {
+		noun = "unfinished run"
+	}
+	text := english.Plural(len(t.runs), noun, "") + " of the job"
+	if t.apart > 0 {
+		text += fmt.Sprintf(" (ignoring %d on machines %s)", t.apart, withOrWithout(!p.Candidates[0].Resources.Accelerated))
+	}
+	return text
+}
+
+// includeOtherKind says how to use the runs on machines of the other kind, if there are any.
+func (t *task) includeOtherKind(p *search.Problem) string {
+	if t.apart == 0 {
+		return ""
+	}
+	return fmt.Sprintf(". To include machines %s, use --machine-types", withOrWithout(!p.Candidates[0].Resources.Accelerated))
+}
+
+// levelOf says whose level a search has borrowed.
+func levelOf(p *search.Problem) string {
+	switch organisation, own := lenders(p); {
+	case own:
+		return "your own other workloads"
+	case organisation == several:
+		return "workloads of several organisations"
+	default:
+		return "workloads of " + organisation
+	}
+}
+
+func weights(p *search.Problem, ws []search.Weight) []*karasuv1.Weight {
+	out := make([]*karasuv1.Weight, 0, len(ws))
+	for _, w := range ws {
+		switch w.Support {
+		case search.OwnPrior:
+			out = append(out, &karasuv1.Weight{Origin: ownPrior, Share: w.Share})
+			continue
+		case search.OthersLevel:
+			organisation, _ := lenders(p)
+			out = append(out, &karasuv1.Weight{Origin: othersLevel, Organisation: organisation, Topic: p.Topic.String(), Share: w.Share})
+			continue
+		}
+		s := p.Supports[w.Support]
+		if s.Author == search.PredictionAuthor {
+			out = append(out, &karasuv1.Weight{Origin: foresight, Topic: s.Summary.Topic.String(), Share: w.Share})
+			continue
+		}
+		out = append(out, supportWeight(s, w.Share))
+	}
+	return out
+}
+
+func supportWeight(s search.Support, share float64) *karasuv1.Weight {
+	origin := peerRuns
+	if s.Author == "" {
+		origin = ownHistory
+	}
+	return &karasuv1.Weight{
+		Origin: origin, Organisation: s.Organisation, Author: s.Author,
+		Workload: s.Summary.Pseudonym, Topic: s.Summary.Topic.String(), Share: share,
+	}
+}

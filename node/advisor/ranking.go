@@ -1,0 +1,174 @@
+package advisor
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/search"
+)
+
+const (
+	// recommended is the number of configurations that a recommendation lists.
+	recommended = 5
+	// confident is the probability of meeting the target from which on only the
+	// objective counts.
+	confident = search.FirstRunConfidence
+	// Probabilities from likelierThanNot that differ by less than similarChance count as equal.
+	likelierThanNot, similarChance = 0.5, 0.1
+)
+
+// criterion is what the options of a ranking are ordered by.
+type criterion int
+
+const (
+	// byObjective applies without limits, or if they cannot be checked.
+	byObjective criterion = iota
+	// byObjectiveWithinLimits puts the options that are confident to meet the limits first.
+	byObjectiveWithinLimits
+	// byOverrun applies if every option is expected to miss the limits.
+	byOverrun
+	// alongFront applies to the options that span a Pareto front.
+	alongFront
+)
+
+// ranking is the options that a recommendation lists.
+type ranking struct {
+	// options are at most [recommended], best first.
+	options   []option
+	criterion criterion
+	// front is the Pareto front of several objectives, if there is one.
+	front []option
+	// considered are the indices of the candidates, best first, including those that are ruled out.
+	considered []int
+}
+
+// ledBy returns the ranking with an option moved or added to the top.
+func (r ranking) ledBy(first option) ranking {
+	others := slices.DeleteFunc(slices.Clone(r.options), func(o option) bool { return o.Configuration == first.Configuration })
+	r.options = append([]option{first}, others[:min(len(others), recommended-1)]...)
+	return r
+}
+
+// rank lists the best candidates that no rule objects to.
+func (ev *evaluation) rank() ranking {
+	r := ranking{considered: slices.DeleteFunc(ev.order(), ev.isOnlyCompared)}
+	allowed := slices.DeleteFunc(slices.Clone(r.considered), ev.isRuledOut)
+	hopeless := !ev.usesFirstRunRule() && ev.allOverrun(allowed)
+	if hopeless {
+		// Ranking by probability would favour the most uncertain forecast, however bad its median.
+		slices.SortStableFunc(allowed, func(i, k int) int { return cmp.Compare(ev.overrun(i), ev.overrun(k)) })
+	}
+	if ev.job.InProduction() {
+		ev.preferCheapAmongUnsure(allowed)
+	}
+	limitsUnchecked := ev.usesFirstRunRule() && ev.limited() && !ev.levelKnown()
+	switch front := ev.predictedFront(allowed); {
+	case ev.lacksEvidence() || limitsUnchecked:
+	case len(ev.problem.Objectives) > 0 && len(front) > 0:
+		r.criterion, r.front, allowed = alongFront, ev.options(front), ev.spanFront(front)
+	case hopeless:
+		r.criterion = byOverrun
+	case ev.limited():
+		r.criterion = byObjectiveWithinLimits
+	}
+	r.options = ev.options(allowed[:min(len(allowed), recommended)])
+	return r
+}
+
+// order returns the indices of the candidates, best first. If a new job's runs did not complete, it
+// omits the candidates that are tried or too small.
+func (ev *evaluation) order() []int {
+	order := ev.byForecast()
+	if scores := ev.result.Predictions; ev.usesFirstRunRule() {
+		slices.SortFunc(order, func(i, k int) int {
+			return cmp.Or(cmp.Compare(scores[k].Acquisition, scores[i].Acquisition), cmp.Compare(i, k))
+		})
+	}
+	if ev.kind != newJob || !ev.neverCompleted() {
+		return order
+	}
+	retries := ev.job.Retries(ev.openCandidates(ev.problem), model.Failed, model.Timeout)
+	return slices.DeleteFunc(order, func(i int) bool { return !slices.Contains(retries, ev.configuration(i)) })
+}
+
+// isOnlyCompared reports whether a candidate is there to compare with, and not to be recommended.
+func (ev *evaluation) isOnlyCompared(candidate int) bool {
+	c := &ev.problem.Candidates[candidate]
+	return c.Configuration == ev.compared && (ev.comparedAdded || !ev.computable(c))
+}
+
+func (ev *evaluation) isRuledOut(candidate int) bool { return ev.ruledOut(ev.configuration(candidate)) }
+
+// requiredConfidence is the probability from which a candidate counts as meeting the limits.
+func (ev *evaluation) requiredConfidence() float64 { return cmp.Or(ev.problem.Confidence, confident) }
+
+func (ev *evaluation) chanceOf(candidate int) float64 {
+	return ev.result.Predictions[candidate].MeetsTarget
+}
+
+// byForecast orders the candidates: those that are confident to meet the limits by their expected
+// first objective, then the others by their probability, and last those whose objective is unknown.
+func (ev *evaluation) byForecast() []int {
+	const likely, unsure, unknownValue = 0, 1, 2
+	type key struct {
+		group int
+		value float64
+	}
+	order, keys := make([]int, len(ev.problem.Candidates)), make([]key, len(ev.problem.Candidates))
+	for i := range order {
+		order[i] = i
+		switch expected := ev.expectedObjectives(i); {
+		case expected == nil:
+			keys[i] = key{group: unknownValue}
+		case ev.chanceOf(i) < ev.requiredConfidence():
+			keys[i] = key{unsure, -ev.chanceOf(i)}
+		default:
+			keys[i] = key{likely, expected[0]}
+		}
+	}
+	slices.SortStableFunc(order, func(i, k int) int {
+		return cmp.Or(cmp.Compare(keys[i].group, keys[k].group), cmp.Compare(keys[i].value, keys[k].value))
+	})
+	return order
+}
+
+// preferCheapAmongUnsure applies if no candidate is confident to meet the limits. The likeliest is
+// usually the largest, so those that are about as likely are ranked by the objective.
+func (ev *evaluation) preferCheapAmongUnsure(order []int) {
+	if len(order) == 0 {
+		return
+	}
+	best := ev.chanceOf(order[0])
+	if best >= ev.requiredConfidence() || best < likelierThanNot {
+		return
+	}
+	n := slices.IndexFunc(order, func(i int) bool { return ev.chanceOf(i) < best-similarChance || ev.expectedObjectives(i) == nil })
+	if n < 0 {
+		n = len(order)
+	}
+	slices.SortStableFunc(order[:n], func(i, k int) int { return slices.Compare(ev.expectedObjectives(i), ev.expectedObjectives(k)) })
+}
+
+// overrun is a candidate's median runtime over the longest that meets the limits.
+func (ev *evaluation) overrun(candidate int) float64 {
+	return ev.result.Predictions[candidate].RuntimeSeconds / limitSeconds(ev.settings, &ev.problem.Candidates[candidate])
+}
+
+func (ev *evaluation) allOverrun(candidates []int) bool {
+	return len(candidates) > 0 && !slices.ContainsFunc(candidates, func(i int) bool { return ev.overrun(i) <= 1 })
+}
+
+// expectedObjectives are the log objectives at the median runtime; nil where one is unknown.
+func (ev *evaluation) expectedObjectives(candidate int) (out []float64) {
+	c, logRuntime := &ev.problem.Candidates[candidate], math.Log(ev.result.Predictions[candidate].RuntimeSeconds)
+	for _, o := range ev.objectives {
+		offset, known := c.LogOffset(o)
+		if !known {
+			return nil
+		}
+		out = append(out, offset+c.BilledLogRuntime(o, logRuntime))
+	}
+	return out
+}
