@@ -31,7 +31,7 @@ type Point struct {
 	Configuration Configuration
 	// Resources of one node, so that a reader needs no catalog that knows the type.
 	Resources Resources
-	// LogRuntime is the median of ln(runtime in seconds) over ok and timed-out runs,
+	// LogRuntime is the [TypicalRuntime], in ln seconds, of the ok and timed-out runs,
 	// minus the summary's level. 0 where there are none.
 	LogRuntime float64
 	// Counts of runs by outcome.

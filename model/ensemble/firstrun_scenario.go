@@ -128,7 +128,7 @@ func (r *relative) posterior(prior []scenario) []scenario {
 func (r *relative) logLikelihood(s scenario) (sum float64) {
 	for i := range r.points {
 		_, risk := s.predict(&r.points[i].site)
-		if r.points[i].failed {
+		if r.points[i].failed() {
 			sum += math.Log(risk)
 		} else {
 			sum += math.Log1p(-risk)
@@ -147,7 +147,7 @@ func (r *relative) unexplained(s scenario) []float64 {
 	}
 	deviations := make([]float64, 0, len(r.points))
 	for i := range r.points {
-		if p := &r.points[i]; !p.failed {
+		if p := &r.points[i]; !p.failed() {
 			expected, _ := s.predict(&p.site)
 			deviations = append(deviations, p.logRuntime-expected)
 		}

@@ -29,13 +29,13 @@ func (f *Forecaster) Cliff(fromCluster, toCluster Cluster) (out MemoryCliff) {
 	for _, r := range f.relatives() {
 		if _, toPoint, found := memoryStep(r.points, fromMemory, toMemory); found {
 			risks = append(risks, opinion{relative: r, known: 1})
-			if toPoint.failed {
+			if toPoint.failed() {
 				risks[len(risks)-1].value = sharedFailure
 			}
 		}
 		// Compare runs on a single machine type, so that differences in processor speed cancel.
 		onType := r.onType[nearestInMemory(r.points, toMemory).machineType]
-		if fromPoint, toPoint, found := memoryStep(onType, fromMemory, toMemory); found && !toPoint.failed {
+		if fromPoint, toPoint, found := memoryStep(onType, fromMemory, toMemory); found && !toPoint.failed() {
 			beyondLinear := toPoint.logRuntime - fromPoint.logRuntime - (fromPoint.cores - toPoint.cores)
 			slowdowns = append(slowdowns, opinion{r, min(beyondLinear, maxCliff), 1})
 		}
@@ -66,7 +66,7 @@ func vote(opinions []opinion, threshold float64) (float64, []Credit) {
 func memoryStep(points []relativePoint, fromMemory, toMemory float64) (fromPoint, toPoint relativePoint, found bool) {
 	fromPoint, toPoint = nearestInMemory(points, fromMemory), nearestInMemory(points, toMemory)
 	startsNearby := math.Abs(fromPoint.memory-fromMemory) <= math.Ln2
-	return fromPoint, toPoint, startsNearby && !fromPoint.failed && toPoint.memory < fromPoint.memory
+	return fromPoint, toPoint, startsNearby && !fromPoint.failed() && toPoint.memory < fromPoint.memory
 }
 
 func nearestInMemory(points []relativePoint, memory float64) relativePoint {

@@ -38,8 +38,11 @@ type relativePoint struct {
 	site
 	machineType string
 	logRuntime  float64
-	failed      bool
+	// outcome is Timeout only for a lower bound that may be used as a runtime (see [model.Runtimes]).
+	outcome model.Outcome
 }
+
+func (p *relativePoint) failed() bool { return p.outcome == model.Failed }
 
 // fitRelatives fits up to jobsPerOwner related jobs per organisation, preferring similar input sizes. It
 // skips jobs that contradict the predicted job's measurements. The result is ordered by index.
@@ -83,13 +86,12 @@ func (f *Forecaster) newRelative(index int, job *RelatedJob) *relative {
 	}
 	distance := shift / math.Ln2 / inputScale
 	r := &relative{index: index, owner: job.Owner, fit: 1, shift: shift, relevance: math.Exp(-distance * distance), scaled: f.job.InputBytes > 0 && s.InputBytes() > 0}
-	for _, p := range s.Points {
+	for _, p := range model.Informative(s.Points) {
 		if p.Resources.Validate() != nil || p.Resources.Accelerated != f.job.Own.Resources.Accelerated {
 			continue
 		}
 		at := f.site(Cluster{p.Configuration, p.Resources})
-		failed := !p.Observed() || p.Failed > p.OK+p.Timeout
-		r.points = append(r.points, relativePoint{at.withCores(at.cores + shift), p.Configuration.MachineType, p.LogRuntime, failed})
+		r.points = append(r.points, relativePoint{at.withCores(at.cores + shift), p.Configuration.MachineType, p.LogRuntime, p.Outcome()})
 	}
 	slices.SortStableFunc(r.points, func(a, b relativePoint) int { return cmp.Compare(math.Abs(a.cores), math.Abs(b.cores)) })
 	r.points = r.points[:min(len(r.points), pointsPerJob)]
@@ -99,7 +101,7 @@ func (f *Forecaster) newRelative(index int, job *RelatedJob) *relative {
 	var deviations []float64
 	for _, p := range r.points {
 		r.onType[p.machineType] = append(r.onType[p.machineType], p)
-		if !p.failed {
+		if !p.failed() {
 			sites, deviations = append(sites, p.site), append(deviations, p.logRuntime-p.expected())
 		}
 	}
@@ -159,7 +161,7 @@ func (r *relative) measured(c contrast) float64 {
 
 // completed reports whether the related job has a completed run on a point for which matches is true.
 func (r *relative) completed(matches func(relativePoint) bool) bool {
-	return slices.ContainsFunc(r.points, func(p relativePoint) bool { return !p.failed && matches(p) })
+	return slices.ContainsFunc(r.points, func(p relativePoint) bool { return p.outcome == model.OK && matches(p) })
 }
 
 // organisations counts the organisations that have a related job for which matches is true.
@@ -196,7 +198,7 @@ func (f *Forecaster) MachineTypes(n int) []string {
 	uses := map[string]int{}
 	for _, r := range f.relatives() {
 		for _, p := range r.points {
-			if !p.failed {
+			if p.outcome == model.OK {
 				uses[p.machineType]++
 			}
 		}

@@ -18,8 +18,7 @@ const MinSupportPoints = 3
 const maxSupportPoints = 100
 
 // TrainSupport fits the model that a workload may share to the points of its
-// summary. Points without a runtime are left out; those of runs that timed out
-// count with the time that they ran. It is deterministic, and does not depend on
+// summary. It uses their [model.Runtimes]. It is deterministic, and does not depend on
 // the order of the points. Of more than 100 configurations those with most
 // runs count, and among equals an even mix. It wraps [ErrInput] where fewer than [MinSupportPoints] are usable.
 func TrainSupport(points []model.Point) (*Weights, error) {
@@ -49,18 +48,14 @@ func sortByFeatures(w *Weights) {
 // FitPoints is [TrainSupport] before the model is put in its shared form: its
 // values are in the units of the points.
 func FitPoints(points []model.Point) (*GP, error) {
-	var used []model.Point
-	for _, p := range points {
-		if !p.Observed() {
-			continue
-		}
+	used := model.Runtimes(points)
+	for _, p := range used {
 		if err := p.Configuration.Validate(); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrInput, err)
 		}
 		if err := p.Resources.Validate(); err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", ErrInput, p.Configuration, err)
 		}
-		used = append(used, p)
 	}
 	if len(used) < MinSupportPoints {
 		return nil, fmt.Errorf("%w: %d configurations with a runtime, want %d", ErrInput, len(used), MinSupportPoints)

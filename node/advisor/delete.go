@@ -40,7 +40,7 @@ func (a *Advisor) Undo(ctx context.Context, job string) (*karasuv1.SearchState, 
 	run := t.reports[last]
 	id := run.ID()
 	if slices.Contains(t.importedRuns, id) {
-		return nil, model.Run{}, badInput("run", fmt.Sprintf("on %s was also imported; delete it with `karasu runs delete %s`", run.Configuration, id))
+		return nil, model.Run{}, badInput("run", fmt.Sprintf("on %s was also imported; delete it with `karasu runs delete --id %s`", run.Configuration, id))
 	}
 	t.reports, t.runs = t.reports[:last], slices.DeleteFunc(t.runs, func(r model.Run) bool { return r.ID() == id })
 	claimed := slices.Index(t.claimedRuns, run.ID())

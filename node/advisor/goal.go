@@ -81,7 +81,7 @@ func (t *task) candidate(c catalog.Choice) search.Candidate {
 func (t *task) utilisation(c model.Configuration) float64 {
 	var there, all []float64
 	for _, r := range t.runs {
-		if r.Outcome != model.OK || r.Metrics.CPU == nil {
+		if r.Outcome != model.OK || r.Metrics.CPU == nil || t.isDoubted(&r) {
 			continue
 		}
 		all = append(all, r.Metrics.CPU.P50)

@@ -28,14 +28,15 @@ func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *history.R
 	if !latest.Completed() {
 		return e, nil
 	}
-	before, c := t.runs[len(t.runs)-1].Workload, latest.Configuration
+	runs := t.plausible(t.runs)
+	before, c := runs[len(runs)-1].Workload, latest.Configuration
 	after := before
 	after.Arguments = slices.Clone(before.Arguments)
 	var changed []string
 	for _, want := range t.workload.Arguments {
 		values := map[model.Argument]bool{}
-		for i := range t.runs {
-			if value, ok := t.runs[i].Workload.Arguments.Get(want.Name); ok {
+		for i := range runs {
+			if value, ok := runs[i].Workload.Arguments.Get(want.Name); ok {
 				values[value] = true
 			}
 		}

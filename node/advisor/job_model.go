@@ -28,7 +28,10 @@ func (a *Advisor) fitJob(ctx context.Context, t *task) error {
 		t.runs[i].Configuration, t.runs[i].HeldShare = h.Runs[i].Configuration, h.Runs[i].HeldShare
 	}
 	s, w := t.settings, t.workload
-	if t.effect, err = a.argumentEffect(ctx, t, h.Latest()); err != nil {
+	screened := h.Screened(a.machines(t))
+	t.noteDoubts(screened)
+	t.claims = slices.DeleteFunc(t.claims, t.has)
+	if t.effect, err = a.argumentEffect(ctx, t, screened.Latest()); err != nil {
 		return err
 	}
 	t.models = &jobModels{Advisor: a, ctx: ctx, workload: w, solo: s.GetSolo()}

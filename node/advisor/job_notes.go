@@ -18,7 +18,7 @@ import (
 
 // notes describes the job's last change and the assumptions made for an evaluated task.
 func (t *task) notes() []string {
-	out := slices.Concat(t.remarks, t.effect.notes)
+	out := slices.Concat(t.remarks, t.job.Doubts(), t.effect.notes)
 	if changes := t.job.Changes(); len(changes) > 0 {
 		out = append(out, fmt.Sprintf("runtime changed: %s; earlier runs are adjusted by this factor", changes[len(changes)-1]))
 	}
@@ -78,8 +78,8 @@ func by(quantity func(model.Configuration) float64) func(a, b model.Configuratio
 
 func (t *task) inputNote() string {
 	seen, want := nothingKnown(), t.workload.InputBytes
-	for i := range t.runs {
-		if r := &t.runs[i]; r.Outcome == model.OK && r.Workload.InputBytes > 0 {
+	for _, r := range t.plausible(t.runs) {
+		if r.Outcome == model.OK && r.Workload.InputBytes > 0 {
 			seen = widen(seen, r.Workload.InputBytes, r.Workload.InputBytes)
 		}
 	}

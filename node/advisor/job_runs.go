@@ -40,10 +40,14 @@ func (a *Advisor) identify(ctx context.Context, m *karasuv1.Workload) ([]model.R
 }
 
 // recall gives a task the stored runs of its workload.
-func (a *Advisor) recall(ctx context.Context, t *task, runs []model.Run) (err error) {
-	t.history = runs
-	t.past, err = a.jobs.History(ctx, runs)
-	return err
+func (a *Advisor) recall(ctx context.Context, t *task, runs []model.Run) error {
+	h, err := a.jobs.History(ctx, runs)
+	if err != nil {
+		return err
+	}
+	t.history, t.past = runs, h.Screened(a.machines(t))
+	t.noteDoubts(t.past)
+	return nil
 }
 
 // MergePeaks applies [job.MergePeaks] to stored runs of one job.

@@ -65,7 +65,7 @@ func (a *Advisor) withOwnSizes(t *task, space []catalog.Choice, accelerated bool
 		add(model.Configuration{MachineType: latest.Configuration.MachineType, ScaleOut: n})
 	}
 	for i := range t.history {
-		if r := &t.history[i]; t.advising && r.Outcome == model.OK {
+		if r := &t.history[i]; t.advising && r.Outcome == model.OK && !t.isDoubted(r) {
 			add(r.Configuration)
 		}
 	}

@@ -40,8 +40,7 @@ func (k kinds) supports(all []search.Support) []search.Support {
 	var out []search.Support
 	for _, s := range all {
 		if slices.ContainsFunc(s.Summary.Points, other) {
-			s.Summary.Points = slices.DeleteFunc(slices.Clone(s.Summary.Points), other)
-			centre(&s.Summary)
+			s.Summary = s.Summary.With(slices.DeleteFunc(slices.Clone(s.Summary.Points), other))
 			s.Model = nil // it was trained on all of them
 		}
 		if len(s.Summary.Points) > 0 {
@@ -49,25 +48,6 @@ func (k kinds) supports(all []search.Support) []search.Support {
 		}
 	}
 	return out
-}
-
-// centre moves the mean log runtime of what is left into the level, where it is known.
-func centre(s *model.Summary) {
-	sum, n := 0., 0
-	for i := range s.Points {
-		if s.Points[i].Observed() {
-			sum, n = sum+s.Points[i].LogRuntime, n+1
-		}
-	}
-	mean := sum / float64(max(n, 1))
-	for i := range s.Points {
-		if s.Points[i].Observed() {
-			s.Points[i].LogRuntime -= mean
-		}
-	}
-	if s.Absolute {
-		s.Level += mean
-	}
 }
 
 // otherKind says that runs of a search do not count, as no candidate is of their kind; "" where

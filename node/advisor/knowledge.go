@@ -34,6 +34,8 @@ type knowledge struct {
 type decoded struct {
 	summary *search.Support
 	model   *gp.Weights
+	// trimmed is true if a summary has points that are no evidence. Its model was trained on them too.
+	trimmed bool
 }
 
 // supports returns the most promising of the workloads that the organisation or its
@@ -105,15 +107,21 @@ func (a *Advisor) peerSupports() ([]search.Support, error) {
 		if d.summary == nil || d.model != nil && summarised[of(d.summary)] {
 			continue
 		}
-		if len(d.summary.Summary.Points) == 0 {
-			var err error
-			if d.summary.Summary, err = search.SummaryOfModel(d.summary.Summary, d.model); err != nil {
+		if d.model != nil && len(d.summary.Summary.Points) == 0 {
+			implied, err := search.SummaryOfModel(d.summary.Summary, d.model)
+			if err != nil {
 				records[e.ID] = decoded{}
 				continue
 			}
+			d.summary.Summary = implied.Evidence()
+		}
+		if len(d.summary.Summary.Points) == 0 {
+			continue
 		}
 		s := *d.summary
-		s.Model = models[of(&s)]
+		if !d.trimmed {
+			s.Model = models[of(&s)]
+		}
 		out = append(out, s)
 	}
 	return out, nil
@@ -139,7 +147,7 @@ func (a *Advisor) decode(r *commons.Record) decoded {
 	switch r.Kind {
 	case karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL:
 		if m, err := commons.DecodeModel(r); err == nil {
-			return decoded{support(model.Summary{Topic: m.Topic, Pseudonym: m.Pseudonym, InputSizeLog2: m.InputSizeLog2, ExactInputBytes: m.ExactInputBytes}), m.Weights}
+			return decoded{summary: support(model.Summary{Topic: m.Topic, Pseudonym: m.Pseudonym, InputSizeLog2: m.InputSizeLog2, ExactInputBytes: m.ExactInputBytes}), model: m.Weights}
 		}
 	case karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY:
 		if s, err := commons.DecodeSummary(r); err == nil {
@@ -148,7 +156,8 @@ func (a *Advisor) decode(r *commons.Record) decoded {
 				q := &s.Points[i]
 				q.Resources.Accelerated = a.Catalog.Accelerated(s.Topic.Infrastructure, q.Configuration.MachineType)
 			}
-			return decoded{summary: support(s)}
+			evidence := s.Evidence()
+			return decoded{summary: support(evidence), trimmed: len(evidence.Points) < len(s.Points)}
 		}
 	}
 	return decoded{}

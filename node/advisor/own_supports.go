@@ -81,7 +81,8 @@ func (a *Advisor) summarise(ctx context.Context, w private.WorkloadCount) (ownSu
 		}
 	}
 	search.SortPoints(s.Summary.Points)
-	return ownSupport{w.Workload, w.Revision, search.Support{Organisation: a.Organisation, Summary: s.Summary}, s}, nil
+	evidence := s.Summary.With(model.Informative(s.Summary.Points))
+	return ownSupport{w.Workload, w.Revision, search.Support{Organisation: a.Organisation, Summary: evidence}, s}, nil
 }
 
 // plainLookup gives no machine type a pseudonym, since own supports are not published.

@@ -128,7 +128,7 @@ func (a *Advisor) splitRuns(ctx context.Context, q bellamyQuestion) (own, others
 	runs = slices.DeleteFunc(runs, func(r model.Run) bool { return identities[r.Workload.Identity()] })
 	others, _, _ = a.groupRuns(runs, of)
 	latest := q.task.history[max(len(q.task.history)-job.MaxRuns, 0):]
-	own, _, _ = a.groupRuns(slices.Clone(latest), of)
+	own, _, _ = a.groupRuns(latest, of)
 	return own, others, nil
 }
 

@@ -47,7 +47,7 @@ func (a *Advisor) knownJob(ctx context.Context, target *karasuv1.PredictionTarge
 // ownTypes lists the machine types of the job's runs, latest first, of the latest's kind.
 func (a *Advisor) ownTypes(t *task) []string {
 	out, infrastructure := []string{t.latestRun().Configuration.MachineType}, t.workload.Infrastructure
-	for _, r := range slices.Backward(t.history) {
+	for _, r := range slices.Backward(t.plausible(t.history)) {
 		name := r.Configuration.MachineType
 		if len(out) < maxKnownTypes && !slices.Contains(out, name) && a.Catalog.Accelerated(infrastructure, name) == a.Catalog.Accelerated(infrastructure, out[0]) {
 			out = append(out, name)

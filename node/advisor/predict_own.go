@@ -183,9 +183,9 @@ func (a *Advisor) histories(ctx context.Context, of algorithm) (all []predict.Hi
 	return all, skipped, apart, nil
 }
 
-// groupRuns groups the runs that a model is of by context. It modifies runs.
+// groupRuns groups the runs that a model is of by context, without the implausible ones.
 func (a *Advisor) groupRuns(runs []model.Run, of algorithm) (all []predict.History, skipped predict.Skipped, apart int) {
-	runs = slices.DeleteFunc(runs, func(r model.Run) bool {
+	runs = slices.DeleteFunc(model.PlausibleRuns(runs, a.Lookup.Resources), func(r model.Run) bool {
 		w := r.Workload
 		if of.without != "" && w.Identity() == of.without {
 			return true

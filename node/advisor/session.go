@@ -94,8 +94,10 @@ func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*
 	if len(t.reports) >= maxSteps {
 		return nil, badInput("search", fmt.Sprintf("has %d runs, which is the limit; start another", maxSteps))
 	}
-	if t.has(run.Configuration) && !req.GetRepeat() && !t.alreadyImported(&run) {
-		return nil, fmt.Errorf("%w: %s; add --repeat if it really ran again", ErrRepeated, run.Configuration)
+	if !req.GetRepeat() {
+		if err := a.checkNotRepeated(ctx, t, &run); err != nil {
+			return nil, err
+		}
 	}
 	t.runs, t.reports = append(t.runs, run), append(t.reports, run)
 	if t.release(run.Configuration) {
@@ -109,6 +111,17 @@ func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*
 		return nil, err
 	}
 	return a.afterReport(ctx, &run, state)
+}
+
+// checkNotRepeated rejects a second report of a configuration, unless it repeats a doubted run.
+func (a *Advisor) checkNotRepeated(ctx context.Context, t *task, run *model.Run) error {
+	if !t.has(run.Configuration) || t.alreadyImported(run) {
+		return nil
+	}
+	if err := a.fitJob(ctx, t); err != nil || !t.has(run.Configuration) { // this finds the doubted runs
+		return err
+	}
+	return fmt.Errorf("%w: %s; add --repeat if it really ran again", ErrRepeated, run.Configuration)
 }
 
 // abandon gives a claim up.

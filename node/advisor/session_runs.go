@@ -40,7 +40,6 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*task, error)
 	t.older = imported[:max(len(imported)-maxSteps, 0)]
 	t.reports, t.runs = reports, slices.Concat(imported[len(t.older):], reports)
 	slices.SortStableFunc(t.runs, func(x, y model.Run) int { return x.Start.Compare(y.Start) })
-	t.claims = slices.DeleteFunc(t.claims, t.has)
 	return t, nil
 }
 

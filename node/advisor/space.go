@@ -102,7 +102,7 @@ func (a *Advisor) freeze(ctx context.Context, t *task) error {
 }
 
 // knownTypes lists the machine types on which the own organisation or, unless the
-// search is solo, peers ran the same framework and algorithm; those that most
+// search is solo, peers completed the same framework and algorithm; those that most
 // workloads ran on first. It says whether they have accelerators, which all or none do.
 func (a *Advisor) knownTypes(ctx context.Context, t *task) (types []string, accelerated bool, err error) {
 	a.known.mu.Lock()
@@ -134,7 +134,9 @@ func (a *Advisor) knownTypes(ctx context.Context, t *task) (types []string, acce
 		}
 		types := map[string]bool{}
 		for _, p := range s.Points {
-			types[p.Configuration.MachineType] = true
+			if p.Outcome() == model.OK {
+				types[p.Configuration.MachineType] = true
+			}
 		}
 		for name := range types {
 			if m, err := a.Catalog.Lookup(t.workload.Infrastructure, name); err == nil && m.Accelerated == accelerated {

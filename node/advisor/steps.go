@@ -26,6 +26,11 @@ func (a *Advisor) steps(t *task, p *search.Problem, e *search.Evaluation) (steps
 		r := &t.runs[i]
 		step := a.step(t, p, e, r)
 		step.AdjustedRuntimeSeconds = t.job.All[i].Adjusted
+		if step.GetImplausible() {
+			step.Best = best
+			steps = append(steps, step)
+			continue
+		}
 		anyValid = anyValid || step.Valid
 		if seconds, valid := answers[r.Configuration]; valid && r.Outcome == model.OK {
 			step.TypicalObjective = objectiveValue(&p.Candidates[candidateIndex(p, r.Configuration)], t.objective(), seconds)
@@ -79,7 +84,7 @@ func noAnswer(p *search.Problem, steps []*karasuv1.SearchStep) string {
 // step says what a run is worth to its search.
 func (a *Advisor) step(t *task, p *search.Problem, e *search.Evaluation, r *model.Run) *karasuv1.SearchStep {
 	c := candidateIndex(p, r.Configuration)
-	step := &karasuv1.SearchStep{Run: wire.FromRun(*r), Outside: c < 0}
+	step := &karasuv1.SearchStep{Run: wire.FromRun(*r), Outside: c < 0, Implausible: t.isDoubted(r)}
 	if candidate, known := a.candidateOf(t, p.Candidates, c, r); known && r.RuntimeSeconds > 0 {
 		value := func(o search.Objective) *float64 { return runValue(candidate, o, r) }
 		step.Objective = value(t.objective())
@@ -88,7 +93,7 @@ func (a *Advisor) step(t *task, p *search.Problem, e *search.Evaluation, r *mode
 	}
 	s := t.settings
 	switch {
-	case r.Outcome != model.OK:
+	case r.Outcome != model.OK || step.GetImplausible():
 	case s.GetConfidence() > 0:
 		step.Valid = c >= 0 && e.Predictions[c].MeetsTarget >= p.Confidence
 	default:

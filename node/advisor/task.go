@@ -24,6 +24,8 @@ type task struct {
 	// history holds the workload's stored runs when a request begins.
 	history []model.Run
 	past    history.History
+	// doubted has the IDs of the runs that contradict the job's others. They are listed, but are no evidence.
+	doubted map[string]bool
 	// older are the runs before those of the search, which only the engine sees.
 	older []model.Run
 	// stance is that of the engine's goal, and effect that of untried arguments.
@@ -121,14 +123,27 @@ func (a *Advisor) openTask(s *karasuv1.Search) (*task, error) {
 // objective is the first: the one that an incumbent is best at.
 func (t *task) objective() search.Objective { return t.objectives[0] }
 
-// has reports whether the configuration has been run.
+// has reports whether the configuration has a run that is not doubted.
 func (t *task) has(c model.Configuration) bool {
-	for _, r := range t.runs {
-		if r.Configuration == c {
-			return true
-		}
+	return slices.ContainsFunc(t.runs, func(r model.Run) bool { return r.Configuration == c && !t.isDoubted(&r) })
+}
+
+func (t *task) isDoubted(r *model.Run) bool { return len(t.doubted) > 0 && t.doubted[r.ID()] }
+
+// plausible returns runs without the doubted ones. The result must not be modified.
+func (t *task) plausible(runs []model.Run) []model.Run {
+	if len(t.doubted) == 0 {
+		return runs
 	}
-	return false
+	return slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return t.isDoubted(&r) })
+}
+
+// noteDoubts takes the doubted runs from a screened history.
+func (t *task) noteDoubts(h history.History) {
+	t.doubted = map[string]bool{}
+	for _, r := range h.Doubted() {
+		t.doubted[r.ID()], t.doubted[r.StoredID()] = true, true
+	}
 }
 
 // adopt takes stored runs as first steps: those on machine types that the catalog

@@ -21,6 +21,9 @@ const (
 	FindingTwoWorkloads  = FindingKind(facts.TwoWorkloads)
 )
 
+// FindingImplausible warns of a run that contradicts the job's other runs. It has no figures.
+const FindingImplausible = FindingKind(facts.Implausible)
+
 // listedFollowUps is the number of a job's latest changes that a list of jobs shows.
 const listedFollowUps = 2
 

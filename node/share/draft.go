@@ -134,7 +134,7 @@ func draft(s model.Summary, mode Mode, policy Policy, p Pseudonymizer) ([]Draft,
 			out = append(out, d)
 		}
 	}
-	if mode.models() && distinctObserved(s) >= DefaultMinimumRuns {
+	if mode.models() && len(model.Runtimes(s.Points)) >= DefaultMinimumRuns {
 		d, err := draftModel(s)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("its model cannot be fitted: %w", err))

@@ -121,10 +121,11 @@ func (p *Publisher) runtimeModel(ctx context.Context, family runtimeFamily, topi
 	return trained{inputHash: inputHash, withheld: []Withheld{unfit(topicWorkload(topic), fmt.Errorf("its %s cannot be fitted: %w", family.label, err))}}
 }
 
-// trainingRuns selects the runs on which a runtime model may be trained. It considers only runs that
+// trainingRuns selects the runs on which a runtime model may be trained. It considers only plausible runs that
 // succeeded on a known machine type. A workload needs at least minRuns such runs, the same minimum as for
 // a summary. numDropped counts the runs that were dropped because their workload has too few.
 func trainingRuns(runs []model.Run, minRuns int, lookup MachineLookup) (kept []model.Run, numDropped int) {
+	runs = model.PlausibleRuns(runs, lookup.Resources)
 	counts := func(r model.Run) bool {
 		_, _, known := lookup(r.Workload.Infrastructure, r.Configuration.MachineType)
 		return known && r.Outcome == model.OK

@@ -24,6 +24,12 @@ const maxShownDeviation = 12
 // unknown.
 type MachineLookup func(infrastructure, machineType string) (r model.Resources, isPublic, ok bool)
 
+// Resources returns those of one node, or zero if the machine type is unknown.
+func (lookup MachineLookup) Resources(infrastructure, machineType string) model.Resources {
+	r, _, _ := lookup(infrastructure, machineType)
+	return r
+}
+
 // Pseudonymizer replaces private names with pseudonyms. Only the organisation can link a pseudonym to its
 // name.
 type Pseudonymizer struct{ secret []byte }
@@ -108,15 +114,15 @@ func medianInput(runs []model.Run) float64 {
 // job has become lastingly faster or slower, runtimes from before that change are also scaled to its
 // current speed.
 //
-// Runs on unknown machine types are skipped. If no run remains, ok is false.
+// Implausible runs and runs on unknown machine types are skipped. If no run remains, ok is false.
 func Summarize(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
+	if plausible := model.PlausibleRuns(g.Runs, lookup.Resources); len(plausible) < len(g.Runs) {
+		g.Runs, g.Workload.InputBytes = plausible, medianInput(plausible)
+	}
 	w := g.Workload
 	s = model.Summary{Topic: w.Topic(), Pseudonym: p.Workload(w), InputSizeLog2: w.InputSizeLog2(), ExactInputBytes: w.InputBytes}
 	byConfiguration := map[model.Configuration][]model.Run{}
-	fitted := job.Fit(g.Runs, job.Options{VCPUs: func(machineType string) float64 {
-		resources, _, _ := lookup(w.Infrastructure, machineType)
-		return resources.VCPUs
-	}})
+	fitted := job.Fit(g.Runs, job.Options{VCPUs: func(machineType string) float64 { return lookup.Resources(w.Infrastructure, machineType).VCPUs }})
 	for _, r := range fitted.Adjusted(w.InputBytes) {
 		byConfiguration[r.Configuration] = append(byConfiguration[r.Configuration], r)
 	}
@@ -147,23 +153,22 @@ func byName(a, b model.Point) int {
 
 func point(c model.Configuration, r model.Resources, runs []model.Run) model.Point {
 	pt := model.Point{Configuration: c, Resources: r}
-	var logs []float64
+	var completed, stopped []float64
 	metrics := make([]model.Metrics, len(runs))
 	for i, run := range runs {
 		metrics[i] = run.Metrics
 		switch run.Outcome {
 		case model.OK:
-			pt.OK++
-			logs = append(logs, math.Log(run.RuntimeSeconds))
+			completed = append(completed, math.Log(run.RuntimeSeconds))
 		case model.Timeout:
-			pt.Timeout++
-			logs = append(logs, math.Log(run.RuntimeSeconds))
+			stopped = append(stopped, math.Log(run.RuntimeSeconds))
 		case model.Failed:
 			pt.Failed++
 		}
 	}
-	if len(logs) > 0 {
-		pt.LogRuntime = stats.Median(logs)
+	pt.OK, pt.Timeout = len(completed), len(stopped)
+	if pt.Observed() {
+		pt.LogRuntime = model.TypicalRuntime(completed, stopped)
 	}
 	pt.Metrics = stats.MedianMetrics(metrics)
 	return pt

@@ -114,7 +114,8 @@ func supportTrace(support *Support, target model.Topic, noiseSD float64, enc *en
 	}
 	t := ensemble.Trace{Class: classOf(support, target), Workload: support.Author + "/" + s.Pseudonym, Centred: !s.Absolute}
 	t.InputBytes, t.Owner = s.InputBytes(), support.owner()
-	measured, limit := measuredConfigurations(s), maxOtherPoints
+	points := model.Runtimes(s.Points)
+	measured, limit := len(points), maxOtherPoints
 	if t.Class == ensemble.Same {
 		limit = maxSiblingPoints
 	}
@@ -124,18 +125,14 @@ func supportTrace(support *Support, target model.Topic, noiseSD float64, enc *en
 	// Laplace noise of scale b has variance 2 b^2.
 	variance := noiseSD*noiseSD + 2*s.NoiseScale*s.NoiseScale
 	seen := 0
-	for _, q := range s.Points {
-		if !q.Observed() {
-			continue
-		}
+	for _, q := range points {
 		if seen++; seen*limit/measured == len(t.Points) { // thinned evenly
 			continue
 		}
 		t.Points = append(t.Points, enc.point(q.Configuration, q.Resources))
 		t.LogRuntime = append(t.LogRuntime, q.LogRuntime+s.Level)
 		t.NoiseVar = append(t.NoiseVar, variance)
-		// Where at least half of the runs were stopped, the median is of stopped ones.
-		t.Bound = append(t.Bound, q.Timeout >= max(q.OK, 1))
+		t.Bound = append(t.Bound, q.Outcome() == model.Timeout)
 	}
 	return t, len(t.Points) > 1
 }

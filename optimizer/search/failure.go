@@ -133,7 +133,9 @@ func (p *Problem) borrowFailures(modes []failureMode, prior []float64, supports 
 	for _, s := range siblings {
 		copy(weights, base)
 		for _, q := range s.Summary.Points[:min(len(s.Summary.Points), maxSiblingPoints)] {
-			updateFailures(modes, weights, tally{-1, memoryOf(q.Configuration, q.Resources), q.Failed, q.Failed + q.OK + q.Timeout})
+			if q.Outcome() != model.Timeout { // a stopped run might still have failed
+				updateFailures(modes, weights, tally{-1, memoryOf(q.Configuration, q.Resources), q.Failed, q.Failed + q.OK + q.Timeout})
+			}
 		}
 		floats.AddScaled(prior, siblingFailureShare/float64(len(owned)*owned[s.owner()]), weights)
 	}

@@ -3,7 +3,6 @@ package search
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
@@ -48,7 +47,7 @@ type point struct {
 	candidate     int
 	configuration model.Configuration
 	resources     model.Resources
-	// logRuntime is the median of ln(seconds), outliers cut.
+	// logRuntime is the [model.TypicalRuntime] in ln seconds, outliers cut.
 	logRuntime float64
 	// noiseVar is the variance of logRuntime as a measurement.
 	noiseVar float64
@@ -74,8 +73,9 @@ func newHistory(p *Problem, observed []Observation) (*history, error) {
 	}
 	type group struct {
 		point
-		logs             []float64
-		failed, timeouts int
+		// completed and stopped are log runtimes.
+		completed, stopped []float64
+		failed             int
 	}
 	var order []*group
 	groups := map[model.Configuration]*group{}
@@ -94,14 +94,14 @@ func newHistory(p *Problem, observed []Observation) (*history, error) {
 			groups[o.Configuration] = g
 			order = append(order, g)
 		}
-		if o.Outcome == model.Failed {
+		switch o.Outcome {
+		case model.OK:
+			g.completed = append(g.completed, math.Log(o.RuntimeSeconds))
+		case model.Timeout:
+			g.stopped = append(g.stopped, math.Log(o.RuntimeSeconds))
+		case model.Failed:
 			g.failed++
-			continue
 		}
-		if o.Outcome == model.Timeout {
-			g.timeouts++
-		}
-		g.logs = append(g.logs, math.Log(o.RuntimeSeconds))
 	}
 
 	h := &history{tried: make([]bool, len(p.Candidates)), success: make([]float64, len(p.Candidates)), runs: len(observed)}
@@ -111,17 +111,18 @@ func newHistory(p *Problem, observed []Observation) (*history, error) {
 		if g.candidate >= 0 {
 			h.tried[g.candidate] = true
 		}
-		h.tallies = append(h.tallies, tally{g.candidate, memoryOf(g.configuration, g.resources), g.failed, g.failed + len(g.logs)})
-		if g.failed > len(g.logs) {
+		g.runs = len(g.completed) + len(g.stopped)
+		h.tallies = append(h.tallies, tally{g.candidate, memoryOf(g.configuration, g.resources), g.failed, g.failed + g.runs})
+		outcome := model.PrevailingOutcome(len(g.completed), g.failed, len(g.stopped))
+		if outcome == model.Failed {
 			failed = append(failed, &g.point)
 			continue
 		}
-		g.logRuntime, g.noiseVar = combine(g.logs, noise)
-		if g.timeouts == len(g.logs) { // the longest says the most
-			g.logRuntime, g.noiseVar = slices.Max(g.logs), noise*noise
+		g.logRuntime, g.noiseVar = model.TypicalRuntime(g.completed, g.stopped), noise*noise
+		if len(g.completed) > 0 {
+			g.noiseVar = varianceOfMedian(g.completed, noise)
 		}
-		g.runs = len(g.logs)
-		g.timedOut = 2*g.timeouts >= len(g.logs)
+		g.timedOut = outcome == model.Timeout
 		if !g.timedOut {
 			succeeded = append(succeeded, &g.point)
 		}
@@ -150,18 +151,18 @@ func validateObservation(o Observation) error {
 	return fmt.Errorf("outcome must be ok, failed or timeout: %w", model.ErrInvalid)
 }
 
-// combine returns the median of n >= 1 log runtimes and its variance: that of one
+// varianceOfMedian returns the variance of the median of n >= 1 log runtimes: that of one
 // run, as their spread corrects it, over n. Spread is measured around the median
 // and cut at outlierBound.
-func combine(logs []float64, noiseSD float64) (center, variance float64) {
-	center = stats.Median(logs)
+func varianceOfMedian(logs []float64, noiseSD float64) float64 {
+	center := stats.Median(logs)
 	sum := noiseWeight * noiseSD * noiseSD
 	for _, y := range logs {
 		d := min(math.Abs(y-center), outlierBound)
 		sum += d * d
 	}
 	n := float64(len(logs))
-	return center, sum / (noiseWeight + n - 1) / n
+	return sum / (noiseWeight + n - 1) / n
 }
 
 // boundOutliers cuts log runtimes to within outlierBound of their median, and

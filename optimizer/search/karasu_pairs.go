@@ -57,7 +57,7 @@ func supportPairs(s *Support, metrics bool) *pairSupport {
 	if s.Summary.Validate() != nil {
 		return nil
 	}
-	points := slices.DeleteFunc(slices.Clone(s.Summary.Points), func(q model.Point) bool { return !q.Observed() })
+	points := model.Runtimes(s.Summary.Points)
 	if len(points) < gp.MinSupportPoints {
 		return nil
 	}

@@ -103,7 +103,7 @@ func alike(p *Problem) []int {
 func supportModel(s *Support) ensemble.RankedSupport {
 	var points []model.Point
 	if s.Summary.Validate() == nil {
-		points = s.Summary.Points
+		points = model.Runtimes(s.Summary.Points)
 	}
 	out := ensemble.RankedSupport{Scale: spread(points)}
 	if s.Model != nil && s.Model.Dimensions == gp.FeatureDimensions {
@@ -119,23 +119,18 @@ func supportModel(s *Support) ensemble.RankedSupport {
 
 // spread is the standard deviation of the points' log runtimes; 0 is unknown.
 func spread(points []model.Point) float64 {
-	var n, mean, sum float64
-	for _, p := range points {
-		if p.Observed() {
-			n++
-			mean += p.LogRuntime
-		}
-	}
-	if n < gp.MinSupportPoints {
+	if len(points) < gp.MinSupportPoints {
 		return 0
 	}
-	mean /= n
+	var mean, sum float64
 	for _, p := range points {
-		if p.Observed() {
-			sum += (p.LogRuntime - mean) * (p.LogRuntime - mean)
-		}
+		mean += p.LogRuntime
 	}
-	return math.Sqrt(sum / n)
+	mean /= float64(len(points))
+	for _, p := range points {
+		sum += (p.LogRuntime - mean) * (p.LogRuntime - mean)
+	}
+	return math.Sqrt(sum / float64(len(points)))
 }
 
 // hashSupport covers everything that [supportModel] and [supportPairs] read.

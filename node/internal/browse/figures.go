@@ -29,7 +29,7 @@ func totalVCPUs(p model.Point) float64 { return p.Resources.VCPUs * float64(p.Co
 func curvesOf(s model.Summary) []curve {
 	byType := make(map[string]curve)
 	for _, p := range s.Points {
-		if p.OK > 0 { // the runtime of a timeout is only a lower bound
+		if p.Outcome() == model.OK {
 			byType[p.Configuration.MachineType] = append(byType[p.Configuration.MachineType], p)
 		}
 	}

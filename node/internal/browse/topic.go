@@ -102,7 +102,7 @@ func (t Topics) addSummary(c *contribution, id commons.ID) error {
 	}
 	summary, err := commons.DecodeSummary(r)
 	if err == nil {
-		c.summaries = append(c.summaries, summary)
+		c.summaries = append(c.summaries, summary.Plausible())
 	}
 	return err
 }

@@ -1489,8 +1489,8 @@ type Suggestion struct {
 	Milliseconds float64 `protobuf:"fixed64,8,opt,name=milliseconds,proto3" json:"milliseconds,omitempty"`
 	// The second best to try; absent where none is left.
 	RunnerUp *Prediction `protobuf:"bytes,9,opt,name=runner_up,json=runnerUp,proto3" json:"runner_up,omitempty"`
-	// What would be tried next without other workloads' knowledge, as predicted with
-	// it; absent where that carries no weight.
+	// What the same search with solo would try next, as predicted with other workloads; absent if
+	// none is known. It has only its configuration if this search cannot predict that.
 	WithoutOthers *Prediction `protobuf:"bytes,10,opt,name=without_others,json=withoutOthers,proto3" json:"without_others,omitempty"`
 	// False before the first run where nothing says how long the job takes: then
 	// runtimes are guesses around the target, and only their order means something.
@@ -1648,8 +1648,10 @@ type SearchStep struct {
 	// As in Prediction.
 	CoreHours       *float64 `protobuf:"fixed64,11,opt,name=core_hours,json=coreHours,proto3,oneof" json:"core_hours,omitempty"`
 	EnergyEstimated bool     `protobuf:"varint,12,opt,name=energy_estimated,json=energyEstimated,proto3" json:"energy_estimated,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The run contradicts the job's other runs, and is ignored until a repeat confirms it.
+	Implausible   bool `protobuf:"varint,13,opt,name=implausible,proto3" json:"implausible,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchStep) Reset() {
@@ -1762,6 +1764,13 @@ func (x *SearchStep) GetCoreHours() float64 {
 func (x *SearchStep) GetEnergyEstimated() bool {
 	if x != nil {
 		return x.EnergyEstimated
+	}
+	return false
+}
+
+func (x *SearchStep) GetImplausible() bool {
+	if x != nil {
+		return x.Implausible
 	}
 	return false
 }
@@ -2650,8 +2659,7 @@ type RecommendResponse struct {
 	Current *Prediction `protobuf:"bytes,4,opt,name=current,proto3" json:"current,omitempty"`
 	// As in Suggestion.
 	LevelKnown bool `protobuf:"varint,5,opt,name=level_known,json=levelKnown,proto3" json:"level_known,omitempty"`
-	// The first prediction's place without other workloads' knowledge: what would be
-	// recommended then, as predicted with it; absent where that carries no weight.
+	// What the same request with solo recommends first; see Suggestion.
 	WithoutOthers *Prediction `protobuf:"bytes,6,opt,name=without_others,json=withoutOthers,proto3" json:"without_others,omitempty"`
 	// The run that would tell most, what it is expected to save and whether it pays.
 	Next *Suggestion `protobuf:"bytes,7,opt,name=next,proto3" json:"next,omitempty"`
@@ -2684,6 +2692,11 @@ type RecommendResponse struct {
 	Front []*Prediction `protobuf:"bytes,20,rep,name=front,proto3" json:"front,omitempty"`
 	// How the answer departs from the question: a replaced objective and excluded candidates.
 	Caveats []string `protobuf:"bytes,21,rep,name=caveats,proto3" json:"caveats,omitempty"`
+	// The limits that were applied: those of the request, or else of the job's tuning or search. 0 is none.
+	TargetSeconds float64 `protobuf:"fixed64,22,opt,name=target_seconds,json=targetSeconds,proto3" json:"target_seconds,omitempty"`
+	BudgetUsd     float64 `protobuf:"fixed64,23,opt,name=budget_usd,json=budgetUsd,proto3" json:"budget_usd,omitempty"`
+	// The first prediction is the result of the job's search, which has stopped.
+	SearchResult bool `protobuf:"varint,24,opt,name=search_result,json=searchResult,proto3" json:"search_result,omitempty"`
 	// Present if peers' records changed the first prediction of a job in production, or if their
 	// summaries informed that of a job without runs.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
@@ -2866,6 +2879,27 @@ func (x *RecommendResponse) GetCaveats() []string {
 		return x.Caveats
 	}
 	return nil
+}
+
+func (x *RecommendResponse) GetTargetSeconds() float64 {
+	if x != nil {
+		return x.TargetSeconds
+	}
+	return 0
+}
+
+func (x *RecommendResponse) GetBudgetUsd() float64 {
+	if x != nil {
+		return x.BudgetUsd
+	}
+	return 0
+}
+
+func (x *RecommendResponse) GetSearchResult() bool {
+	if x != nil {
+		return x.SearchResult
+	}
+	return false
 }
 
 func (x *RecommendResponse) GetPeers() *PeerEffect {
@@ -4073,7 +4107,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\vlevel_known\x18\v \x01(\bR\n" +
 	"levelKnown\x12,\n" +
 	"\x12stop_after_seconds\x18\f \x01(\x01R\x10stopAfterSeconds\x12\x14\n" +
-	"\x05notes\x18\r \x03(\tR\x05notes\"\x9b\x04\n" +
+	"\x05notes\x18\r \x03(\tR\x05notes\"\xbd\x04\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +
@@ -4089,7 +4123,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\x01H\x05R\x10typicalObjective\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"core_hours\x18\v \x01(\x01H\x06R\tcoreHours\x88\x01\x01\x12)\n" +
-	"\x10energy_estimated\x18\f \x01(\bR\x0fenergyEstimatedB\f\n" +
+	"\x10energy_estimated\x18\f \x01(\bR\x0fenergyEstimated\x12 \n" +
+	"\vimplausible\x18\r \x01(\bR\vimplausibleB\f\n" +
 	"\n" +
 	"_objectiveB\a\n" +
 	"\x05_bestB\v\n" +
@@ -4156,7 +4191,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14DeleteSearchResponse\"}\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\x9c\a\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\x87\b\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -4184,7 +4219,11 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\truled_out\x18\x12 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12\x1c\n" +
 	"\tobjective\x18\x13 \x01(\tR\tobjective\x12+\n" +
 	"\x05front\x18\x14 \x03(\v2\x15.karasu.v1.PredictionR\x05front\x12\x18\n" +
-	"\acaveats\x18\x15 \x03(\tR\acaveats\x12+\n" +
+	"\acaveats\x18\x15 \x03(\tR\acaveats\x12%\n" +
+	"\x0etarget_seconds\x18\x16 \x01(\x01R\rtargetSeconds\x12\x1d\n" +
+	"\n" +
+	"budget_usd\x18\x17 \x01(\x01R\tbudgetUsd\x12#\n" +
+	"\rsearch_result\x18\x18 \x01(\bR\fsearchResult\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peersB\a\n" +
 	"\x05_best\"\x12\n" +
 	"\x10ListPeersRequest\"\xc5\x04\n" +

@@ -36,7 +36,10 @@ type Search struct {
 	// IDs of reported runs whose configurations had been claimed.
 	ClaimedRuns []string `protobuf:"bytes,5,rep,name=claimed_runs,json=claimedRuns,proto3" json:"claimed_runs,omitempty"`
 	// IDs of those runs that were also imported; the imported version replaced the report.
-	ImportedRuns  []string `protobuf:"bytes,6,rep,name=imported_runs,json=importedRuns,proto3" json:"imported_runs,omitempty"`
+	ImportedRuns []string `protobuf:"bytes,6,rep,name=imported_runs,json=importedRuns,proto3" json:"imported_runs,omitempty"`
+	// The settings that the same request with solo would have stored. They lack the default
+	// candidates that came from peers. Absent if the search is solo, or was started by 0.4.0 or earlier.
+	SoloSettings  *SearchSettings `protobuf:"bytes,7,opt,name=solo_settings,json=soloSettings,proto3" json:"solo_settings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -113,18 +116,26 @@ func (x *Search) GetImportedRuns() []string {
 	return nil
 }
 
+func (x *Search) GetSoloSettings() *SearchSettings {
+	if x != nil {
+		return x.SoloSettings
+	}
+	return nil
+}
+
 var File_karasu_v1_private_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_private_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\x8d\x02\n" +
+	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xcd\x02\n" +
 	"\x06Search\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12\"\n" +
 	"\x04runs\x18\x02 \x03(\v2\x0e.karasu.v1.RunR\x04runs\x12.\n" +
 	"\x13created_unix_millis\x18\x03 \x01(\x01R\x11createdUnixMillis\x120\n" +
 	"\x06claims\x18\x04 \x03(\v2\x18.karasu.v1.ConfigurationR\x06claims\x12!\n" +
 	"\fclaimed_runs\x18\x05 \x03(\tR\vclaimedRuns\x12#\n" +
-	"\rimported_runs\x18\x06 \x03(\tR\fimportedRunsB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\rimported_runs\x18\x06 \x03(\tR\fimportedRuns\x12>\n" +
+	"\rsolo_settings\x18\a \x01(\v2\x19.karasu.v1.SearchSettingsR\fsoloSettingsB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_private_proto_rawDescOnce sync.Once
@@ -149,11 +160,12 @@ var file_karasu_v1_private_proto_depIdxs = []int32{
 	1, // 0: karasu.v1.Search.settings:type_name -> karasu.v1.SearchSettings
 	2, // 1: karasu.v1.Search.runs:type_name -> karasu.v1.Run
 	3, // 2: karasu.v1.Search.claims:type_name -> karasu.v1.Configuration
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	1, // 3: karasu.v1.Search.solo_settings:type_name -> karasu.v1.SearchSettings
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_private_proto_init() }

@@ -348,7 +348,8 @@ type ConfigurationSummary struct {
 	Vcpus     float64 `protobuf:"fixed64,3,opt,name=vcpus,proto3" json:"vcpus,omitempty"`
 	MemoryGib float64 `protobuf:"fixed64,4,opt,name=memory_gib,json=memoryGib,proto3" json:"memory_gib,omitempty"`
 	// Median of ln(runtime in seconds) over ok and timed-out runs, minus the
-	// level. Meaningless where both counts are 0.
+	// level. Meaningless where both counts are 0. A timed-out run counts as no
+	// faster than the median ok run; without ok runs, this is the longest.
 	LogRuntime    float64          `protobuf:"fixed64,5,opt,name=log_runtime,json=logRuntime,proto3" json:"log_runtime,omitempty"`
 	OkRuns        uint32           `protobuf:"varint,6,opt,name=ok_runs,json=okRuns,proto3" json:"ok_runs,omitempty"`
 	FailedRuns    uint32           `protobuf:"varint,7,opt,name=failed_runs,json=failedRuns,proto3" json:"failed_runs,omitempty"`

@@ -140,6 +140,8 @@ func equalsBest(steps []*karasuv1.SearchStep) bool {
 func stepOutcome(settings *karasuv1.SearchSettings, step *karasuv1.SearchStep) string {
 	o := step.GetRun().GetOutcome()
 	switch {
+	case step.GetImplausible():
+		return "implausible"
 	case step.GetOutside() && step.GetValid():
 		return report.Outcome(o) + ", not a candidate"
 	case o != karasuv1.Outcome_OUTCOME_OK || step.GetValid():

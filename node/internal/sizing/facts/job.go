@@ -90,7 +90,7 @@ type Job struct {
 // New fits the job model to a history, which may be empty.
 func New(h history.History, goal Goal, catalog cluster.Catalog, effect ArgumentEffect) *Job {
 	goal.Confidence = cmp.Or(goal.Confidence, params.DefaultConfidence)
-	j := &Job{Goal: goal, History: h, Effect: effect, catalog: catalog, machines: map[string]cluster.Machine{}}
+	j := &Job{Goal: goal, History: h.Screened(catalog), Effect: effect, catalog: catalog, machines: map[string]cluster.Machine{}}
 	j.selectRuns()
 	j.fit()
 	j.findCases()
@@ -252,9 +252,7 @@ func (j *Job) Reliable(c model.Configuration) bool {
 	for _, r := range j.on[c] {
 		outcomes[r.Outcome]++
 	}
-	mostlyFails := 2*outcomes[model.Failed] > len(j.on[c])
-	mostlyTimesOut := outcomes[model.Timeout] >= outcomes[model.OK]
-	return j.Tried(c) > 0 && !mostlyFails && !mostlyTimesOut
+	return j.Tried(c) > 0 && model.PrevailingOutcome(outcomes[model.OK], outcomes[model.Failed], outcomes[model.Timeout]) == model.OK
 }
 
 // TriedType reports whether the job has completed on a configuration's machine type.

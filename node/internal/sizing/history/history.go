@@ -111,6 +111,9 @@ func MergePeaks(runs []*Run) {
 		return runs[i].Log.MaxExecutors, true
 	})
 	for i, r := range runs {
+		if r.Origin == "" {
+			r.storedID = r.StoredID()
+		}
 		r.Run = plain[i]
 	}
 }

@@ -22,6 +22,10 @@ type Run struct {
 	Excluded bool
 	// Incomplete is set by [MarkIncomplete]. Such a run is ignored, or a failure if its verdict is Lost.
 	Incomplete, Lost bool
+	// Doubt is set by [History.Screened]. A doubted run is ignored.
+	Doubt model.Doubt
+	// storedID is set if the run was changed in a way that changes its ID.
+	storedID string
 	// Adjusted is the runtime at the input to plan for, under the job's present code. Package facts sets it.
 	Adjusted float64
 }
@@ -59,7 +63,18 @@ func Completed(runs []*Run) []*Run { return seq.Filter(runs, (*Run).Completed) }
 func (r *Run) Completed() bool { return r.Outcome == model.OK && !r.Ignored() }
 
 // Ignored reports whether the run counts neither for nor against its configuration.
-func (r *Run) Ignored() bool { return r.Excluded || r.Incomplete && r.Outcome == model.OK }
+func (r *Run) Ignored() bool {
+	didNoWork := r.Incomplete && r.Outcome == model.OK
+	return r.Excluded || didNoWork || r.Doubt != model.NoDoubt
+}
+
+// StoredID returns the ID under which the run is stored.
+func (r *Run) StoredID() string {
+	if r.storedID != "" {
+		return r.storedID
+	}
+	return r.ID()
+}
 
 // Logged reports whether the run's log is at hand.
 func (r *Run) Logged() bool { return r.Log != nil }
