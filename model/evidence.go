@@ -10,10 +10,11 @@ import (
 // the pages read them through these functions.
 
 // PrevailingOutcome interprets the runs of one configuration, given their numbers by outcome. It is
-// Failed if most of them failed, else Timeout if at least half of the others were stopped, and else OK.
+// Failed if more failed than completed, else Timeout if at least as many were stopped as completed,
+// and else OK.
 func PrevailingOutcome(ok, failed, timeout int) Outcome {
 	switch {
-	case failed > ok+timeout:
+	case failed > ok:
 		return Failed
 	case timeout >= ok:
 		return Timeout
@@ -23,6 +24,9 @@ func PrevailingOutcome(ok, failed, timeout int) Outcome {
 
 // Outcome is the [PrevailingOutcome] of the point's runs. With Timeout, its runtime is a lower bound.
 func (p Point) Outcome() Outcome { return PrevailingOutcome(p.OK, p.Failed, p.Timeout) }
+
+// IsBound reports whether the point is stopped and has no completed run, so that nothing limits its runtime from above.
+func (p Point) IsBound() bool { return p.OK == 0 && p.Outcome() == Timeout }
 
 // TypicalRuntime returns the median of one configuration's runtimes, or of their logarithms. There must
 // be at least one. A stopped run would have taken longer, so it can raise the result but not lower it.
@@ -59,7 +63,7 @@ func (s Summary) Evidence() Summary {
 
 // With returns the summary with a subset of its points, whose log runtimes are centred again.
 func (s Summary) With(subset []Point) Summary {
-	if len(subset) == len(s.Points) {
+	if slices.Equal(subset, s.Points) {
 		return s
 	}
 	s.Points = slices.Clone(subset)
@@ -85,16 +89,21 @@ func (s Summary) With(subset []Point) Summary {
 // with all other points. Those on the smallest clusters are omitted.
 const maxComparedBounds = 128
 
-// Informative returns a copy of the points without the stopped ones that [Runtimes] omits.
+// Informative returns a copy of the points without the stopped runs that [Runtimes] omits.
 func Informative(points []Point) []Point {
-	onlyStopped := func(p Point) bool { return p.OK == 0 && p.Outcome() == Timeout }
-	if !slices.ContainsFunc(points, onlyStopped) {
-		return slices.Clone(points)
+	points = slices.Clone(points)
+	for i := range points {
+		if p := &points[i]; p.OK == 0 && p.Outcome() == Failed {
+			p.Timeout, p.LogRuntime = 0, 0
+		}
+	}
+	if !slices.ContainsFunc(points, Point.IsBound) {
+		return points
 	}
 	var trusted, bounds []Point
 	for _, p := range points {
 		switch {
-		case onlyStopped(p):
+		case p.IsBound():
 			bounds = append(bounds, p)
 		case p.OK > 0:
 			trusted = append(trusted, p)
@@ -110,7 +119,7 @@ func Informative(points []Point) []Point {
 			trusted, kept[p.Configuration] = append(trusted, p), true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(points), func(p Point) bool { return onlyStopped(p) && !kept[p.Configuration] })
+	return slices.DeleteFunc(points, func(p Point) bool { return p.IsBound() && !kept[p.Configuration] })
 }
 
 // slowestExpected returns the highest log runtime that the two nearest of some points suggest for p: fewer

@@ -134,7 +134,7 @@ func newJury(timings []timing) *jury {
 // maxWitnesses bounds the timings that one is compared with, so that the work is linear in their number.
 const maxWitnesses = 256
 
-// judge returns n results, by the timings' indices. It reorders the timings.
+// judge returns n results, by the timings' indices. It overwrites the timings.
 func judge(timings []timing, n int) []Doubt {
 	out, fastest, slowest := make([]Doubt, n), math.Inf(1), 0.0
 	for i := range timings {
@@ -144,11 +144,15 @@ func judge(timings []timing, n int) []Doubt {
 		return out
 	}
 	slices.SortFunc(timings, compareTimings)
-	j := newJury(timings)
-	for i := range timings {
-		if !timings[i].repeated && !j.confirmed(i) {
-			out[timings[i].index] = j.verdict(i)
+	// Fast runs are judged first and are no witnesses against slow ones, so some run always remains.
+	for _, doubt := range [...]Doubt{TooFast, TooSlow} {
+		j := newJury(timings)
+		for i := range timings {
+			if !timings[i].repeated && !j.confirmed(i) && j.deserves(i, doubt) {
+				out[timings[i].index] = doubt
+			}
 		}
+		timings = slices.DeleteFunc(timings, func(t timing) bool { return out[t.index] != NoDoubt })
 	}
 	return out
 }
@@ -171,31 +175,32 @@ func (j *jury) confirmed(i int) bool {
 	return false
 }
 
-// verdict compares timing i with an even sample of the others.
-func (j *jury) verdict(i int) Doubt {
+// deserves reports whether most of an even sample of the other timings support a doubt about timing i.
+func (j *jury) deserves(i int, doubt Doubt) bool {
 	t, stride := &j.timings[i], (len(j.timings)+maxWitnesses-1)/maxWitnesses
-	witnesses, farSlower, farFaster := 0, 0, 0
+	witnesses, contradicting := 0, 0
 	for k := 0; k < len(j.timings); k += stride {
 		other := &j.timings[k]
 		if k == i || !j.comparable(t, other) {
 			continue
 		}
 		witnesses++
-		if other.seconds > t.seconds*t.maxSpeedupOver(other) {
-			farSlower++
-		}
-		if t.seconds > other.seconds*other.maxSpeedupOver(t)*slowMargin {
-			farFaster++
+		if t.contradicts(other, doubt) {
+			contradicting++
 		}
 	}
-	mayBePeak := j.runsOn[t.on] > 1
-	switch {
-	case 2*farSlower > witnesses:
-		return TooFast
-	case 2*farFaster > witnesses && farFaster > 1 && !mayBePeak:
-		return TooSlow
+	if mayBePeak := j.runsOn[t.on] > 1; doubt == TooSlow && (mayBePeak || contradicting < 2) {
+		return false
 	}
-	return NoDoubt
+	return 2*contradicting > witnesses
+}
+
+// contradicts reports whether t is too fast or too slow beside another timing.
+func (t *timing) contradicts(other *timing, doubt Doubt) bool {
+	if doubt == TooFast {
+		return other.seconds > t.seconds*t.maxSpeedupOver(other)
+	}
+	return t.seconds > other.seconds*other.maxSpeedupOver(t)*slowMargin
 }
 
 // comparable reports whether the runtime of one timing limits that of another. It does not across

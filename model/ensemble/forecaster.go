@@ -86,6 +86,9 @@ type Forecaster struct {
 	sites map[Cluster]site
 	// relatives returns the fitted related jobs. It fits them on the first call.
 	relatives func() []*relative
+	// withoutStops is the same forecaster without the related jobs' stopped runs, or nil if there are none.
+	// Those are only lower bounds, so they may raise an estimate but never lower it.
+	withoutStops *Forecaster
 }
 
 // NewForecaster returns a forecaster for the job. It ignores related jobs that have run on fewer than two
@@ -112,13 +115,47 @@ func NewForecaster(job Job, related []RelatedJob) (*Forecaster, error) {
 		return nil, err
 	}
 	f.relatives = sync.OnceValue(func() []*relative { return f.fitRelatives(related) })
+	if completed, differs := withoutStoppedRuns(related); differs {
+		other := *f
+		other.relatives = sync.OnceValue(func() []*relative { return other.fitRelatives(completed) })
+		f.withoutStops = &other
+	}
 	return f, nil
+}
+
+// withoutStoppedRuns returns related jobs without the points that have only stopped runs, and whether there were any.
+func withoutStoppedRuns(related []RelatedJob) (out []RelatedJob, differs bool) {
+	out = related
+	for i := range related {
+		if points := related[i].Summary.Points; slices.ContainsFunc(points, model.Point.IsBound) {
+			if !differs {
+				out, differs = slices.Clone(related), true
+			}
+			out[i].Summary.Points = slices.DeleteFunc(slices.Clone(points), model.Point.IsBound)
+		}
+	}
+	return out, differs
+}
+
+// slowerOf returns an estimate with or without the related jobs' stopped runs, whichever is slower.
+func (f *Forecaster) slowerOf(estimate func(*Forecaster) Estimate) Estimate {
+	e := estimate(f)
+	if f.withoutStops != nil {
+		if other := estimate(f.withoutStops); other.Mean > e.Mean {
+			return other
+		}
+	}
+	return e
 }
 
 // Runtime predicts the job's log runtime on toCluster. Pass the most similar measured cluster as
 // fromCluster. Related jobs correct the prediction in two steps: first for resizing fromCluster, and then
 // for changing its machine type.
 func (f *Forecaster) Runtime(fromCluster, toCluster Cluster) Estimate {
+	return f.slowerOf(func(f *Forecaster) Estimate { return f.runtime(fromCluster, toCluster) })
+}
+
+func (f *Forecaster) runtime(fromCluster, toCluster Cluster) Estimate {
 	start, target := f.site(fromCluster), f.site(toCluster)
 	resized := start.withCores(target.cores)
 	mean, variance := f.own.predict(target)
@@ -136,6 +173,10 @@ func (f *Forecaster) Runtime(fromCluster, toCluster Cluster) Estimate {
 // TypeEffect predicts the change in log runtime when the job moves from the machine type of fromCluster to
 // that of toCluster. Both types are compared at the total vCPUs of toCluster.
 func (f *Forecaster) TypeEffect(fromCluster, toCluster Cluster) Estimate {
+	return f.slowerOf(func(f *Forecaster) Estimate { return f.typeEffect(fromCluster, toCluster) })
+}
+
+func (f *Forecaster) typeEffect(fromCluster, toCluster Cluster) Estimate {
 	target := f.site(toCluster)
 	start := f.site(fromCluster).withCores(target.cores)
 	change := difference(start, target)

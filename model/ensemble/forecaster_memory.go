@@ -20,7 +20,22 @@ type MemoryCliff struct {
 // Cliff estimates the slowdown and the risk of failure when the job moves from fromCluster to toCluster,
 // which has less memory. It uses related jobs that have run both with about fromCluster's memory and with
 // less. Both estimates are zero if the job itself has already completed with toCluster's memory or less.
-func (f *Forecaster) Cliff(fromCluster, toCluster Cluster) (out MemoryCliff) {
+func (f *Forecaster) Cliff(fromCluster, toCluster Cluster) MemoryCliff {
+	out := f.cliff(fromCluster, toCluster)
+	if f.withoutStops == nil {
+		return out
+	}
+	other := f.withoutStops.cliff(fromCluster, toCluster)
+	if other.Slowdown > out.Slowdown {
+		out.Slowdown, out.SlowdownCredits = other.Slowdown, other.SlowdownCredits
+	}
+	if other.Risk > out.Risk {
+		out.Risk, out.RiskCredits = other.Risk, other.RiskCredits
+	}
+	return out
+}
+
+func (f *Forecaster) cliff(fromCluster, toCluster Cluster) (out MemoryCliff) {
 	fromMemory, toMemory := f.site(fromCluster).memory, f.site(toCluster).memory
 	if slices.ContainsFunc(f.own.sites, func(s site) bool { return s.memory <= toMemory }) {
 		return out

@@ -19,16 +19,25 @@ type answer struct {
 	peers *karasuv1.PeerEffect
 	// caveats are those of the job's kind.
 	caveats []string
+	// concluded is the job's search if it has stopped, and its result is the first option.
+	concluded *evaluation
+	// keepsSize is true if a tried size is first only because the next option saves too little.
+	keepsSize bool
 	// review is empty unless the job is in production.
 	review review
 }
 
 // question is a request for a recommendation.
 type question struct {
-	// settings are as the client gave them, without defaults.
+	// settings are as the client and the job's search gave them, without defaults.
 	settings *karasuv1.SearchSettings
 	// baseline is the configuration to compare with, or nil.
 	baseline *karasuv1.Configuration
+	// search is the job's search, or nil. inherited is true if the settings have their limits from it.
+	search    *karasuv1.Search
+	inherited bool
+	// firstOnly is true if only the first option is needed.
+	firstOnly bool
 }
 
 // listsSizes reports whether the user chose the numbers of nodes.
@@ -46,7 +55,7 @@ func (a *Advisor) answer(ctx context.Context, q question) (*answer, error) {
 	case ev.kind == productionJob:
 		return a.answerProduction(ctx, q, ev)
 	case ev.usesFirstRunRule():
-		return a.answerNew(q, ev)
+		return a.answerNew(ctx, q, ev)
 	}
 	return a.answerProfiled(ctx, q, ev)
 }

@@ -2,6 +2,7 @@ package advisor
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,9 +15,9 @@ import (
 )
 
 // answerNew ranks the candidates of a job without a completed run by the rule for a first run.
-func (a *Advisor) answerNew(q question, ev *evaluation) (*answer, error) {
+func (a *Advisor) answerNew(ctx context.Context, q question, ev *evaluation) (*answer, error) {
 	ranked := ev.rank()
-	alone, err := a.methodAlone(ev)
+	alone, err := a.soloAnswer(ctx, q, ev)
 	if err != nil {
 		return nil, err
 	}

@@ -22,8 +22,8 @@ type review struct {
 	analysis *karasuv1.JobAnalysis
 }
 
-// answerProduction ranks the candidates by their forecasts, after the engine's advice if that
-// minimises the objective.
+// answerProduction ranks the candidates by their forecasts, after the result of the job's search, or
+// the engine's advice if that minimises the objective.
 func (a *Advisor) answerProduction(ctx context.Context, q question, ev *evaluation) (_ *answer, err error) {
 	if ev.job.InProduction() && ev.limited() {
 		ev = ev.requiring(ev.job.Confidence)
@@ -34,20 +34,31 @@ func (a *Advisor) answerProduction(ctx context.Context, q question, ev *evaluati
 			return nil, err
 		}
 	}
-	if reviewed.backtest == nil && len(ranked.options) > 0 {
-		reviewed.backtest = advice.Backtest(ev.job, policy.Choice(ranked.options[0].Configuration))
-	}
-	peers := reviewed.analysis.GetAdvice().GetPeers()
-	if reviewed.analysis == nil {
-		if peers, err = a.peerEffect(ctx, q, ev, ranked); err != nil {
-			return nil, err
-		}
-	}
-	alone, err := a.aloneAfterRuns(ev, ranked, peers)
+	concluded, err := a.concludedSearch(ctx, q, ev)
 	if err != nil {
 		return nil, err
 	}
-	return &answer{model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), alone: alone, peers: peers, review: reviewed}, nil
+	if concluded != nil {
+		result := concluded.option(concluded.result.Incumbent)
+		if agrees := len(ranked.options) > 0 && ranked.options[0].Configuration == result.Configuration; !agrees {
+			ranked, reviewed = ev.rank().ledBy(result), review{}
+		}
+	}
+	if reviewed.backtest == nil && len(ranked.options) > 0 {
+		reviewed.backtest = advice.Backtest(ev.job, policy.Choice(ranked.options[0].Configuration))
+	}
+	alone, err := a.soloAnswer(ctx, q, ev)
+	if err != nil {
+		return nil, err
+	}
+	peers := ev.peerEffect(ranked, alone)
+	if reviewed.analysis != nil { // it also compares advice that keeps the size
+		peers = reviewed.analysis.GetAdvice().GetPeers()
+	}
+	return &answer{
+		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options),
+		alone: alone, peers: peers, concluded: concluded, review: reviewed,
+	}, nil
 }
 
 // engineChooses reports whether the engine minimises the task's objective. Without prices it compares
@@ -71,6 +82,9 @@ func (a *Advisor) advise(ctx context.Context, q question, ev *evaluation, ranked
 	if meetsGoal || len(ranked.options) == 0 {
 		ranked = ranked.ledBy(a.proposed(ev.task, chosen.Size, analysis.GetAdvice().GetProposed().GetMachineType()))
 		reviewed.backtest = analysis.GetAdvice().GetBacktest()
+	}
+	if q.firstOnly {
+		return ranked, reviewed, nil
 	}
 	if j.Runs() > 0 {
 		reviewed.ruledOut = advice.RuledOut(j, j.Explain(candidates, chosen.Size))

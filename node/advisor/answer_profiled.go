@@ -1,18 +1,60 @@
 package advisor
 
-import "context"
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
 
-// answerProfiled ranks the candidates by their forecasts. It also answers a new job under a
-// method that has no rule for a first run.
+	"github.com/karasu-project/karasu/model/scaling"
+)
+
+// answerProfiled ranks the candidates by their forecasts, after the result of the job's search or a
+// size that is not worth leaving. It also answers a new job under a method without a rule for a first run.
 func (a *Advisor) answerProfiled(ctx context.Context, q question, ev *evaluation) (*answer, error) {
-	ranked := ev.rank()
-	peers, err := a.peerEffect(ctx, q, ev, ranked)
+	concluded, err := a.concludedSearch(ctx, q, ev)
 	if err != nil {
 		return nil, err
 	}
-	alone, err := a.aloneAfterRuns(ev, ranked, peers)
+	ranked, keepsSize := ev.rank(), false
+	if concluded != nil {
+		ranked = ranked.ledBy(concluded.option(concluded.result.Incumbent))
+	} else if stay := ev.sizeToKeep(ranked); stay >= 0 {
+		keepsSize = ev.configuration(stay) != ranked.options[0].Configuration
+		ranked = ranked.ledBy(ev.option(stay))
+	}
+	alone, err := a.soloAnswer(ctx, q, ev)
 	if err != nil {
 		return nil, err
 	}
-	return &answer{model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), alone: alone, peers: peers}, nil
+	return &answer{
+		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options),
+		alone: alone, peers: ev.peerEffect(ranked, alone), concluded: concluded, keepsSize: keepsSize,
+	}, nil
+}
+
+// sizeToKeep returns the job's present candidate, or else its best tried one, if that meets the limits and
+// the first option saves less than [scaling.MinSaving] over it. It returns -1 otherwise.
+func (ev *evaluation) sizeToKeep(ranked ranking) int {
+	if !ev.forecastByEngine() || len(ev.objectives) > 1 || len(ranked.options) == 0 {
+		return -1
+	}
+	first := candidateIndex(ev.problem, ranked.options[0].Configuration)
+	keepable := slices.DeleteFunc(slices.Clone(ranked.considered), func(i int) bool {
+		adequate := ev.job.Reliable(ev.configuration(i)) && ev.chanceOf(i) >= ev.requiredConfidence() && !ev.isRuledOut(i)
+		return !adequate || ev.expectedObjectives(i) == nil || ev.saving(first, i) > scaling.MinSaving
+	})
+	present := candidateIndex(ev.problem, cmp.Or(ev.compared, ev.job.Current()))
+	switch {
+	case slices.Contains(keepable, present):
+		return present
+	case len(keepable) > 0:
+		return keepable[0]
+	}
+	return -1
+}
+
+// saving returns the share of the objective that one candidate saves over another.
+func (ev *evaluation) saving(candidate, over int) float64 {
+	return -math.Expm1(ev.expectedObjectives(candidate)[0] - ev.expectedObjectives(over)[0])
 }

@@ -39,6 +39,15 @@ func (a *Advisor) credits(ev *evaluation, options []option) credits {
 	return credits{weights(ev.problem, ev.result.Weights), ev.methodBasis()}
 }
 
+// trialWeights returns the weights of the model that ranked a search's trials: the job's stages if
+// the engine can replay them, and else the search method.
+func (a *Advisor) trialWeights(ev *evaluation) []*karasuv1.Weight {
+	if ev.trial.byStages && ev.trial.Next >= 0 {
+		return a.engineCredits(ev.task, ev.problem, []model.Configuration{ev.configuration(ev.trial.Next)}).weights
+	}
+	return weights(ev.problem, ev.result.Weights)
+}
+
 // sources are what the engine's forecasts for some configurations used besides the job's own runs.
 type sources struct {
 	credits []forecast.Credit

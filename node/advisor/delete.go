@@ -86,5 +86,8 @@ func (a *Advisor) Expect(ctx context.Context, job string, c *karasuv1.Configurat
 	if err != nil || !ev.levelKnown() {
 		return nil, err
 	}
-	return ev.prediction(want), nil
+	if i := candidateIndex(ev.problem, want); i >= 0 {
+		return ev.trialOption(i).message(), nil
+	}
+	return nil, nil
 }

@@ -13,7 +13,9 @@ import (
 type evaluation struct {
 	*task
 	problem *search.Problem
-	result  *search.Evaluation
+	// result has the forecasts that are stated, and the incumbent. Its choice is superseded by trial.
+	result *search.Evaluation
+	trial  trial
 }
 
 // evaluate assesses a task's job, assembles its search problem and asks its method.
@@ -29,49 +31,27 @@ func (a *Advisor) evaluate(ctx context.Context, t *task) (*evaluation, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := t.ask(p, observed)
-	if err != nil {
-		return nil, err
+	byEngine := t.byEngine(p)
+	if byEngine != nil && byEngine.Incumbent >= 0 {
+		p.Best, _ = p.Candidates[byEngine.Incumbent].Value(t.objective(), byEngine.Predictions[byEngine.Incumbent].RuntimeSeconds)
 	}
-	t.applyJob(p, e)
-	return &evaluation{t, p, e}, ctx.Err()
-}
-
-// ask lets the task's method evaluate a problem.
-func (t *task) ask(p *search.Problem, observed []search.Observation) (*search.Evaluation, error) {
-	e, err := search.EvaluatePending(t.method, p, observed, t.claims)
+	byMethod, err := search.EvaluatePending(t.method, p, observed, t.claims)
 	if err != nil {
 		return nil, explained(err)
 	}
-	return e, nil
-}
-
-// withoutOthers evaluates the problem again without other workloads. It returns nil if they carry no weight.
-func (a *Advisor) withoutOthers(ev *evaluation) (*evaluation, error) {
-	if w := ev.result.Weights; len(w) == 0 || len(w) == 1 && w[0].Support == search.OwnPrior {
-		return nil, nil
-	}
-	observed, err := a.observations(ev.task)
-	if err != nil {
-		return nil, err
-	}
-	alone := *ev.problem
-	alone.Supports, alone.Predicted = nil, nil
-	alone.LevelMean, alone.LevelSD, alone.LevelDoubt = 0, 0, 0
-	ev.job.Anchor(&alone)
-	e, err := ev.ask(&alone, observed)
-	return &evaluation{ev.task, &alone, e}, err
+	e := t.stated(p, byMethod, byEngine)
+	return &evaluation{t, p, e, t.nextTrial(p, byMethod, e)}, ctx.Err()
 }
 
 // requiring returns the evaluation with the probability that an answer needs to meet the limits.
 func (ev *evaluation) requiring(confidence float64) *evaluation {
 	p := *ev.problem
 	p.Confidence = confidence
-	return &evaluation{ev.task, &p, ev.result}
+	return &evaluation{ev.task, &p, ev.result, ev.trial}
 }
 
 // limited reports whether there is a target or a budget.
-func (ev *evaluation) limited() bool { return ev.problem.Target > 0 || ev.problem.BudgetUSD > 0 }
+func (ev *evaluation) limited() bool { return isLimited(ev.settings) }
 
 // lacksEvidence reports whether the evaluation is based on no runs at all, the job's or others'.
 func (ev *evaluation) lacksEvidence() bool {

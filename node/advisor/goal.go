@@ -23,13 +23,12 @@ func normalizeGoal(s *karasuv1.SearchSettings, region, infrastructure string) er
 		return badInput("objective", strings.TrimPrefix(err.Error(), "objective "))
 	}
 	s.Objective = joinObjectives(objectives)
-	limited := s.GetTargetSeconds() > 0 || s.GetBudgetUsd() > 0
 	switch b, c := s.GetBudgetUsd(), s.GetConfidence(); {
 	case math.IsNaN(b) || b < 0 || b > maxBudgetUSD:
 		return badInput("budget", fmt.Sprintf("must be above 0 and at most %g USD per run: %g", float64(maxBudgetUSD), b))
 	case c != 0 && !(c >= .5 && c < 1):
 		return badInput("confidence", fmt.Sprintf("must be at least 0.5 and below 1: %g", c))
-	case c != 0 && !limited:
+	case c != 0 && !isLimited(s):
 		return badInput("confidence", "needs a target or a budget")
 	}
 	found, err := catalog.LookupRegion(infrastructure, region)

@@ -2,7 +2,6 @@ package advisor
 
 import (
 	"context"
-	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -64,53 +63,10 @@ func (t *task) heldShare(c model.Configuration) float64 {
 // that its typical run must.
 func (t *task) confidence() float64 {
 	s := t.settings
-	limited := s.GetTargetSeconds() > 0 || s.GetBudgetUsd() > 0
-	if s.GetConfidence() == 0 && limited && t.capabilities().JobModel && t.job.Spread(t.workload.InputBytes) >= varyingInput {
+	if s.GetConfidence() == 0 && isLimited(s) && t.capabilities().JobModel && t.job.Spread(t.workload.InputBytes) >= varyingInput {
 		return varyingConfidence
 	}
 	return s.GetConfidence()
-}
-
-// applyJob replaces the default method's predictions by the engine's forecasts, chooses the
-// incumbent by typical runs, and keeps the search from vetoed candidates.
-func (t *task) applyJob(p *search.Problem, e *search.Evaluation) {
-	if t.anchored { // the level is the job's own
-		e.OthersLevel = 0
-		for i := range e.Weights {
-			if w := &e.Weights[i]; w.Support == search.OthersLevel {
-				w.Support = search.OwnPrior
-			}
-		}
-	}
-	modelled := t.forecastByEngine()
-	if modelled {
-		t.job.Describe(p, e)
-	}
-	answers, best := t.answers(p, e), math.Inf(1)
-	e.Incumbent = -1
-	for i := range p.Candidates {
-		if seconds, valid := answers[p.Candidates[i].Configuration]; valid {
-			if value, known := p.Candidates[i].Value(t.objective(), seconds); known && value < best {
-				e.Incumbent, best = i, value
-			}
-		}
-	}
-	trials := t.trials(p)
-	t.job.Explore(p, e, modelled, func(c model.Configuration) bool { return trials[c] })
-}
-
-// trials returns the set of candidates that can be suggested next. The published methods choose
-// their own trials after a failure.
-func (t *task) trials(p *search.Problem) map[model.Configuration]bool {
-	open := t.openCandidates(p)
-	if t.capabilities().JobModel {
-		open = t.job.Retries(open, model.Failed)
-	}
-	set := make(map[model.Configuration]bool, len(open))
-	for _, c := range open {
-		set[c] = true
-	}
-	return set
 }
 
 // openCandidates returns the candidates that are untried, unclaimed and not ruled out.

@@ -65,7 +65,11 @@ func (t *task) retryNotes() []string {
 	if t.job.MemoryGiB(largest) >= doubtfulGrowth*t.job.MemoryGiB(smallest) {
 		return []string{fmt.Sprintf("the job failed on sizes from %s to %s, so memory is probably not the cause; read its logs before you pay for a larger cluster", smallest, largest)}
 	}
-	return []string{fmt.Sprintf("the job failed on %s, so the next size has twice its memory, or as much as possible; if memory was not the cause, fix the job and run that size again", largest)}
+	more := "twice its memory, or as much as possible"
+	if len(failed) == 1 && !t.advising {
+		more = "twice its memory in total or per vCPU, or as much as possible"
+	}
+	return []string{fmt.Sprintf("the job failed on %s, so the next size has %s; if memory was not the cause, fix the job and run that size again", largest, more)}
 }
 
 // doubtfulGrowth is the range of memory over which failures suggest another cause.

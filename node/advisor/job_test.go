@@ -1,6 +1,7 @@
 package advisor_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -97,9 +98,17 @@ func TestPredictRecommendAndSearchAgree(t *testing.T) {
 			if (state.GetIncumbent() != nil) != (c.want < 1800) {
 				t.Errorf("incumbent = %v", state.GetIncumbent())
 			}
-			for _, other := range append(r.GetPredictions(), r.GetCurrent(), state.GetNext().GetPrediction()) {
+			predict := func(on *karasuv1.Configuration) *karasuv1.RuntimePrediction {
+				return succeeded(f.Predict(ctx, &karasuv1.PredictRequest{Target: target, MachineType: on.GetMachineType(), Nodes: on.GetScaleOut()})).GetPrediction()
+			}
+			// Without stages, a trial has the search's own, wider forecast.
+			trial := state.GetNext().GetPrediction()
+			if seconds := predict(trial.GetConfiguration()).GetRuntimeSeconds(); seconds < trial.GetRuntimeLowSeconds() || seconds > trial.GetRuntimeHighSeconds() {
+				t.Errorf("predict answers %.0f s for the trial %v", seconds, trial)
+			}
+			for _, other := range append(r.GetPredictions(), r.GetCurrent(), cmp.Or(state.GetIncumbent(), r.GetCurrent())) {
 				on := other.GetConfiguration()
-				p := succeeded(f.Predict(ctx, &karasuv1.PredictRequest{Target: target, MachineType: on.GetMachineType(), Nodes: on.GetScaleOut()})).GetPrediction()
+				p := predict(on)
 				closeTo(t, fmt.Sprint("runtime on ", on), p.GetRuntimeSeconds(), other.GetRuntimeSeconds(), 0.01)
 				closeTo(t, fmt.Sprint("upper cost on ", on), p.GetCostHighUsd(), other.GetCostHighUsd(), 0.01)
 			}

@@ -157,7 +157,7 @@ func (a *Advisor) decode(r *commons.Record) decoded {
 				q.Resources.Accelerated = a.Catalog.Accelerated(s.Topic.Infrastructure, q.Configuration.MachineType)
 			}
 			evidence := s.Evidence()
-			return decoded{summary: support(evidence), trimmed: len(evidence.Points) < len(s.Points)}
+			return decoded{summary: support(evidence), trimmed: !slices.Equal(evidence.Points, s.Points)}
 		}
 	}
 	return decoded{}

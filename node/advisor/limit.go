@@ -7,6 +7,11 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// isLimited reports whether settings have a target or a budget.
+func isLimited(s *karasuv1.SearchSettings) bool {
+	return s.GetTargetSeconds() > 0 || s.GetBudgetUsd() > 0
+}
+
 // limitSeconds is how long a run on a candidate may take to keep to target and budget;
 // +Inf without both, and where only a budget is given and the price is not known.
 func limitSeconds(s *karasuv1.SearchSettings, c *search.Candidate) float64 {

@@ -9,7 +9,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/optimizer/catalog"
-	"github.com/karasu-project/karasu/optimizer/search"
 )
 
 // ErrMachinesGone means that the catalog no longer knows any machine type of a stored
@@ -61,8 +60,9 @@ func withoutGone(gone []string) string {
 	return "not in the catalog any more, so the search continues without them: " + strings.Join(gone, ", ") + "; a catalog file ([catalog] in config.toml) can restore them"
 }
 
-// notes says what else is to be known of a search.
-func (a *Advisor) notes(t *task, e *search.Evaluation, p *search.Problem) []string {
+// searchNotes says what else is to be known of a search.
+func (a *Advisor) searchNotes(ev *evaluation) []string {
+	t, p, e := ev.task, ev.problem, ev.result
 	out := append(t.notes(), t.caveats()...)
 	if text := withoutGone(a.gone(t)); text != "" {
 		out = append(out, text)
@@ -75,13 +75,16 @@ func (a *Advisor) notes(t *task, e *search.Evaluation, p *search.Problem) []stri
 			out = append(out, text)
 		}
 	}
-	if e.Next >= 0 {
+	if ev.trial.Next >= 0 {
 		if t.capabilities().JobModel {
 			out = append(out, t.retryNotes()...)
 		}
-		out = append(out, t.backtestNote(p.Candidates[e.Next].Configuration)...)
-		out = append(out, t.cliffNotes(p.Candidates[e.Next].Configuration)...)
-		out = append(out, familyNotes(p, p.Candidates[e.Next].Configuration.MachineType)...)
+		next := ev.configuration(ev.trial.Next)
+		if ev.trial.byStages { // a backtest uses the engine's forecasts
+			out = append(out, t.backtestNote(next)...)
+		}
+		out = append(out, t.cliffNotes(next)...)
+		out = append(out, familyNotes(p, next.MachineType)...)
 	}
 	return out
 }

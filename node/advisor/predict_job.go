@@ -66,7 +66,7 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 		}
 	}
 	t.settings.TargetSeconds = limit
-	if err := a.prependCandidates(ctx, t, asked); err != nil {
+	if err := a.addCandidates(ctx, t, asked); err != nil {
 		return nil, err
 	}
 	if err := a.adopt(t, t.history); err != nil {
@@ -77,8 +77,13 @@ func (a *Advisor) forecastJob(ctx context.Context, t *task, machines []catalog.M
 		return nil, err
 	}
 	f := &predictions{task: t, basis: a.jobBasis(t, asked)}
-	for i := range asked {
-		c, q := &ev.problem.Candidates[i], &ev.result.Predictions[i]
+	index := make(map[model.Configuration]int, len(ev.problem.Candidates))
+	for i := range ev.problem.Candidates {
+		index[ev.configuration(i)] = i
+	}
+	for i, configuration := range asked {
+		c := ev.option(index[configuration])
+		q := c.forecast
 		d, err := predict.NewDistribution(math.Log(q.RuntimeSeconds), q.LogSD, predict.MaxFreedom)
 		if err != nil {
 			return nil, err
@@ -103,8 +108,8 @@ func (f *predictions) veto(i int, reason string, asked int) {
 	}
 }
 
-// prependCandidates makes the task's candidates the given ones, then the default ones.
-func (a *Advisor) prependCandidates(ctx context.Context, t *task, asked []model.Configuration) error {
+// addCandidates makes the task's candidates the given ones and the default ones.
+func (a *Advisor) addCandidates(ctx context.Context, t *task, asked []model.Configuration) error {
 	t.compared = asked[0] // decides whether the defaults have GPUs
 	t.defaultToOwnShape()
 	// An infrastructure may have no default candidates; predictions do not need them.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -84,9 +85,21 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 	return t, nil
 }
 
-// space takes configurations where they are listed, else every machine type at
-// every scale-out, each from the infrastructure's default where it is not given.
+// space returns the task's configurations from the smallest to the largest, so that the order in
+// which they were given decides no tie.
 func (a *Advisor) space(t *task) ([]catalog.Choice, error) {
+	choices, err := a.unsortedSpace(t)
+	slices.SortFunc(choices, func(x, y catalog.Choice) int {
+		m, n := float64(x.Configuration.ScaleOut), float64(y.Configuration.ScaleOut)
+		return cmp.Or(cmp.Compare(m*x.Machine.VCPUs, n*y.Machine.VCPUs), cmp.Compare(m*x.Machine.MemoryGiB, n*y.Machine.MemoryGiB),
+			cmp.Compare(m, n), cmp.Compare(x.Configuration.MachineType, y.Configuration.MachineType))
+	})
+	return choices, err
+}
+
+// unsortedSpace takes configurations where they are listed, else every machine type at
+// every scale-out, each from the infrastructure's default where it is not given.
+func (a *Advisor) unsortedSpace(t *task) ([]catalog.Choice, error) {
 	s, infrastructure, gone := t.settings, t.workload.Infrastructure, a.gone(t)
 	machines := present(gone, s.GetMachineTypes(), func(name string) string { return name })
 	if len(machines) == 0 && len(s.GetMachineTypes()) > 0 {

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -89,7 +88,7 @@ func (ev *evaluation) order() []int {
 	if ev.kind != newJob || !ev.neverCompleted() {
 		return order
 	}
-	retries := ev.job.Retries(ev.openCandidates(ev.problem), model.Failed, model.Timeout)
+	retries := ev.job.Retries(ev.openCandidates(ev.problem))
 	return slices.DeleteFunc(order, func(i int) bool { return !slices.Contains(retries, ev.configuration(i)) })
 }
 

@@ -19,7 +19,10 @@ import (
 // any are stored, and from what other workloads' runs say.
 // With a current configuration it is compared with what is used today.
 func (a *Advisor) Recommend(ctx context.Context, settings *karasuv1.SearchSettings, current *karasuv1.Configuration) (*karasuv1.RecommendResponse, error) {
-	q := question{settings, current}
+	q, err := a.newQuestion(ctx, settings, current)
+	if err != nil {
+		return nil, err
+	}
 	found, err := a.answer(ctx, q)
 	if err != nil {
 		return nil, err
@@ -33,12 +36,13 @@ func (a *Advisor) render(q question, found *answer) *karasuv1.RecommendResponse 
 	out := &karasuv1.RecommendResponse{
 		Predictions: messages(ranked.options), Front: messages(ranked.front), Tried: ev.tried(ranked), CostBasis: a.firstCostBasis(ev, ranked),
 		Objective: ev.settings.GetObjective(), Confidence: ev.requiredConfidence(),
+		TargetSeconds: ev.settings.GetTargetSeconds(), BudgetUsd: ev.settings.GetBudgetUsd(), SearchResult: found.concluded != nil,
 		Current: ev.prediction(ev.compared), JobModel: ev.jobModel(), LevelKnown: ev.levelKnown(), NoEvidence: ev.lacksEvidence(),
 		Weights: found.credits.weights, Basis: found.credits.basis + found.describeOrder(), Peers: found.peers,
 		Backtest: found.review.backtest, RuledOut: found.review.ruledOut, Analysis: found.review.analysis,
 		Notes:   slices.Concat(ev.notes(), ev.rankingNotes(q, ranked)),
-		Caveats: slices.Concat(ev.caveats(), ev.ruledOutCaveats(ranked.considered, q.settings), found.caveats),
-		Next:    a.suggestion(ev),
+		Caveats: slices.Concat(q.searchCaveats(), ev.caveats(), ev.ruledOutCaveats(ranked.considered, q.settings), found.caveats),
+		Next:    a.suggestion(cmp.Or(found.concluded, ev)),
 	}
 	if ev.job.Runs() > 0 {
 		out.Latest = ev.prediction(ev.job.Current())
@@ -66,7 +70,13 @@ func (found *answer) describeOrder() (text string) {
 		}
 		text = fmt.Sprintf(". Configurations at least %.0f%% likely to meet the %s are ranked by %s, the rest by probability", 100*ev.requiredConfidence(), limits(p), by)
 	}
-	if len(found.review.ruledOut) > 0 && len(found.ranking.options) > 1 {
+	switch {
+	case len(found.ranking.options) < 2:
+	case found.concluded != nil:
+		text += ". The search's result comes first"
+	case found.keepsSize:
+		text += fmt.Sprintf(". A change comes first only if it is needed, or saves over %.0f%%", 100*scaling.MinSaving)
+	case len(found.review.ruledOut) > 0:
 		text += fmt.Sprintf(". A change comes first only if it is needed, or saves over %.0f%% on a machine type that this job or similar ones have run on", 100*scaling.MinSaving)
 	}
 	return text

@@ -37,6 +37,7 @@ func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]searc
 	out = slices.DeleteFunc(out, func(s search.Support) bool {
 		return s.Summary.Topic.Framework != topic.Framework || s.Summary.Topic.Algorithm != topic.Algorithm || len(s.Summary.Points) < 2
 	})
+	search.SortSupports(out)
 	if err != nil || model.IsFallbackAlgorithm(topic.Algorithm) {
 		return out, err
 	}

@@ -38,6 +38,9 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 	if err := a.freeze(ctx, t); err != nil {
 		return nil, err
 	}
+	if t.soloSettings, err = a.soloSettings(ctx, settings); err != nil {
+		return nil, err
+	}
 	if err := a.adopt(t, t.history); err != nil {
 		return nil, err
 	}
@@ -171,7 +174,7 @@ func (a *Advisor) reported(t *task, req *karasuv1.ReportRunRequest) (model.Run, 
 
 // save stores a search, and with it, in one transaction, runs that are new.
 func (a *Advisor) save(ctx context.Context, t *task, runs ...model.Run) error {
-	s := &karasuv1.Search{Settings: t.settings, CreatedUnixMillis: t.created, ClaimedRuns: t.claimedRuns, ImportedRuns: t.importedRuns}
+	s := &karasuv1.Search{Settings: t.settings, SoloSettings: t.soloSettings, CreatedUnixMillis: t.created, ClaimedRuns: t.claimedRuns, ImportedRuns: t.importedRuns}
 	for _, c := range t.claims {
 		s.Claims = append(s.Claims, wire.FromConfiguration(c))
 	}

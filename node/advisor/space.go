@@ -87,7 +87,8 @@ func (a *Advisor) freeze(ctx context.Context, t *task) error {
 	}
 	var err error
 	t.knownTypes, t.accelerated, err = a.knownTypes(ctx, t)
-	if err != nil || !t.accelerated && (len(t.knownTypes) == 0 || len(s.GetScaleOuts()) > 0) {
+	extendsDefaults := len(s.GetScaleOuts()) == 0 && len(t.knownTypes)+len(t.history) > 0
+	if err != nil || !t.accelerated && !extendsDefaults {
 		return err
 	}
 	choices, err := a.space(t)

@@ -27,8 +27,8 @@ func (a *Advisor) state(ctx context.Context, t *task) (*karasuv1.SearchState, er
 	steps, hint := a.steps(t, p, e)
 	state := &karasuv1.SearchState{
 		Settings: t.settings, Steps: steps, Hint: hint, Front: front(t, p, e, steps), Candidates: uint32(len(p.Candidates)),
-		Weights: weights(p, e.Weights), Next: a.suggestion(ev), JobModel: t.jobModel(),
-		CostBasis: a.costBasis(t, t.workload.Infrastructure, p.Candidates[max(e.Next, 0)].Configuration.MachineType),
+		Weights: a.trialWeights(ev), Next: a.suggestion(ev), JobModel: t.jobModel(),
+		CostBasis: a.costBasis(t, t.workload.Infrastructure, p.Candidates[max(ev.trial.Next, 0)].Configuration.MachineType),
 	}
 	for _, c := range t.claims {
 		state.Claims = append(state.Claims, wire.FromConfiguration(c))
@@ -37,49 +37,25 @@ func (a *Advisor) state(ctx context.Context, t *task) (*karasuv1.SearchState, er
 	if e.Incumbent >= 0 {
 		state.Incumbent = ev.option(e.Incumbent).message()
 	} else if len(steps) > 0 && state.Hint == "" {
-		state.Hint = noAnswer(p, steps)
+		state.Hint = ev.noAnswer(steps)
 	}
-	return state, a.compare(ev, state.Next)
-}
-
-// compare adds to a suggestion what the others would have been: the runner-up, and
-// the suggestion without other workloads' knowledge.
-func (a *Advisor) compare(ev *evaluation, s *karasuv1.Suggestion) error {
-	if ev.result.Next < 0 {
-		return nil
+	if ev.trial.RunnerUp >= 0 {
+		state.Next.RunnerUp = ev.trialOption(ev.trial.RunnerUp).message()
 	}
-	if i := runnerUp(ev.task, ev.problem, ev.result); i >= 0 {
-		s.RunnerUp = ev.option(i).message()
+	if ev.trial.Next < 0 {
+		return state, nil
 	}
-	solo, err := a.withoutOthers(ev)
-	if err != nil {
-		return fmt.Errorf("search alone: %w", err)
+	alone, err := a.soloSuggestion(ctx, ev)
+	if alone != nil {
+		state.Next.WithoutOthers = alone.message()
 	}
-	if solo != nil && solo.result.Next >= 0 {
-		s.WithoutOthers = ev.option(solo.result.Next).message()
-	}
-	return nil
-}
-
-// runnerUp is the untried candidate of second largest acquisition; -1 where none is.
-func runnerUp(t *task, p *search.Problem, e *search.Evaluation) int {
-	best, trials := -1, t.trials(p)
-	for i := range p.Candidates {
-		if i == e.Next || !trials[p.Candidates[i].Configuration] {
-			continue
-		}
-		if best < 0 || e.Predictions[i].Acquisition > e.Predictions[best].Acquisition {
-			best = i
-		}
-	}
-	return best
+	return state, err
 }
 
 func (a *Advisor) suggestion(ev *evaluation) *karasuv1.Suggestion {
-	t, p, e := ev.task, ev.problem, ev.result
-	out := &karasuv1.Suggestion{LevelKnown: ev.levelKnown(), Stop: e.Stop, Advice: e.Reason, Weights: weights(p, e.Weights)}
-	out.Notes = a.notes(t, e, p)
-	if e.Next < 0 {
+	t, p, trial := ev.task, ev.problem, ev.trial
+	out := &karasuv1.Suggestion{LevelKnown: ev.levelKnown(), Stop: trial.Stop, Advice: trial.Reason, Weights: a.trialWeights(ev), Notes: a.searchNotes(ev)}
+	if trial.Next < 0 {
 		out.Exhausted, out.Stop = true, true
 		all, has, is := fmt.Sprintf("all %d candidates", len(p.Candidates)), "have", "are"
 		if len(p.Candidates) == 1 {
@@ -98,10 +74,10 @@ func (a *Advisor) suggestion(ev *evaluation) *karasuv1.Suggestion {
 		out.Advice = out.Reason
 		return out
 	}
-	out.Prediction = ev.option(e.Next).message()
-	out.StopAfterSeconds = stopAfter(t, &p.Candidates[e.Next], out.Prediction)
-	out.ExpectedImprovement = e.Predictions[e.Next].Acquisition
-	out.Reason = reason(p, e, out)
+	out.Prediction = ev.trialOption(trial.Next).message()
+	out.StopAfterSeconds = stopAfter(t, &p.Candidates[trial.Next], out.Prediction)
+	out.ExpectedImprovement = trial.Improvement
+	out.Reason = reason(p, ev.result, out)
 	return out
 }
 

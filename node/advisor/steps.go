@@ -72,13 +72,21 @@ func (a *Advisor) steps(t *task, p *search.Problem, e *search.Evaluation) (steps
 }
 
 // noAnswer says why a search with valid runs has no answer yet.
-func noAnswer(p *search.Problem, steps []*karasuv1.SearchStep) string {
-	for _, s := range steps {
+func (ev *evaluation) noAnswer(steps []*karasuv1.SearchStep) string {
+	var tried []int
+	for i, s := range steps {
 		if s.GetValid() && !s.GetOutside() {
-			return "there are valid runs, but the runs of one configuration vary too much for a recommendation; repeat the best one"
+			tried = append(tried, candidateIndex(ev.problem, ev.runs[i].Configuration))
 		}
 	}
-	return "there are valid runs, but only on configurations outside this search's candidates"
+	repeated := func(i int) bool { return len(ev.job.On(ev.configuration(i))) > 1 }
+	switch {
+	case len(tried) == 0:
+		return "there are valid runs, but only on configurations outside this search's candidates"
+	case slices.ContainsFunc(tried, repeated):
+		return "there are valid runs, but the runs of one configuration vary too much for a recommendation; repeat the best one"
+	}
+	return ev.nearestMiss(ev.problem, ev.result)
 }
 
 // step says what a run is worth to its search.
@@ -207,7 +215,10 @@ func (t *task) nearestMiss(p *search.Problem, e *search.Evaluation) string {
 }
 
 // missed says what runs did not do: "met the target of 15m0s with 95% confidence".
-func missed(s *karasuv1.SearchSettings) string {
+func missed(s *karasuv1.SearchSettings) string { return "met " + describeLimits(s) }
+
+// describeLimits returns a phrase such as "the target of 15m0s with 95% confidence".
+func describeLimits(s *karasuv1.SearchSettings) string {
 	var limits []string
 	if s.GetTargetSeconds() > 0 {
 		limits = append(limits, "the target of "+seconds(s.GetTargetSeconds()))
@@ -215,7 +226,7 @@ func missed(s *karasuv1.SearchSettings) string {
 	if s.GetBudgetUsd() > 0 {
 		limits = append(limits, fmt.Sprintf("the budget of $%.4g", s.GetBudgetUsd()))
 	}
-	text := "met " + strings.Join(limits, " and ")
+	text := strings.Join(limits, " and ")
 	if s.GetConfidence() > 0 {
 		text += fmt.Sprintf(" with %g%% confidence", 100*s.GetConfidence())
 	}

@@ -18,9 +18,11 @@ import (
 // the runs so far.
 type task struct {
 	settings *karasuv1.SearchSettings
-	method   search.Method
-	workload model.Workload
-	runs     []model.Run
+	// soloSettings are those of the same search with solo, or nil if they are unknown.
+	soloSettings *karasuv1.SearchSettings
+	method       search.Method
+	workload     model.Workload
+	runs         []model.Run
 	// history holds the workload's stored runs when a request begins.
 	history []model.Run
 	past    history.History
@@ -114,7 +116,7 @@ func (a *Advisor) openTask(s *karasuv1.Search) (*task, error) {
 			t.reports = append(t.reports, r)
 		}
 	}
-	t.importedRuns = s.GetImportedRuns()
+	t.importedRuns, t.soloSettings = s.GetImportedRuns(), s.GetSoloSettings()
 	t.created, t.stored, t.claimedRuns = s.GetCreatedUnixMillis(), true, s.GetClaimedRuns()
 	t.claims, err = claimed(s)
 	return t, err

@@ -213,6 +213,20 @@ func (w world) records() (all peers) {
 	return all
 }
 
+// recordsWithPoint is [world.records] with one more point in a peer's summary, whose log runtime differs from
+// the mean. Releases up to 0.4.0 publish any run, however implausible.
+func (w world) recordsWithPoint(peer int, c model.Configuration, logRuntime float64) peers {
+	all := w.records()
+	for _, r := range all {
+		if r.Organisation == w.peers[peer].organisation && r.Kind == karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY {
+			s, m := succeeded(commons.DecodeSummary(r)), succeeded(catalog.Builtin().Lookup("aws-ec2", c.MachineType))
+			s.Points = append(s.Points, model.Point{Configuration: c, Resources: m.Resources, LogRuntime: logRuntime, OK: 1})
+			r.Body = succeeded(proto.Marshal(commons.EncodeSummary(s)))
+		}
+	}
+	return all
+}
+
 // ask returns a copy of the question.
 func (w world) ask() *karasuv1.SearchSettings { return proto.CloneOf(w.question) }
 

@@ -37,7 +37,7 @@ func PrintRecommendation(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *
 	}
 }
 
-// Answered returns the settings with the objective that the daemon minimised.
+// Answered returns the settings with the objective that the daemon minimised, and the limits that it applied.
 func Answered(asked *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) *karasuv1.SearchSettings {
 	if r.GetObjective() == "" { // an older daemon
 		return asked
@@ -45,6 +45,8 @@ func Answered(asked *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) *ka
 	answered := &karasuv1.SearchSettings{}
 	proto.Merge(answered, asked)
 	answered.Objective = r.GetObjective()
+	answered.TargetSeconds = cmp.Or(r.GetTargetSeconds(), asked.GetTargetSeconds())
+	answered.BudgetUsd = cmp.Or(r.GetBudgetUsd(), asked.GetBudgetUsd())
 	return answered
 }
 
@@ -107,6 +109,9 @@ func KeepsCurrent(settings *karasuv1.SearchSettings, r *karasuv1.RecommendRespon
 	}
 	now := cmp.Or(r.GetCurrent(), r.GetLatest())
 	canCompare := len(r.GetPredictions()) > 0 && now != nil
+	if canCompare && r.GetSearchResult() {
+		return proto.Equal(now.GetConfiguration(), r.GetPredictions()[0].GetConfiguration())
+	}
 	hasEvidence := !r.GetNoEvidence() && r.GetJobModel() != nil
 	if !canCompare || !hasEvidence || !likelyEnough(r, now) {
 		return false
@@ -129,6 +134,8 @@ func recommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.Recom
 	name := Configuration(first.GetConfiguration())
 	likely := func(p *karasuv1.Prediction) bool { return likelyEnough(r, p) }
 	switch {
+	case r.GetSearchResult():
+		return searchResultHeadline(settings, r)
 	case r.GetNoEvidence():
 		return "No evidence yet of what this job needs. Start with " + name + " (trial)."
 	case r.GetJobModel() == nil && !likely(first):
@@ -159,6 +166,17 @@ func recommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.Recom
 	text := fmt.Sprintf("Use %s to save about %s per run (%s).", name, Objective(objective, *before-*after), Percent(1 - *after / *before))
 	if slowdown := first.GetRuntimeSeconds() / now.GetRuntimeSeconds(); settings.GetTargetSeconds() == 0 && slowdown >= 1.1 {
 		text += fmt.Sprintf(" It takes %.1f times as long; limit that with --target.", slowdown)
+	}
+	return text
+}
+
+// searchResultHeadline names the result of a stopped search, and its risk if that is notable.
+func searchResultHeadline(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) string {
+	result := r.GetPredictions()[0]
+	text := "Use " + Configuration(result.GetConfiguration()) + ", the result of the job's search."
+	if !likelyEnough(r, result) {
+		text += fmt.Sprintf(" It is only %s likely to meet the %s; for a safer size, pass --confidence %s.",
+			Chance(result.GetProbabilityOfMeetingTarget()), LimitsOf(settings), Percent(r.GetConfidence()))
 	}
 	return text
 }

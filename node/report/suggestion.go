@@ -15,6 +15,9 @@ import (
 // SmallShare of the weight is not listed on a line of its own.
 const SmallShare = 0.005
 
+// smallImprovement, in log units of the objective, is too little to be the reason for a trial.
+const smallImprovement = 0.02
+
 // standing is what a suggestion is explained by: how the search stands. The zero value
 // compares it with nothing.
 type standing struct {
@@ -66,8 +69,8 @@ func PrintSuggestion(w *bytes.Buffer, job string, s *karasuv1.Suggestion, at sta
 	}
 	if saving := expectedSaving(s, at); saving != "" {
 		fmt.Fprintf(w, "  gain     %s expected from trying it and keeping the better configuration\n", saving)
-		if isLongShot(p, at) {
-			fmt.Fprintln(w, "  note     the forecast above makes a gain unlikely; the search expects one because it also weighs other explanations of the runs")
+		if continuesForAnotherReason := !s.GetStop() && s.GetExpectedImprovement() < smallImprovement; continuesForAnotherReason {
+			fmt.Fprintf(w, "  aim      %s\n", Clean(s.GetAdvice()))
 		}
 	}
 	if at.explain && s.GetReason() != "" {
@@ -185,14 +188,6 @@ func expectedSaving(s *karasuv1.Suggestion, at standing) string {
 	return fmt.Sprintf("about %s per run (%s)", Objective(Primary(at.settings.GetObjective()), *at.best*share), Percent(share))
 }
 
-// isLongShot reports whether a suggestion costs more than the incumbent even at the low end of its interval.
-func isLongShot(p *karasuv1.Prediction, at standing) bool {
-	if Primary(at.settings.GetObjective()) != string(search.Cost) || p.GetRuntimeSeconds() == 0 {
-		return false
-	}
-	return p.GetCostUsd()*p.GetRuntimeLowSeconds()/p.GetRuntimeSeconds() > *at.best
-}
-
 // printAlternative shows another configuration beside the suggestion, in one line.
 func printAlternative(w *bytes.Buffer, label string, other, than *karasuv1.Prediction) {
 	if other != nil {
@@ -203,6 +198,9 @@ func printAlternative(w *bytes.Buffer, label string, other, than *karasuv1.Predi
 // beside compares a configuration with another one: "8xm4.large: runtime x 0.90, cost x
 // 1.02, 80% likely".
 func beside(other, than *karasuv1.Prediction) string {
+	if other.GetRuntimeSeconds() == 0 {
+		return Configuration(other.GetConfiguration())
+	}
 	text := Configuration(other.GetConfiguration()) + ": runtime " + Times(other.GetRuntimeSeconds()/than.GetRuntimeSeconds())
 	if other.CostUsd != nil && than.GetCostUsd() > 0 {
 		text += ", cost " + Times(other.GetCostUsd()/than.GetCostUsd())

@@ -46,7 +46,7 @@ func NewEvidenceWith(p ensemble.Params) *Evidence {
 }
 
 // WithoutIntervals returns a faster method that makes the same decisions, but leaves the
-// quantiles of every [Prediction] at zero. It is for replays, not for [EvaluatePending].
+// quantiles of every [Prediction] at zero and its Improvement at its Acquisition. It is for replays, not for [EvaluatePending].
 func (m *Evidence) WithoutIntervals() *Evidence {
 	return &Evidence{params: m.params, cache: m.cache, noIntervals: true}
 }
@@ -103,6 +103,9 @@ func (m *Evidence) Evaluate(p *Problem, observed []Observation) (*Evaluation, er
 		OthersLevel: mixture.BorrowedShare(),
 		Incumbent:   s.bestAnswer(answers),
 		Next:        argmaxOpen(s, improvement, mixture),
+	}
+	if pareto == nil && !m.noIntervals {
+		s.stateImprovement(e, mixture, aims)
 	}
 	s.doubtFailures(e.Predictions)
 	s.calibrate(e.Predictions)
@@ -211,13 +214,22 @@ func decideStop(e *Evaluation, s *state) {
 		e.Reason = fmt.Sprintf("fewer than %d runs", minRuns)
 	case e.Incumbent < 0:
 		e.Reason = "no valid run yet"
-	case e.Predictions[e.Next].Acquisition < minImprovement:
-		e.Stop = true
-		e.Reason = fmt.Sprintf("one more run is expected to save %.1f%%, less than %.1f%%",
-			100*max(0, e.Predictions[e.Next].Acquisition), 100*minImprovement)
 	default:
-		e.Reason = fmt.Sprintf("one more run is expected to save %.0f%%", 100*(1-math.Exp(-e.Predictions[e.Next].Acquisition)))
+		e.Stop = e.Predictions[e.Next].Acquisition < minImprovement
+		e.Reason = ExplainTrial(&e.Predictions[e.Next], e.Stop)
 	}
+}
+
+// ExplainTrial says why a run with a prediction pays or, with stop, why it does not.
+func ExplainTrial(q *Prediction, stop bool) string {
+	saving := max(0, -math.Expm1(-q.Improvement))
+	switch isFallback := q.Improvement < minImprovement && q.Acquisition >= minImprovement; {
+	case stop:
+		return fmt.Sprintf("one more run is expected to save only %.1f%%", 100*saving)
+	case isFallback:
+		return "the best run may have met its limits by chance, so another size is worth trying"
+	}
+	return fmt.Sprintf("one more run is expected to save %.0f%%", 100*saving)
 }
 
 // shares sums the weights of hypotheses by support. A pooled support's weight is

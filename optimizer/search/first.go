@@ -27,6 +27,16 @@ const (
 	unmeasuredTypeFactor = 2
 )
 
+func (p *Problem) firstRunConfidence() float64 { return cmp.Or(p.Confidence, FirstRunConfidence) }
+
+// firstRanks are what the candidates for a first run are ranked by, one entry each.
+type firstRanks struct {
+	// excess is the expected relative excess over the best objective.
+	excess []float64
+	// logTargets are the tightest targets, in ln seconds, that are met with the required confidence.
+	logTargets []float64
+}
+
 // firstRun evaluates a problem without observations. The forecast is based on the input size and on the
 // supports that run the same program, unless a runtime model's prediction replaces it. Candidates that
 // are confident to meet the limits are ranked by their expected excess, and the others by that probability.
@@ -35,20 +45,23 @@ func (m *Evidence) firstRun(p *Problem) (*Evaluation, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, excess, err := s.forecastFirstRun(&m.params)
+	e, ranks, err := s.forecastFirstRun(&m.params)
 	if err == nil && p.Predicted != nil {
-		excess, err = s.applyPrediction(e, excess)
+		err = s.applyPrediction(e, ranks)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("first run: %w", err)
+	}
+	if p.LevelSD > 0 && p.Target > 0 {
+		s.demoteDominated(e.Predictions, ranks)
 	}
 	for i := range e.Predictions {
 		q := &e.Predictions[i]
 		if !s.open[i] {
 			continue
 		}
-		q.Acquisition = 1 + 1/(1+excess[i])
-		if unsure := p.LevelSD > 0 && q.MeetsTarget < cmp.Or(p.Confidence, FirstRunConfidence); unsure && s.limited(i) {
+		q.Acquisition = 1 + 1/(1+ranks.excess[i])
+		if unsure := p.LevelSD > 0 && q.MeetsTarget < p.firstRunConfidence(); unsure && s.limited(i) {
 			q.Acquisition = nearness(q, s.limit[i])
 		}
 		if e.Next < 0 || q.Acquisition > e.Predictions[e.Next].Acquisition {
@@ -57,6 +70,29 @@ func (m *Evidence) firstRun(p *Problem) (*Evaluation, error) {
 	}
 	decideStop(e, s)
 	return e, nil
+}
+
+// demoteDominated ranks a candidate below every other that meets a tighter target with a lower
+// predicted objective. Otherwise, a looser target could make the choice more expensive.
+func (s *state) demoteDominated(predictions []Prediction, r *firstRanks) {
+	const tieBreak = 1e-9
+	order, values := make([]int, len(predictions)), make([]float64, len(predictions))
+	for i := range order {
+		order[i], values[i] = i, s.logValue(i, predictions[i].LogMean)
+	}
+	slices.SortStableFunc(order, func(i, k int) int { return cmp.Compare(r.logTargets[i], r.logTargets[k]) })
+	for n, i := range order {
+		for _, faster := range order[:n] {
+			if values[faster] < values[i] {
+				r.excess[i] = max(r.excess[i], r.excess[faster]+tieBreak)
+			}
+		}
+	}
+}
+
+// logValue is the log objective of a run on a candidate; see [state.logRate].
+func (s *state) logValue(candidate int, logRuntime float64) float64 {
+	return s.logRate(candidate) + s.problem.Candidates[candidate].BilledLogRuntime(s.problem.objectives()[0], logRuntime)
 }
 
 // nearness ranks a candidate that may miss its log limit by its probability. Below hopelessChance, a
@@ -71,19 +107,19 @@ func nearness(q *Prediction, logLimit float64) float64 {
 
 func (s *state) limited(candidate int) bool { return !math.IsInf(s.limit[candidate], 1) }
 
-// applyPrediction replaces the forecast by a runtime model's, and returns each candidate's excess
-// according to it. A model knows of no memory cliff where it extrapolates. If its own choice is such a
+// applyPrediction replaces the forecast by a runtime model's, and each candidate's excess
+// by that according to it. A model knows of no memory cliff where it extrapolates. If its own choice is such a
 // candidate, the forecast's excess is kept, and so are the weights of the jobs behind it.
-func (s *state) applyPrediction(e *Evaluation, excess []float64) ([]float64, error) {
+func (s *state) applyPrediction(e *Evaluation, ranks *firstRanks) error {
 	p := s.problem
 	if len(p.Predicted) != len(p.Candidates) {
-		return nil, fmt.Errorf("%d predictions of %d candidates: %w", len(p.Predicted), len(p.Candidates), model.ErrInvalid)
+		return fmt.Errorf("%d predictions of %d candidates: %w", len(p.Predicted), len(p.Candidates), model.ErrInvalid)
 	}
 	values, typeSD := make([]float64, len(p.Candidates)), map[string]float64{}
 	for i, d := range p.Predicted {
 		c := &p.Candidates[i]
 		e.Predictions[i] = predictionOf(d, s.limit[i])
-		values[i] = s.logRate(i) + c.BilledLogRuntime(p.objectives()[0], d.LogMedian)
+		values[i], ranks.logTargets[i] = s.logValue(i, d.LogMedian), math.Log(d.Quantile(p.firstRunConfidence()))
 		name, sd := c.Configuration.MachineType, e.Predictions[i].LogSD
 		typeSD[name] = min(cmp.Or(typeSD[name], sd), sd)
 	}
@@ -97,15 +133,15 @@ func (s *state) applyPrediction(e *Evaluation, excess []float64) ([]float64, err
 		}
 	}
 	if choice := floats.MinIdx(predicted); e.Predictions[choice].LogSD <= extrapolatingSD {
-		e.Weights = []Weight{{Support: source, Share: 1}}
-		return predicted, nil
+		e.Weights, ranks.excess = []Weight{{Support: source, Share: 1}}, predicted
+		return nil
 	}
 	for i, w := range e.Weights {
 		if w.Support < 0 {
 			e.Weights[i].Support = source
 		}
 	}
-	return excess, nil
+	return nil
 }
 
 func predictionOf(d predict.Distribution, logLimit float64) Prediction {
@@ -129,9 +165,8 @@ func (s *state) logRate(candidate int) (mean float64) {
 	return mean
 }
 
-// forecastFirstRun returns the predictions and weights, and each candidate's expected relative
-// excess over the best objective.
-func (s *state) forecastFirstRun(params *ensemble.Params) (e *Evaluation, excess []float64, err error) {
+// forecastFirstRun returns the predictions and weights, and what the candidates are ranked by.
+func (s *state) forecastFirstRun(params *ensemble.Params) (e *Evaluation, ranks *firstRanks, err error) {
 	p := s.problem
 	job := ensemble.NewJob{InputBytes: p.InputBytes, UncheckedTarget: p.Target > 0 && p.LevelSD == 0, Processor: Processor}
 	for i, c := range p.Candidates {
@@ -147,11 +182,12 @@ func (s *state) forecastFirstRun(params *ensemble.Params) (e *Evaluation, excess
 	if err != nil {
 		return nil, nil, err
 	}
-	e = &Evaluation{Incumbent: -1, Next: -1}
+	e, ranks = &Evaluation{Incumbent: -1, Next: -1}, &firstRanks{excess: forecast.Excess}
 	runSD := p.runSD(params.NoiseSD)
 	for i := range p.Candidates {
 		sd := math.Sqrt(levelSD*levelSD + forecast.Variance[i] + runSD*runSD)
 		y := distuv.Normal{Mu: level + forecast.LogRuntime[i], Sigma: sd}
+		ranks.logTargets = append(ranks.logTargets, y.Quantile(min(p.firstRunConfidence()/(1-forecast.Risk[i]), 1)))
 		e.Predictions = append(e.Predictions, Prediction{
 			LogMean: y.Mu, LogSD: sd, MeetsTarget: (1 - forecast.Risk[i]) * y.CDF(s.limit[i]),
 			RuntimeSeconds: seconds(y.Mu), LowSeconds: seconds(y.Quantile(tail)), HighSeconds: seconds(y.Quantile(1 - tail)),
@@ -166,7 +202,7 @@ func (s *state) forecastFirstRun(params *ensemble.Params) (e *Evaluation, excess
 		e.OthersLevel, e.Weights[0].Support = 1, OthersLevel
 	}
 	slices.SortStableFunc(e.Weights, func(a, b Weight) int { return cmp.Compare(b.Share, a.Share) })
-	return e, forecast.Excess, nil
+	return e, ranks, nil
 }
 
 // firstRunLevel returns the mean log runtime over the candidates and its standard deviation. Unless

@@ -64,8 +64,7 @@ func (p *point) meets(limit float64) bool { return !p.timedOut && p.logRuntime <
 // newHistory aggregates observations in the order they were made. It refuses
 // runtimes that are not finite and positive ([model.ErrInvalid]).
 //
-// A configuration with more failures than results counts as tried and has no
-// point. With as many results as failures, the results are used.
+// A configuration whose [model.PrevailingOutcome] is a failure counts as tried and has no point.
 func newHistory(p *Problem, observed []Observation) (*history, error) {
 	index := make(map[model.Configuration]int, len(p.Candidates))
 	for i := len(p.Candidates) - 1; i >= 0; i-- {

@@ -49,10 +49,36 @@ func (s *state) anyKeeps(m *ensemble.Mixture, noiseSD float64) float64 {
 	return min(p, 1)
 }
 
+// maxFailedRuns is the number of failures, without any other result, after which a job is taken to be
+// broken even if it has not tried the candidates' maximum memory.
+const maxFailedRuns = 10
+
+// giveUpIfBroken advises to stop if every run has failed, and more memory is unlikely to help. It
+// reports whether it did.
+func (s *state) giveUpIfBroken(e *Evaluation) bool {
+	h, failedGiB, availableGiB := s.history, 0.0, 0.0
+	for _, t := range h.tallies {
+		if t.failed < t.runs {
+			return false
+		}
+		failedGiB = max(failedGiB, t.memory[0])
+	}
+	for _, c := range s.problem.Candidates {
+		availableGiB = max(availableGiB, memoryOf(c.Configuration, c.Resources)[0])
+	}
+	triedMaximum := h.runs >= minRuns && failedGiB >= availableGiB
+	if !triedMaximum && h.runs < maxFailedRuns {
+		return false
+	}
+	e.Stop = true
+	e.Reason = fmt.Sprintf("all %d runs failed, with up to %.0f GiB of memory; read the job's logs and fix it, or add larger candidates", h.runs, failedGiB)
+	return true
+}
+
 // giveUp advises to stop where, after minRuns runs without an answer, it is unlikely that
 // any candidate keeps to the limits, and names the likeliest.
 func (s *state) giveUp(e *Evaluation, m *ensemble.Mixture, noiseSD float64) {
-	if e.Next < 0 || e.Incumbent >= 0 || s.history.runs < minRuns {
+	if e.Next < 0 || e.Incumbent >= 0 || s.history.runs < minRuns || s.giveUpIfBroken(e) {
 		return
 	}
 	anyKeeps := s.anyKeeps(m, noiseSD)

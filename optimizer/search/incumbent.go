@@ -66,6 +66,27 @@ func (s *state) noAnswerObjective(m *ensemble.Mixture) float64 {
 	return best + noAnswerPenalty
 }
 
+// stateImprovement sets each prediction's expected improvement over the best objective so far. That is
+// the lower of the incumbent's observed and expected objective, so that no slow run inflates the gain.
+func (s *state) stateImprovement(e *Evaluation, m *ensemble.Mixture, aims []float64) {
+	best := math.Inf(1)
+	if c := e.Incumbent; c >= 0 {
+		best = s.offset[c] + s.problem.Candidates[c].BilledLogRuntime(s.problem.Objective, min(s.observedLog(c), m.MeanAt(c)))
+	}
+	if s.problem.Best > 0 {
+		best = min(best, math.Log(s.problem.Best))
+	}
+	if math.IsInf(best, 1) {
+		return
+	}
+	certain := []incumbent{{best, 1}}
+	improvement := expectedImprovement(m, certain, aims, s.offset, s.known)
+	s.capAtBillingMinimum(improvement, certain)
+	for i := range e.Predictions {
+		e.Predictions[i].Improvement = improvement[i] * s.history.success[i]
+	}
+}
+
 // capAtBillingMinimum limits each improvement to that of a run billed at the minimum.
 func (s *state) capAtBillingMinimum(improvement []float64, incumbents []incumbent) {
 	for i := range improvement {

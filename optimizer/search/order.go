@@ -19,6 +19,11 @@ func comparePoints(a, b model.Point) int {
 		cmp.Compare(a.OK, b.OK), cmp.Compare(a.Failed, b.Failed), cmp.Compare(a.Timeout, b.Timeout))
 }
 
+// SortSupports puts supports in an order that does not depend on how they arrived.
+func SortSupports(supports []Support) {
+	slices.SortFunc(supports, func(a, b Support) int { return compareSupports(&a, &b) })
+}
+
 // compareSupports orders supports by what they say, so that equal data give equal answers
 // whatever keys their pseudonyms and authors were made with; these only tell apart what
 // says the same.
@@ -28,5 +33,5 @@ func compareSupports(a, b *Support) int {
 		cmp.Compare(x.Topic.String(), y.Topic.String()),
 		cmp.Compare(x.InputBytes(), y.InputBytes()), cmp.Compare(x.Level, y.Level), cmp.Compare(x.NoiseScale, y.NoiseScale),
 		slices.CompareFunc(x.Points, y.Points, comparePoints),
-		cmp.Compare(a.Author, b.Author), cmp.Compare(x.Pseudonym, y.Pseudonym))
+		cmp.Compare(a.Organisation, b.Organisation), cmp.Compare(a.Author, b.Author), cmp.Compare(x.Pseudonym, y.Pseudonym))
 }

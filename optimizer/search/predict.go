@@ -34,7 +34,7 @@ func predictions(m *ensemble.Mixture, improvement, limit []float64, noiseSD floa
 				p.RuntimeSeconds = seconds(q.quantile(.5))
 				p.LowSeconds, p.HighSeconds = seconds(q.quantile(tail)), seconds(q.quantile(1-tail))
 			}
-			p.MeetsTarget, p.Acquisition = 1, improvement[i]
+			p.MeetsTarget, p.Acquisition, p.Improvement = 1, improvement[i], improvement[i]
 			if !math.IsInf(limit[i], 1) {
 				p.MeetsTarget = q.cdf(limit[i])
 			}

@@ -13,7 +13,7 @@ func NewRandom() Random { return Random{} }
 func (Random) Name() string { return "random" }
 
 // Evaluate implements [Method]. It learns nothing: the predictions are the prior's,
-// and it stops only where the space is exhausted.
+// and it stops only where the space is exhausted or the job always fails.
 func (Random) Evaluate(p *Problem, observed []Observation) (*Evaluation, error) {
 	if p.Confidence > 0 {
 		return nil, unsupported("random", "does not support a confidence; use the method evidence")
@@ -37,6 +37,8 @@ func (Random) Evaluate(p *Problem, observed []Observation) (*Evaluation, error) 
 	}
 	if e.Next < 0 {
 		decideStop(e, s)
+	} else {
+		s.giveUpIfBroken(e)
 	}
 	return e, nil
 }

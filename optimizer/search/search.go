@@ -128,6 +128,9 @@ type Problem struct {
 	// InputSD is the additional standard deviation of the next run's log runtime that is
 	// due to its unknown input size. It widens intervals and probabilities only.
 	InputSD float64
+	// Best is the objective of the caller's incumbent, from which [Prediction.Improvement] is measured.
+	// 0 takes the method's own. It does not affect the choice of runs.
+	Best float64
 	// Curve is the job's own scaling model; nil is none. Only the evidence method uses it.
 	Curve *Curve
 	// Supports are ignored by methods that search alone. Where a method bounds their
@@ -162,6 +165,9 @@ type Prediction struct {
 	// of a Pareto search, the product of them over objectives. Before the first run of the
 	// evidence method, it is a score up to 2 that only ranks the candidates.
 	Acquisition float64
+	// Improvement is how much a run is expected to lower the best log objective so far. Acquisition is
+	// higher if it also values a fallback for an incumbent that may have met its limits by chance.
+	Improvement float64
 }
 
 const (

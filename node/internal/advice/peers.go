@@ -18,8 +18,8 @@ import (
 
 // PeersInAdvice says how peers' records changed the advice for a job; nil if they did not.
 func PeersInAdvice(j *sizing.Assessment, joined policy.Advice) *karasuv1.PeerEffect {
-	if alone := j.Alone(); alone != nil {
-		return PeerEffect(j, j.Current(), alone.Advise(alone.Candidates()), joined)
+	if alone := j.Solo(); alone != nil {
+		return PeerEffect(j, alone.Advise(alone.Candidates()), joined)
 	}
 	return nil
 }
@@ -29,14 +29,23 @@ func PeersInDecision(j *sizing.Assessment, g policy.Guard, joined *policy.Decisi
 	if joined.State != search.TuningTrial && joined.State != search.TuningSettled {
 		return nil
 	}
-	if alone := j.Alone(); alone != nil {
-		return PeerEffect(j, joined.Incumbent, policy.Choice(alone.Tune(g).Configuration), policy.Choice(joined.Configuration))
+	if alone := j.WithoutPeers(); alone != nil {
+		return effect(j, joined.Incumbent, policy.Choice(alone.Tune(g).Configuration), policy.Choice(joined.Configuration), "")
 	}
 	return nil
 }
 
-// PeerEffect compares two choices for a job that is on a configuration now; nil if they are equal.
-func PeerEffect(j *sizing.Assessment, now model.Configuration, alone, joined policy.Advice) *karasuv1.PeerEffect {
+// PeerEffect compares the advice for a job with that of --solo; nil if they are equal.
+func PeerEffect(j *sizing.Assessment, solo, joined policy.Advice) *karasuv1.PeerEffect {
+	if j.UsesOwnJobs() {
+		return effect(j, j.Current(), solo, joined, "your and ")
+	}
+	return effect(j, j.Current(), solo, joined, "")
+}
+
+// effect compares two choices for a job that is on a configuration now; nil if they are equal.
+// besides precedes the peers in the text.
+func effect(j *sizing.Assessment, now model.Configuration, alone, joined policy.Advice, besides string) *karasuv1.PeerEffect {
 	words := func(a policy.Advice) string {
 		verb, c := "try", a.Configuration
 		switch {
@@ -55,7 +64,7 @@ func PeerEffect(j *sizing.Assessment, now model.Configuration, alone, joined pol
 	// Peers can also change a choice by vouching for it, without changing a forecast.
 	organisations := cmp.Or(forecast.CountPeers(j.Credits(alone.Size, joined.Size)), j.Organisations())
 	e := &karasuv1.PeerEffect{Alone: alone.Configuration.String(), Joined: joined.Configuration.String(), Organisations: uint32(organisations)}
-	whose := strings.Replace(report.Counted(e.GetOrganisations(), "organisation")+"'s", "s's", "s'", 1)
+	whose := besides + strings.Replace(report.Counted(e.GetOrganisations(), "organisation")+"'s", "s's", "s'", 1)
 	e.Text = fmt.Sprintf("Alone: %s. With %s %s jobs: %s", words(alone), whose, j.Latest.Workload.Algorithm, words(joined))
 	cost := func(a policy.Advice) *float64 {
 		size := j.Option(a.Size)

@@ -84,7 +84,12 @@ func (o *organisation) statements() (out []statement) {
 			state("recommend "+objective, p, true)
 		}
 	}
-	if p := must(o.advisor.Start(o.ctx, settings("cost"))).GetNext().GetPrediction(); p != nil {
+	search := must(o.advisor.Start(o.ctx, settings("cost")))
+	if p := search.GetIncumbent(); p != nil {
+		state("search", p, false)
+	}
+	// Without stages, a trial has the search's own, wider forecast.
+	if p := search.GetNext().GetPrediction(); p != nil && analysis.GetScalingBasis() == "stages" {
 		state("search", p, false)
 	}
 	if answer := must(o.advisor.Sweep(o.ctx, &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: jobName}, DeadlineSeconds: target})).GetAnswer(); answer.GetMet() {

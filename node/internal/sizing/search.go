@@ -41,15 +41,14 @@ func (a *Assessment) Observations() (out []search.Observation) {
 	return out
 }
 
-// Describe replaces the predictions of a search by the job's forecasts. The search's own are
-// wider, to encourage exploration, and only their acquisition is kept.
-func (a *Assessment) Describe(p *search.Problem, e *search.Evaluation) {
-	for i, before := range e.Predictions {
-		q := a.Prediction(p.Candidates[i].Configuration)
-		q.Acquisition = before.Acquisition
-		if p.Target == 0 && p.BudgetUSD == 0 { // the search's probability is that of not failing
-			q.MeetsTarget = before.MeetsTarget
+// Predictions returns the job's forecast for each candidate of a search.
+func (a *Assessment) Predictions(p *search.Problem) []search.Prediction {
+	out := make([]search.Prediction, len(p.Candidates))
+	for i := range out {
+		out[i] = a.Prediction(p.Candidates[i].Configuration)
+		if p.Target == 0 && p.BudgetUSD == 0 {
+			out[i].MeetsTarget = 1
 		}
-		e.Predictions[i] = q
 	}
+	return out
 }

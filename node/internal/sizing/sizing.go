@@ -88,15 +88,25 @@ func Assess(r Request) *Assessment {
 	return &Assessment{j, policy.New(j, use, forecasts, tester, checker), r, use, forecasts, tester, checker}
 }
 
-// Alone returns the assessment without peers' records, or nil if it uses none.
-func (a *Assessment) Alone() *Assessment {
+// WithoutPeers returns the assessment without peers' records, or nil if it uses none.
+func (a *Assessment) WithoutPeers() *Assessment {
+	return a.withRelated(seq.Filter(a.request.Related, func(s search.Support) bool { return s.Author == "" }))
+}
+
+// Solo is [Assessment.WithoutPeers] without the organisation's other jobs either, as with --solo.
+func (a *Assessment) Solo() *Assessment { return a.withRelated(nil) }
+
+func (a *Assessment) withRelated(related []search.Support) *Assessment {
 	if a.Organisations() == 0 {
 		return nil
 	}
 	r := a.request
-	r.Related = seq.Filter(r.Related, func(s search.Support) bool { return s.Author == "" })
+	r.Related = related
 	return Assess(r)
 }
+
+// UsesOwnJobs reports whether the organisation's other jobs inform the job.
+func (a *Assessment) UsesOwnJobs() bool { return a.forecasts.UsesOwnJobs() }
 
 // Organisations counts the other organisations whose records inform the job.
 func (a *Assessment) Organisations() int { return a.forecasts.Organisations() }

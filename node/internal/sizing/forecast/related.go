@@ -67,6 +67,11 @@ func (f *Forecaster) Organisations() int {
 	return CountPeers(seq.Map(f.ensemble.Used(), func(i int) Credit { return Credit{Support: f.related[i]} }))
 }
 
+// UsesOwnJobs reports whether the organisation's other jobs can inform the job.
+func (f *Forecaster) UsesOwnJobs() bool {
+	return f.job.Runs() > 0 && slices.ContainsFunc(f.ensemble.Used(), func(i int) bool { return f.related[i].Author == "" })
+}
+
 // CountPeers returns the number of other organisations among credits.
 func CountPeers(credits []Credit) int {
 	owners := map[string]bool{}

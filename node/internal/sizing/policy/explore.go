@@ -2,8 +2,8 @@ package policy
 
 import (
 	"cmp"
-	"fmt"
 	"math"
+	"slices"
 
 	"gonum.org/v1/gonum/stat/distuv"
 
@@ -22,41 +22,62 @@ func (p *Planner) Prediction(c model.Configuration) search.Prediction {
 	}
 }
 
-// Explore chooses a search's next trial again, among the open candidates. With revalue, the forecast
-// of a job with stages gives the expected improvement.
-func (p *Planner) Explore(problem *search.Problem, e *search.Evaluation, revalue bool, open func(model.Configuration) bool) {
-	if e.Next < 0 {
-		return
-	}
-	improving := len(problem.Objectives) == 0 && e.Reason != search.InitialDesign
-	revalue = revalue && improving && p.forecasts.HasStages()
-	if !revalue && open(problem.Candidates[e.Next].Configuration) {
-		return
-	}
-	toBeat := valueToBeat(problem, e)
-	e.Next = -1
-	for i := range problem.Candidates {
-		c, q := &problem.Candidates[i], &e.Predictions[i]
-		if !open(c.Configuration) {
-			q.Acquisition = 0
-			continue
+// Trial is the next run of a search, and whether it pays.
+type Trial struct {
+	// Next and RunnerUp are indices of candidates, or -1 if there is none.
+	Next, RunnerUp int
+	// Improvement is expected of Next, in log units of the objective.
+	Improvement float64
+	Stop        bool
+	Reason      string
+}
+
+// Follow returns the trial that a search method chooses among the open candidates. Its improvement
+// and the decision to stop are the method's too.
+func Follow(e *search.Evaluation, open []int) Trial {
+	t := firstOf(open, e, func(i int) float64 {
+		if i == e.Next {
+			return math.Inf(1)
 		}
-		if revalue {
-			q.Acquisition = p.expectedImprovement(problem, c, toBeat)
-		}
-		if e.Next < 0 || q.Acquisition > e.Predictions[e.Next].Acquisition {
-			e.Next = i
-		}
+		return e.Predictions[i].Acquisition
+	})
+	if t.Next < 0 {
+		return t
 	}
-	if e.Next < 0 || e.Incumbent < 0 || !improving {
-		return
+	q := &e.Predictions[t.Next]
+	t.Improvement = q.Improvement
+	improvesIncumbent := e.Incumbent >= 0 && len(e.Front) == 0 && e.Reason != search.InitialDesign
+	if t.Next != e.Next && improvesIncumbent { // the method decided about a candidate that is not open
+		t.Stop = t.Stop || gain(q.Acquisition) < params.MinTrialGain
+		t.Reason = search.ExplainTrial(q, t.Stop)
 	}
-	gain := -math.Expm1(-e.Predictions[e.Next].Acquisition)
-	e.Stop = e.Stop && !revalue || gain < params.MinTrialGain
-	e.Reason = fmt.Sprintf("one more run is expected to save %.0f%%", 100*gain)
-	if e.Stop {
-		e.Reason = fmt.Sprintf("one more run is expected to save only %.1f%%", 100*gain)
+	return t
+}
+
+// Explore returns the open candidate with the highest expected improvement by the job's own forecasts,
+// for a search with one objective.
+func (p *Planner) Explore(problem *search.Problem, e *search.Evaluation, open []int) Trial {
+	toBeat, improvement := valueToBeat(problem, e), map[int]float64{}
+	for _, i := range open {
+		improvement[i] = p.expectedImprovement(problem, &problem.Candidates[i], toBeat)
 	}
+	t := firstOf(open, e, func(i int) float64 { return improvement[i] })
+	t.Improvement = improvement[t.Next]
+	if t.Next >= 0 && e.Incumbent >= 0 {
+		t.Stop = gain(t.Improvement) < params.MinTrialGain
+		t.Reason = search.ExplainTrial(&search.Prediction{Acquisition: t.Improvement, Improvement: t.Improvement}, t.Stop)
+	}
+	return t
+}
+
+// gain converts an improvement in log units to a share of the objective.
+func gain(improvement float64) float64 { return -math.Expm1(-improvement) }
+
+// firstOf returns the two candidates with the highest scores, and the method's decision to stop.
+func firstOf(candidates []int, e *search.Evaluation, score func(int) float64) Trial {
+	ranked := slices.SortedStableFunc(slices.Values(candidates), func(i, k int) int { return cmp.Compare(score(k), score(i)) })
+	ranked = append(ranked, -1, -1)
+	return Trial{Next: ranked[0], RunnerUp: ranked[1], Stop: e.Stop, Reason: e.Reason}
 }
 
 // valueToBeat is the incumbent's objective. Without one, anything within the limits is an improvement.

@@ -4,15 +4,33 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
-// Retries narrows the candidates for a job that has never completed. Its runs with the given outcomes
-// set the requirement: a failure needs more memory, and a timeout needs more vCPUs and as much memory.
-// If no candidate meets the requirement, the closest ones are returned.
-func (p *Planner) Retries(candidates []model.Configuration, after ...model.Outcome) []model.Configuration {
+// Retries narrows the candidates for a job that has never completed. A failure needs more memory,
+// and a timeout needs more vCPUs and as much memory. If no candidate has enough, the closest ones are returned.
+func (p *Planner) Retries(candidates []model.Configuration) []model.Configuration {
+	return p.retries(candidates, model.Failed, model.Timeout)
+}
+
+// Retrials is [Planner.Retries] for a search, which models timeouts itself. After a single failure,
+// more memory per vCPU suffices too. Otherwise one failure would move the search among large sizes
+// for good, where a job that does not scale gives it no reason to return.
+func (p *Planner) Retrials(candidates []model.Configuration) []model.Configuration {
+	larger := p.retries(candidates, model.Failed)
+	failures := seq.Filter(p.job.Counted, func(r *history.Run) bool { return r.Outcome == model.Failed })
+	if len(failures) != 1 {
+		return larger
+	}
+	maxLoad := params.NominalMemory * p.job.CoresPerGiB(failures[0].Configuration) / params.RetryGrowth
+	return seq.Filter(candidates, func(c model.Configuration) bool { return p.job.CoresPerGiB(c) <= maxLoad || slices.Contains(larger, c) })
+}
+
+// retries applies the requirement that the runs with some outcomes set.
+func (p *Planner) retries(candidates []model.Configuration, after ...model.Outcome) []model.Configuration {
 	if p.job.Runs() > 0 || len(candidates) == 0 {
 		return candidates
 	}

@@ -1,0 +1,115 @@
+package model_test
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+var evidenceMachines = map[string]model.Resources{
+	"m": {VCPUs: 4, MemoryGiB: 16}, "r": {VCPUs: 4, MemoryGiB: 32}, "gpu": {VCPUs: 4, MemoryGiB: 16, Accelerated: true},
+}
+
+func completedOn(nodes int, machineType string, seconds float64) model.Run {
+	return model.Run{Configuration: model.Configuration{MachineType: machineType, ScaleOut: nodes}, RuntimeSeconds: seconds, Outcome: model.OK}
+}
+
+func doubtsOf(runs []model.Run) []model.Doubt {
+	return model.Doubts(runs, func(machineType string) model.Resources { return evidenceMachines[machineType] })
+}
+
+func TestDoubts(t *testing.T) {
+	with := func(r model.Run, inputBytes float64, arguments ...model.Argument) model.Run {
+		r.Workload.InputBytes, r.Workload.Arguments = inputBytes, arguments
+		return r
+	}
+	full, iterations := model.Argument{Name: "mode", Text: "full"}, model.Argument{Name: "iterations", Number: 100}
+	usual := []model.Run{with(completedOn(16, "m", 1500), 200e9, full, iterations), with(completedOn(12, "m", 1900), 200e9, full, iterations)}
+	for name, c := range map[string]struct {
+		last []model.Run
+		want model.Doubt
+	}{
+		"a smoke test":                  {[]model.Run{completedOn(4, "m", 25)}, model.TooFast},
+		"a smoke test on the same size": {[]model.Run{completedOn(16, "m", 25)}, model.TooFast},
+		"minutes typed as seconds":      {[]model.Run{completedOn(24, "r", 18)}, model.TooFast},
+		"a repeat":                      {[]model.Run{completedOn(4, "m", 28), completedOn(4, "m", 25)}, model.NoDoubt},
+		"the end of a memory cliff":     {[]model.Run{completedOn(16, "r", 80)}, model.NoDoubt},
+		"a small input":                 {[]model.Run{with(completedOn(4, "m", 25), 1e9)}, model.NoDoubt},
+		"fewer iterations":              {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "iterations", Number: 1})}, model.NoDoubt},
+		"another mode":                  {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "mode", Text: "delta"})}, model.NoDoubt},
+		"a GPU":                         {[]model.Run{completedOn(4, "gpu", 25)}, model.NoDoubt},
+		"an unknown machine type":       {[]model.Run{completedOn(4, "other", 25)}, model.NoDoubt},
+		"a hang":                        {[]model.Run{completedOn(24, "m", 100_000)}, model.TooSlow},
+		"a memory cliff":                {[]model.Run{completedOn(8, "m", 100_000)}, model.NoDoubt},
+		"a peak":                        {[]model.Run{completedOn(16, "m", 100_000)}, model.NoDoubt},
+	} {
+		got := doubtsOf(slices.Concat(usual, c.last))
+		if want := append(make([]model.Doubt, len(got)-1), c.want); !slices.Equal(got, want) {
+			t.Errorf("%s: doubts %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestDoubtsIgnoreTheOrderAndSpareSomeRun(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 2000 {
+		runs := make([]model.Run, 1+random.IntN(7))
+		for i := range runs {
+			runs[i] = completedOn(1+random.IntN(32), []string{"m", "r"}[random.IntN(2)], math.Exp(14*random.Float64()))
+		}
+		doubts := doubtsOf(runs)
+		slices.Reverse(runs)
+		reversed := doubtsOf(runs)
+		slices.Reverse(reversed)
+		if !slices.Equal(doubts, reversed) || !slices.Contains(doubts, model.NoDoubt) {
+			t.Fatalf("%v in one order and %v in the other, for %v", doubts, reversed, runs)
+		}
+	}
+}
+
+func TestAStoppedRunNeverLowersTheTypicalRuntime(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	draw := func(n int) (values []float64) {
+		for range n {
+			values = append(values, 100*random.Float64())
+		}
+		return values
+	}
+	for range 1000 {
+		completed, stopped := draw(1+random.IntN(4)), draw(1+random.IntN(4))
+		if with, without := model.TypicalRuntime(completed, stopped), model.TypicalRuntime(completed, nil); with < without {
+			t.Fatalf("%v take %g, but %g with runs stopped at %v", completed, without, with, stopped)
+		}
+	}
+}
+
+func TestRuntimesKeepOnlyBoundsThatAreSlowerThanExpected(t *testing.T) {
+	point := func(nodes int, seconds float64, ok, failed, timeout int) model.Point {
+		return model.Point{
+			Configuration: model.Configuration{MachineType: "m", ScaleOut: nodes}, Resources: evidenceMachines["m"],
+			LogRuntime: math.Log(seconds), OK: ok, Failed: failed, Timeout: timeout,
+		}
+	}
+	for name, c := range map[string]struct {
+		points []model.Point
+		want   []int
+	}{
+		"stopped early":              {[]model.Point{point(2, 600, 0, 0, 1), point(4, 600, 0, 0, 1)}, []int{8, 16}},
+		"stopped late":               {[]model.Point{point(4, 3000, 0, 0, 1)}, []int{8, 16, 4}},
+		"both stopped at one limit":  {[]model.Point{point(2, 3000, 0, 0, 1), point(4, 3000, 0, 0, 1)}, []int{8, 16, 4}},
+		"stopped on more nodes":      {[]model.Point{point(32, 600, 0, 0, 1)}, []int{8, 16, 32}},
+		"stopped once and completed": {[]model.Point{point(4, 900, 1, 0, 1)}, []int{8, 16, 4}},
+		"stopped once and failed":    {[]model.Point{point(4, 600, 0, 1, 1)}, []int{8, 16}},
+	} {
+		var got []int
+		for _, p := range model.Runtimes(append([]model.Point{point(8, 520, 1, 0, 0), point(16, 290, 1, 0, 0)}, c.points...)) {
+			got = append(got, p.Configuration.ScaleOut)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: runtimes on %v nodes, want %v", name, got, c.want)
+		}
+	}
+}

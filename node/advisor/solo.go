@@ -1,0 +1,103 @@
+package advisor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/advice"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// An answer or a suggestion "without other jobs" is computed by repeating the request with solo, so
+// the stated effect of other jobs is their real one.
+
+func asSolo(settings *karasuv1.SearchSettings) *karasuv1.SearchSettings {
+	solo := proto.CloneOf(settings)
+	solo.Solo = true
+	return solo
+}
+
+// knowsOthers reports whether any other job's runs or model could have affected the evaluation.
+func (ev *evaluation) knowsOthers() bool {
+	usesModel := ev.foreseen != "" || ev.models.general != nil || ev.effect.LogFactor != 0
+	return !ev.settings.GetSolo() && (len(ev.problem.Supports) > 0 || ev.job.Organisations() > 0 || usesModel)
+}
+
+// soloAnswer returns the first option of the same question with solo, or nil if no other job is known.
+func (a *Advisor) soloAnswer(ctx context.Context, q question, ev *evaluation) (*option, error) {
+	if !ev.knowsOthers() {
+		return nil, nil
+	}
+	q.settings, q.firstOnly = asSolo(q.settings), true
+	solo, err := a.answer(ctx, q)
+	if err != nil {
+		return nil, fmt.Errorf("recommend alone: %w", err)
+	}
+	if len(solo.ranking.options) == 0 {
+		return nil, nil
+	}
+	return new(a.describe(ev, solo.ranking.options[0].Configuration)), nil
+}
+
+// soloSettings returns what a search with solo would store: its default candidates lack the machine
+// types of peers. It returns nil for a search that is solo itself.
+func (a *Advisor) soloSettings(ctx context.Context, asked *karasuv1.SearchSettings) (*karasuv1.SearchSettings, error) {
+	if asked.GetSolo() {
+		return nil, nil
+	}
+	t, err := a.normalize(ctx, asSolo(asked), true)
+	if err != nil {
+		return nil, err
+	}
+	return t.settings, a.freeze(ctx, t)
+}
+
+// soloSuggestion returns the next trial of the same search with solo, or nil if no other job is known.
+func (a *Advisor) soloSuggestion(ctx context.Context, ev *evaluation) (*option, error) {
+	if !ev.knowsOthers() {
+		return nil, nil
+	}
+	t, err := a.newTask(cmp.Or(ev.soloSettings, asSolo(ev.settings)))
+	if err != nil {
+		return nil, err
+	}
+	t.runs, t.older, t.claims, t.stored = slices.Clone(ev.runs), ev.older, slices.Clone(ev.claims), ev.stored
+	solo, err := a.evaluate(ctx, t)
+	if err != nil {
+		return nil, fmt.Errorf("search alone: %w", err)
+	}
+	if solo.trial.Next < 0 {
+		return nil, nil
+	}
+	next := solo.configuration(solo.trial.Next)
+	if i := candidateIndex(ev.problem, next); i >= 0 {
+		return new(ev.trialOption(i)), nil
+	}
+	return &option{Candidate: search.Candidate{Configuration: next}}, nil
+}
+
+// describe returns a configuration with an evaluation's forecast, if it can make one.
+func (a *Advisor) describe(ev *evaluation, c model.Configuration) option {
+	switch i := candidateIndex(ev.problem, c); {
+	case i >= 0:
+		return ev.option(i)
+	case ev.forecastByEngine():
+		return a.proposed(ev.task, c, c.MachineType)
+	}
+	return option{Candidate: search.Candidate{Configuration: c}}
+}
+
+// peerEffect says how peers' jobs changed the answer for a job with runs; nil if they did not.
+func (ev *evaluation) peerEffect(joined ranking, alone *option) *karasuv1.PeerEffect {
+	if alone == nil || len(joined.options) == 0 || ev.job.Organisations() == 0 {
+		return nil
+	}
+	return advice.PeerEffect(ev.job, policy.Choice(alone.Configuration), policy.Choice(joined.options[0].Configuration))
+}
