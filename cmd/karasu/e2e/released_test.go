@@ -20,7 +20,7 @@ type release struct {
 	commands int
 }
 
-var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 112}}
+var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 113}}
 
 // sinceRelease runs a test for each release from a version on, with a home that the release's
 // binary has initialised and runs on.
@@ -45,11 +45,14 @@ func sinceRelease(t *testing.T, version string, test func(*testing.T, release, *
 // commands lists the commands below a command, as its help shows them.
 func (o *organisation) commands(parent ...string) (all []string) {
 	help := o.must(append(parent, "--help")...)
+	if abridged := len(parent) == 0 && strings.Contains(help, "help --all"); abridged {
+		help = o.must("help", "--all")
+	}
 	_, list, expanded := strings.Cut(help, "\nCommands:")
 	if !expanded && len(parent) > 0 {
 		return parent
 	}
-	for _, m := range regexp.MustCompile(`(?m)^  ([a-z-]+(?: [a-z-]+)*)`).FindAllStringSubmatch(cmp.Or(list, help), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^  ([a-z][a-z-]*(?: [a-z-]+)*)`).FindAllStringSubmatch(cmp.Or(list, help), -1) {
 		if expanded {
 			all = append(all, m[1])
 		} else {

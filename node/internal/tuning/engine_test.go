@@ -102,7 +102,12 @@ func TestCommandsAgree(t *testing.T) {
 			sweep := must(s.advisor.Sweep(ctx, &karasuv1.SweepRequest{Target: job, DeadlineSeconds: target})).GetAnswer().GetChoice()
 			check("sweep", sweep.GetNodes(), sweep.GetRuntimeSeconds(), true)
 			if p := must(s.advisor.Start(ctx, settings())).GetNext().GetPrediction(); p != nil {
-				check("search", p.GetConfiguration().GetScaleOut(), p.GetRuntimeSeconds(), true)
+				seconds := p.GetRuntimeSeconds()
+				if a.GetScalingBasis() != "stages" { // the trial then has the search's own, wider forecast
+					predicted := must(s.advisor.Predict(ctx, &karasuv1.PredictRequest{Target: job, Nodes: p.GetConfiguration().GetScaleOut()})).GetPrediction()
+					seconds = min(max(predicted.GetRuntimeSeconds(), p.GetRuntimeLowSeconds()), p.GetRuntimeHighSeconds())
+				}
+				check("search", p.GetConfiguration().GetScaleOut(), seconds, true)
 			}
 
 			run := s.dryRun()

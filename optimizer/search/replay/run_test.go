@@ -37,7 +37,7 @@ func smallTable() ([]model.Run, []search.Candidate) {
 			r.RuntimeSeconds = 20 + float64(300*(k+1))/total + total/4
 			switch i {
 			case 0:
-				r.Outcome = model.Timeout
+				r.Outcome, r.RuntimeSeconds = model.Timeout, 1.5*r.RuntimeSeconds
 			case 6:
 				r.Outcome, r.RuntimeSeconds = model.Failed, 0
 			}

@@ -203,7 +203,7 @@ func (t trace) support(label *workload) (search.Support, bool) {
 		c := t.of.candidates[i]
 		s.Points = append(s.Points, model.Point{Configuration: c.Configuration, Resources: c.Resources, Failed: 1})
 	}
-	return search.Support{Organisation: label.Dataset, Author: label.pseudonym, Summary: s.Evidence()}, true
+	return search.Support{Organisation: label.Dataset, Author: label.pseudonym, Summary: s}, true
 }
 
 // seed identifies one search of one replay, whatever the order of computation.
