@@ -1,7 +1,6 @@
 package private
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -9,7 +8,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"reflect"
-	"slices"
 	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
@@ -81,6 +79,8 @@ type Put struct {
 	Run *model.Run
 	// Dropped names what was left out because the execution is too large.
 	Dropped []string
+	// Correction is set if the record's result differs from that of the stored run.
+	Correction *karasuv1.ExecutionCorrection
 }
 
 // PutExecution stores an execution and the run that it is, in one transaction. Where it
@@ -190,13 +190,14 @@ func putExecution(t *indexTxn, p *packer, n packedExecution, h Hints, name Namer
 		return Put{}, err
 	}
 	head := proto.CloneOf(n.head)
-	replaced := isNew || !bytes.Equal(old.GetDigest(), head.GetDigest()) && moreComplete(head, old)
+	record := compareRecords(head, old)
+	replaced := record.replaces()
 	if !replaced {
 		head = proto.CloneOf(old)
 	}
 	head.Hints = fromHints(h.over(toHints(old.GetHints())))
 	head.Run, head.Attached, head.Movable = old.GetRun(), old.GetAttached(), isNew || old.GetMovable()
-	out := Put{New: isNew, Dropped: n.dropped}
+	out := Put{New: isNew, Dropped: n.dropped, Correction: correctionOf(n.head, old, record)}
 	runChanged, err := place(t, n.id, head, name, &out)
 	if err != nil {
 		return Put{}, err
@@ -238,24 +239,6 @@ func putExecution(t *indexTxn, p *packer, n packedExecution, h Hints, name Namer
 		}
 	}
 	return out, placeEarlier(t, p, head.GetExecution(), n.id, name)
-}
-
-// moreComplete says whether what came tells more than what is stored.
-func moreComplete(came, stored *karasuv1.StoredExecution) bool {
-	flag := func(b bool) int64 {
-		if b {
-			return 1
-		}
-		return 0
-	}
-	rank := func(m *karasuv1.StoredExecution) []int64 {
-		q := m.GetExecution().GetQuality()
-		return []int64{
-			flag(m.GetExecution().GetOutcome() != ""), flag(!q.GetCut()), q.GetEvents(), -int64(q.GetBadLines()),
-			int64(m.GetImporter()), -int64(len(q.GetNotes())),
-		}
-	}
-	return slices.Compare(rank(came), rank(stored)) > 0
 }
 
 // place names an execution and stores, changes or deletes its run to match.
@@ -330,7 +313,7 @@ func storedRun(t *kv.Txn, id []byte) (*model.Run, error) {
 // replaceRun stores a run in place of the one before, which may be nil.
 func replaceRun(t *indexTxn, id []byte, old *model.Run, r model.Run) error {
 	if old != nil {
-		if err := removeRun(t, id, *old); err != nil {
+		if err := errors.Join(removeRun(t, id, *old), correctInSearch(t, r)); err != nil {
 			return err
 		}
 	}

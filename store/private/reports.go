@@ -42,17 +42,22 @@ func indexOfRun(s *karasuv1.Search, id string) int {
 	return slices.IndexFunc(s.GetRuns(), func(m *karasuv1.Run) bool { return m.GetId() == id })
 }
 
-// supersedeReport deletes the report of a newly imported run, if its job's search has one.
-func supersedeReport(t *indexTxn, imported *model.Run) error {
-	key := searchKey(imported.Workload.Job)
+// searchOf returns the search of a job, or nil if it has none.
+func searchOf(t *indexTxn, job string) (*karasuv1.Search, error) {
+	key := searchKey(job)
 	value, err := t.Get(key)
 	if errors.Is(err, ErrNotFound) {
-		return nil
+		return nil, nil
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s, err := decodeSearch(key, value)
+	return decodeSearch(key, value)
+}
+
+// supersedeReport deletes the report of a newly imported run, if its job's search has one.
+func supersedeReport(t *indexTxn, imported *model.Run) error {
+	s, err := searchOf(t, imported.Workload.Job)
 	if err != nil {
 		return err
 	}

@@ -201,6 +201,7 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 			m.Result = karasuv1.ImportResult_IMPORT_RESULT_UPDATED
 		}
 		if put.Run != nil {
+			m.Correction = put.Correction
 			m.RunId, m.Job, m.Topic = put.Run.ID(), put.Run.Workload.Job, put.Run.Workload.Topic().String()
 			m.AutoNamed, m.Configuration = put.Run.AutoNamed, put.Run.Configuration.String()
 			m.Warnings = im.rules.Load().Warnings(put.Execution, *put.Run)

@@ -2044,7 +2044,9 @@ type ImportedExecution struct {
 	// The run's configuration, such as "8xexec-4c-16g".
 	Configuration string `protobuf:"bytes,11,opt,name=configuration,proto3" json:"configuration,omitempty"`
 	// Assumptions and inconsistencies in that configuration.
-	Warnings      []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Set if this record gives a stored run another result.
+	Correction    *ExecutionCorrection `protobuf:"bytes,13,opt,name=correction,proto3" json:"correction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2163,6 +2165,144 @@ func (x *ImportedExecution) GetWarnings() []string {
 	return nil
 }
 
+func (x *ImportedExecution) GetCorrection() *ExecutionCorrection {
+	if x != nil {
+		return x.Correction
+	}
+	return nil
+}
+
+// ExecutionCorrection is a disagreement between two records of one execution.
+type ExecutionCorrection struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Stored   *ExecutionResult       `protobuf:"bytes,1,opt,name=stored,proto3" json:"stored,omitempty"`
+	Imported *ExecutionResult       `protobuf:"bytes,2,opt,name=imported,proto3" json:"imported,omitempty"`
+	// False if the stored record was kept, because the imported one is no more complete.
+	Replaced      bool `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExecutionCorrection) Reset() {
+	*x = ExecutionCorrection{}
+	mi := &file_karasu_v1_execution_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExecutionCorrection) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExecutionCorrection) ProtoMessage() {}
+
+func (x *ExecutionCorrection) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_execution_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExecutionCorrection.ProtoReflect.Descriptor instead.
+func (*ExecutionCorrection) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ExecutionCorrection) GetStored() *ExecutionResult {
+	if x != nil {
+		return x.Stored
+	}
+	return nil
+}
+
+func (x *ExecutionCorrection) GetImported() *ExecutionResult {
+	if x != nil {
+		return x.Imported
+	}
+	return nil
+}
+
+func (x *ExecutionCorrection) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
+}
+
+// ExecutionResult has the fields of an Execution that two records are compared by.
+type ExecutionResult struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	StartUnixMillis float64                `protobuf:"fixed64,1,opt,name=start_unix_millis,json=startUnixMillis,proto3" json:"start_unix_millis,omitempty"`
+	RuntimeSeconds  float64                `protobuf:"fixed64,2,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
+	Outcome         string                 `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	InputBytes      float64                `protobuf:"fixed64,4,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *ExecutionResult) Reset() {
+	*x = ExecutionResult{}
+	mi := &file_karasu_v1_execution_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExecutionResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExecutionResult) ProtoMessage() {}
+
+func (x *ExecutionResult) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_execution_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExecutionResult.ProtoReflect.Descriptor instead.
+func (*ExecutionResult) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ExecutionResult) GetStartUnixMillis() float64 {
+	if x != nil {
+		return x.StartUnixMillis
+	}
+	return 0
+}
+
+func (x *ExecutionResult) GetRuntimeSeconds() float64 {
+	if x != nil {
+		return x.RuntimeSeconds
+	}
+	return 0
+}
+
+func (x *ExecutionResult) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *ExecutionResult) GetInputBytes() float64 {
+	if x != nil {
+		return x.InputBytes
+	}
+	return 0
+}
+
 // GetExecution returns one execution with its stages.
 type GetExecutionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2175,7 +2315,7 @@ type GetExecutionRequest struct {
 
 func (x *GetExecutionRequest) Reset() {
 	*x = GetExecutionRequest{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[16]
+	mi := &file_karasu_v1_execution_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2187,7 +2327,7 @@ func (x *GetExecutionRequest) String() string {
 func (*GetExecutionRequest) ProtoMessage() {}
 
 func (x *GetExecutionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[16]
+	mi := &file_karasu_v1_execution_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2200,7 +2340,7 @@ func (x *GetExecutionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetExecutionRequest.ProtoReflect.Descriptor instead.
 func (*GetExecutionRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{16}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetExecutionRequest) GetOrigin() string {
@@ -2227,7 +2367,7 @@ type GetExecutionResponse struct {
 
 func (x *GetExecutionResponse) Reset() {
 	*x = GetExecutionResponse{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[17]
+	mi := &file_karasu_v1_execution_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2379,7 @@ func (x *GetExecutionResponse) String() string {
 func (*GetExecutionResponse) ProtoMessage() {}
 
 func (x *GetExecutionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[17]
+	mi := &file_karasu_v1_execution_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2392,7 @@ func (x *GetExecutionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetExecutionResponse.ProtoReflect.Descriptor instead.
 func (*GetExecutionResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{17}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetExecutionResponse) GetExecution() *Execution {
@@ -2283,7 +2423,7 @@ type ListWorkloadsRequest struct {
 
 func (x *ListWorkloadsRequest) Reset() {
 	*x = ListWorkloadsRequest{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[18]
+	mi := &file_karasu_v1_execution_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2435,7 @@ func (x *ListWorkloadsRequest) String() string {
 func (*ListWorkloadsRequest) ProtoMessage() {}
 
 func (x *ListWorkloadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[18]
+	mi := &file_karasu_v1_execution_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,7 +2448,7 @@ func (x *ListWorkloadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWorkloadsRequest.ProtoReflect.Descriptor instead.
 func (*ListWorkloadsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{18}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListWorkloadsRequest) GetUnmatched() bool {
@@ -2346,7 +2486,7 @@ type ListWorkloadsResponse struct {
 
 func (x *ListWorkloadsResponse) Reset() {
 	*x = ListWorkloadsResponse{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[19]
+	mi := &file_karasu_v1_execution_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2498,7 @@ func (x *ListWorkloadsResponse) String() string {
 func (*ListWorkloadsResponse) ProtoMessage() {}
 
 func (x *ListWorkloadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[19]
+	mi := &file_karasu_v1_execution_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2511,7 @@ func (x *ListWorkloadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWorkloadsResponse.ProtoReflect.Descriptor instead.
 func (*ListWorkloadsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{19}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListWorkloadsResponse) GetWorkloads() []*WorkloadRuns {
@@ -2421,7 +2561,7 @@ type WorkloadRuns struct {
 
 func (x *WorkloadRuns) Reset() {
 	*x = WorkloadRuns{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[20]
+	mi := &file_karasu_v1_execution_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2573,7 @@ func (x *WorkloadRuns) String() string {
 func (*WorkloadRuns) ProtoMessage() {}
 
 func (x *WorkloadRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[20]
+	mi := &file_karasu_v1_execution_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2586,7 @@ func (x *WorkloadRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadRuns.ProtoReflect.Descriptor instead.
 func (*WorkloadRuns) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{20}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WorkloadRuns) GetJob() string {
@@ -2527,7 +2667,7 @@ type UnmatchedGroup struct {
 
 func (x *UnmatchedGroup) Reset() {
 	*x = UnmatchedGroup{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[21]
+	mi := &file_karasu_v1_execution_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2679,7 @@ func (x *UnmatchedGroup) String() string {
 func (*UnmatchedGroup) ProtoMessage() {}
 
 func (x *UnmatchedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[21]
+	mi := &file_karasu_v1_execution_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2692,7 @@ func (x *UnmatchedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedGroup.ProtoReflect.Descriptor instead.
 func (*UnmatchedGroup) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{21}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UnmatchedGroup) GetReason() string {
@@ -2615,7 +2755,7 @@ type ApplyRulesRequest struct {
 
 func (x *ApplyRulesRequest) Reset() {
 	*x = ApplyRulesRequest{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[22]
+	mi := &file_karasu_v1_execution_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2767,7 @@ func (x *ApplyRulesRequest) String() string {
 func (*ApplyRulesRequest) ProtoMessage() {}
 
 func (x *ApplyRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[22]
+	mi := &file_karasu_v1_execution_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2780,7 @@ func (x *ApplyRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRulesRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRulesRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{22}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ApplyRulesRequest) GetSplit() string {
@@ -2668,7 +2808,7 @@ type ApplyRulesResponse struct {
 
 func (x *ApplyRulesResponse) Reset() {
 	*x = ApplyRulesResponse{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[23]
+	mi := &file_karasu_v1_execution_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2820,7 @@ func (x *ApplyRulesResponse) String() string {
 func (*ApplyRulesResponse) ProtoMessage() {}
 
 func (x *ApplyRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[23]
+	mi := &file_karasu_v1_execution_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2833,7 @@ func (x *ApplyRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRulesResponse.ProtoReflect.Descriptor instead.
 func (*ApplyRulesResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{23}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ApplyRulesResponse) GetRules() uint32 {
@@ -2755,7 +2895,7 @@ type AttachMetricsRequest struct {
 
 func (x *AttachMetricsRequest) Reset() {
 	*x = AttachMetricsRequest{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[24]
+	mi := &file_karasu_v1_execution_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2907,7 @@ func (x *AttachMetricsRequest) String() string {
 func (*AttachMetricsRequest) ProtoMessage() {}
 
 func (x *AttachMetricsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[24]
+	mi := &file_karasu_v1_execution_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2920,7 @@ func (x *AttachMetricsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachMetricsRequest.ProtoReflect.Descriptor instead.
 func (*AttachMetricsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{24}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AttachMetricsRequest) GetRuns() []*RunMetrics {
@@ -2802,7 +2942,7 @@ type RunMetrics struct {
 
 func (x *RunMetrics) Reset() {
 	*x = RunMetrics{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[25]
+	mi := &file_karasu_v1_execution_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2814,7 +2954,7 @@ func (x *RunMetrics) String() string {
 func (*RunMetrics) ProtoMessage() {}
 
 func (x *RunMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[25]
+	mi := &file_karasu_v1_execution_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2827,7 +2967,7 @@ func (x *RunMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunMetrics.ProtoReflect.Descriptor instead.
 func (*RunMetrics) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{25}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RunMetrics) GetRunId() string {
@@ -2854,7 +2994,7 @@ type AttachMetricsResponse struct {
 
 func (x *AttachMetricsResponse) Reset() {
 	*x = AttachMetricsResponse{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[26]
+	mi := &file_karasu_v1_execution_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +3006,7 @@ func (x *AttachMetricsResponse) String() string {
 func (*AttachMetricsResponse) ProtoMessage() {}
 
 func (x *AttachMetricsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[26]
+	mi := &file_karasu_v1_execution_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +3019,7 @@ func (x *AttachMetricsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachMetricsResponse.ProtoReflect.Descriptor instead.
 func (*AttachMetricsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{26}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AttachMetricsResponse) GetUpdated() uint32 {
@@ -2917,7 +3057,7 @@ type WatchedFolder struct {
 
 func (x *WatchedFolder) Reset() {
 	*x = WatchedFolder{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[27]
+	mi := &file_karasu_v1_execution_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2929,7 +3069,7 @@ func (x *WatchedFolder) String() string {
 func (*WatchedFolder) ProtoMessage() {}
 
 func (x *WatchedFolder) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[27]
+	mi := &file_karasu_v1_execution_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2942,7 +3082,7 @@ func (x *WatchedFolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchedFolder.ProtoReflect.Descriptor instead.
 func (*WatchedFolder) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{27}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *WatchedFolder) GetKind() string {
@@ -3018,7 +3158,7 @@ type StoredExecution struct {
 
 func (x *StoredExecution) Reset() {
 	*x = StoredExecution{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[28]
+	mi := &file_karasu_v1_execution_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3170,7 @@ func (x *StoredExecution) String() string {
 func (*StoredExecution) ProtoMessage() {}
 
 func (x *StoredExecution) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[28]
+	mi := &file_karasu_v1_execution_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3183,7 @@ func (x *StoredExecution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredExecution.ProtoReflect.Descriptor instead.
 func (*StoredExecution) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{28}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StoredExecution) GetExecution() *Execution {
@@ -3114,7 +3254,7 @@ type WatchedFile struct {
 
 func (x *WatchedFile) Reset() {
 	*x = WatchedFile{}
-	mi := &file_karasu_v1_execution_proto_msgTypes[29]
+	mi := &file_karasu_v1_execution_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3266,7 @@ func (x *WatchedFile) String() string {
 func (*WatchedFile) ProtoMessage() {}
 
 func (x *WatchedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_execution_proto_msgTypes[29]
+	mi := &file_karasu_v1_execution_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3279,7 @@ func (x *WatchedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchedFile.ProtoReflect.Descriptor instead.
 func (*WatchedFile) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{29}
+	return file_karasu_v1_execution_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WatchedFile) GetPath() string {
@@ -3390,7 +3530,7 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"\n" +
 	"executions\x18\x01 \x03(\v2\x1c.karasu.v1.ImportedExecutionR\n" +
 	"executions\x122\n" +
-	"\x05moved\x18< \x03(\v2\x1c.karasu.v1.ImportedExecutionR\x05moved\"\xda\x02\n" +
+	"\x05moved\x18< \x03(\v2\x1c.karasu.v1.ImportedExecutionR\x05moved\"\x9a\x03\n" +
 	"\x11ImportedExecution\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12/\n" +
@@ -3405,7 +3545,20 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"auto_named\x18\n" +
 	" \x01(\bR\tautoNamed\x12$\n" +
 	"\rconfiguration\x18\v \x01(\tR\rconfiguration\x12\x1a\n" +
-	"\bwarnings\x18\f \x03(\tR\bwarnings\"D\n" +
+	"\bwarnings\x18\f \x03(\tR\bwarnings\x12>\n" +
+	"\n" +
+	"correction\x18\r \x01(\v2\x1e.karasu.v1.ExecutionCorrectionR\n" +
+	"correction\"\x9d\x01\n" +
+	"\x13ExecutionCorrection\x122\n" +
+	"\x06stored\x18\x01 \x01(\v2\x1a.karasu.v1.ExecutionResultR\x06stored\x126\n" +
+	"\bimported\x18\x02 \x01(\v2\x1a.karasu.v1.ExecutionResultR\bimported\x12\x1a\n" +
+	"\breplaced\x18\x03 \x01(\bR\breplaced\"\xa1\x01\n" +
+	"\x0fExecutionResult\x12*\n" +
+	"\x11start_unix_millis\x18\x01 \x01(\x01R\x0fstartUnixMillis\x12'\n" +
+	"\x0fruntime_seconds\x18\x02 \x01(\x01R\x0eruntimeSeconds\x12\x18\n" +
+	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x1f\n" +
+	"\vinput_bytes\x18\x04 \x01(\x01R\n" +
+	"inputBytes\"D\n" +
 	"\x13GetExecutionRequest\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\"{\n" +
@@ -3509,7 +3662,7 @@ func file_karasu_v1_execution_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_execution_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_karasu_v1_execution_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_karasu_v1_execution_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_karasu_v1_execution_proto_goTypes = []any{
 	(ImportResult)(0),                // 0: karasu.v1.ImportResult
 	(*Execution)(nil),                // 1: karasu.v1.Execution
@@ -3528,33 +3681,35 @@ var file_karasu_v1_execution_proto_goTypes = []any{
 	(*ImportExecutionsRequest)(nil),  // 14: karasu.v1.ImportExecutionsRequest
 	(*ImportExecutionsResponse)(nil), // 15: karasu.v1.ImportExecutionsResponse
 	(*ImportedExecution)(nil),        // 16: karasu.v1.ImportedExecution
-	(*GetExecutionRequest)(nil),      // 17: karasu.v1.GetExecutionRequest
-	(*GetExecutionResponse)(nil),     // 18: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsRequest)(nil),     // 19: karasu.v1.ListWorkloadsRequest
-	(*ListWorkloadsResponse)(nil),    // 20: karasu.v1.ListWorkloadsResponse
-	(*WorkloadRuns)(nil),             // 21: karasu.v1.WorkloadRuns
-	(*UnmatchedGroup)(nil),           // 22: karasu.v1.UnmatchedGroup
-	(*ApplyRulesRequest)(nil),        // 23: karasu.v1.ApplyRulesRequest
-	(*ApplyRulesResponse)(nil),       // 24: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsRequest)(nil),     // 25: karasu.v1.AttachMetricsRequest
-	(*RunMetrics)(nil),               // 26: karasu.v1.RunMetrics
-	(*AttachMetricsResponse)(nil),    // 27: karasu.v1.AttachMetricsResponse
-	(*WatchedFolder)(nil),            // 28: karasu.v1.WatchedFolder
-	(*StoredExecution)(nil),          // 29: karasu.v1.StoredExecution
-	(*WatchedFile)(nil),              // 30: karasu.v1.WatchedFile
-	nil,                              // 31: karasu.v1.Execution.PropertiesEntry
-	nil,                              // 32: karasu.v1.Execution.TagsEntry
-	(*ResourceMetrics)(nil),          // 33: karasu.v1.ResourceMetrics
+	(*ExecutionCorrection)(nil),      // 17: karasu.v1.ExecutionCorrection
+	(*ExecutionResult)(nil),          // 18: karasu.v1.ExecutionResult
+	(*GetExecutionRequest)(nil),      // 19: karasu.v1.GetExecutionRequest
+	(*GetExecutionResponse)(nil),     // 20: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsRequest)(nil),     // 21: karasu.v1.ListWorkloadsRequest
+	(*ListWorkloadsResponse)(nil),    // 22: karasu.v1.ListWorkloadsResponse
+	(*WorkloadRuns)(nil),             // 23: karasu.v1.WorkloadRuns
+	(*UnmatchedGroup)(nil),           // 24: karasu.v1.UnmatchedGroup
+	(*ApplyRulesRequest)(nil),        // 25: karasu.v1.ApplyRulesRequest
+	(*ApplyRulesResponse)(nil),       // 26: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsRequest)(nil),     // 27: karasu.v1.AttachMetricsRequest
+	(*RunMetrics)(nil),               // 28: karasu.v1.RunMetrics
+	(*AttachMetricsResponse)(nil),    // 29: karasu.v1.AttachMetricsResponse
+	(*WatchedFolder)(nil),            // 30: karasu.v1.WatchedFolder
+	(*StoredExecution)(nil),          // 31: karasu.v1.StoredExecution
+	(*WatchedFile)(nil),              // 32: karasu.v1.WatchedFile
+	nil,                              // 33: karasu.v1.Execution.PropertiesEntry
+	nil,                              // 34: karasu.v1.Execution.TagsEntry
+	(*ResourceMetrics)(nil),          // 35: karasu.v1.ResourceMetrics
 }
 var file_karasu_v1_execution_proto_depIdxs = []int32{
-	31, // 0: karasu.v1.Execution.properties:type_name -> karasu.v1.Execution.PropertiesEntry
+	33, // 0: karasu.v1.Execution.properties:type_name -> karasu.v1.Execution.PropertiesEntry
 	5,  // 1: karasu.v1.Execution.cluster:type_name -> karasu.v1.ExecutionCluster
 	6,  // 2: karasu.v1.Execution.executors:type_name -> karasu.v1.Executor
-	33, // 3: karasu.v1.Execution.metrics:type_name -> karasu.v1.ResourceMetrics
+	35, // 3: karasu.v1.Execution.metrics:type_name -> karasu.v1.ResourceMetrics
 	8,  // 4: karasu.v1.Execution.tasks:type_name -> karasu.v1.TaskTotals
 	10, // 5: karasu.v1.Execution.graph:type_name -> karasu.v1.StageGraph
 	9,  // 6: karasu.v1.Execution.quality:type_name -> karasu.v1.ExecutionQuality
-	32, // 7: karasu.v1.Execution.tags:type_name -> karasu.v1.Execution.TagsEntry
+	34, // 7: karasu.v1.Execution.tags:type_name -> karasu.v1.Execution.TagsEntry
 	3,  // 8: karasu.v1.Execution.peak_memory:type_name -> karasu.v1.MemoryPeak
 	4,  // 9: karasu.v1.Execution.oom:type_name -> karasu.v1.OomCounts
 	2,  // 10: karasu.v1.ExecutionCluster.executor_memory:type_name -> karasu.v1.MemoryRequest
@@ -3574,20 +3729,23 @@ var file_karasu_v1_execution_proto_depIdxs = []int32{
 	16, // 24: karasu.v1.ImportExecutionsResponse.executions:type_name -> karasu.v1.ImportedExecution
 	16, // 25: karasu.v1.ImportExecutionsResponse.moved:type_name -> karasu.v1.ImportedExecution
 	0,  // 26: karasu.v1.ImportedExecution.result:type_name -> karasu.v1.ImportResult
-	1,  // 27: karasu.v1.GetExecutionResponse.execution:type_name -> karasu.v1.Execution
-	13, // 28: karasu.v1.GetExecutionResponse.hints:type_name -> karasu.v1.ExecutionHints
-	21, // 29: karasu.v1.ListWorkloadsResponse.workloads:type_name -> karasu.v1.WorkloadRuns
-	22, // 30: karasu.v1.ListWorkloadsResponse.unmatched:type_name -> karasu.v1.UnmatchedGroup
-	26, // 31: karasu.v1.AttachMetricsRequest.runs:type_name -> karasu.v1.RunMetrics
-	33, // 32: karasu.v1.RunMetrics.metrics:type_name -> karasu.v1.ResourceMetrics
-	1,  // 33: karasu.v1.StoredExecution.execution:type_name -> karasu.v1.Execution
-	13, // 34: karasu.v1.StoredExecution.hints:type_name -> karasu.v1.ExecutionHints
-	33, // 35: karasu.v1.StoredExecution.attached:type_name -> karasu.v1.ResourceMetrics
-	36, // [36:36] is the sub-list for method output_type
-	36, // [36:36] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	17, // 27: karasu.v1.ImportedExecution.correction:type_name -> karasu.v1.ExecutionCorrection
+	18, // 28: karasu.v1.ExecutionCorrection.stored:type_name -> karasu.v1.ExecutionResult
+	18, // 29: karasu.v1.ExecutionCorrection.imported:type_name -> karasu.v1.ExecutionResult
+	1,  // 30: karasu.v1.GetExecutionResponse.execution:type_name -> karasu.v1.Execution
+	13, // 31: karasu.v1.GetExecutionResponse.hints:type_name -> karasu.v1.ExecutionHints
+	23, // 32: karasu.v1.ListWorkloadsResponse.workloads:type_name -> karasu.v1.WorkloadRuns
+	24, // 33: karasu.v1.ListWorkloadsResponse.unmatched:type_name -> karasu.v1.UnmatchedGroup
+	28, // 34: karasu.v1.AttachMetricsRequest.runs:type_name -> karasu.v1.RunMetrics
+	35, // 35: karasu.v1.RunMetrics.metrics:type_name -> karasu.v1.ResourceMetrics
+	1,  // 36: karasu.v1.StoredExecution.execution:type_name -> karasu.v1.Execution
+	13, // 37: karasu.v1.StoredExecution.hints:type_name -> karasu.v1.ExecutionHints
+	35, // 38: karasu.v1.StoredExecution.attached:type_name -> karasu.v1.ResourceMetrics
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_execution_proto_init() }
@@ -3602,7 +3760,7 @@ func file_karasu_v1_execution_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_execution_proto_rawDesc), len(file_karasu_v1_execution_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   32,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

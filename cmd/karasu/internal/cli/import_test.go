@@ -30,6 +30,10 @@ func (i *importing) ImportRuns(_ context.Context, req *connect.Request[karasuv1.
 	return connect.NewResponse(&karasuv1.ImportRunsResponse{Imported: uint32(len(req.Msg.GetRuns()))}), nil
 }
 
+func (i *importing) ListRuns(context.Context, *connect.Request[karasuv1.ListRunsRequest]) (*connect.Response[karasuv1.ListRunsResponse], error) {
+	return connect.NewResponse(&karasuv1.ListRunsResponse{}), nil
+}
+
 // runTable writes n runs.
 func runTable(t *testing.T, n int) string {
 	t.Helper()
@@ -99,10 +103,10 @@ func TestDaemonEndsInImport(t *testing.T) {
 		}
 	}
 	for want, c := range map[string]struct {
-		left int // requests, with that for the status
+		left int // requests, with that for the status or the stored runs
 		args []string
 	}{
-		"at least 2,000 of 2,001 runs were stored; import the file again to complete it": {1, []string{"import", "csv", runTable(t, client.ImportBatch+1)}},
+		"at least 2,000 of 2,001 runs were stored; import the file again to complete it": {2, []string{"import", "csv", runTable(t, client.ImportBatch+1)}},
 		"at least 100 applications were stored; it is safe to repeat the import":         {2, []string{"import", "spark", logs}},
 	} {
 		_, handler := karasuv1connect.NewKarasuServiceHandler(&importing{at: func() {}})

@@ -40,6 +40,7 @@ type importTable struct {
 	Preset         string   `help:"Read a known public table: scout, c3o, bell, tensorflow or none. Default: detected from the header." placeholder:"NAME" xor:"mapping"`
 	Mapping        string   `help:"Read the meaning of the columns from a TOML file." placeholder:"FILE" type:"path" xor:"mapping"`
 	SkipBad        bool     `help:"Import the valid rows of a partly invalid file."`
+	Replace        bool     `help:"Replace stored runs that have the job, size and start time of a row, but another result."`
 	DryRun         bool     `help:"Validate without storing. Needs no daemon."`
 	Infrastructure string   `help:"Default value if the file lacks this column, such as aws-ec2." placeholder:"SLUG"`
 	Framework      string   `help:"Default value if the file lacks this column." placeholder:"SLUG"`
@@ -67,7 +68,8 @@ func (importCSVCmd) Help() string {
 	}
 	return `Each file is validated completely first; an invalid file stores nothing. An interrupted
 import may be stored in part: run it again to complete it. Identical rows count as one run,
-so include the start time to keep repeats apart.
+so include the start time to keep repeats apart. Rows that disagree with stored runs are
+reported; if the file is a correction, import it with --replace.
 
 Columns (common other names, such as "status" or "Runtime (min)", are recognised):
 

@@ -81,6 +81,8 @@ type executionImport struct {
 
 	done    []importedExecution
 	skipped []skippedItem
+	// corrections are the stored runs that the logs disagree with.
+	corrections []correction
 	// moved holds, by origin, where later requests put applications of earlier ones.
 	moved map[string]*karasuv1.ImportedExecution
 }
@@ -138,6 +140,7 @@ func (im *executionImport) end(what formats.Format, items int, err error) error 
 	if im.bar != nil {
 		_ = im.bar.Finish() // it is only for looking at
 	}
+	noteCorrections(im.a, "", im.corrections)
 	switch {
 	case im.a.Ctx.Err() != nil && (im.flags.DryRun || len(im.done) == 0):
 		err = errors.New("interrupted; nothing was stored")
@@ -295,6 +298,9 @@ func (im *executionImport) add(file string, e model.Execution) error {
 
 // stored records the daemon's result for one application.
 func (im *executionImport) stored(file string, m *karasuv1.ImportedExecution) {
+	if m.GetCorrection() != nil {
+		im.corrections = append(im.corrections, logCorrection(m))
+	}
 	im.done = append(im.done, importedExecution{
 		Origin: m.GetOrigin(), Name: m.GetName(), File: file, Result: resultText(m.GetResult()), RunID: m.GetRunId(),
 		Job: m.GetJob(), Topic: m.GetTopic(), Reason: m.GetReason(), Detail: m.GetDetail(), Dropped: append([]string{}, m.GetDropped()...),

@@ -90,7 +90,11 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 		prefix = report.Clean(name) + ": "
 	}
 	tally := newWorkloadTally(c.JSON || c.DryRun || len(c.Files) > 1)
-	staged, err := stageTable(a, table, tally)
+	jobs := &comparedJobs{names: map[string]bool{}}
+	staged, err := stageTable(a, table, func(row model.Run) {
+		tally.add(row)
+		jobs.add(row)
+	})
 	if err != nil {
 		return importResult{}, err
 	}
@@ -108,7 +112,8 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 		r.Skipped += s.Rows
 	}
 	if !c.DryRun && r.Runs > 0 {
-		r.Imported, r.Unchanged, err = sendStaged(a, staged)
+		err = c.store(a, staged, jobs, o.Locale.Zone, &r)
+		noteCorrections(a, prefix, r.Corrections)
 	}
 	if err != nil && prefix != "" && !errors.Is(err, errInterrupted) {
 		err = fmt.Errorf("%s%w", prefix, err)
@@ -117,7 +122,7 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 }
 
 // stageTable reads in the background, so that an interrupt also ends a blocked read of a pipe.
-func stageTable(a *cmdutil.App, table *runtable.Table, tally *workloadTally) (*ingest.Staged, error) {
+func stageTable(a *cmdutil.App, table *runtable.Table, each func(model.Run)) (*ingest.Staged, error) {
 	var staged *ingest.Staged
 	var err error
 	done := make(chan struct{})
@@ -126,7 +131,7 @@ func stageTable(a *cmdutil.App, table *runtable.Table, tally *workloadTally) (*i
 		var bar *progressbar.ProgressBar
 		rows := 0
 		staged, err = ingest.Stage(a.Ctx, table, func(r model.Run) {
-			tally.add(r)
+			each(r)
 			if rows++; rows%progressRows != 0 || !cmdutil.IsTerminal(a.Stderr) {
 				return
 			}
@@ -170,11 +175,7 @@ func noteFindings(a *cmdutil.App, prefix string, table *runtable.Table, staged *
 	}
 }
 
-func sendStaged(a *cmdutil.App, staged *ingest.Staged) (imported, unchanged uint32, err error) {
-	daemon, err := a.Client()
-	if err != nil {
-		return 0, 0, err
-	}
+func sendStaged(a *cmdutil.App, daemon cmdutil.Daemon, staged *ingest.Staged) (imported, unchanged uint32, err error) {
 	imported, unchanged, err = client.ImportStaged(a.Ctx, daemon, staged, cmdutil.Progress(a, "importing"))
 	stored := fmt.Sprintf("%s of %s were stored", report.Number(imported+unchanged), report.Counted(staged.Runs, "run"))
 	switch interrupted, some := errors.Is(err, a.Ctx.Err()), imported+unchanged > 0; {

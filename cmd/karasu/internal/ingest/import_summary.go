@@ -73,6 +73,8 @@ type executionsResult struct {
 	Unmatched  int                 `json:"unmatched"`
 	Skipped    []skippedItem       `json:"skipped"`
 	DryRun     bool                `json:"dry_run"`
+
+	Corrections []correction `json:"corrections,omitempty"`
 }
 
 // regroup updates the jobs and topics that depend on the applications read later.
@@ -96,7 +98,7 @@ func (im *executionImport) regroup() {
 // summary prints what became of it all. Where nothing could be read that is an error.
 func (im *executionImport) summary(what formats.Format, files int) error {
 	im.regroup()
-	r := executionsResult{Files: files, Executions: im.done, Skipped: im.skipped, DryRun: im.flags.DryRun}
+	r := executionsResult{Files: files, Executions: im.done, Skipped: im.skipped, DryRun: im.flags.DryRun, Corrections: im.corrections}
 	if r.Executions == nil {
 		r.Executions = []importedExecution{}
 	}

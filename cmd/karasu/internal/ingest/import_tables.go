@@ -28,6 +28,11 @@ type importResult struct {
 	Error     string         `json:"error,omitempty"`
 	Files     []importResult `json:"files,omitempty"`
 
+	Replaced int `json:"replaced,omitempty"`
+	// Conflicts counts the stored runs that a row identifies and contradicts, and that were kept.
+	Conflicts   int          `json:"conflicts,omitempty"`
+	Corrections []correction `json:"corrections,omitempty"`
+
 	IgnoredColumns []string `json:"ignored_columns,omitempty"`
 	Notes          []string `json:"notes,omitempty"`
 	// workloads is set even if Workloads is not listed.
@@ -43,6 +48,12 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		if slices.Contains(c.Files[:i], f) {
 			return cmdutil.Usagef("the file is listed twice: %s", report.Clean(f))
 		}
+	}
+	if c.Replace && len(c.Files) > 1 {
+		return cmdutil.Usagef("--replace takes one file or folder, so that one table cannot replace the runs of another")
+	}
+	if c.Replace && c.DryRun {
+		return cmdutil.Usagef("--dry-run does not read stored runs; to see what --replace would replace, import without either flag")
 	}
 	options, err := c.options(a, format)
 	if err != nil {
@@ -77,6 +88,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		all.Files = append(all.Files, r)
 		all.Runs, all.Bad, all.Repeated = all.Runs+r.Runs, all.Bad+r.Bad, all.Repeated+r.Repeated
 		all.Skipped += r.Skipped
+		all.Conflicts += r.Conflicts
 		all.Imported, all.Unchanged = all.Imported+r.Imported, all.Unchanged+r.Unchanged
 	}
 	all.Workloads = sumGroups(all.Files)
@@ -176,6 +188,12 @@ func (r importResult) printCounts(w *bytes.Buffer) {
 	fmt.Fprintf(w, "Imported %s of %s%s", report.Counted(r.Imported, "run"), report.Counted(r.workloads, "workload"), countedOnce(r.Repeated))
 	if r.Unchanged > 0 {
 		fmt.Fprintf(w, "; %s already stored", report.Number(r.Unchanged))
+	}
+	if r.Replaced > 0 {
+		fmt.Fprintf(w, "; %s replaced", report.Counted(r.Replaced, "stored run"))
+	}
+	if r.Conflicts > 0 {
+		fmt.Fprintf(w, "; %s to resolve", report.Counted(r.Conflicts, "conflict"))
 	}
 	if r.Skipped > 0 {
 		fmt.Fprintf(w, "; %s skipped", report.Counted(r.Skipped, "row"))

@@ -1,0 +1,181 @@
+package ingest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// Tables and logs follow one rule: an import that disagrees with a stored run either replaces it
+// and shows the old values, or keeps it and says how to replace it. This file reports both.
+
+const (
+	// maxShownCorrections bounds the lines per resolution. The JSON form lists all.
+	maxShownCorrections = 10
+	// maxShownRows bounds the rows that are shown beside one stored run.
+	maxShownRows = 3
+)
+
+// resolution is what became of a stored run that an import disagrees with.
+type resolution string
+
+const (
+	// replaced is a run whose stored values are gone.
+	replaced resolution = "replaced"
+	// keptBoth is a run that now has the row beside it, and that --replace would delete.
+	keptBoth resolution = "kept_both"
+	// keptAsRepeat is a run that now has the row beside it, and that no row identifies.
+	keptAsRepeat resolution = "kept_as_repeat"
+	// keptStored is an application whose row was not stored, and that --replace would replace.
+	keptStored resolution = "kept_stored"
+	// keptLog is an application that stays as its stored log describes it.
+	keptLog resolution = "kept_log"
+)
+
+// resolutionTexts explain each resolution, in the order of printing. The heading takes a count.
+var resolutionTexts = []struct {
+	resolution      resolution
+	heading, advice string
+}{
+	{replaced, "replaced %s:", ""},
+	{
+		keptBoth, "the table disagrees with %s of the same job, size and start time:",
+		"both versions now count as runs; if the table is a correction, import it again with --replace",
+	},
+	{
+		keptAsRepeat, "the table has other results for %s of the same job and size:",
+		"the rows count as repeats; if one is a correction, remove the old run with karasu runs delete ID",
+	},
+	{
+		keptStored, "the table disagrees with %s of the same application:",
+		"those rows were not stored; if they are corrections, import the table again with --replace",
+	},
+	{
+		keptLog, "the import disagrees with %s from a log of the same application:",
+		"the stored log was kept; to discard it, run karasu runs delete ID and import again",
+	},
+}
+
+// correction is the JSON form of a disagreement between an import and a stored run.
+type correction struct {
+	RunID      string      `json:"run_id"`
+	Resolution resolution  `json:"resolution"`
+	Stored     runValues   `json:"stored"`
+	Imported   []runValues `json:"imported"`
+	// DeletedUtilisation is set if only the replaced run had utilisation.
+	DeletedUtilisation bool `json:"deleted_utilisation,omitempty"`
+}
+
+// runValues are the values of a run that a correction can change.
+type runValues struct {
+	Job            string    `json:"job"`
+	Dataset        string    `json:"dataset,omitempty"`
+	Topic          string    `json:"topic,omitempty"`
+	Arguments      string    `json:"arguments,omitempty"`
+	Configuration  string    `json:"configuration"`
+	Start          time.Time `json:"start,omitzero"`
+	RuntimeSeconds float64   `json:"runtime_seconds"`
+	Outcome        string    `json:"outcome"`
+	InputBytes     float64   `json:"input_bytes"`
+}
+
+func valuesOf(r model.Run) runValues {
+	w := r.Workload
+	arguments := make([]string, len(w.Arguments))
+	for i, argument := range w.Arguments {
+		arguments[i] = argument.String()
+	}
+	return runValues{
+		Job: w.Job, Dataset: w.Dataset, Topic: w.Topic().String(), Arguments: strings.Join(arguments, " "),
+		Configuration: r.Configuration.String(), Start: r.Start.UTC(),
+		RuntimeSeconds: r.RuntimeSeconds, Outcome: r.Outcome.String(), InputBytes: w.InputBytes,
+	}
+}
+
+// logCorrection converts the daemon's report on a log whose result differs from the stored one.
+func logCorrection(m *karasuv1.ImportedExecution) correction {
+	values := func(r *karasuv1.ExecutionResult) runValues {
+		start, _ := wire.ToTime("start", r.GetStartUnixMillis()) // the daemon has validated it
+		return runValues{
+			Job: m.GetJob(), Configuration: m.GetConfiguration(), Start: start.UTC(),
+			RuntimeSeconds: r.GetRuntimeSeconds(), Outcome: r.GetOutcome(), InputBytes: r.GetInputBytes(),
+		}
+	}
+	c := m.GetCorrection()
+	out := correction{RunID: m.GetRunId(), Resolution: keptLog, Stored: values(c.GetStored()), Imported: []runValues{values(c.GetImported())}}
+	if c.GetReplaced() {
+		out.Resolution = replaced
+	}
+	return out
+}
+
+// noteCorrections lists the corrections by resolution, each with the way to resolve it.
+func noteCorrections(a *cmdutil.App, prefix string, all []correction) {
+	for _, text := range resolutionTexts {
+		some := slices.DeleteFunc(slices.Clone(all), func(c correction) bool { return c.Resolution != text.resolution })
+		if len(some) == 0 {
+			continue
+		}
+		a.Note("%s%s", prefix, fmt.Sprintf(text.heading, report.Counted(len(some), "stored run")))
+		for _, c := range some[:min(len(some), maxShownCorrections)] {
+			a.Note("  %s", report.Clean(c.String()))
+		}
+		if more := len(some) - maxShownCorrections; more > 0 {
+			a.Note("  and %s", report.Counted(more, "more run"))
+		}
+		if text.advice != "" {
+			a.Note("%s", text.advice)
+		}
+	}
+}
+
+// String names the stored run, and lists the values in which each imported version differs.
+func (c correction) String() string {
+	name := fmt.Sprintf("%s (%s on %s", report.Short(c.RunID), c.Stored.Job, c.Stored.Configuration)
+	if !c.Stored.Start.IsZero() {
+		name += ", " + c.Stored.Start.Format(time.RFC3339)
+	}
+	versions := make([]string, len(c.Imported))
+	for i, imported := range c.Imported {
+		versions[i] = strings.Join(differences(c.Stored, imported), ", ")
+	}
+	text := name + "): " + strings.Join(versions, "; or ")
+	if c.DeletedUtilisation {
+		text += "; its utilisation was deleted too, so attach it again"
+	}
+	return text
+}
+
+// differences describes each value that differs, as "runtime 3m30s -> 35m0s".
+func differences(stored, imported runValues) []string {
+	var out []string
+	add := func(name, before, after string) {
+		if before != after {
+			out = append(out, fmt.Sprintf("%s %s -> %s", name, report.Dash(before), report.Dash(after)))
+		}
+	}
+	// Rounding for display must not hide a small difference.
+	addNumber := func(name string, before, after float64, round func(float64) string, unit string) {
+		if round(before) == round(after) {
+			round = func(v float64) string { return fmt.Sprintf("%.15g %s", v, unit) }
+		}
+		add(name, round(before), round(after))
+	}
+	add("job", stored.Job, imported.Job)
+	add("dataset", stored.Dataset, imported.Dataset)
+	add("topic", stored.Topic, imported.Topic)
+	add("arguments", stored.Arguments, imported.Arguments)
+	add("size", strings.ToLower(stored.Configuration), strings.ToLower(imported.Configuration))
+	add("start", stored.Start.Format(time.RFC3339Nano), imported.Start.Format(time.RFC3339Nano))
+	addNumber("runtime", stored.RuntimeSeconds, imported.RuntimeSeconds, report.Seconds, "s")
+	add("outcome", stored.Outcome, imported.Outcome)
+	addNumber("input", stored.InputBytes, imported.InputBytes, report.Size, "B")
+	return out
+}

@@ -1,0 +1,188 @@
+// Package conflict finds the stored runs that the rows of a table may correct.
+//
+// The ID of a run from a table covers its result, so a corrected row is a new run to the store.
+// A repeat that began at the same time looks exactly the same, and only the user can tell the
+// two apart. This package therefore reports candidates and the evidence for each, and changes
+// nothing.
+package conflict
+
+import (
+	"fmt"
+	"hash/maphash"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// Evidence is what a stored run and a row have in common.
+type Evidence int
+
+// The kinds of evidence, weakest first.
+const (
+	// SameSetup is the same workload, arguments, input size and configuration, on the same date
+	// or without any start. Ordinary repeats have that in common too.
+	SameSetup Evidence = iota + 1
+	// SameStart is the same workload, arguments, configuration and start time.
+	SameStart
+	// SameOrigin is the same application ID. The store keeps only one run of an application.
+	SameOrigin
+)
+
+// Conflict is a set of stored runs that the table lacks, with the rows that may correct them.
+type Conflict struct {
+	Evidence Evidence
+	// Stored and Rows are never empty.
+	Stored, Rows []model.Run
+}
+
+// Replaceable reports whether the rows identify the stored runs well enough to replace them.
+// With fewer rows than stored runs, some of those must be repeats from another table.
+func (c Conflict) Replaceable() bool {
+	return c.Evidence != SameSetup && len(c.Stored) <= len(c.Rows)
+}
+
+// Runs yields runs until its end or its first error.
+type Runs = iter.Seq2[model.Run, error]
+
+// Find compares the distinct rows of a table with the runs that were stored before its import.
+// It reads stored once and rows at most twice. zone is that of the table's dates.
+func Find(rows, stored Runs, zone *time.Location) ([]Conflict, error) {
+	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[key]*group{}}
+	for run, err := range stored {
+		if err == nil && f.keys == nil {
+			err = f.index(rows)
+		}
+		if err != nil {
+			return nil, err
+		}
+		f.addStored(run)
+	}
+	if len(f.groups) == 0 {
+		return nil, nil
+	}
+	for row, err := range rows {
+		if err != nil {
+			return nil, err
+		}
+		f.addRow(row)
+	}
+	return f.conflicts(), nil
+}
+
+// key is equal for runs that may be one execution.
+type key struct {
+	evidence Evidence
+	identity string
+}
+
+// group holds the runs of one key.
+type group struct {
+	key key
+	// absent are stored and not in the table.
+	absent []model.Run
+	// newRows are only in the table, and knownRows are also stored.
+	newRows, knownRows []model.Run
+}
+
+// finder keeps only hashes of the table, which may have a million rows.
+type finder struct {
+	zone *time.Location
+	seed maphash.Seed
+	// keys has the keys of the rows. isStored has their contents, and whether each is stored.
+	keys, isStored map[uint64]bool
+	groups         map[key]*group
+	ordered        []*group
+}
+
+func (f *finder) index(rows Runs) error {
+	f.keys, f.isStored = map[uint64]bool{}, map[uint64]bool{}
+	for row, err := range rows {
+		if err != nil {
+			return err
+		}
+		f.keys[maphash.Comparable(f.seed, f.keyOf(row))] = true
+		f.isStored[f.contentOf(row)] = false
+	}
+	return nil
+}
+
+func (f *finder) addStored(run model.Run) {
+	k := f.keyOf(run)
+	if !f.keys[maphash.Comparable(f.seed, k)] {
+		return
+	}
+	content := f.contentOf(run)
+	if _, inTable := f.isStored[content]; inTable {
+		f.isStored[content] = true
+		return
+	}
+	g := f.groups[k]
+	if g == nil {
+		g = &group{key: k}
+		f.groups[k] = g
+		f.ordered = append(f.ordered, g)
+	}
+	g.absent = append(g.absent, run)
+}
+
+func (f *finder) addRow(row model.Run) {
+	switch g := f.groups[f.keyOf(row)]; {
+	case g == nil:
+	case f.isStored[f.contentOf(row)]:
+		g.knownRows = append(g.knownRows, row)
+	default:
+		g.newRows = append(g.newRows, row)
+	}
+}
+
+func (f *finder) conflicts() []Conflict {
+	var out []Conflict
+	for _, g := range f.ordered {
+		rows := g.newRows
+		// An earlier import may have stored the correction beside the run that it corrects.
+		if len(rows) == 0 && g.key.evidence == SameStart {
+			rows = g.knownRows
+		}
+		if len(rows) > 0 {
+			out = append(out, Conflict{Evidence: g.key.evidence, Stored: g.absent, Rows: rows})
+		}
+	}
+	return out
+}
+
+func (f *finder) keyOf(r model.Run) key {
+	if r.Origin != "" {
+		return key{SameOrigin, r.Origin}
+	}
+	r.RuntimeSeconds, r.Outcome = 0, 0
+	if !hasTimeOfDay(r.Start, f.zone) {
+		return key{SameSetup, contentID(r)}
+	}
+	r.Workload.InputBytes = 0
+	return key{SameStart, contentID(r)}
+}
+
+func (f *finder) contentOf(r model.Run) uint64 {
+	return maphash.String(f.seed, fmt.Sprint(r.Origin, "\x00", contentID(r)))
+}
+
+// contentID is the ID that a run would have without an origin. It ignores the case of the
+// machine type, which the daemon stores in the catalog's spelling.
+func contentID(r model.Run) string {
+	r.Origin = ""
+	r.Configuration.MachineType = strings.ToLower(r.Configuration.MachineType)
+	return r.ID()
+}
+
+// hasTimeOfDay is false for an unknown start and for midnight, which is how a date is stored.
+func hasTimeOfDay(start time.Time, zone *time.Location) bool {
+	for _, in := range []*time.Location{zone, time.UTC} {
+		year, month, day := start.In(in).Date()
+		if start.Equal(time.Date(year, month, day, 0, 0, 0, 0, in)) {
+			return false
+		}
+	}
+	return true
+}
