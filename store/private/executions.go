@@ -31,7 +31,7 @@ const (
 	maxStored = 3 << 19
 	// importerVersion is raised when the importers read more from the same records than
 	// before, so that importing them again updates what is stored.
-	importerVersion = 4
+	importerVersion = 5
 )
 
 // ErrNoExecution says that no execution is stored under an origin or an ID.
@@ -81,6 +81,9 @@ type Put struct {
 	Dropped []string
 	// Correction is set if the record's result differs from that of the stored run.
 	Correction *karasuv1.ExecutionCorrection
+	// Held reports that the job now waits for approval, because it would publish more than
+	// under the release that stored the execution.
+	Held bool
 }
 
 // PutExecution stores an execution and the run that it is, in one transaction. Where it
@@ -192,6 +195,8 @@ func putExecution(t *indexTxn, p *packer, n packedExecution, h Hints, name Namer
 	head := proto.CloneOf(n.head)
 	record := compareRecords(head, old)
 	replaced := record.replaces()
+	// What a newer importer adds is the upgrade's doing, whenever the log is read again.
+	t.upgraded = t.upgraded || record == readBetter
 	if !replaced {
 		head = proto.CloneOf(old)
 	}
@@ -284,7 +289,7 @@ func place(t *indexTxn, id []byte, head *karasuv1.StoredExecution, name Namer, o
 		return false, nil
 	}
 	if !out.New {
-		if err := t.holdIfNeeded(old, clean[0]); err != nil {
+		if out.Held, err = t.holdIfNeeded(old, clean[0]); err != nil {
 			return false, err
 		}
 	}

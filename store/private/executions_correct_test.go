@@ -90,3 +90,29 @@ func TestACorrectionReachesTheSearch(t *testing.T) {
 		t.Errorf("the search has %v", runs)
 	}
 }
+
+// A watcher or a scheduled import may read old logs again long after the upgrade's first start.
+func TestANewerImporterPublishesNoMore(t *testing.T) {
+	for name, c := range map[string]struct {
+		before          float64
+		earlierImporter bool
+		events          int64
+		held            []string
+	}{
+		"the input becomes known": {0, true, 10, []string{"orders"}},
+		"the input is corrected":  {3e3, true, 10, nil},
+		"the log has grown":       {0, false, 11, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			db := emptyDB(t)
+			putInput(t, db, c.before, 10)
+			if c.earlierImporter {
+				asEarlierImporter(t, db)
+			}
+			if put := putInput(t, db, 2e6, c.events); put.Held != (c.held != nil) {
+				t.Errorf("held: %t", put.Held)
+			}
+			expectPending(t, db, "after the import", c.held...)
+		})
+	}
+}

@@ -71,7 +71,7 @@ type indexTxn struct {
 	table   *workloadTable
 	state   indexState
 	changed map[workloadID]*workloadEntry
-	// upgraded is [DB.Upgraded] at the start of the transaction.
+	// upgraded is set if an upgrade causes the transaction's changes; see [DB.Upgraded].
 	upgraded bool
 }
 

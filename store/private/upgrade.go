@@ -53,23 +53,23 @@ func (d *DB) ReleaseHolds(ctx context.Context, jobs []string) error {
 }
 
 // holdIfNeeded is called before the run of an execution that was already stored is added or
-// replaced. old is nil if the execution had no run.
-func (t *indexTxn) holdIfNeeded(old *model.Run, run model.Run) error {
+// replaced. old is nil if the execution had no run. It reports whether it held the job back.
+func (t *indexTxn) holdIfNeeded(old *model.Run, run model.Run) (bool, error) {
 	hold := t.upgraded && addsToRecords(old, run)
 	// A hold follows its runs, or splitting a job would publish them.
 	if !hold && old != nil && old.Workload.Job != run.Workload.Job {
 		var err error
 		if hold, err = t.hasApprovalKey(upgradeHold(old.Workload.Job)); err != nil {
-			return err
+			return false, err
 		}
 	}
 	if !hold {
-		return nil
+		return false, nil
 	}
 	if waits, err := t.awaitsFirstApproval(run); err != nil || waits {
-		return err
+		return false, err
 	}
-	return t.Set(approvalKey(upgradeHold(run.Workload.Job)), []byte{1})
+	return true, t.Set(approvalKey(upgradeHold(run.Workload.Job)), []byte{1})
 }
 
 // awaitsFirstApproval reports that a run stays private even without a hold.

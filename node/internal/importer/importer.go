@@ -205,6 +205,9 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 			m.RunId, m.Job, m.Topic = put.Run.ID(), put.Run.Workload.Job, put.Run.Workload.Topic().String()
 			m.AutoNamed, m.Configuration = put.Run.AutoNamed, put.Run.Configuration.String()
 			m.Warnings = im.rules.Load().Warnings(put.Execution, *put.Run)
+			if put.Held {
+				m.Warnings = append(m.Warnings, "the job would publish more than before the upgrade, so it waits for karasu share approve")
+			}
 		} else {
 			reason, detail := im.reason(put.Execution, put.Hints)
 			m.Reason, m.Detail = string(reason), detail

@@ -57,6 +57,10 @@ func (im *Importer) watchFolder(ctx context.Context, w *watched) {
 			}
 			im.logger.InfoContext(ctx, "execution", "file", item.Path, "origin", e.Origin, "result", ImportResultText(done[0].GetResult()),
 				"job", done[0].GetJob(), "reason", done[0].GetReason())
+			if c := done[0].GetCorrection(); c != nil {
+				im.logger.InfoContext(ctx, "a log disagrees with its stored run", "file", item.Path, "run", done[0].GetRunId(),
+					"replaced", c.GetReplaced(), "stored", c.GetStored().String(), "imported", c.GetImported().String())
+			}
 			return WatchResult(done[0].GetResult()), nil
 		},
 		Seen: func(ctx context.Context, item watch.Item) (bool, error) {

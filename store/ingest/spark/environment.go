@@ -21,6 +21,8 @@ type environment struct {
 	spot        bool
 	// iceberg reports that a catalog is Iceberg's.
 	iceberg bool
+	// vectoredReads is the value of [vectoredProperty]; empty is the default.
+	vectoredReads string
 }
 
 // kept are the settings that matter for resources, plan and naming.
@@ -86,6 +88,7 @@ func (v *environment) update(e environmentUpdate) {
 		v.iceberg = v.iceberg || strings.HasPrefix(name, "spark.sql.catalog.") && strings.HasPrefix(value, "org.apache.iceberg.")
 	}
 	v.readInitialHeap(e.Spark["spark.executor.defaultJavaOptions"] + " " + e.Spark["spark.executor.extraJavaOptions"])
+	v.vectoredReads = cmp.Or(strings.TrimSpace(e.Spark[vectoredProperty]), v.vectoredReads)
 	v.detectServices(e)
 	v.readTags(e.Spark)
 	if class := mainClass(e.System["sun.java.command"]); class != "" {

@@ -13,15 +13,20 @@ import (
 
 // inputBytes estimates the size of the data that the application read. A source that several
 // stages read counts once, with its largest read. Reads of the cache, which Spark reports as
-// input at their size in memory, do not count.
+// input at their size in memory, do not count. Where tasks miss Parquet's vectored reads, the size
+// of the scanned files counts instead.
 func (p *Parser) inputBytes(g *model.StageGraph) float64 {
 	if g == nil {
 		return p.totals.unkept
 	}
 	sources := make(map[int][]string)
+	files := make(map[int]*fileInput)
 	for _, st := range p.stages.list {
 		switch {
 		case st.cacheOnly:
+		case st.files != nil:
+			files[st.ID] = st.files
+			sources[st.ID] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(st.scans, st.files.sources))))
 		case len(st.scans) > 0:
 			sources[st.ID] = st.scans
 		case sources[st.ID] == nil:
@@ -32,7 +37,7 @@ func (p *Parser) inputBytes(g *model.StageGraph) float64 {
 	largest := make(map[string]float64)
 	for _, s := range g.Collapse().Stages {
 		if key := strings.Join(sources[s.ID], separator); key != "" {
-			largest[key] = max(largest[key], s.InputBytes)
+			largest[key] = max(largest[key], s.InputBytes, files[s.ID].readBy(s.Finished))
 		}
 	}
 	sum := p.totals.unkept

@@ -40,6 +40,7 @@ type Parser struct {
 	jobs      jobs
 	totals    totals
 	queries   queries
+	fileScans fileScans
 	program   program
 	caches    caches
 	planned   bool // stages that have not been submitted are asked for, too
@@ -59,6 +60,7 @@ func NewParser() *Parser {
 	p.stages.init()
 	p.jobs.init()
 	p.queries.open = make(map[int]*query)
+	p.fileScans = make(fileScans)
 	p.executors.init()
 	return p
 }
@@ -90,8 +92,8 @@ var handlers = map[string]func(*Parser, []byte) error{
 
 // Wanted says, by the first bytes of a line, whether [Parser.Line] would look into it.
 func Wanted(head []byte) bool {
-	_, ok := handlers[string(eventName(head))]
-	return ok
+	name := string(eventName(head))
+	return handlers[name] != nil || name == driverMetricsEvent
 }
 
 // Line takes one line. A line that cannot be read is counted and otherwise ignored.
@@ -104,6 +106,11 @@ func (p *Parser) Line(text []byte) {
 	if name == nil {
 		p.quality.BadLines++
 		return
+	}
+	// This event is read, but still counts as unknown. Otherwise logs would get other identities
+	// than earlier releases stored, and would seem more complete than their stored copies.
+	if string(name) == driverMetricsEvent && p.fileScans.readSizes(text) != nil {
+		p.note("unreadable scan metrics; the input size may be too low")
 	}
 	handle, known := handlers[string(name)]
 	if !known {

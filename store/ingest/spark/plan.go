@@ -64,9 +64,12 @@ type planNode struct {
 	name, text string
 	exchange   exchangeSize
 	metadata   struct{ Location, PartitionFilters string }
-	metrics    []struct {
-		ID int64 `json:"accumulatorId"`
-	}
+	metrics    []planMetric
+}
+
+type planMetric struct {
+	ID   int64  `json:"accumulatorId"`
+	Name string `json:"name"`
 }
 
 // UnmarshalJSONFrom implements [json.UnmarshalerFrom].

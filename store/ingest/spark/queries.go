@@ -57,6 +57,7 @@ func (p *Parser) sqlExecutionStart(text []byte) error {
 		p.queries.join([sha256.Size]byte(e.Plan.shape.Sum(nil)))
 	}
 	p.program.seePlan(&e.Plan)
+	p.trackFileScans(&e.Plan)
 	p.program.seeStack(e.Details)
 	p.queries.last, p.queries.lastRoot = e.ID, e.ID
 	if e.Root != nil {
@@ -97,6 +98,7 @@ func (p *Parser) sqlPlanUpdate(text []byte) error {
 	if err := decode(text, &e); err != nil {
 		return err
 	}
+	p.trackFileScans(&e.Plan)
 	if q := p.queries.open[e.ID]; q != nil {
 		p.indexNodes(q, &e.Plan, description)
 	}

@@ -21,8 +21,9 @@ type stage struct {
 	cacheOnly           bool     // its input came from the cache
 	algorithm           string   // unless its own stack shows one
 	done                taskSet
-	cachedRDDs          int   // that it filled and that are still persisted
-	uncached            int64 // ms, by when none was; 0 is never
+	files               *fileInput // what it read without its tasks counting it
+	cachedRDDs          int        // that it filled and that are still persisted
+	uncached            int64      // ms, by when none was; 0 is never
 }
 
 // stages that ran.
@@ -128,6 +129,7 @@ func (p *Parser) stageCompleted(text []byte) error {
 		return nil
 	}
 	p.queries.describe(st, e.Info.Metrics)
+	st.files = p.fileScans.inputOf(&e.Info)
 	if q := p.queries.open[st.Query]; q != nil {
 		q.partition(st, e.Info.Metrics)
 	}
