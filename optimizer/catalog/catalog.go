@@ -110,6 +110,9 @@ var prices string
 //go:embed aws.csv
 var newerAWS string
 
+//go:embed hpc.csv
+var hpc string
+
 //go:embed machines.csv
 var machines string
 
@@ -127,7 +130,8 @@ var (
 		return empty.withEmbedded("machines.csv", machines)
 	})
 	builtin = sync.OnceValue(func() *Catalog {
-		c := baseTable().withEmbedded("prices.csv", prices).withEmbedded("aws.csv", newerAWS).withEmbedded("gpus.csv", gpus)
+		c := baseTable().withEmbedded("prices.csv", prices).withEmbedded("aws.csv", newerAWS)
+		c = c.withEmbedded("hpc.csv", hpc).withEmbedded("gpus.csv", gpus)
 		c.estimateMissingWatts()
 		return c
 	})

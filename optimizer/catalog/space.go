@@ -167,10 +167,15 @@ func (c *Catalog) definesMachines(cloud string) bool {
 }
 
 // onlyOverrides says whether every row under own is also one under the cloud: then
-// own only changes prices and has no machines of its own.
+// own only changes prices and has no machines of its own. A type that the user defines
+// stays their own when a later release adds it to the cloud.
 func (c *Catalog) onlyOverrides(own, cloud string) bool {
 	for _, k := range c.order {
-		if _, also := c.rows[key{cloud, k.name}]; k.cloud == own && !also {
+		if k.cloud != own || own == cloud {
+			continue
+		}
+		_, also := c.rows[key{cloud, k.name}]
+		if !also || c.origins[k].defined && AddedLater(cloud, k.name) {
 			return false
 		}
 	}
