@@ -17,7 +17,7 @@ const (
 // out of memory or time.
 func ParseInterruption(s string) (_ Interruption, ok bool) {
 	switch stateWord(s) {
-	case "cancelled", "canceled":
+	case "cancelled", "canceled", "abandoned":
 		return Cancelled, true
 	case "preempted", "evicted":
 		return Preempted, true

@@ -44,6 +44,8 @@ type Problem struct {
 	Text string
 	// LeftOut says that nothing is wrong: it is left out on purpose.
 	LeftOut bool
+	// Repeated marks a problem that an earlier line had too. It is counted, but not kept.
+	Repeated bool
 }
 
 // Error returns "file:line: field text", without what is unknown.
@@ -97,7 +99,7 @@ func Collect(ctx context.Context, s Source) (*Report, error) {
 			rep.Runs = append(rep.Runs, run)
 		case errors.As(err, &p):
 			rep.Bad++
-			if len(rep.Problems) < MaxShown {
+			if len(rep.Problems) < MaxShown && !p.Repeated {
 				rep.Problems = append(rep.Problems, p)
 			}
 		default:

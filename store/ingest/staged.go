@@ -45,7 +45,8 @@ func (s *Staged) fill(ctx context.Context, source Source, each func(model.Run)) 
 	seen := map[[16]byte]struct{}{}
 	for run, err := range source.Runs(ctx) {
 		if problem, ok := errors.AsType[*Problem](err); ok {
-			if s.Bad++; s.Bad <= MaxShown {
+			s.Bad++
+			if len(s.Problems) < MaxShown && !problem.Repeated {
 				s.Problems = append(s.Problems, problem)
 			}
 			continue

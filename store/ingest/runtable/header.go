@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +20,8 @@ const (
 	// unitRequired rejects bare numbers: a "duration" is in milliseconds in Spark, YARN and
 	// Databricks, and in seconds in Airflow.
 	unitRequired = "required"
+	// unitNamed needs a unit in the column's name: a bare "time" may be the time of day.
+	unitNamed    = "named"
 	unitBoolean  = "boolean"
 	unitExitCode = "exit code"
 	unitFailure  = "true is failed"
@@ -42,14 +45,16 @@ var aliases = sync.OnceValue(func() []alias {
 	for _, a := range []struct{ keys, column, unit string }{
 		{"jobname appname applicationname", "job", ""},
 		{"instancetype nodetype nodetypeid workertype vmtype vmsize", "machine_type", ""},
-		{"nodecount numnodes numberofnodes nnodes scaleout workers numworkers workercount instancecount", "nodes", ""},
+		{"nodecount numnodes numberofnodes nnodes scaleout workers numworkers workercount instancecount nodesxcpu nodesxcpus nodesxcores nodesxtasks nodesxppn", "nodes", ""},
 		{"runtime", "runtime_s", ""},
 		{"duration runduration elapsed elapsedtime walltime executiontime", "runtime_s", unitRequired},
 		{"inputsize datasize input bytesread", "input_bytes", ""},
 		{"starttime startedat started startedtime starttimestamp startts startdatetime startdate starttimeutc startutc", "start", ""},
 		{"endtime endedat ended end enddate enddatetime endtimestamp finishtime finishedtime finishedat completedat", "runtime_s", unitEnd},
+		{"wallclock wallclocktime totaltime totalruntime exectime realtime timetosolution", "runtime_s", unitRequired},
+		{"time", "runtime_s", unitNamed},
 		{"rundate date executiondate datetime timestamp", "start", unitDate},
-		{"finalstatus finalstate resultstate stateresultstate result status jobstatus runstatus state jobstate runstate", "outcome", ""},
+		{"finalstatus finalstate resultstate stateresultstate result status jobstatus runstatus state jobstate runstate trialstatus trialstate", "outcome", ""},
 		{"success succeeded successful issuccess", "outcome", unitBoolean},
 		{"failed isfailed", "outcome", unitFailure},
 		{"exitcode exitstatus returncode", "outcome", unitExitCode},
@@ -65,7 +70,7 @@ var aliases = sync.OnceValue(func() []alias {
 func (a alias) match(key string) (unit string, ok bool) {
 	unit, ok = strings.CutPrefix(key, a.key)
 	if !ok || unit == "" {
-		return a.unit, ok
+		return a.unit, ok && a.unit != unitNamed
 	}
 	if a.unit == unitEnd { // "end_time_ms" is a time, not a duration
 		return unitEnd, unit == "utc" || unit == "ms"
@@ -77,18 +82,38 @@ func (a alias) match(key string) (unit string, ok bool) {
 	return unit, checkUnit(a.column, unit) == nil
 }
 
-// unitInName returns the unit that the last word of a mapped column's name states, if any.
+// unitInName returns the unit that a mapped column's name states in brackets or as its last word.
 func unitInName(name, column string) string {
 	for _, a := range aliases() {
 		if unit, ok := a.match(delimited.Key(name)); ok && a.column == column && a.unit != unit {
 			return unit
 		}
 	}
-	words := strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune(" _-.()[]/", r) })
-	if n := len(words); n > 0 && len(words[n-1]) > 1 && checkUnit(column, words[n-1]) == nil {
-		return words[n-1]
+	for _, m := range bracketed.FindAllStringSubmatch(name, -1) {
+		if checkUnit(column, m[1]) == nil {
+			return m[1]
+		}
 	}
-	return ""
+	words := strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune(" _-.()[]/", r) })
+	if len(words) == 0 {
+		return ""
+	}
+	last := words[len(words)-1]
+	onlyALetter := len(words) == 1 && len(last) == 1 // a column "d" is not in days
+	if onlyALetter || checkUnit(column, last) != nil {
+		return ""
+	}
+	return last
+}
+
+// bracketed matches a word in round or square brackets.
+var bracketed = regexp.MustCompile(`[(\[] *([^\s()\[\]]+) *[)\]]`)
+
+// applyUnitInName applies and reports the unit in the name of a column that the user mapped.
+func (p *plan) applyUnitInName(name, column string) {
+	if unit := unitInName(name, column); !defaultUnit(unit) {
+		p.units[column], p.guessed[column] = unit, name
+	}
 }
 
 // defaultUnit reports whether a unit is absent, seconds or bytes.

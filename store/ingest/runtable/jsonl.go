@@ -60,6 +60,9 @@ func openJSON(text io.Reader) (rows, error) {
 		return nil, last
 	case len(j.names) > 0:
 		return j, nil
+	case len(j.lists) > 0:
+		return nil, fmt.Errorf("%w: there is only a list under the key %q; if it holds the runs, save that list as a file of its own",
+			ErrHeader, j.listColumns()[0])
 	case errors.As(j.ahead.rows[0].err, &bad):
 		return nil, fmt.Errorf("%w: no line can be read as a JSON object: the first %s", ErrDamaged, bad.text)
 	}

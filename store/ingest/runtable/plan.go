@@ -41,7 +41,7 @@ func Columns() []Column {
 		{"dataset", false, "your own name for the input; stays private"},
 		{"input_bytes", false, "size of the input in bytes or such as 10 GB; empty, 0 or -1 is unknown"},
 		{"machine_type", true, "the provider's name such as m4.xlarge"},
-		{"nodes", true, "number of nodes"},
+		{"nodes", true, "number of nodes; 2x36 is 2 nodes of 36 processes"},
 		{"runtime_s", true, "wall time in seconds or such as 13m20s; may be empty where a run failed"},
 		{"outcome", false, "ok, failed or timeout, or a scheduler's state such as SUCCEEDED, KILLED, TIMED_OUT; without the column, ok"},
 		{"start", false, "start time, such as 2026-03-01T12:00:00Z; without a zone, UTC"},
@@ -187,6 +187,9 @@ func (p *plan) place(names []string, given map[string]string, m *Mapping) error 
 			if from := m.Columns[ours]; from.Column == name && !slices.Contains(taken, ours) {
 				uses = append(uses, ours)
 				p.units[ours] = from.Unit
+				if from.Unit == "" {
+					p.applyUnitInName(name, ours)
+				}
 			}
 		}
 		argument := false
@@ -197,9 +200,7 @@ func (p *plan) place(names []string, given map[string]string, m *Mapping) error 
 		}
 		if ours, mapped := given[name]; mapped {
 			uses = []string{ours}
-			if unit := unitInName(name, ours); !defaultUnit(unit) {
-				p.units[ours], p.guessed[ours] = unit, name
-			}
+			p.applyUnitInName(name, ours)
 		}
 		if len(uses) == 0 && documented(name) {
 			uses = []string{name}

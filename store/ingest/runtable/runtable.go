@@ -109,6 +109,9 @@ type Table struct {
 	allOK bool
 	// noInput is set if nothing provides an input size.
 	noInput bool
+	layouts layouts
+	// unknownMachines has the first problem of each machine type that was rejected.
+	unknownMachines map[machineKey]*ingest.Problem
 
 	presets []*Mapping
 	ignored []string
@@ -180,6 +183,7 @@ func (t *Table) Skipped() []Skipped { return t.skipped }
 func (t *Table) Runs(ctx context.Context) iter.Seq2[model.Run, error] {
 	return func(yield func(model.Run, error) bool) {
 		t.presets, t.spelling = Presets(), map[string]string{}
+		t.unknownMachines = map[machineKey]*ingest.Problem{}
 		read := t.read
 		if t.r == nil {
 			read = t.readPath
@@ -256,12 +260,21 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	for _, name := range t.opts.Ignore {
 		t.excluded = append(t.excluded, lower(name))
 	}
-	if _, err := t.plan(in); err != nil {
+	p, err := t.plan(in)
+	if err != nil {
 		return nil, nil, err
 	}
+	wantOutcomeCandidates(p, in)
 	s := readSample(in.next, sampleRows)
-	p, err := t.plan(in) // JSON rows may have added columns
+	p, err = t.plan(in) // JSON rows may have added columns
 	for err == nil && t.dropFalseAliases(p, s) {
+		p, err = t.plan(in)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	adopted, err := t.adoptOutcomes(p, s)
+	if adopted {
 		p, err = t.plan(in)
 	}
 	if err != nil {
@@ -326,15 +339,16 @@ func (t *Table) skip(reason string) {
 // run turns one row into a run.
 func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 	r, err := p.run(record)
-	if err == nil && t.opts.CheckMachine != nil {
-		if cerr := t.opts.CheckMachine(r.Workload.Infrastructure, r.Configuration.MachineType); cerr != nil {
-			err = &model.FieldError{Field: "machine_type", Problem: cerr.Error()}
-		}
-	}
 	var f *model.FieldError
 	var skip *skipError
 	switch {
 	case err == nil:
+		if problem := t.checkMachine(r, place); problem != nil {
+			return model.Run{}, problem
+		}
+		if note := t.layouts.see(plainName(p.get(record, "nodes")), r); note != "" {
+			t.note("%s", note)
+		}
 		return r, nil
 	case errors.As(err, &skip):
 		return model.Run{}, skip
@@ -344,6 +358,30 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		return model.Run{}, t.problem(place, f.Field, f.Problem)
 	}
 	return model.Run{}, t.problem(place, "", err.Error())
+}
+
+type machineKey struct{ infrastructure, machineType string }
+
+// checkMachine returns the problem of a row whose machine type is rejected, or nil.
+func (t *Table) checkMachine(r model.Run, place int) *ingest.Problem {
+	if t.opts.CheckMachine == nil {
+		return nil
+	}
+	key := machineKey{r.Workload.Infrastructure, r.Configuration.MachineType}
+	if first := t.unknownMachines[key]; first != nil {
+		again := t.problem(place, first.Field, first.Text)
+		again.Repeated = true
+		return again
+	}
+	err := t.opts.CheckMachine(key.infrastructure, key.machineType)
+	if err == nil {
+		return nil
+	}
+	problem := t.problem(place, "machine_type", err.Error())
+	if len(t.unknownMachines) < ingest.MaxShown { // later ones are only counted
+		t.unknownMachines[key] = problem
+	}
+	return problem
 }
 
 func (t *Table) problem(line int, field, text string) *ingest.Problem {

@@ -76,7 +76,8 @@ func (p *plan) count(s string) (int, error) {
 	if s == "" {
 		return 0, errors.New("is missing")
 	}
-	switch v, err := p.locale.Number(s); {
+	nodes, _ := splitLayout(s)
+	switch v, err := p.locale.Number(nodes); {
 	case errors.Is(err, units.ErrAmbiguous):
 		return 0, err
 	case err != nil || v != math.Trunc(v):

@@ -22,7 +22,7 @@ import (
 const progressRows = 20_000
 
 // options translates the flags for the table reader.
-func (c importTable) options(a *cmdutil.App, format string) (runtable.Options, error) {
+func (c importTable) options(format string, machines *machineCheck) (runtable.Options, error) {
 	o := runtable.Options{
 		Name: "standard input", Preset: c.Preset, Format: format, Sheet: c.Sheet, Ignore: c.Ignore, Defaults: map[string]string{},
 		Locale: units.Locale{
@@ -30,14 +30,8 @@ func (c importTable) options(a *cmdutil.App, format string) (runtable.Options, e
 			DateOrder: map[string]units.DateOrder{"dmy": units.DayFirst, "mdy": units.MonthFirst}[c.DateOrder],
 		},
 	}
-	machines, err := a.Catalog(c.Catalog)
-	if err != nil {
-		return o, err
-	}
-	o.CheckMachine = func(infrastructure, machineType string) error {
-		_, err := machines.Lookup(infrastructure, machineType)
-		return err
-	}
+	o.CheckMachine = machines.check
+	var err error
 	if o.Locale.Zone, err = loadZone(c.Timezone); err != nil {
 		return o, err
 	}
@@ -81,7 +75,7 @@ func readMapping(path string) (*runtable.Mapping, error) {
 }
 
 // file validates a whole file or folder, and only then sends its runs to the daemon.
-func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (importResult, error) {
+func (c importTable) file(a *cmdutil.App, o runtable.Options, machines *machineCheck, name string) (importResult, error) {
 	table, prefix := runtable.Open(name, o), ""
 	if name == "-" {
 		table = runtable.New(a.Stdin, o)
@@ -100,6 +94,7 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 	}
 	defer func() { _ = staged.Close() }() // a temporary file
 	noteFindings(a, prefix, table, staged)
+	machines.note(a)
 	if staged.Bad > 0 && !c.SkipBad {
 		return importResult{}, &fileError{fmt.Errorf("%s%s of %d cannot be imported, so nothing was stored; fix the file or add --skip-bad",
 			prefix, report.Counted(staged.Bad, "line"), staged.Bad+staged.Runs+staged.Repeated)}

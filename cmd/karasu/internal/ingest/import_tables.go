@@ -55,12 +55,17 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 	if c.Replace && c.DryRun {
 		return cmdutil.Usagef("--dry-run does not read stored runs; to see what --replace would replace, import without either flag")
 	}
-	options, err := c.options(a, format)
+	known, err := a.Catalog(c.Catalog)
+	if err != nil {
+		return err
+	}
+	machines := &machineCheck{catalog: known}
+	options, err := c.options(format, machines)
 	if err != nil {
 		return err
 	}
 	if len(c.Files) == 1 {
-		r, err := c.file(a, options, c.Files[0])
+		r, err := c.file(a, options, machines, c.Files[0])
 		if err != nil {
 			return err
 		}
@@ -70,7 +75,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 	skipped := 0
 	var stop error
 	for i, f := range c.Files {
-		r, err := c.file(a, options, f)
+		r, err := c.file(a, options, machines, f)
 		if err != nil && !ofFile(err) {
 			if i == 0 {
 				return err
