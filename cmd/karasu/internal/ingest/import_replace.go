@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -84,7 +85,9 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, jobs *compared
 	switch {
 	case a.Ctx.Err() != nil:
 		return errInterrupted
-	case mayNotRead && !c.Replace:
+	case mayNotRead && c.Replace:
+		return errors.New("--replace needs a token with the admin scope; nothing was stored")
+	case mayNotRead:
 		a.Note("this token cannot read runs, so the table was not checked for corrections of stored runs")
 	case err != nil:
 		return err
