@@ -1,7 +1,6 @@
 package private
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -9,7 +8,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"reflect"
-	"slices"
 	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
@@ -33,7 +31,7 @@ const (
 	maxStored = 3 << 19
 	// importerVersion is raised when the importers read more from the same records than
 	// before, so that importing them again updates what is stored.
-	importerVersion = 4
+	importerVersion = 5
 )
 
 // ErrNoExecution says that no execution is stored under an origin or an ID.
@@ -81,6 +79,11 @@ type Put struct {
 	Run *model.Run
 	// Dropped names what was left out because the execution is too large.
 	Dropped []string
+	// Correction is set if the record's result differs from that of the stored run.
+	Correction *karasuv1.ExecutionCorrection
+	// Held reports that the job now waits for approval, because it would publish more than
+	// under the release that stored the execution.
+	Held bool
 }
 
 // PutExecution stores an execution and the run that it is, in one transaction. Where it
@@ -190,13 +193,16 @@ func putExecution(t *indexTxn, p *packer, n packedExecution, h Hints, name Namer
 		return Put{}, err
 	}
 	head := proto.CloneOf(n.head)
-	replaced := isNew || !bytes.Equal(old.GetDigest(), head.GetDigest()) && moreComplete(head, old)
+	record := compareRecords(head, old)
+	replaced := record.replaces()
+	// What a newer importer adds is the upgrade's doing, whenever the log is read again.
+	t.upgraded = t.upgraded || record == readBetter
 	if !replaced {
 		head = proto.CloneOf(old)
 	}
 	head.Hints = fromHints(h.over(toHints(old.GetHints())))
 	head.Run, head.Attached, head.Movable = old.GetRun(), old.GetAttached(), isNew || old.GetMovable()
-	out := Put{New: isNew, Dropped: n.dropped}
+	out := Put{New: isNew, Dropped: n.dropped, Correction: correctionOf(n.head, old, record)}
 	runChanged, err := place(t, n.id, head, name, &out)
 	if err != nil {
 		return Put{}, err
@@ -238,24 +244,6 @@ func putExecution(t *indexTxn, p *packer, n packedExecution, h Hints, name Namer
 		}
 	}
 	return out, placeEarlier(t, p, head.GetExecution(), n.id, name)
-}
-
-// moreComplete says whether what came tells more than what is stored.
-func moreComplete(came, stored *karasuv1.StoredExecution) bool {
-	flag := func(b bool) int64 {
-		if b {
-			return 1
-		}
-		return 0
-	}
-	rank := func(m *karasuv1.StoredExecution) []int64 {
-		q := m.GetExecution().GetQuality()
-		return []int64{
-			flag(m.GetExecution().GetOutcome() != ""), flag(!q.GetCut()), q.GetEvents(), -int64(q.GetBadLines()),
-			int64(m.GetImporter()), -int64(len(q.GetNotes())),
-		}
-	}
-	return slices.Compare(rank(came), rank(stored)) > 0
 }
 
 // place names an execution and stores, changes or deletes its run to match.
@@ -301,7 +289,7 @@ func place(t *indexTxn, id []byte, head *karasuv1.StoredExecution, name Namer, o
 		return false, nil
 	}
 	if !out.New {
-		if err := t.holdIfNeeded(old, clean[0]); err != nil {
+		if out.Held, err = t.holdIfNeeded(old, clean[0]); err != nil {
 			return false, err
 		}
 	}
@@ -330,7 +318,7 @@ func storedRun(t *kv.Txn, id []byte) (*model.Run, error) {
 // replaceRun stores a run in place of the one before, which may be nil.
 func replaceRun(t *indexTxn, id []byte, old *model.Run, r model.Run) error {
 	if old != nil {
-		if err := removeRun(t, id, *old); err != nil {
+		if err := errors.Join(removeRun(t, id, *old), correctInSearch(t, r)); err != nil {
 			return err
 		}
 	}

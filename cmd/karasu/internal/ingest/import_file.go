@@ -22,7 +22,7 @@ import (
 const progressRows = 20_000
 
 // options translates the flags for the table reader.
-func (c importTable) options(a *cmdutil.App, format string) (runtable.Options, error) {
+func (c importTable) options(format string, machines *machineCheck) (runtable.Options, error) {
 	o := runtable.Options{
 		Name: "standard input", Preset: c.Preset, Format: format, Sheet: c.Sheet, Ignore: c.Ignore, Defaults: map[string]string{},
 		Locale: units.Locale{
@@ -30,14 +30,8 @@ func (c importTable) options(a *cmdutil.App, format string) (runtable.Options, e
 			DateOrder: map[string]units.DateOrder{"dmy": units.DayFirst, "mdy": units.MonthFirst}[c.DateOrder],
 		},
 	}
-	machines, err := a.Catalog(c.Catalog)
-	if err != nil {
-		return o, err
-	}
-	o.CheckMachine = func(infrastructure, machineType string) error {
-		_, err := machines.Lookup(infrastructure, machineType)
-		return err
-	}
+	o.CheckMachine = machines.check
+	var err error
 	if o.Locale.Zone, err = loadZone(c.Timezone); err != nil {
 		return o, err
 	}
@@ -81,7 +75,7 @@ func readMapping(path string) (*runtable.Mapping, error) {
 }
 
 // file validates a whole file or folder, and only then sends its runs to the daemon.
-func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (importResult, error) {
+func (c importTable) file(a *cmdutil.App, o runtable.Options, machines *machineCheck, name string) (importResult, error) {
 	table, prefix := runtable.Open(name, o), ""
 	if name == "-" {
 		table = runtable.New(a.Stdin, o)
@@ -90,12 +84,17 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 		prefix = report.Clean(name) + ": "
 	}
 	tally := newWorkloadTally(c.JSON || c.DryRun || len(c.Files) > 1)
-	staged, err := stageTable(a, table, tally)
+	jobs := &comparedJobs{names: map[string]bool{}}
+	staged, err := stageTable(a, table, func(row model.Run) {
+		tally.add(row)
+		jobs.add(row)
+	})
 	if err != nil {
 		return importResult{}, err
 	}
 	defer func() { _ = staged.Close() }() // a temporary file
 	noteFindings(a, prefix, table, staged)
+	machines.note(a)
 	if staged.Bad > 0 && !c.SkipBad {
 		return importResult{}, &fileError{fmt.Errorf("%s%s of %d cannot be imported, so nothing was stored; fix the file or add --skip-bad",
 			prefix, report.Counted(staged.Bad, "line"), staged.Bad+staged.Runs+staged.Repeated)}
@@ -108,7 +107,8 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 		r.Skipped += s.Rows
 	}
 	if !c.DryRun && r.Runs > 0 {
-		r.Imported, r.Unchanged, err = sendStaged(a, staged)
+		err = c.store(a, staged, jobs, o.Locale.Zone, &r)
+		noteCorrections(a, prefix, r.Corrections)
 	}
 	if err != nil && prefix != "" && !errors.Is(err, errInterrupted) {
 		err = fmt.Errorf("%s%w", prefix, err)
@@ -117,7 +117,7 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, name string) (impo
 }
 
 // stageTable reads in the background, so that an interrupt also ends a blocked read of a pipe.
-func stageTable(a *cmdutil.App, table *runtable.Table, tally *workloadTally) (*ingest.Staged, error) {
+func stageTable(a *cmdutil.App, table *runtable.Table, each func(model.Run)) (*ingest.Staged, error) {
 	var staged *ingest.Staged
 	var err error
 	done := make(chan struct{})
@@ -126,7 +126,7 @@ func stageTable(a *cmdutil.App, table *runtable.Table, tally *workloadTally) (*i
 		var bar *progressbar.ProgressBar
 		rows := 0
 		staged, err = ingest.Stage(a.Ctx, table, func(r model.Run) {
-			tally.add(r)
+			each(r)
 			if rows++; rows%progressRows != 0 || !cmdutil.IsTerminal(a.Stderr) {
 				return
 			}
@@ -170,11 +170,7 @@ func noteFindings(a *cmdutil.App, prefix string, table *runtable.Table, staged *
 	}
 }
 
-func sendStaged(a *cmdutil.App, staged *ingest.Staged) (imported, unchanged uint32, err error) {
-	daemon, err := a.Client()
-	if err != nil {
-		return 0, 0, err
-	}
+func sendStaged(a *cmdutil.App, daemon cmdutil.Daemon, staged *ingest.Staged) (imported, unchanged uint32, err error) {
 	imported, unchanged, err = client.ImportStaged(a.Ctx, daemon, staged, cmdutil.Progress(a, "importing"))
 	stored := fmt.Sprintf("%s of %s were stored", report.Number(imported+unchanged), report.Counted(staged.Runs, "run"))
 	switch interrupted, some := errors.Is(err, a.Ctx.Err()), imported+unchanged > 0; {

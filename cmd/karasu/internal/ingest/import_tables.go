@@ -28,6 +28,11 @@ type importResult struct {
 	Error     string         `json:"error,omitempty"`
 	Files     []importResult `json:"files,omitempty"`
 
+	Replaced int `json:"replaced,omitempty"`
+	// Conflicts counts the stored runs that a row identifies and contradicts, and that were kept.
+	Conflicts   int          `json:"conflicts,omitempty"`
+	Corrections []correction `json:"corrections,omitempty"`
+
 	IgnoredColumns []string `json:"ignored_columns,omitempty"`
 	Notes          []string `json:"notes,omitempty"`
 	// workloads is set even if Workloads is not listed.
@@ -44,12 +49,23 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 			return cmdutil.Usagef("the file is listed twice: %s", report.Clean(f))
 		}
 	}
-	options, err := c.options(a, format)
+	if c.Replace && len(c.Files) > 1 {
+		return cmdutil.Usagef("--replace takes one file or folder, so that one table cannot replace the runs of another")
+	}
+	if c.Replace && c.DryRun {
+		return cmdutil.Usagef("--dry-run does not read stored runs; to see what --replace would replace, import without either flag")
+	}
+	known, err := a.Catalog(c.Catalog)
+	if err != nil {
+		return err
+	}
+	machines := &machineCheck{catalog: known}
+	options, err := c.options(format, machines)
 	if err != nil {
 		return err
 	}
 	if len(c.Files) == 1 {
-		r, err := c.file(a, options, c.Files[0])
+		r, err := c.file(a, options, machines, c.Files[0])
 		if err != nil {
 			return err
 		}
@@ -59,7 +75,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 	skipped := 0
 	var stop error
 	for i, f := range c.Files {
-		r, err := c.file(a, options, f)
+		r, err := c.file(a, options, machines, f)
 		if err != nil && !ofFile(err) {
 			if i == 0 {
 				return err
@@ -77,6 +93,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		all.Files = append(all.Files, r)
 		all.Runs, all.Bad, all.Repeated = all.Runs+r.Runs, all.Bad+r.Bad, all.Repeated+r.Repeated
 		all.Skipped += r.Skipped
+		all.Conflicts += r.Conflicts
 		all.Imported, all.Unchanged = all.Imported+r.Imported, all.Unchanged+r.Unchanged
 	}
 	all.Workloads = sumGroups(all.Files)
@@ -176,6 +193,12 @@ func (r importResult) printCounts(w *bytes.Buffer) {
 	fmt.Fprintf(w, "Imported %s of %s%s", report.Counted(r.Imported, "run"), report.Counted(r.workloads, "workload"), countedOnce(r.Repeated))
 	if r.Unchanged > 0 {
 		fmt.Fprintf(w, "; %s already stored", report.Number(r.Unchanged))
+	}
+	if r.Replaced > 0 {
+		fmt.Fprintf(w, "; %s replaced", report.Counted(r.Replaced, "stored run"))
+	}
+	if r.Conflicts > 0 {
+		fmt.Fprintf(w, "; %s to resolve", report.Counted(r.Conflicts, "conflict"))
 	}
 	if r.Skipped > 0 {
 		fmt.Fprintf(w, "; %s skipped", report.Counted(r.Skipped, "row"))
