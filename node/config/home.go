@@ -111,6 +111,9 @@ func (h Home) PeersFile() string { return filepath.Join(h.DataDir, "peers.json")
 // Hubs remembers the hubs of the communities that were joined by name.
 func (h Home) Hubs() p2p.HubFile { return p2p.HubFile(filepath.Join(h.DataDir, "hubs.json")) }
 
+// NoiseFile holds the privacy budget that published runtimes have spent.
+func (h Home) NoiseFile() string { return filepath.Join(h.DataDir, "noise.json") }
+
 // HoldFile exists from a restore until the operator resumes sharing. It is not backed up.
 func (h Home) HoldFile() string { return filepath.Join(h.DataDir, "RESTORED") }
 

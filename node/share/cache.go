@@ -85,6 +85,7 @@ type storedDraft struct {
 	Key                   string
 	Body                  []byte
 	Basis, Configurations int
+	Draws                 []noiseDraw
 }
 
 // prepare is like [Prepare] for a single workload, but uses the cache if possible. To save memory, the
@@ -97,13 +98,13 @@ func (p *Publisher) prepare(ctx context.Context, in *input, w SourceWorkload, se
 			return nil, nil, err
 		}
 		s = storedDrafts{Settings: settings}
-		drafts, withheld = prepareWith(runs, in.policy, p.Pseudonyms, func(g Group) (model.Summary, bool) {
+		drafts, withheld = prepareWith(runs, in.policy, p.noise(in.policy), func(g Group) (model.Summary, bool) {
 			made := NewStoredSummary(g, p.Pseudonyms, lookup)
 			s.Machines, err = made.Machines, p.cache(private.CachedSummary, w, made)
 			return made.Summary, len(made.Summary.Points) > 0
 		})
 		for _, d := range drafts {
-			s.Workload, s.Drafts = *d.subject, append(s.Drafts, storedDraft{d.Kind, d.Key, d.Body, d.basis, d.configurations})
+			s.Workload, s.Drafts = *d.subject, append(s.Drafts, storedDraft{d.Kind, d.Key, d.Body, d.basis, d.configurations, d.draws})
 		}
 		if preview := in.summaries != &p.summaries; !preview && len(withheld) == 0 && err == nil {
 			err = p.cache(private.CachedDrafts, w, s)
@@ -111,7 +112,7 @@ func (p *Publisher) prepare(ctx context.Context, in *input, w SourceWorkload, se
 	}
 	drafts, subject := make([]Draft, len(s.Drafts)), s.Workload
 	for i, d := range s.Drafts {
-		drafts[i] = Draft{Topic: subject.Topic(), Kind: d.Kind, Key: d.Key, Body: d.Body, subject: &subject, basis: d.Basis, configurations: d.Configurations}
+		drafts[i] = Draft{Topic: subject.Topic(), Kind: d.Kind, Key: d.Key, Body: d.Body, subject: &subject, basis: d.Basis, configurations: d.Configurations, draws: d.Draws}
 	}
 	return drafts, withheld, err
 }

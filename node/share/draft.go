@@ -41,6 +41,8 @@ type Draft struct {
 	// expires, if set, caps the record's expiry time. It is set when the quota is full and this record
 	// should lapse, to free capacity for a more informative record.
 	expires time.Time
+	// draws holds the new noise in the body, which counts against the privacy budget once it is published.
+	draws []noiseDraw
 }
 
 // Withheld describes a workload that is not published, or is published only in part. If Workload.Job is
@@ -57,12 +59,12 @@ const reasonOff = "sharing is off for its topic"
 
 // Prepare applies the policy to all of the organisation's runs. It returns the drafts to publish and the
 // workloads that are withheld, both sorted by workload. A workload that cannot be published does not block
-// the others. Prepare is a pure function.
+// the others. Prepare is a pure function, so its noise is that of a first publication.
 func Prepare(runs []model.Run, policy Policy, p Pseudonymizer, lookup MachineLookup) ([]Draft, []Withheld) {
-	return prepareWith(runs, policy, p, func(g Group) (model.Summary, bool) { return Summarize(g, p, lookup) })
+	return prepareWith(runs, policy, noise{policy: policy, pseudonyms: p}, func(g Group) (model.Summary, bool) { return Summarize(g, p, lookup) })
 }
 
-func prepareWith(runs []model.Run, policy Policy, p Pseudonymizer, summarize func(Group) (model.Summary, bool)) ([]Draft, []Withheld) {
+func prepareWith(runs []model.Run, policy Policy, noise noise, summarize func(Group) (model.Summary, bool)) ([]Draft, []Withheld) {
 	var drafts []Draft
 	var withheld []Withheld
 	for _, g := range GroupRuns(runs) {
@@ -76,7 +78,7 @@ func prepareWith(runs []model.Run, policy Policy, p Pseudonymizer, summarize fun
 			withheld = append(withheld, Withheld{Workload: g.Workload, Reason: tooFewRuns(g, n, policy.MinimumRuns)})
 			continue
 		}
-		made, err := draft(summary, mode, policy, p)
+		made, err := draft(summary, mode, policy, noise)
 		if err != nil {
 			withheld = append(withheld, unfit(g.Workload, err))
 		}
@@ -106,13 +108,15 @@ func unfit(w model.Workload, err error) Withheld {
 
 // draft builds the records to publish for one workload. If some of them cannot be built, it returns the
 // others along with an error.
-func draft(s model.Summary, mode Mode, policy Policy, p Pseudonymizer) ([]Draft, error) {
-	addNoise(&s, p, policy.NoiseScale())
-	if policy.Epsilon > 0 {
-		dropMetrics(&s)
-	}
+func draft(s model.Summary, mode Mode, policy Policy, noise noise) ([]Draft, error) {
 	fit(&s)
 	quantiseSummary(&s)
+	var draws []noiseDraw
+	if policy.Epsilon > 0 {
+		draws = noise.addToSummary(&s, mode)
+		fit(&s) // a runtime that is no longer 0 takes more bytes
+		quantiseSummary(&s)
+	}
 	// Omit the mean log runtime unless the policy allows it and it is within the range that peers accept.
 	// The relative runtimes are valid without it.
 	if !policy.Absolute || !(math.Abs(s.Level) <= model.MaxLevel) {
@@ -141,6 +145,9 @@ func draft(s model.Summary, mode Mode, policy Policy, p Pseudonymizer) ([]Draft,
 		} else {
 			out = append(out, d)
 		}
+	}
+	for i := range out {
+		out[i].draws = draws
 	}
 	return out, errors.Join(errs...)
 }

@@ -2,34 +2,36 @@ package share
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/runtime"
 )
 
+// minRedrawSteps is the minimum change of a median, in multiples of [LogStep], that gets new noise. Below
+// 10%, the variation between runs would use up the budget.
+const minRedrawSteps = 5
+
 // NoiseScale returns the scale of the Laplace noise that is added to every published log runtime. The
 // scale is ln 2 divided by Epsilon, or 0 if Epsilon is 0.
 //
-// The noise guarantees that doubling or halving the runtime of one run changes the probability of any
-// published value by a factor of at most e^epsilon. This holds because the value published for a
-// configuration is the median of its log runtimes. The changed run moves that median by at most ln 2,
-// and moves no other median. The guarantee is known as metric differential privacy (Chatzikokolakis et
-// al. 2013), with the distance between runtimes a and b defined as |log2(a/b)|.
+// Noise is added to the rounded medians that would be published without it, and depends on nothing else
+// about the runs. It therefore reveals nothing that they would not, and causes no revision of its own.
 //
-// The relative runtimes, the mean log runtime and the support model are all computed from the noisy
-// medians, so they use no further privacy budget.
+// Doubling or halving a rounded median changes the probability of one draw's result by a factor of at most
+// e^epsilon. This is metric differential privacy (Chatzikokolakis et al. 2013), with the distance between
+// runtimes a and b defined as |log2(a/b)|. The relative runtimes, the mean log runtime and the support
+// model are all computed from the noisy medians, so they spend nothing more.
 //
-// The guarantee covers only one value in one revision, and so has these limits:
+// The guarantee has these limits:
 //
-//   - A median gets new noise whenever it changes, so k changes spend k times epsilon. An unchanged
-//     median keeps its noise, so publishing it again reveals nothing new.
-//   - Each family of runtime model has its own noise and spends epsilon again.
-//   - The noise does not hide a slowdown that affects all of a workload's configurations. To hide
-//     such a slowdown, publish only relative runtimes.
-//   - The noise does not hide that a run took place. No noise is added to configurations, run counts,
-//     outcomes, input sizes, arguments or dates.
+//   - A median that moves by more than the scale gets a new draw, which spends epsilon again and reveals
+//     that the median moved. [NoiseLedger] limits the number of draws.
+//   - Each family of runtime model has its own medians and its own budget.
+//   - No noise is added to configurations, run counts, outcomes, input sizes, arguments or dates.
 //
 // Utilisation metrics are not published at all while Epsilon is above 0.
 func (p Policy) NoiseScale() float64 {
@@ -40,58 +42,106 @@ func (p Policy) NoiseScale() float64 {
 }
 
 // laplace returns a pseudorandom value from the Laplace distribution with scale 1. The same labels always
-// give the same value, so that a peer cannot remove the noise by averaging repeated publications.
+// give the same value.
 func (p Pseudonymizer) laplace(labels ...string) float64 {
 	bits := binary.BigEndian.Uint64(p.mac(append([]string{"noise"}, labels...)...)[:8]) >> 11
 	u := (float64(bits)+0.5)/(1<<53) - 0.5 // uniform in (-1/2, 1/2)
 	return -math.Copysign(math.Log1p(-2*math.Abs(u)), u)
 }
 
-// noise returns the Laplace noise to add to a log runtime.
-//
-// The seed of the random draw includes the noise scale, so that a peer cannot solve for a value that it
-// sees at two scales. The seed also includes logRuntime, because equal noise on two values would reveal
-// their exact difference. Only six decimals of logRuntime are used, so that floating-point error does not
-// cause a new draw.
-func (p Pseudonymizer) noise(scale, logRuntime float64, labels ...string) float64 {
-	return scale * p.laplace(append(labels, fmt.Sprintf("%.9g %.6f", scale, logRuntime))...)
+// noise adds a policy's noise to rounded medians. It only reads the ledger: the draws that it returns take
+// effect when their record is published, so a preview spends nothing.
+type noise struct {
+	policy     Policy
+	pseudonyms Pseudonymizer
+	// ledger is nil if nothing has been published.
+	ledger *NoiseLedger
 }
 
-// addNoise adds Laplace noise of the given scale to every log runtime in s. It then centres the log
-// runtimes on their new mean.
-func addNoise(s *model.Summary, p Pseudonymizer, scale float64) {
-	if scale == 0 {
-		return
+// median is a median log runtime in multiples of [LogStep].
+type median struct {
+	// id identifies the median across revisions. It contains no private name.
+	id    string
+	steps int
+}
+
+func (n noise) median(logRuntime float64, labels ...string) median {
+	id := n.pseudonyms.mac(append([]string{"median"}, labels...)...)[:16]
+	return median{id: hex.EncodeToString(id), steps: int(math.Round(logRuntime / LogStep))}
+}
+
+// apply returns the log runtime to publish for m. It appends to draws if that needs new noise.
+func (n noise) apply(m median, draws *[]noiseDraw) float64 {
+	last := n.ledger.entry(m.id)
+	moved := math.Abs(float64(m.steps-last.Steps)) > max(n.policy.NoiseScale()/LogStep, minRedrawSteps)
+	if last.Epsilon == n.policy.Epsilon && (!moved || last.exhausted()) {
+		return float64(last.Noisy) * LogStep
 	}
-	s.NoiseScale = scale
-	for i := range s.Points {
-		if pt := &s.Points[i]; pt.Observed() {
-			counts := fmt.Sprint(pt.OK, " ", pt.Timeout)
-			pt.LogRuntime += p.noise(scale, s.Level+pt.LogRuntime, s.Pseudonym, pt.Configuration.String(), counts)
+	// Equal noise on two values would reveal their difference, and equal noise at two scales would reveal the
+	// value. The seed therefore includes both.
+	unit := n.pseudonyms.laplace(m.id, fmt.Sprintf("%g %d", n.policy.Epsilon, m.steps))
+	noisy := m.steps + int(math.Round(unit*n.policy.NoiseScale()/LogStep))
+	*draws = append(*draws, noiseDraw{Median: m.id, Steps: m.steps, Noisy: noisy, Epsilon: n.policy.Epsilon})
+	return float64(noisy) * LogStep
+}
+
+// commonShift returns the number of steps by which most of the medians have moved since their last draw.
+// Drawing again for the others leaves the result unchanged, so a restart causes no further draws.
+func (n noise) commonShift(medians []median) int {
+	var shifts []int
+	for _, m := range medians {
+		if last := n.ledger.entry(m.id); last.Draws > 0 {
+			shifts = append(shifts, m.steps-last.Steps)
 		}
 	}
-	center(s)
+	if len(shifts) == 0 {
+		return 0
+	}
+	slices.Sort(shifts)
+	return shifts[len(shifts)/2]
 }
 
-// blur adds Laplace noise of the given scale to the runtimes, in place. It groups the runs by context and
-// scale-out, and adds noise to the logarithm of each group's median runtime. Every run in the group then
-// gets that noisy median as its runtime. The same runs always get the same noise. If the scale is 0, blur
-// does nothing.
-func blur(history []predict.History, topic model.Topic, p Pseudonymizer, scale float64) {
-	if scale == 0 {
-		return
+// addToSummary adds noise to a rounded summary and drops its utilisation, which would carry none.
+func (n noise) addToSummary(s *model.Summary, mode Mode) (draws []noiseDraw) {
+	var points []*model.Point
+	var medians []median
+	for i := range s.Points {
+		if pt := &s.Points[i]; pt.Observed() {
+			points = append(points, pt)
+			medians = append(medians, n.median(s.Level+pt.LogRuntime, s.Pseudonym, pt.Configuration.String()))
+		}
 	}
-	low, high := math.Log(model.MinRuntime.Seconds()), math.Log(model.MaxRuntime.Seconds())
+	// Relative runtimes hide a slowdown of all configurations, so it must not cause a draw.
+	levelPublished := n.policy.Absolute && mode.summaries()
+	shift := 0
+	if !levelPublished {
+		shift = n.commonShift(medians)
+	}
+	for i, m := range medians {
+		m.steps -= shift
+		points[i].LogRuntime = n.apply(m, &draws)
+	}
+	s.Level, s.NoiseScale = 0, n.policy.NoiseScale()
+	center(s)
+	dropMetrics(s)
+	return draws
+}
+
+// addToHistory adds noise to the rounded training data of a runtime model, in place. All runs of one
+// context and scale-out get the same noisy median.
+func (n noise) addToHistory(history []predict.History, family string, topic model.Topic) (draws []noiseDraw) {
 	for i, h := range history {
+		context := fmt.Sprintf("%+v", h.Context)
 		var runs []predict.Observation
 		for _, s := range predict.Summarise(h.Runs) {
-			log := math.Log(s.MedianSeconds)
-			log += p.noise(scale, log, "runtime", topic.String(), fmt.Sprintf("%+v", h.Context), fmt.Sprint(s.ScaleOut, " ", s.Repeats))
-			seconds := math.Exp(min(max(log, low), high))
+			m := n.median(math.Log(s.MedianSeconds), family, topic.String(), context, fmt.Sprint(s.ScaleOut))
+			seconds := quantiseAmount(math.Exp(n.apply(m, &draws)))
+			seconds = min(max(seconds, model.MinRuntime.Seconds()), model.MaxRuntime.Seconds())
 			for range s.Repeats {
 				runs = append(runs, predict.Observation{ScaleOut: s.ScaleOut, RuntimeSeconds: seconds})
 			}
 		}
 		history[i].Runs = runs
 	}
+	return draws
 }

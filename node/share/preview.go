@@ -20,6 +20,9 @@ type Preview struct {
 	// Orphaned lists the published records that were derived from a private database that is now lost.
 	// They stay published until they expire.
 	Orphaned []*commons.Record
+	// Noise is the privacy budget under the policy's epsilon. Records that are not yet published are not
+	// counted.
+	Noise NoiseBudget
 }
 
 // PreviewedRecord is a signed record that is, or would be, published.
@@ -86,7 +89,7 @@ func (p *Publisher) PreviewSource(ctx context.Context, source Source, trial Tria
 		return nil, err
 	}
 	lost := origin != nil && !bytes.Equal(origin, p.Pseudonyms.Source())
-	out := &Preview{Policy: policy}
+	out := &Preview{Policy: policy, Noise: p.ledger().budget(policy.Epsilon)}
 	budget := p.Quota.budget(p.Signer.Writer())
 	for _, producer := range producers(policy) {
 		drafts, withheld, err := producer.run(ctx, p, in)

@@ -56,6 +56,8 @@ type Publisher struct {
 	Quota *Quota
 	// Cache, if set, lets the publisher avoid rereading unchanged workloads after a restart.
 	Cache Cache
+	// Ledger counts the privacy budget of [Policy.Epsilon]. If it is nil, the count is kept in memory only.
+	Ledger *NoiseLedger
 
 	overQuota atomic.Int64
 

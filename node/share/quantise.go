@@ -15,7 +15,7 @@ import (
 
 // Measurements are rounded before they are published, because precise values leak information. For
 // example, the exact ratio of two runtimes in whole milliseconds reveals both runtimes. Rounding happens
-// after noise is added and before any model is fitted.
+// before noise is added and before any model is fitted.
 const (
 	// LogStep is the step to which the natural logarithms of runtimes and sizes are rounded. One step
 	// changes a runtime or size by 2%. The rounding error has a standard deviation of 0.6%, well below the

@@ -105,14 +105,18 @@ func (p *Publisher) runtimeModel(ctx context.Context, family runtimeFamily, topi
 			"%d contexts (machine type, input size and arguments) and %d completed runs on known machine types, excluding %d of workloads with fewer than %d; the minimum is %d contexts",
 			len(history), observations(history), numDropped, policy.MinimumRuns, MinimumContexts))
 	}
-	blur(history, topic, p.Pseudonyms, policy.NoiseScale())
 	quantiseHistory(history)
+	var draws []noiseDraw
+	if policy.Epsilon > 0 {
+		draws = p.noise(policy).addToHistory(history, family.name, topic)
+	}
 	inputHash := fingerprint(history)
 	if inputHash == lastResult.inputHash {
 		return lastResult
 	}
 	d, err := p.trainRuntime(ctx, family, topic, history)
 	if err == nil {
+		d.draws = draws
 		return trained{inputHash: inputHash, drafts: []Draft{d}}
 	}
 	if policy.Epsilon > 0 && errors.Is(err, predict.ErrWeights) {

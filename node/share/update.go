@@ -93,6 +93,7 @@ func (p *Publisher) publishAll(ctx context.Context, in *input, list []producer, 
 	if err != nil {
 		return Refreshed{}, err
 	}
+	p.warnOfUncountedNoise(ctx, current)
 	former, formerErr := p.withdrawFormer(ctx)
 	lost, err := p.lost(ctx, current)
 	if err != nil {
@@ -154,6 +155,7 @@ func (p *Publisher) replace(ctx context.Context, current map[slot]*commons.Recor
 		done.Withdrawn, retractErr = p.retract(ctx, current, wanted)
 	}
 	var records []*commons.Record
+	var draws []noiseDraw
 	for _, d := range drafts {
 		r := current[d.slot()]
 		unchanged := r != nil && bytes.Equal(r.Body, d.Body)
@@ -164,6 +166,7 @@ func (p *Publisher) replace(ctx context.Context, current map[slot]*commons.Recor
 			continue
 		case unchanged && (!renewable || !p.dueForRenewal(r)):
 			delete(p.batches.due, d.slot())
+			draws = append(draws, d.draws...) // a draw can give the published value again
 			continue
 		}
 		signed, err := p.sign(d)
@@ -173,6 +176,11 @@ func (p *Publisher) replace(ctx context.Context, current map[slot]*commons.Recor
 		}
 		p.batches.due[d.slot()] = true
 		records = append(records, signed)
+		draws = append(draws, d.draws...)
+	}
+	// The budget is spent first, so that a crash cannot leave a published draw uncounted.
+	if err := p.ledger().spend(draws); err != nil {
+		return done, unsigned, errors.Join(retractErr, err)
 	}
 	done.Shared, err = p.publish(ctx, records)
 	return done, unsigned, errors.Join(retractErr, err)

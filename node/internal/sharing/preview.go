@@ -31,6 +31,9 @@ func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...st
 	if preview.Policy.BatchInterval > 0 {
 		out.NextBatch = preview.Policy.NextBatch(time.Now()).Unix()
 	}
+	if b := preview.Noise; preview.Policy.Epsilon > 0 {
+		out.NoiseBudget = &karasuv1.NoiseBudget{Limit: b.Limit, Spent: b.Spent, Exhausted: uint32(b.Exhausted)}
+	}
 	for _, r := range preview.Records {
 		p, err := decodePreviewed(r)
 		if err != nil {

@@ -29,6 +29,8 @@ type Options struct {
 	Catalog *catalog.Catalog
 	Lookup  share.MachineLookup
 	Hold    *Hold
+	// NoiseFile holds the privacy budget.
+	NoiseFile string
 	// Publish stores and sends signed records.
 	Publish func(context.Context, []*commons.Record) error
 	// Near reports whether a host of an organisation is connected.
@@ -85,9 +87,13 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
+	ledger, err := share.OpenNoiseLedger(o.NoiseFile)
+	if err != nil {
+		return nil, err
+	}
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
 	s.publisher = &share.Publisher{
-		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private,
+		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private, Ledger: ledger,
 		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,

@@ -2944,7 +2944,9 @@ type Peer struct {
 	// Calls of a peer that is not let in: it is not on the allowlist or in the circle.
 	TurnedAway uint32 `protobuf:"varint,16,opt,name=turned_away,json=turnedAway,proto3" json:"turned_away,omitempty"`
 	// What was wrong with the last that was refused of the peer; empty without refusals.
-	LastRefusal   string `protobuf:"bytes,17,opt,name=last_refusal,json=lastRefusal,proto3" json:"last_refusal,omitempty"`
+	LastRefusal string `protobuf:"bytes,17,opt,name=last_refusal,json=lastRefusal,proto3" json:"last_refusal,omitempty"`
+	// Why the score is negative, and what follows from that; empty otherwise.
+	ScoreReason   string `protobuf:"bytes,18,opt,name=score_reason,json=scoreReason,proto3" json:"score_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3098,9 +3100,18 @@ func (x *Peer) GetLastRefusal() string {
 	return ""
 }
 
+func (x *Peer) GetScoreReason() string {
+	if x != nil {
+		return x.ScoreReason
+	}
+	return ""
+}
+
 type ListPeersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Peers         []*Peer                `protobuf:"bytes,1,rep,name=peers,proto3" json:"peers,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Peers []*Peer                `protobuf:"bytes,1,rep,name=peers,proto3" json:"peers,omitempty"`
+	// Set if another daemon has recently signed records with this node's key.
+	CloneWarning  string `protobuf:"bytes,2,opt,name=clone_warning,json=cloneWarning,proto3" json:"clone_warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3140,6 +3151,13 @@ func (x *ListPeersResponse) GetPeers() []*Peer {
 		return x.Peers
 	}
 	return nil
+}
+
+func (x *ListPeersResponse) GetCloneWarning() string {
+	if x != nil {
+		return x.CloneWarning
+	}
+	return ""
 }
 
 type ListTopicsRequest struct {
@@ -3813,8 +3831,10 @@ type PreviewShareResponse struct {
 	Addresses []string `protobuf:"bytes,7,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	// The job behind each workload pseudonym in records. These names are never published.
 	PrivateJobNames map[string]string `protobuf:"bytes,8,rep,name=private_job_names,json=privateJobNames,proto3" json:"private_job_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Absent unless the previewed policy adds noise.
+	NoiseBudget   *NoiseBudget `protobuf:"bytes,9,opt,name=noise_budget,json=noiseBudget,proto3" json:"noise_budget,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PreviewShareResponse) Reset() {
@@ -3901,6 +3921,77 @@ func (x *PreviewShareResponse) GetPrivateJobNames() map[string]string {
 		return x.PrivateJobNames
 	}
 	return nil
+}
+
+func (x *PreviewShareResponse) GetNoiseBudget() *NoiseBudget {
+	if x != nil {
+		return x.NoiseBudget
+	}
+	return nil
+}
+
+// NoiseBudget is how much epsilon the published median runtimes have spent.
+type NoiseBudget struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The most that one median can spend with the policy's epsilon.
+	Limit float64 `protobuf:"fixed64,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	// The most that any median has spent, including under earlier values of epsilon.
+	Spent float64 `protobuf:"fixed64,2,opt,name=spent,proto3" json:"spent,omitempty"`
+	// Medians that have reached the limit, and so keep their last published value.
+	Exhausted     uint32 `protobuf:"varint,3,opt,name=exhausted,proto3" json:"exhausted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoiseBudget) Reset() {
+	*x = NoiseBudget{}
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoiseBudget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoiseBudget) ProtoMessage() {}
+
+func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
+func (*NoiseBudget) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *NoiseBudget) GetLimit() float64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *NoiseBudget) GetSpent() float64 {
+	if x != nil {
+		return x.Spent
+	}
+	return 0
+}
+
+func (x *NoiseBudget) GetExhausted() uint32 {
+	if x != nil {
+		return x.Exhausted
+	}
+	return 0
 }
 
 var File_karasu_v1_api_proto protoreflect.FileDescriptor
@@ -4187,7 +4278,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\acaveats\x18\x15 \x03(\tR\acaveats\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peersB\a\n" +
 	"\x05_best\"\x12\n" +
-	"\x10ListPeersRequest\"\xc5\x04\n" +
+	"\x10ListPeersRequest\"\xe8\x04\n" +
 	"\x04Peer\x12\x17\n" +
 	"\apeer_id\x18\x01 \x01(\tR\x06peerId\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x1c\n" +
@@ -4210,10 +4301,12 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\requivocations\x18\x0f \x01(\rR\requivocations\x12\x1f\n" +
 	"\vturned_away\x18\x10 \x01(\rR\n" +
 	"turnedAway\x12!\n" +
-	"\flast_refusal\x18\x11 \x01(\tR\vlastRefusalB\b\n" +
-	"\x06_score\":\n" +
+	"\flast_refusal\x18\x11 \x01(\tR\vlastRefusal\x12!\n" +
+	"\fscore_reason\x18\x12 \x01(\tR\vscoreReasonB\b\n" +
+	"\x06_score\"_\n" +
 	"\x11ListPeersResponse\x12%\n" +
-	"\x05peers\x18\x01 \x03(\v2\x0f.karasu.v1.PeerR\x05peers\"%\n" +
+	"\x05peers\x18\x01 \x03(\v2\x0f.karasu.v1.PeerR\x05peers\x12#\n" +
+	"\rclone_warning\x18\x02 \x01(\tR\fcloneWarning\"%\n" +
 	"\x11ListTopicsRequest\x12\x10\n" +
 	"\x03all\x18\x01 \x01(\bR\x03all\"\xc3\x02\n" +
 	"\x05Topic\x12\x12\n" +
@@ -4281,7 +4374,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10WithheldWorkload\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xf5\x03\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xb0\x04\n" +
 	"\x14PreviewShareResponse\x124\n" +
 	"\arecords\x18\x01 \x03(\v2\x1a.karasu.v1.PreviewedRecordR\arecords\x127\n" +
 	"\bwithheld\x18\x02 \x03(\v2\x1b.karasu.v1.WithheldWorkloadR\bwithheld\x12.\n" +
@@ -4291,10 +4384,15 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"next_batch\x18\x06 \x01(\x03R\tnextBatch\x12\x1c\n" +
 	"\taddresses\x18\a \x03(\tR\taddresses\x12`\n" +
-	"\x11private_job_names\x18\b \x03(\v24.karasu.v1.PreviewShareResponse.PrivateJobNamesEntryR\x0fprivateJobNames\x1aB\n" +
+	"\x11private_job_names\x18\b \x03(\v24.karasu.v1.PreviewShareResponse.PrivateJobNamesEntryR\x0fprivateJobNames\x129\n" +
+	"\fnoise_budget\x18\t \x01(\v2\x16.karasu.v1.NoiseBudgetR\vnoiseBudget\x1aB\n" +
 	"\x14PrivateJobNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*[\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"W\n" +
+	"\vNoiseBudget\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\x01R\x05limit\x12\x14\n" +
+	"\x05spent\x18\x02 \x01(\x01R\x05spent\x12\x1c\n" +
+	"\texhausted\x18\x03 \x01(\rR\texhausted*[\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -4365,7 +4463,7 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(*Workload)(nil),                     // 1: karasu.v1.Workload
@@ -4413,97 +4511,98 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*PreviewedRecord)(nil),              // 43: karasu.v1.PreviewedRecord
 	(*WithheldWorkload)(nil),             // 44: karasu.v1.WithheldWorkload
 	(*PreviewShareResponse)(nil),         // 45: karasu.v1.PreviewShareResponse
-	nil,                                  // 46: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 47: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 48: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 49: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 50: karasu.v1.Pricing
-	(*JobModel)(nil),                     // 51: karasu.v1.JobModel
-	(*JobAnalysis)(nil),                  // 52: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 53: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 54: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 55: karasu.v1.PeerEffect
-	(*Refusal)(nil),                      // 56: karasu.v1.Refusal
-	(*Record)(nil),                       // 57: karasu.v1.Record
-	(*RunSummary)(nil),                   // 58: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 59: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 60: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 61: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 62: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 63: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 64: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 65: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 66: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 67: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 68: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 69: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 70: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 71: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 72: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 73: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 74: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 75: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 76: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 77: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 78: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 79: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 80: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 81: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 82: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 83: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 84: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 85: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 86: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 87: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 88: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 89: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 90: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 91: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 92: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 93: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 94: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 95: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 96: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 97: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 98: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 99: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 100: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 101: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 102: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 103: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 104: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 105: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 106: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 107: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 108: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 109: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 110: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 111: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 112: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 113: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 114: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 115: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 116: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 117: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 118: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 119: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 120: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 121: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 122: karasu.v1.BackupResponse
+	(*NoiseBudget)(nil),                  // 46: karasu.v1.NoiseBudget
+	nil,                                  // 47: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 48: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 49: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 50: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 51: karasu.v1.Pricing
+	(*JobModel)(nil),                     // 52: karasu.v1.JobModel
+	(*JobAnalysis)(nil),                  // 53: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 54: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 55: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 56: karasu.v1.PeerEffect
+	(*Refusal)(nil),                      // 57: karasu.v1.Refusal
+	(*Record)(nil),                       // 58: karasu.v1.Record
+	(*RunSummary)(nil),                   // 59: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 60: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 61: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 62: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 63: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 64: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 65: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 66: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 67: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 68: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 69: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 70: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 71: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 72: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 73: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 74: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 75: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 76: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 77: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 78: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 79: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 80: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 81: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 82: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 83: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 84: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 85: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 86: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 87: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 88: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 89: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 90: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 91: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 92: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 93: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 94: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 95: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 96: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 97: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 98: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 99: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 100: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 101: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 102: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 103: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 104: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 105: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 106: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 107: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 108: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 109: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 110: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 111: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 112: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 113: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 114: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 115: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 116: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 117: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 118: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 119: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 120: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 121: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 122: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 123: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	47,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	48,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
 	1,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
 	2,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	48,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	49,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	4,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	49,  // 6: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	50,  // 6: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
 	3,   // 7: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
 	3,   // 8: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
 	1,   // 9: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
 	2,   // 10: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	50,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	51,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
 	2,   // 12: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
 	14,  // 13: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
 	15,  // 14: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
@@ -4517,7 +4616,7 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	16,  // 22: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
 	17,  // 23: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
 	2,   // 24: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	51,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	52,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
 	13,  // 26: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
 	18,  // 27: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
 	16,  // 28: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
@@ -4536,123 +4635,124 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	14,  // 41: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
 	14,  // 42: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
 	16,  // 43: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	52,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	51,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	53,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	52,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
 	2,   // 46: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
 	14,  // 47: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	53,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	54,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	54,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	55,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
 	14,  // 50: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	55,  // 51: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	56,  // 52: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	56,  // 51: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	57,  // 52: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
 	36,  // 53: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
 	39,  // 54: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	57,  // 55: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	58,  // 56: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	59,  // 57: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	60,  // 58: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	61,  // 59: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	62,  // 60: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	63,  // 61: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	64,  // 62: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	65,  // 63: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	66,  // 64: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	58,  // 55: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	59,  // 56: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	60,  // 57: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	61,  // 58: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	62,  // 59: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	63,  // 60: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	64,  // 61: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	65,  // 62: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	66,  // 63: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	67,  // 64: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
 	43,  // 65: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
 	44,  // 66: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
 	42,  // 67: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
 	43,  // 68: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	46,  // 69: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	5,   // 70: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 71: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 72: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 73: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	67,  // 74: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	68,  // 75: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	69,  // 76: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	70,  // 77: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	71,  // 78: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 79: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 80: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 81: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 82: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 83: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 84: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 85: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 86: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	72,  // 87: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	73,  // 88: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	74,  // 89: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	75,  // 90: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	76,  // 91: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	77,  // 92: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	78,  // 93: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	79,  // 94: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	80,  // 95: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	81,  // 96: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	82,  // 97: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	83,  // 98: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	35,  // 99: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	84,  // 100: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	85,  // 101: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	38,  // 102: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	86,  // 103: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	87,  // 104: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	88,  // 105: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	89,  // 106: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	90,  // 107: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	41,  // 108: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	91,  // 109: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	92,  // 110: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	93,  // 111: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	94,  // 112: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 113: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 114: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 115: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 116: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	95,  // 117: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	96,  // 118: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	97,  // 119: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	98,  // 120: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	99,  // 121: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 122: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 123: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 124: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 125: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 126: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 127: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 128: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 129: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	100, // 130: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	101, // 131: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	102, // 132: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	103, // 133: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	104, // 134: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	105, // 135: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	106, // 136: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	107, // 137: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	108, // 138: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	109, // 139: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	110, // 140: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	111, // 141: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	37,  // 142: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	112, // 143: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	113, // 144: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	40,  // 145: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	114, // 146: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	115, // 147: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	116, // 148: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	117, // 149: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	118, // 150: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	45,  // 151: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	119, // 152: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	120, // 153: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	121, // 154: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	122, // 155: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	113, // [113:156] is the sub-list for method output_type
-	70,  // [70:113] is the sub-list for method input_type
-	70,  // [70:70] is the sub-list for extension type_name
-	70,  // [70:70] is the sub-list for extension extendee
-	0,   // [0:70] is the sub-list for field type_name
+	47,  // 69: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	46,  // 70: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	5,   // 71: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 72: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 73: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 74: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	68,  // 75: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	69,  // 76: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	70,  // 77: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	71,  // 78: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	72,  // 79: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 80: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 81: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 82: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 83: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 84: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 85: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 86: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 87: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	73,  // 88: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	74,  // 89: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	75,  // 90: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	76,  // 91: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	77,  // 92: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	78,  // 93: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	79,  // 94: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	80,  // 95: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	81,  // 96: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	82,  // 97: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	83,  // 98: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	84,  // 99: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	35,  // 100: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	85,  // 101: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	86,  // 102: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	38,  // 103: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	87,  // 104: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	88,  // 105: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	89,  // 106: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	90,  // 107: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	91,  // 108: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	41,  // 109: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	92,  // 110: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	93,  // 111: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	94,  // 112: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	95,  // 113: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 114: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 115: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 116: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 117: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	96,  // 118: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	97,  // 119: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	98,  // 120: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	99,  // 121: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	100, // 122: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 123: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 124: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 125: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 126: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 127: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 128: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 129: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 130: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	101, // 131: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	102, // 132: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	103, // 133: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	104, // 134: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	105, // 135: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	106, // 136: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	107, // 137: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	108, // 138: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	109, // 139: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	110, // 140: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	111, // 141: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	112, // 142: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	37,  // 143: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	113, // 144: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	114, // 145: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	40,  // 146: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	115, // 147: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	116, // 148: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	117, // 149: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	118, // 150: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	119, // 151: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	45,  // 152: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	120, // 153: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	121, // 154: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	122, // 155: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	123, // 156: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	114, // [114:157] is the sub-list for method output_type
+	71,  // [71:114] is the sub-list for method input_type
+	71,  // [71:71] is the sub-list for extension type_name
+	71,  // [71:71] is the sub-list for extension extendee
+	0,   // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -4684,7 +4784,7 @@ func file_karasu_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -842,8 +842,8 @@ type BackupResponse struct {
 	// In the last message.
 	Organisation string `protobuf:"bytes,3,opt,name=organisation,proto3" json:"organisation,omitempty"`
 	PeerId       string `protobuf:"bytes,4,opt,name=peer_id,json=peerId,proto3" json:"peer_id,omitempty"`
-	// In the last message: files that the configuration names outside of the home. They
-	// are not part of the backup.
+	// In the last message: files that the configuration names, but that are outside the
+	// home, hidden or missing. They are not part of the backup.
 	LeftOut       []string `protobuf:"bytes,5,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

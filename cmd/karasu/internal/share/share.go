@@ -115,7 +115,7 @@ func (c sharePreviewCmd) printOverview(w *bytes.Buffer, m *karasuv1.PreviewShare
 	} else if revisions > 0 && m.GetNextBatch() > 0 {
 		fmt.Fprintf(w, "%s waiting for the batch at %s; to send now: karasu share publish\n", report.Plural(revisions, "revision is", "revisions are"), report.UTCMinute(m.GetNextBatch()))
 	}
-	printNoise(w, m.GetRecords(), m.GetPolicy())
+	printNoise(w, m.GetRecords(), m.GetPolicy(), m.GetNoiseBudget())
 	if m.GetOutdated() {
 		fmt.Fprintln(w, "[share] in config.toml has changed; restart the daemon to apply it.")
 	}

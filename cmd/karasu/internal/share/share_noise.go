@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -24,7 +25,7 @@ func (e *epsilon) UnmarshalText(text []byte) error {
 }
 
 // printNoise says what noise the runtimes in records carry, and what that promises.
-func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv1.SharePolicy) {
+func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv1.SharePolicy, budget *karasuv1.NoiseBudget) {
 	runtimes := func(r *karasuv1.PreviewedRecord) bool {
 		return r.GetSummary() != nil || r.GetModel() != nil || r.GetRuntime() != nil
 	}
@@ -40,6 +41,13 @@ func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv
 	fmt.Fprintf(w, "Noise: epsilon = %g, Laplace of scale %.3g on every log runtime. Half of the runtimes are off by more than a factor of %.3g.\n",
 		p.GetEpsilon(), p.GetNoiseScale(), typical)
 	fmt.Fprintf(w, "Doubling or halving one runtime changes the probability of a published value by a factor of at most %.3g.\n", math.Exp(p.GetEpsilon()))
-	fmt.Fprintln(w, "Configurations, run counts, outcomes and input sizes carry no noise. Each revision of a median")
-	fmt.Fprintln(w, "spends epsilon again, as does a runtime model.")
+	fmt.Fprintln(w, "Configurations, run counts, outcomes and input sizes carry no noise.")
+	if budget == nil { // an older daemon has no budget
+		return
+	}
+	fmt.Fprintf(w, "Privacy budget: a median spends epsilon again when it changes clearly, up to %g in total. The most spent so far is %.4g.\n",
+		budget.GetLimit(), budget.GetSpent())
+	if n := budget.GetExhausted(); n > 0 {
+		fmt.Fprintf(w, "%s used up the budget and will not be updated. Changing epsilon starts a new budget.\n", report.Plural(int(n), "median has", "medians have"))
+	}
 }

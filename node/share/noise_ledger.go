@@ -1,0 +1,151 @@
+package share
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+
+	"github.com/karasu-project/karasu/node/internal/atomicfile"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// maxDraws is how often one median gets noise under one epsilon. Averaging four draws halves the noise.
+const maxDraws = 4
+
+// NoiseLedger remembers the noisy value that was published for each median runtime, and the privacy budget
+// that the median has spent. The zero value is an empty ledger that is kept in memory only. A ledger
+// belongs to one [Publisher], which serialises its use.
+type NoiseLedger struct {
+	file    string
+	entries map[string]ledgerEntry
+}
+
+// ledgerEntry describes the latest draw for one median. Steps and Noisy are the log runtime before and
+// after noise, in multiples of [LogStep].
+type ledgerEntry struct {
+	Steps   int     `json:"steps"`
+	Noisy   int     `json:"noisy"`
+	Epsilon float64 `json:"epsilon"`
+	// Draws counts the draws since epsilon last changed.
+	Draws int `json:"draws"`
+	// Spent is the sum of epsilon over all draws.
+	Spent float64 `json:"spent"`
+}
+
+func (e ledgerEntry) exhausted() bool { return e.Draws >= maxDraws }
+
+// noiseDraw is a new noisy value of a median. Its fields are exported so that a [Cache] can encode them.
+type noiseDraw struct {
+	Median       string
+	Steps, Noisy int
+	Epsilon      float64
+}
+
+// OpenNoiseLedger reads the ledger in a file, which is created by the first publication with noise.
+func OpenNoiseLedger(file string) (*NoiseLedger, error) {
+	l := &NoiseLedger{file: file}
+	raw, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return l, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the privacy budget: %w", err)
+	}
+	if err := json.Unmarshal(raw, &l.entries); err != nil {
+		return nil, fmt.Errorf("%s is corrupt (%w); restore it from a backup, or delete it to start a new privacy budget", file, err)
+	}
+	return l, nil
+}
+
+// entry returns the zero value for a median without a draw. l may be nil.
+func (l *NoiseLedger) entry(median string) ledgerEntry {
+	if l == nil {
+		return ledgerEntry{}
+	}
+	return l.entries[median]
+}
+
+// spend stores the draws that are not stored yet. If it fails, the ledger is unchanged.
+func (l *NoiseLedger) spend(draws []noiseDraw) error {
+	changed := make(map[string]ledgerEntry)
+	for _, d := range draws {
+		last := l.entries[d.Median]
+		if last.Epsilon != d.Epsilon {
+			last.Draws = 0
+		} else if last.Steps == d.Steps {
+			continue
+		}
+		changed[d.Median] = ledgerEntry{Steps: d.Steps, Noisy: d.Noisy, Epsilon: d.Epsilon, Draws: last.Draws + 1, Spent: last.Spent + d.Epsilon}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	next := make(map[string]ledgerEntry, len(l.entries))
+	maps.Copy(next, l.entries)
+	maps.Copy(next, changed)
+	if l.file != "" {
+		raw, err := json.Marshal(next)
+		if err == nil {
+			err = atomicfile.Write(l.file, raw)
+		}
+		if err != nil {
+			return fmt.Errorf("store the privacy budget: %w", err)
+		}
+	}
+	l.entries = next
+	return nil
+}
+
+// NoiseBudget is how much epsilon the published medians have spent.
+type NoiseBudget struct {
+	// Limit is the maximum that one median can spend with the policy's epsilon.
+	Limit float64
+	// Spent is the maximum that any median has spent, including under earlier values of epsilon.
+	Spent float64
+	// Exhausted counts the medians that have reached the limit, and so keep their last published value.
+	Exhausted int
+}
+
+func (l *NoiseLedger) budget(epsilon float64) NoiseBudget {
+	b := NoiseBudget{Limit: maxDraws * epsilon}
+	for _, e := range l.entries {
+		b.Spent = max(b.Spent, e.Spent)
+		if e.Epsilon == epsilon && e.exhausted() {
+			b.Exhausted++
+		}
+	}
+	return b
+}
+
+// ledger returns p.Ledger, and creates one if it is nil. The caller holds p.mu.
+func (p *Publisher) ledger() *NoiseLedger {
+	if p.Ledger == nil {
+		p.Ledger = new(NoiseLedger)
+	}
+	return p.Ledger
+}
+
+func (p *Publisher) noise(policy Policy) noise { return noise{policy, p.Pseudonyms, p.ledger()} }
+
+// warnOfUncountedNoise logs if published summaries carry noise of which the ledger has no entry. Releases
+// up to 0.4.0 kept no ledger.
+func (p *Publisher) warnOfUncountedNoise(ctx context.Context, current map[slot]*commons.Record) {
+	if p.Policy.Epsilon == 0 || len(p.ledger().entries) > 0 || p.Logger == nil {
+		return
+	}
+	for _, r := range current {
+		if r.Kind != karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY {
+			continue
+		}
+		if s, err := commons.DecodeSummary(r); err == nil && s.NoiseScale > 0 {
+			p.Logger.WarnContext(ctx, "the privacy budget does not count earlier revisions; up to release 0.4.0, share.epsilon revealed "+
+				"the days on which a job ran, and its noise could be averaged away; see Upgrades in docs/guides/privacy.md")
+			return
+		}
+	}
+}
