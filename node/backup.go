@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"hash"
 	"io"
 	"time"
@@ -19,8 +20,13 @@ const backupChunk = 256 << 10
 // is as it was at one moment, the commons somewhat later: what is shared of runs that came
 // in between is withdrawn after a restore, as the runs are not there.
 func (a *App) Backup(ctx context.Context, send func(*karasuv1.BackupResponse) error) error {
+	// The backup holds config.toml as it is on disk, which may name other files than at the start.
+	onDisk, err := LoadConfig(a.home)
+	if err != nil {
+		return fmt.Errorf("a backup with this configuration could not be restored: %w", err)
+	}
 	out := &chunkWriter{send: send, sum: sha256.New()}
-	err := a.writeBackup(ctx, out, a.private.Backup)
+	err = a.writeBackup(ctx, out, a.home.ConfiguredFiles(onDisk), a.private.Backup)
 	if err == nil {
 		err = out.flush()
 	}
@@ -30,11 +36,11 @@ func (a *App) Backup(ctx context.Context, send func(*karasuv1.BackupResponse) er
 	a.logger.InfoContext(ctx, "backup created", "bytes", out.total)
 	return send(&karasuv1.BackupResponse{
 		Sha256: hex.EncodeToString(out.sum.Sum(nil)), Organisation: a.config.Organisation, PeerId: a.signer.Host().String(),
-		LeftOut: a.home.LeftOut(a.config),
+		LeftOut: a.home.LeftOut(onDisk),
 	})
 }
 
-func (a *App) writeBackup(ctx context.Context, w io.Writer, private func(context.Context, io.Writer) error) error {
+func (a *App) writeBackup(ctx context.Context, w io.Writer, configured []backup.File, private func(context.Context, io.Writer) error) error {
 	files, err := a.home.BackupFiles()
 	if err != nil {
 		return err
@@ -42,7 +48,7 @@ func (a *App) writeBackup(ctx context.Context, w io.Writer, private func(context
 	manifest := backup.Manifest{
 		Version: a.options.Version, Created: time.Now(), Organisation: a.config.Organisation, PeerID: a.signer.Host().String(),
 	}
-	return backup.Write(ctx, w, backup.Source{Manifest: manifest, Files: files, Private: private, Commons: a.commons.Backup})
+	return backup.Write(ctx, w, backup.Source{Manifest: manifest, Files: append(files, configured...), Private: private, Commons: a.commons.Backup})
 }
 
 // chunkWriter sends what is written in chunks.

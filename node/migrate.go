@@ -42,6 +42,7 @@ func (a *App) backUpUnmigrated(ctx context.Context, o private.Options) error {
 	file := filepath.Join(a.home.DataDir, "before-migration.tar.gz")
 	a.logger.InfoContext(ctx, "backing up the home before its migration; delete the file once the upgrade works", "file", file)
 	return atomicfile.Stream(file, func(w io.Writer) error {
-		return a.writeBackup(ctx, w, func(ctx context.Context, w io.Writer) error { return private.BackupDir(ctx, a.home.PrivateDir(), o, w) })
+		// The previous version would reject a backup with the files that the configuration names.
+		return a.writeBackup(ctx, w, nil, func(ctx context.Context, w io.Writer) error { return private.BackupDir(ctx, a.home.PrivateDir(), o, w) })
 	})
 }

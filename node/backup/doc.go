@@ -7,6 +7,7 @@
 //	karasu-backup.json   [Manifest]
 //	config/NAME          files of the configuration folder, such as identity.key
 //	data/NAME            files of the data folder that are no database
+//	config/PATH          further files that the configuration names, such as tls/cert.pem
 //	private/00000 ...    the private database in Badger's backup format, in parts
 //	commons/00000 ...    the commons, in parts
 //	SHA256SUMS           the SHA-256 of every entry before, as sha256sum writes them
@@ -17,8 +18,11 @@ package backup
 
 import (
 	"errors"
+	"io/fs"
 	"regexp"
+	"strings"
 	"time"
+	"unicode"
 )
 
 // Format is the version of the format that is written, and the highest that is read.
@@ -31,6 +35,8 @@ const (
 	maxFile = 64 << 20
 	// maxFiles bounds their number.
 	maxFiles = 64
+	// maxPath bounds the path of a file, in bytes.
+	maxPath = 1024
 	// maxSums bounds SHA256SUMS: 100,000 parts are 100 GB.
 	maxSums = 10 << 20
 )
@@ -67,5 +73,14 @@ const (
 // fileName is what a file may be called: no folders, nothing hidden.
 var fileName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
 
-// ValidFileName says whether a file of that name can be part of a backup.
+// ValidFileName reports whether name is a plain file name, as those of Karasu's own files are.
 func ValidFileName(name string) bool { return fileName.MatchString(name) }
+
+// ValidPath reports whether a file can be part of a backup under a slash-separated path. The path must stay
+// inside its folder, and have no hidden element.
+func ValidPath(path string) bool {
+	hidden := strings.HasPrefix(path, ".") || strings.Contains(path, "/.")
+	// SHA256SUMS would have to escape these characters.
+	special := strings.Contains(path, `\`) || strings.ContainsFunc(path, unicode.IsControl)
+	return fs.ValidPath(path) && len(path) <= maxPath && !hidden && !special
+}

@@ -144,7 +144,7 @@ func (a *reader) isFile() bool {
 
 func (a *reader) file(v Visitor) error {
 	part, name, _ := strings.Cut(a.name, "/")
-	if !ValidFileName(name) {
+	if !ValidPath(name) {
 		return damaged("invalid file name %q", clip(a.name))
 	}
 	b, err := a.data(maxFile)

@@ -92,7 +92,7 @@ func (a *writer) add(name string, data []byte) error {
 
 // file adds a file as it is now. One that is gone is left out.
 func (a *writer) file(f File) error {
-	if !ValidFileName(f.Name) {
+	if !ValidPath(f.Name) {
 		return fmt.Errorf("backup: invalid file name %q", f.Name)
 	}
 	in, err := os.Open(f.Path)

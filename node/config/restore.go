@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,9 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
+
+// ErrIncomplete means that a file which the configuration names is missing from a backup, or is invalid.
+var ErrIncomplete = errors.New("the backup can be restored, but the daemon would not start")
 
 // Restored says what is in a backup.
 type Restored struct {
@@ -31,11 +35,19 @@ const restorePattern = ".karasu-restore-*"
 
 // VerifyBackup restores a backup into a private temporary directory, checks the result
 // and removes it, so it fails for every file that [Home.Restore] would reject. Errors
-// about the file wrap [backup.ErrDamaged].
-func VerifyBackup(ctx context.Context, r io.Reader) (done Restored, err error) {
+// about the file wrap [backup.ErrDamaged]. If the backup can be restored, but lacks a file
+// of the home that the daemon needs, the error wraps [ErrIncomplete].
+func VerifyBackup(ctx context.Context, r io.Reader) (Restored, error) {
+	done, _, err := TryRestore(ctx, r)
+	return done, err
+}
+
+// TryRestore is [VerifyBackup], and also returns the files that the configuration names by a path that
+// does not move with the home. They are not checked, because this may be another machine.
+func TryRestore(ctx context.Context, r io.Reader) (done Restored, external []string, err error) {
 	dir, err := os.MkdirTemp("", restorePattern) // mode 0700
 	if err != nil {
-		return done, fmt.Errorf("verify: %w; set TMPDIR to a writable directory", err)
+		return done, nil, fmt.Errorf("verify: %w; set TMPDIR to a writable directory", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	file, ok := r.(io.ReadSeeker)
@@ -46,16 +58,27 @@ func VerifyBackup(ctx context.Context, r io.Reader) (done Restored, err error) {
 	if !ok { // a pipe: a restore reads the file twice
 		spool, err := os.CreateTemp(dir, "backup")
 		if err != nil {
-			return done, fmt.Errorf("verify: %w", err)
+			return done, nil, fmt.Errorf("verify: %w", err)
 		}
 		defer func() { _ = spool.Close() }() // removed with the directory
 		if done, err = scanBackup(ctx, io.TeeReader(r, spool)); err != nil {
-			return done, err
+			return done, nil, err
 		}
 		file = io.NewSectionReader(spool, 0, math.MaxInt64)
 	}
 	trial := filepath.Join(dir, "home")
-	return Home{ConfigDir: trial, DataDir: trial, RuntimeDir: trial}.Restore(ctx, file)
+	h := Home{ConfigDir: trial, DataDir: trial, RuntimeDir: trial}
+	if done, err = h.Restore(ctx, file); err != nil {
+		return done, nil, err
+	}
+	c, err := Load(h)
+	if err != nil {
+		return done, nil, err
+	}
+	if err := h.loadOwnFiles(c); err != nil {
+		return done, nil, fmt.Errorf("%w: %w", ErrIncomplete, renamed(err, trial+string(filepath.Separator), ""))
+	}
+	return done, slices.DeleteFunc(c.files(), filepath.IsLocal), nil
 }
 
 // scanBackup checks all checksums of a backup and its identity, and writes nothing.
@@ -169,8 +192,9 @@ func (h Home) Restore(ctx context.Context, file io.ReadSeeker) (done Restored, e
 // DisabledSuffix marks restored credentials: a backup cannot know which were revoked after it.
 const DisabledSuffix = ".disabled"
 
-// RestoreWarnings describes the credentials that need attention after [Home.Restore].
+// RestoreWarnings describes the files and credentials that need attention after [Home.Restore].
 func (h Home) RestoreWarnings() (out []string) {
+	out = h.startWarnings()
 	for _, file := range []string{h.ScopedTokensFile(), h.InvitationsFile()} {
 		if _, err := os.Stat(file + DisabledSuffix); err == nil {
 			out = append(out, fmt.Sprintf("the entries of %s are not accepted, because some may have been revoked after the backup; "+
@@ -219,14 +243,17 @@ func (h Home) fill(ctx context.Context, r io.Reader) error {
 	return backup.Read(r, backup.Visitor{
 		Manifest: func(backup.Manifest) error { return nil },
 		File: func(_ backup.Part, name string, data []byte) error {
-			if !backedUp(name) {
+			if !backedUp(name) && !h.expectsFile(name) {
 				return fmt.Errorf("%w: unexpected file %q", backup.ErrDamaged, name)
 			}
 			path := filepath.Join(h.ConfigDir, name)
 			if path == h.ScopedTokensFile() || path == h.InvitationsFile() {
 				path += DisabledSuffix
 			}
-			if err := writeNew(path, data); err != nil {
+			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+				return fmt.Errorf("restore: %w", err)
+			}
+			if err := errors.Join(writeNew(path, data), syncDir(filepath.Dir(path))); err != nil {
 				return fmt.Errorf("restore: %w", err)
 			}
 			return nil

@@ -129,7 +129,7 @@ func receiveBackup(a *cmdutil.App, w io.Writer) (*karasuv1.BackupResponse, error
 		return nil, errors.New("the backup is incomplete; try again")
 	}
 	for _, file := range last.GetLeftOut() {
-		a.Note("%s is referenced in config.toml but is outside the home: it is not part of the backup", report.Clean(file))
+		a.Note("%s is referenced in config.toml but is outside the home, hidden or missing: it is not part of the backup", report.Clean(file))
 	}
 	return last, nil
 }

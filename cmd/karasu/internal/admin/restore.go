@@ -13,13 +13,14 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/backup"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 )
 
 // RestoreCmd is the command karasu restore.
 type RestoreCmd struct {
 	File   string `arg:"" help:"Archive created by karasu backup; - is standard input." type:"path"`
-	Verify bool   `help:"Check that the backup can be restored, without creating a home."`
+	Verify bool   `help:"Check that the backup can be restored and has the files to start, without creating a home."`
 	JSON   bool   `name:"json" help:"Print JSON."`
 }
 
@@ -67,7 +68,11 @@ func (c RestoreCmd) Run(a *cmdutil.App) (err error) {
 	var warnings []string
 	dir := ""
 	if c.Verify {
-		done, err = node.VerifyBackup(a.Ctx, in)
+		var external []string
+		done, external, err = config.TryRestore(a.Ctx, in)
+		for _, file := range external {
+			warnings = append(warnings, fmt.Sprintf("the restored daemon will also need %s, which was not checked", report.Clean(file)))
+		}
 	} else {
 		var h node.Home
 		if h, err = a.LocateHome(); err != nil {
@@ -80,6 +85,9 @@ func (c RestoreCmd) Run(a *cmdutil.App) (err error) {
 	}
 	if errors.Is(err, backup.ErrDamaged) {
 		return fmt.Errorf("%s: %w; nothing was written", c.File, err)
+	}
+	if errors.Is(err, config.ErrIncomplete) {
+		return fmt.Errorf("%s: %w; correct the file and make a new backup, or add the file after restoring", c.File, err)
 	}
 	if err != nil {
 		return err
