@@ -308,7 +308,7 @@ func (a *App) close() error {
 		a.checkpoints.Close()
 	}
 	if a.exchange != nil {
-		errs = append(errs, a.exchange.Close())
+		errs = append(errs, a.exchange.Shutdown())
 	}
 	if a.network != nil {
 		errs = append(errs, a.network.Close())

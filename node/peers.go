@@ -43,7 +43,7 @@ func (a *App) Peers(context.Context) ([]*karasuv1.Peer, error) {
 			OrganisationId: organisation.String(), Equivocations: uint32(author.Equivocations), TurnedAway: strangers[p.ID],
 		}
 		if p.Scored {
-			wire.Score = proto.Float64(p.Score)
+			wire.Score, wire.ScoreReason = proto.Float64(p.Score), p.ScoreReason
 		}
 		for _, addr := range p.Addrs {
 			wire.Addresses = append(wire.Addresses, addr.String())
@@ -95,6 +95,9 @@ func blame(p *karasuv1.Peer, o exchange.Offender) {
 func (a *App) ResetPeers(context.Context) (forgotten, pardoned int, err error) {
 	return a.network.Reset(), a.exchange.Pardon(), nil
 }
+
+// CloneWarning returns [exchange.Exchange.CloneWarning].
+func (a *App) CloneWarning() string { return a.exchange.CloneWarning() }
 
 // Topics lists topics with what is known under each: those of which records are held,
 // and with all those that others announce, too.

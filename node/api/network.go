@@ -19,10 +19,19 @@ type Connectivity interface {
 	Diagnose(ctx context.Context) ([]*karasuv1.Check, error)
 }
 
+// cloneWatcher is a [Node] that notices another daemon with its key.
+type cloneWatcher interface {
+	CloneWarning() string
+}
+
 // ListPeers implements the service.
 func (s *Service) ListPeers(ctx context.Context, _ *connect.Request[karasuv1.ListPeersRequest]) (*connect.Response[karasuv1.ListPeersResponse], error) {
 	peers, err := s.Node.Peers(ctx)
-	return reply(&karasuv1.ListPeersResponse{Peers: peers}, err)
+	out := &karasuv1.ListPeersResponse{Peers: peers}
+	if node, ok := s.Node.(cloneWatcher); ok {
+		out.CloneWarning = node.CloneWarning()
+	}
+	return reply(out, err)
 }
 
 // ResetPeers implements the service.

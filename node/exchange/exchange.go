@@ -38,6 +38,7 @@ type Exchange struct {
 	counters  *counters
 	greylist  *greylist
 	fetches   *fetches
+	clones    *cloneDetector
 	snapshots *snapshots
 	unwatch   func()
 	// sessionQueued wakes spreadLoop when a sync session has been queued.
@@ -90,6 +91,7 @@ func New(opts Options) (*Exchange, error) {
 		counters:      newCounters(),
 		greylist:      newGreylist(),
 		fetches:       newFetches(),
+		clones:        newCloneDetector(opts.Now()),
 		sessionQueued: make(chan struct{}, 1),
 		received:      make(chan *commons.Record, storeBatch),
 		outbound:      make(chan struct{}, maxOutbound),
@@ -159,6 +161,23 @@ func (e *Exchange) start() error {
 // received but not yet stored are dropped; reconciliation fetches them again.
 // Close is idempotent.
 func (e *Exchange) Close() error {
+	topics, err := e.stop()
+	errs := []error{err}
+	for t, j := range topics {
+		errs = append(errs, e.leave(t, j))
+	}
+	return errors.Join(errs...)
+}
+
+// Shutdown is like [Exchange.Close] for a caller that closes the network next. It does not leave the topics,
+// because peers would then refuse the node in their meshes for a while, even after a restart.
+func (e *Exchange) Shutdown() error {
+	_, err := e.stop()
+	return err
+}
+
+// stop ends the exchange's goroutines, and returns the topics that are still joined.
+func (e *Exchange) stop() (map[model.Topic]*joinedTopic, error) {
 	e.mu.Lock()
 	began := e.started && !e.closed
 	e.closed = true
@@ -168,16 +187,13 @@ func (e *Exchange) Close() error {
 	e.topics = make(map[model.Topic]*joinedTopic)
 	e.mu.Unlock()
 	if !began {
-		return nil
+		return nil, nil
 	}
 	e.opts.Host.RemoveStreamHandler(e.opts.Reconciler.Protocol())
-	errs := []error{events.Close()}
+	err := events.Close()
 	e.work.Wait()
-	for t, j := range topics {
-		errs = append(errs, e.leave(t, j))
-	}
 	unwatch()
-	return errors.Join(errs...)
+	return topics, err
 }
 
 // checkRunning returns [ErrNotStarted] unless the exchange is started and not
@@ -236,6 +252,7 @@ func (e *Exchange) PublishAll(ctx context.Context, records []*commons.Record) er
 			errs = append(errs, fmt.Errorf("publish %s: %w", r.Key, ErrOutdated))
 			continue
 		}
+		e.clones.signed(r)
 		_, err := e.join(r.Topic, published)
 		if errors.Is(err, ErrTooManyTopics) {
 			err = nil

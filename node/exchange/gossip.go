@@ -177,6 +177,9 @@ func (e *Exchange) validate(topic model.Topic, from peer.ID, m *pubsub.Message) 
 	if from == e.self {
 		return pubsub.ValidationAccept // This node sent the record and has already stored it.
 	}
+	if e.ctx.Err() != nil {
+		return pubsub.ValidationIgnore // After Shutdown, the store may be closed.
+	}
 	now := e.opts.Now()
 	if e.greylist.listed(from, now) {
 		e.counters.refused(Greylisted)

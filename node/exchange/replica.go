@@ -187,6 +187,7 @@ func (e *Exchange) put(ctx context.Context, records []*commons.Record, onOutcome
 		for i, o := range outcomes {
 			if o == commons.Stored || o == commons.Equivocation {
 				stored++
+				e.watchForClone(part.records[i])
 			}
 			onOutcome(part.records[i], o)
 		}

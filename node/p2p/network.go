@@ -97,6 +97,8 @@ type PeerInfo struct {
 	Relayed bool
 	// Score is the peer's gossip score; 0 is neutral.
 	Score float64
+	// ScoreReason gives the causes and the effect of a negative score. It is empty otherwise.
+	ScoreReason string
 	// Scored reports whether Score is known.
 	Scored bool
 }
@@ -124,7 +126,6 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 		gater:     newGater(s.allow),
 		filter:    newSubscriptionFilter(),
 		reserved:  new(reservations),
-		scores:    new(scores),
 		mesh:      newMesh(),
 		names:     loadNames(s.names, s.Hubs),
 		redialNow: make(chan struct{}, 1),
@@ -140,6 +141,7 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 	}
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	//nolint:contextcheck // the gossip layer lives as long as the network
+	n.scores = &scores{logger: n.logger}
 	if n.gossip, err = newGossip(n.ctx, n.host, n.filter, n.scores, n.mesh, n.logger.With("layer", "gossip")); err != nil {
 		n.cancel()
 		return nil, errors.Join(err, n.host.Close())
@@ -380,7 +382,8 @@ func (n *Network) Peers() []PeerInfo {
 		if len(p.Addrs) == 0 {
 			p.Addrs = named
 		}
-		p.Score, p.Scored = n.scores.of(id)
+		score, scored := n.scores.of(id)
+		p.Score, p.ScoreReason, p.Scored = score.value, score.reason, scored
 		conns := net.ConnsToPeer(id)
 		p.Addrs = connectionFirst(p.Addrs, conns)
 		p.Inbound = slices.ContainsFunc(conns, func(c network.Conn) bool {

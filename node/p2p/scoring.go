@@ -1,9 +1,6 @@
 package p2p
 
 import (
-	"maps"
-	"math"
-	"sync"
 	"time"
 
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
@@ -40,12 +37,19 @@ const (
 	// positiveCap limits the total reward from all topics, so that good behaviour can offset only small
 	// penalties.
 	positiveCap = 10
-	// behaviourWeight multiplies the square of a peer's broken gossip promises in excess of
-	// behaviourThreshold. An excess of 20 takes the peer to gossipThreshold.
+	// behaviourWeight multiplies the square of a peer's behaviour count in excess of behaviourThreshold.
+	// GossipSub counts 1 for each broken promise (IHAVE without delivery), and up to 2 for each topic in
+	// which a peer grafts during a backoff.
 	behaviourWeight = -0.1
-	// behaviourThreshold is the number of broken gossip promises (IHAVE without delivery) that go
-	// unpenalised, since a few happen by chance.
-	behaviourThreshold = 6
+	// restartCost is the maximum behaviour count of one restart. A restarted node has forgotten its
+	// backoffs, and grafts in all of its topics.
+	restartCost = 2 * MaxPeerTopics
+	// behaviourThreshold is the behaviour count that goes unpenalised. With behaviourMemory, it allows a
+	// restart every 20 seconds, so only a flood of grafts exceeds it. Broken promises alone cannot, but
+	// reconciliation delivers the records that they delay.
+	behaviourThreshold = 8 * restartCost
+	// behaviourMemory is how long the behaviour count takes to decay to 1%.
+	behaviourMemory = 10 * time.Minute
 	// opportunisticGraft is the threshold for opportunistic grafting. If the median score of a mesh falls
 	// below it, peers with higher scores are added to the mesh.
 	opportunisticGraft = 0.5
@@ -69,6 +73,10 @@ func TopicScore() *pubsub.TopicScoreParams {
 	}
 }
 
+func behaviourDecay() float64 {
+	return pubsub.ScoreParameterDecayWithBase(behaviourMemory, scoreInterval, zeroScore)
+}
+
 func (s *scores) options() []pubsub.Option {
 	params := &pubsub.PeerScoreParams{
 		Topics:        map[string]*pubsub.TopicScoreParams{},
@@ -84,7 +92,7 @@ func (s *scores) options() []pubsub.Option {
 		},
 		AppSpecificWeight:      1,
 		BehaviourPenaltyWeight: behaviourWeight, BehaviourPenaltyThreshold: behaviourThreshold,
-		BehaviourPenaltyDecay: pubsub.ScoreParameterDecayWithBase(scoreMemory, scoreInterval, zeroScore),
+		BehaviourPenaltyDecay: behaviourDecay(),
 		DecayInterval:         scoreInterval, DecayToZero: zeroScore, RetainScore: scoreMemory, SeenMsgTTL: seenTTL,
 	}
 	thresholds := &pubsub.PeerScoreThresholds{
@@ -95,28 +103,6 @@ func (s *scores) options() []pubsub.Option {
 		pubsub.WithPeerScore(params, thresholds),
 		pubsub.WithPeerScoreInspect(s.note, scoreInterval),
 	}
-}
-
-// scores holds the latest gossip score of each peer. It is safe for concurrent
-// use.
-type scores struct {
-	mu   sync.Mutex
-	by   func(peer.ID) float64
-	last map[peer.ID]float64
-}
-
-// note stores the current scores of all peers. GossipSub calls it every [scoreInterval].
-func (s *scores) note(all map[peer.ID]float64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.last = maps.Clone(all)
-}
-
-func (s *scores) of(id peer.ID) (float64, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	v, ok := s.last[id]
-	return v, ok && !math.IsNaN(v) && !math.IsInf(v, 0)
 }
 
 // ScoreBy sets the function that computes the application-specific term of a peer's gossip score. Typical

@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -51,6 +52,6 @@ func TestScoresAreSeen(t *testing.T) {
 	}
 	eventually(t, "the score is listed", func() bool {
 		p := a.Peers()
-		return len(p) == 1 && p[0].Scored && p[0].Score == Excluded
+		return len(p) == 1 && p[0].Scored && p[0].Score == Excluded && strings.Contains(p[0].ScoreReason, "greylisted")
 	})
 }

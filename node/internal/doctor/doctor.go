@@ -82,7 +82,12 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	c.watches(d.Watched)
 	c.credentials(d.Credentials)
 	c.membership(d.Appointments, time.Now())
-	c.network(d.Network.Diagnose(ctx), d.Config)
+	if warning := d.Exchange.CloneWarning(); warning != "" {
+		c.fail("clone", "once the copy has stopped, restart this daemon to clear the report", "%s", warning)
+	}
+	diagnosis := d.Network.Diagnose(ctx)
+	c.network(diagnosis, d.Config)
+	c.scores(diagnosis.Peers)
 	c.greylist(d.Exchange)
 	if d.OverQuota > 0 {
 		c.warn("quota", "", "reached; the most informative workloads are published and %s withheld (see karasu share preview)",

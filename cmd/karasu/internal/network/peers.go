@@ -58,6 +58,9 @@ func (c peersListCmd) Run(a *cmdutil.App) error {
 		}
 		printConduct(w, res.GetPeers())
 		printRefusals(w, res.GetPeers())
+		if warning := res.GetCloneWarning(); warning != "" {
+			fmt.Fprintf(w, "Warning: %s.\n", report.Clean(warning))
+		}
 	})
 }
 
@@ -77,6 +80,9 @@ func connectedWord(p *karasuv1.Peer) string {
 func printConduct(w *bytes.Buffer, peers []*karasuv1.Peer) {
 	said := make(map[string]bool)
 	for _, p := range peers {
+		if reason := p.GetScoreReason(); reason != "" {
+			fmt.Fprintf(w, "Low score of %s: %s.\n", report.Clean(p.GetPeerId()), report.Clean(reason))
+		}
 		if n := p.GetTurnedAway(); n > 0 {
 			fmt.Fprintf(w, "Rejected %s, %s: it is not on the allowlist or not in the circle (karasu members list).\n", report.Clean(p.GetPeerId()), report.Counted(n, "attempt"))
 		}
