@@ -20,9 +20,14 @@ import (
 // ErrNoHubs means that DNS answered the lookup of a community name, but listed no hub.
 var ErrNoHubs = errors.New("no hub is listed in DNS")
 
+// ErrPartial means that a community name lists hubs, but that the lookup of a name nested in it failed.
+var ErrPartial = errors.New("some hubs could not be looked up")
+
 // Limits on the work that the DNS records of one name can cause.
 const (
 	resolveTimeout = 15 * time.Second
+	// nestedTimeout keeps one silent name server from using up resolveTimeout.
+	nestedTimeout = 6 * time.Second
 	// maxLookups limits the DNS lookups for one name. It allows one lookup of the name itself, plus one
 	// nested /dnsaddr lookup per hub.
 	maxLookups      = 1 + maxHubs
@@ -44,7 +49,8 @@ func ParseName(text string) (name string, ok bool) {
 
 // ResolveName returns the hubs listed in the TXT records of _dnsaddr.NAME, sorted by id. It follows nested
 // /dnsaddr entries, as libp2p's dnsaddr convention allows. If resolver is nil, the system's resolver is
-// used. The error wraps [ErrNoHubs] if there are no usable records.
+// used. The error wraps [ErrNoHubs] if there are no usable records. If it wraps [ErrPartial], the hubs
+// that did resolve are returned with it, and a missing hub has not necessarily been removed.
 func ResolveName(ctx context.Context, resolver *net.Resolver, name string) ([]peer.AddrInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
@@ -57,16 +63,23 @@ func ResolveName(ctx context.Context, resolver *net.Resolver, name string) ([]pe
 		return nil, fmt.Errorf("%w: %q is not a host name", ErrConfig, name)
 	}
 	var found []ma.Multiaddr
+	var failed error
 	names := []ma.Multiaddr{start}
 	for i := 0; i < min(len(names), maxLookups); i++ {
-		addrs, err := dns.Resolve(ctx, names[i])
+		timeout := nestedTimeout
+		if i == 0 {
+			timeout = resolveTimeout
+		}
+		lookup, stop := context.WithTimeout(ctx, timeout)
+		addrs, err := dns.Resolve(lookup, names[i])
+		stop()
 		var failure *net.DNSError
 		if errors.As(err, &failure) && failure.IsNotFound {
 			continue
 		}
-		// Fail if any lookup fails. A partial result would look as if hubs had been removed.
 		if err != nil {
-			return nil, fmt.Errorf("cannot resolve %s: %w", name, err)
+			failed = cmp.Or(failed, err)
+			continue
 		}
 		slices.SortFunc(addrs, ma.Multiaddr.Compare) // DNS servers vary the order of records
 		for _, a := range addrs {
@@ -78,10 +91,29 @@ func ResolveName(ctx context.Context, resolver *net.Resolver, name string) ([]pe
 		}
 	}
 	hubs := hubsAmong(found)
-	if len(hubs) == 0 {
+	switch {
+	case failed != nil && len(hubs) > 0:
+		return hubs, fmt.Errorf("%s: %w: %w", name, ErrPartial, failed)
+	case failed != nil:
+		return nil, fmt.Errorf("cannot resolve %s: %w", name, failed)
+	case len(hubs) == 0:
 		return nil, fmt.Errorf("%w: _dnsaddr.%s has no TXT record of the form dnsaddr=/.../p2p/ID", ErrNoHubs, name)
 	}
 	return hubs, nil
+}
+
+// withEarlier completes a partial answer with hubs that were found earlier, up to maxHubs. The result is
+// sorted by id.
+func withEarlier(partial, earlier []peer.AddrInfo) []peer.AddrInfo {
+	hubs := slices.Clone(partial)
+	for _, hub := range earlier {
+		listed := slices.Contains(peer.AddrInfosToIDs(partial), hub.ID)
+		if !listed && len(hubs) < maxHubs {
+			hubs = append(hubs, hub)
+		}
+	}
+	slices.SortFunc(hubs, func(a, b peer.AddrInfo) int { return cmp.Compare(a.ID, b.ID) })
+	return hubs
 }
 
 // rootedResolver appends a dot to each name that it looks up. Without the dot, the system resolver would

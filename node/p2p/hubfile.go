@@ -64,6 +64,12 @@ func (f HubFile) Compare(name string, hubs []peer.AddrInfo) (HubChange, error) {
 	return rememberedHubs{all[name].Accepted, hubs}.change(), err
 }
 
+// Complete adds the remembered hubs of a name to an answer that came with [ErrPartial].
+func (f HubFile) Complete(name string, partial []peer.AddrInfo) ([]peer.AddrInfo, error) {
+	all, err := f.read()
+	return withEarlier(partial, all[name].Latest), err
+}
+
 // Accept records that the operator has seen these hubs for the name. Later DNS answers are compared with
 // them.
 func (f HubFile) Accept(name string, hubs []peer.AddrInfo) error {

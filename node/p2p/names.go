@@ -1,6 +1,8 @@
 package p2p
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -103,14 +105,19 @@ func (n *Network) needsLookup(state NameState) bool {
 }
 
 // lookUp resolves a DNS name, logs any change in its hubs and returns the new state. If the lookup fails,
-// the state keeps the previous hubs.
+// even in part, the state keeps the previous hubs.
 func (n *Network) lookUp(state NameState) NameState {
 	next := state
 	next.lookedUp, next.LastError = time.Now(), ""
 	hubs, err := ResolveName(n.ctx, n.settings.Resolver, state.Name)
-	if err == nil {
+	if errors.Is(err, ErrPartial) {
+		hubs = withEarlier(hubs, state.Hubs)
+	}
+	if len(hubs) > 0 {
+		var saveErr error
 		next.Hubs = hubs
-		next.Change, err = n.settings.Hubs.observe(state.Name, hubs)
+		next.Change, saveErr = n.settings.Hubs.observe(state.Name, hubs)
+		err = cmp.Or(saveErr, err)
 	}
 	if err != nil {
 		next.LastError = err.Error()

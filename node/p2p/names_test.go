@@ -23,6 +23,8 @@ type zone struct {
 	mu      sync.Mutex
 	records map[string][]string
 	broken  bool
+	// brokenName is a name whose lookup fails even if the others work.
+	brokenName string
 }
 
 func newZone(t *testing.T) *zone {
@@ -52,7 +54,7 @@ func (z *zone) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
 	for _, text := range z.records[name] {
 		reply.Answer = append(reply.Answer, &dns.TXT{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeTXT, Class: dns.ClassINET}, Txt: []string{text}})
 	}
-	if z.broken {
+	if z.broken || name == "_dnsaddr."+z.brokenName+"." {
 		reply.Rcode, reply.Answer = dns.RcodeServerFailure, nil
 	} else if len(reply.Answer) == 0 {
 		reply.Rcode = dns.RcodeNameError
@@ -75,6 +77,12 @@ func (z *zone) fail(broken bool) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.broken = broken
+}
+
+func (z *zone) failOnly(name string) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.brokenName = name
 }
 
 func TestParseName(t *testing.T) {
@@ -155,6 +163,28 @@ func TestHubsAreFollowedAndRemembered(t *testing.T) {
 	z.fail(false)
 	n.Reset()
 	eventually(t, "a reset accepts the change", func() bool { return state(n).LastError == "" && state(n).Change.String() == "" })
+}
+
+func TestPartnersBrokenDNSLosesNoHub(t *testing.T) {
+	z := newZone(t)
+	member := func(c *Config) { c.Bootstrap, c.Resolver = []string{"community.test"}, z.Resolver }
+	own, partners, added := start(t, newKey(t), nil), start(t, newKey(t), nil), start(t, newKey(t), nil)
+	z.list("community.test", own.Addrs()[0].String(), "/dnsaddr/partner.test")
+	z.list("partner.test", partners.Addrs()[0].String())
+	old := start(t, newKey(t), member)
+	eventually(t, "both hubs are dialled", func() bool { return connected(old, own) && connected(old, partners) })
+
+	z.failOnly("partner.test")
+	if hubs, err := ResolveName(t.Context(), z.Resolver, "community.test"); len(hubs) != 1 || err == nil {
+		t.Fatalf("resolved %v with error %v, want one hub and an error", hubs, err)
+	}
+	newcomer := start(t, newKey(t), member)
+	eventually(t, "a newcomer reaches the community's own hub", func() bool { return connected(newcomer, own) })
+	z.list("community.test", own.Addrs()[0].String(), added.Addrs()[0].String(), "/dnsaddr/partner.test")
+	eventually(t, "a member follows a change", func() bool { return connected(old, added) })
+	if state := old.names.all()[0]; len(state.Hubs) != 3 || !strings.Contains(state.LastError, "partner.test") {
+		t.Errorf("the member knows %d hubs and reports %q, want 3 and the partner's name", len(state.Hubs), state.LastError)
+	}
 }
 
 func TestDamagedHubFileIsReported(t *testing.T) {

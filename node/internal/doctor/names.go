@@ -19,7 +19,7 @@ func (c *checks) names(d p2p.Diagnosis) {
 		case n.LastError != "" && len(n.Hubs) == 0:
 			c.fail(name, lookupAdvice, "%s", n.LastError)
 		case n.LastError != "":
-			c.warn(name, lookupAdvice, "%s; using %s found earlier", n.LastError, hubs)
+			c.warn(name, lookupAdvice, "%s; using %s found so far", n.LastError, hubs)
 		case len(n.Hubs) == 0:
 			c.skip(name, "%s has not been looked up yet", n.Name)
 		default:

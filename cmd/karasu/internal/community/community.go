@@ -29,6 +29,8 @@ type Community struct {
 	// Bootstrap are the entries for network.bootstrap.
 	Bootstrap []string
 	Hubs      []Hub
+	// Partial, if not nil, is why DNS may list more hubs than these. It wraps [p2p.ErrPartial].
+	Partial error
 	// Overview is that of the hub with the most topics; nil if none gave one.
 	Overview *karasuv1.CommunityOverview
 }
@@ -97,10 +99,10 @@ func find(ctx context.Context, arguments []string) (*Community, error) {
 
 func resolve(ctx context.Context, name string) (*Community, error) {
 	hubs, err := p2p.ResolveName(ctx, nil, name)
-	if err != nil {
+	if err != nil && !errors.Is(err, p2p.ErrPartial) {
 		return nil, fmt.Errorf("%w; check the name, or, if a proxy hides DNS, ask the community for a hub's full address and join that", err)
 	}
-	c := &Community{Name: name, Bootstrap: []string{"/dnsaddr/" + name}}
+	c := &Community{Name: name, Bootstrap: []string{"/dnsaddr/" + name}, Partial: err}
 	for _, hub := range hubs {
 		c.Hubs = append(c.Hubs, Hub{AddrInfo: hub})
 	}

@@ -31,6 +31,8 @@ type communityJoin struct {
 	settings  node.Config
 	newHome   bool
 	community *community.Community
+	// hubs are those that the home will remember.
+	hubs []peer.AddrInfo
 }
 
 // run shows the community and what would be published, asks, and joins.
@@ -43,6 +45,9 @@ func (j *communityJoin) run() error {
 		return err
 	}
 	if j.community, err = community.Visit(j.app.Ctx, j.Token, psk); err != nil {
+		return err
+	}
+	if err := j.collectHubs(); err != nil {
 		return err
 	}
 	if err := j.preview(); err != nil {
@@ -114,11 +119,17 @@ func (j *communityJoin) checkDaemon() error {
 	return nil
 }
 
-func (j *communityJoin) hubs() (hubs []peer.AddrInfo) {
+// collectHubs sets j.hubs. After a partial DNS answer, the hubs that the home remembers are kept.
+func (j *communityJoin) collectHubs() (err error) {
 	for _, hub := range j.community.Hubs {
-		hubs = append(hubs, hub.AddrInfo)
+		j.hubs = append(j.hubs, hub.AddrInfo)
 	}
-	return hubs
+	if j.community.Partial == nil {
+		return nil
+	}
+	j.app.Note("%s; continuing with the others", report.Clean(j.community.Partial.Error()))
+	j.hubs, err = j.home.Hubs().Complete(j.community.Name, j.hubs)
+	return err
 }
 
 func (j *communityJoin) preview() error {
@@ -128,7 +139,7 @@ func (j *communityJoin) preview() error {
 		return err
 	}
 	j.community.Print(&w, topicsOf(own))
-	change, err := j.home.Hubs().Compare(j.community.Name, j.hubs())
+	change, err := j.home.Hubs().Compare(j.community.Name, j.hubs)
 	if err != nil {
 		return err
 	}
@@ -208,7 +219,7 @@ func (j *communityJoin) save() error {
 		return err
 	}
 	if j.community.Name != "" {
-		if err := j.home.Hubs().Accept(j.community.Name, j.hubs()); err != nil {
+		if err := j.home.Hubs().Accept(j.community.Name, j.hubs); err != nil {
 			return err
 		}
 	}
