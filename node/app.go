@@ -164,7 +164,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 	exchanging := exchange.Options{
 		Host: a.network.Host(), PubSub: a.network.PubSub(), Store: a.commons, Self: a.signer.Writer, Admit: a.circle.Admit, Patterns: config.Network.Subscribe,
 		SyncInterval: time.Duration(config.Network.SyncInterval), Logger: a.logger, Tap: o.Tap, Leaving: a.leaving,
-		TopicScore: p2p.TopicScore(), Held: a.hold.Active, Superseded: a.recallRemovals,
+		TopicScore: p2p.TopicScore(), Held: a.hold.Active, Superseded: a.recallRemovals, AnnounceOwnOnly: config.AnnouncesOwnOnly(),
 	}
 	if config.Network.AnnounceTopics {
 		exchanging.Seal = a.seal

@@ -225,7 +225,8 @@ func (e *Exchange) follow() {
 // announceIfDue publishes an announcement of the topics that this node has records of. It does nothing if
 // the previous announcement is recent and still accurate. It reports whether an announcement was due.
 func (e *Exchange) announceIfDue(now time.Time) (bool, error) {
-	served := e.opts.Store.Served()
+	stored := e.opts.Store.Served()
+	served := e.announceable(stored)
 	for _, h := range e.announcements() {
 		if !e.opts.Store.IsOwn(h.record.ID) || h.record.By() != e.opts.Self() {
 			continue
@@ -236,10 +237,19 @@ func (e *Exchange) announceIfDue(now time.Time) (bool, error) {
 		}
 		return true, e.announceTopics(now, served)
 	}
-	if len(served) == 0 {
+	if len(stored) == 0 {
 		return false, nil // nothing to announce, and no earlier announcement to replace
 	}
-	return true, e.announceTopics(now, served)
+	return true, e.announceTopics(now, served) // even without topics, it gives peers the organisation's name
+}
+
+// announceable returns those of the stored topics that this node announces.
+func (e *Exchange) announceable(stored []commons.Served) []commons.Served {
+	if !e.opts.AnnounceOwnOnly {
+		return stored
+	}
+	own := e.opts.Store.AuthorTopics()[e.opts.Self().Organisation]
+	return slices.DeleteFunc(slices.Clone(stored), func(s commons.Served) bool { return !slices.Contains(own, s.Topic) })
 }
 
 func (e *Exchange) announceTopics(now time.Time, served []commons.Served) error {

@@ -20,6 +20,14 @@ import (
 // startAnnouncer starts a node that announces its topics with almost no delay.
 func startAnnouncer(t *testing.T, organisation string, patterns ...string) *node {
 	t.Helper()
+	n := newAnnouncer(t, organisation, patterns...)
+	n.start()
+	return n
+}
+
+// newAnnouncer is like startAnnouncer, but leaves the start to the caller.
+func newAnnouncer(t *testing.T, organisation string, patterns ...string) *node {
+	t.Helper()
 	n := &node{t: t, key: newKey(t), dir: t.TempDir()}
 	n.opts = Options{SyncInterval: time.Hour, AnnounceInterval: 50 * time.Millisecond, Patterns: patterns}
 	n.opts.Seal = func(r *karasuv1.Record) (*commons.Record, error) {
@@ -31,7 +39,6 @@ func startAnnouncer(t *testing.T, organisation string, patterns ...string) *node
 		r.Organisation = organisation
 		return commons.Seal(n.key, r)
 	}
-	n.start()
 	t.Cleanup(n.stop)
 	return n
 }

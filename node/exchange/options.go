@@ -111,6 +111,10 @@ type Options struct {
 	// Seal fills in the revision and organisation name of a draft record, and signs it as this node. It is
 	// used for topic announcements; if Seal is nil, the node announces no topics.
 	Seal func(draft *karasuv1.Record) (*commons.Record, error)
+	// AnnounceOwnOnly limits announcements to the topics in which this node's organisation has published.
+	// Every announcement goes to every node, so only a few nodes, such as hubs, should leave it false.
+	// Otherwise one new topic makes everyone send to everyone.
+	AnnounceOwnOnly bool
 	// AnnounceInterval overrides [DefaultAnnounceInterval].
 	AnnounceInterval time.Duration
 	// TopicScore, if set, holds the GossipSub peer score parameters for every joined topic.

@@ -118,9 +118,12 @@ func (s *Service) nextAnnouncement(preview *share.Preview) *karasuv1.Announcemen
 	for _, r := range preview.Records {
 		own[r.Record.Topic]++
 	}
+	published := s.commons.AuthorTopics()[s.signer.Writer().Organisation]
 	var served []commons.Served
 	for _, t := range s.commons.Topics() {
-		if n := own[t.Topic]; t.Received > 0 {
+		n := own[t.Topic]
+		announced := !s.announcesOwnOnly || n > 0 || slices.Contains(published, t.Topic)
+		if announced && t.Received > 0 {
 			served = append(served, commons.Served{Topic: t.Topic, Records: t.Received + n, Organisations: max(t.Authors-min(t.Own, 1)+min(n, 1), 1)})
 			delete(own, t.Topic)
 		}

@@ -54,6 +54,8 @@ type Service struct {
 	hold      *Hold
 	// announces reports whether the node publishes its list of topics.
 	announces bool
+	// announcesOwnOnly is the result of [config.Config.AnnouncesOwnOnly].
+	announcesOwnOnly bool
 	// stageModels are those that peers share.
 	stageModels     *commons.StageModels
 	stageModelsSaid saidModels
@@ -69,7 +71,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{
 		private: o.Private, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
-		announces: o.Config.Network.AnnounceTopics, hold: o.Hold,
+		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
 	}
 	s.stageModels.Near, s.throughputs.Near = o.Near, o.Near
 	policy, err := o.Config.Policy()

@@ -22,8 +22,9 @@ type topicsListCmd struct{}
 
 // Help implements kong's interface for examples.
 func (topicsListCmd) Help() string {
-	return `With --all, NODES counts the nodes that announce a topic, and MAX RECORDS is the highest
-count that one of them claims. Topics matching network.subscribe are fetched automatically.
+	return `With --all, NODES counts the contributors and hubs that announce a topic, and MAX RECORDS is
+the highest count that one of them claims. Topics matching network.subscribe are fetched
+automatically.
 
 Examples:
 
