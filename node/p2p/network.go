@@ -140,8 +140,8 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 		return nil, err
 	}
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	//nolint:contextcheck // the gossip layer lives as long as the network
 	n.scores = &scores{logger: n.logger}
+	//nolint:contextcheck // the gossip layer lives as long as the network
 	if n.gossip, err = newGossip(n.ctx, n.host, n.filter, n.scores, n.mesh, n.logger.With("layer", "gossip")); err != nil {
 		n.cancel()
 		return nil, errors.Join(err, n.host.Close())
