@@ -164,7 +164,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 	exchanging := exchange.Options{
 		Host: a.network.Host(), PubSub: a.network.PubSub(), Store: a.commons, Self: a.signer.Writer, Admit: a.circle.Admit, Patterns: config.Network.Subscribe,
 		SyncInterval: time.Duration(config.Network.SyncInterval), Logger: a.logger, Tap: o.Tap, Leaving: a.leaving,
-		TopicScore: p2p.TopicScore(), Held: a.hold.Active, Superseded: a.recallRemovals,
+		TopicScore: p2p.TopicScore(), Held: a.hold.Active, Superseded: a.recallRemovals, AnnounceOwnOnly: config.AnnouncesOwnOnly(),
 	}
 	if config.Network.AnnounceTopics {
 		exchanging.Seal = a.seal
@@ -180,7 +180,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 	})
 	lookup := sharing.MachineLookup(a.catalog)
 	a.sharing, err = sharing.New(ctx, sharing.Options{
-		Config: config, Private: a.private, Commons: a.commons, Signer: a.signer, Catalog: a.catalog, Lookup: lookup, Hold: a.hold,
+		Config: config, Private: a.private, Commons: a.commons, Signer: a.signer, Catalog: a.catalog, Lookup: lookup, Hold: a.hold, NoiseFile: home.NoiseFile(),
 		Publish: a.exchange.PublishAll, Near: a.near, Finished: func() []elastic.Finished { return a.elastic.Finished() }, Logger: a.logger,
 	})
 	if err != nil {
@@ -308,7 +308,7 @@ func (a *App) close() error {
 		a.checkpoints.Close()
 	}
 	if a.exchange != nil {
-		errs = append(errs, a.exchange.Close())
+		errs = append(errs, a.exchange.Shutdown())
 	}
 	if a.network != nil {
 		errs = append(errs, a.network.Close())

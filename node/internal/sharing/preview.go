@@ -31,6 +31,9 @@ func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...st
 	if preview.Policy.BatchInterval > 0 {
 		out.NextBatch = preview.Policy.NextBatch(time.Now()).Unix()
 	}
+	if b := preview.Noise; preview.Policy.Epsilon > 0 {
+		out.NoiseBudget = &karasuv1.NoiseBudget{Limit: b.Limit, Spent: b.Spent, Exhausted: uint32(b.Exhausted)}
+	}
 	for _, r := range preview.Records {
 		p, err := decodePreviewed(r)
 		if err != nil {
@@ -115,9 +118,12 @@ func (s *Service) nextAnnouncement(preview *share.Preview) *karasuv1.Announcemen
 	for _, r := range preview.Records {
 		own[r.Record.Topic]++
 	}
+	published := s.commons.AuthorTopics()[s.signer.Writer().Organisation]
 	var served []commons.Served
 	for _, t := range s.commons.Topics() {
-		if n := own[t.Topic]; t.Received > 0 {
+		n := own[t.Topic]
+		announced := !s.announcesOwnOnly || n > 0 || slices.Contains(published, t.Topic)
+		if announced && t.Received > 0 {
 			served = append(served, commons.Served{Topic: t.Topic, Records: t.Received + n, Organisations: max(t.Authors-min(t.Own, 1)+min(n, 1), 1)})
 			delete(own, t.Topic)
 		}

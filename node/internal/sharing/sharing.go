@@ -29,6 +29,8 @@ type Options struct {
 	Catalog *catalog.Catalog
 	Lookup  share.MachineLookup
 	Hold    *Hold
+	// NoiseFile holds the privacy budget.
+	NoiseFile string
 	// Publish stores and sends signed records.
 	Publish func(context.Context, []*commons.Record) error
 	// Near reports whether a host of an organisation is connected.
@@ -52,6 +54,8 @@ type Service struct {
 	hold      *Hold
 	// announces reports whether the node publishes its list of topics.
 	announces bool
+	// announcesOwnOnly is the result of [config.Config.AnnouncesOwnOnly].
+	announcesOwnOnly bool
 	// stageModels are those that peers share.
 	stageModels     *commons.StageModels
 	stageModelsSaid saidModels
@@ -67,7 +71,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{
 		private: o.Private, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
-		announces: o.Config.Network.AnnounceTopics, hold: o.Hold,
+		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
 	}
 	s.stageModels.Near, s.throughputs.Near = o.Near, o.Near
 	policy, err := o.Config.Policy()
@@ -85,9 +89,13 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
+	ledger, err := share.OpenNoiseLedger(o.NoiseFile)
+	if err != nil {
+		return nil, err
+	}
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
 	s.publisher = &share.Publisher{
-		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private,
+		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private, Ledger: ledger,
 		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,
