@@ -205,15 +205,15 @@ func describe(g *goal, job *jobGraph, s *solution, name string) (*karasuv1.Advis
 	if len(s.cuts) == 0 {
 		out.Verdict = whyNoCut(g, job)
 		out.Notes = []string{out.GetVerdict()}
-		out.Verdict += g.releaseAdvice(w, job)
+		out.Verdict += g.releaseAdvice(w, job) + job.libraryAdvice(g) + job.upgradeAdvice()
 		return out, nil
 	}
 	out.Notes = notes(g, job, s)
 	if repeated > 0 {
 		out.Notes = append(out.Notes, fmt.Sprintf("the write time includes %s to repeat stages that several checkpoints share", duration(repeated)))
 	}
-	out.Worthwhile, out.Verdict = g.verdict(w, job)
-	out.Verdict += g.releaseAdvice(w, job)
+	out.Worthwhile, out.Verdict = g.verdict(w, job, s.cuts)
+	out.Verdict += g.releaseAdvice(w, job) + job.libraryAdvice(g) + job.upgradeAdvice()
 	out.Code, err = job.code(g, name, s.cuts, out.GetStages())
 	return out, err
 }
@@ -254,12 +254,18 @@ func (j *jobGraph) describe(cuts []optimizer.Cut) []*karasuv1.CheckpointStage {
 // whyNoCut explains an answer without cuts.
 func whyNoCut(g *goal, job *jobGraph) string {
 	switch {
+	case job.applied.any():
+		return job.applied.String() + ", and no other one helps"
 	case job.graph.Len() == 1:
 		return "the job has only one stage"
 	case job.graph.Bytes() == 0:
 		return "no stage writes shuffle data, so there is nothing to persist"
 	}
-	return "no checkpoint helps within the write budget of " + humanize.Bytes(uint64(min(g.budget(job.graph), model.MaxInputBytes)))
+	budget := humanize.Bytes(uint64(min(g.budget(job.graph), model.MaxInputBytes)))
+	if job.libraryShare() > 0 {
+		return "no checkpoint in the job's own code helps within the write budget of " + budget
+	}
+	return "no checkpoint helps within the write budget of " + budget
 }
 
 // notes are the caveats of an answer with cuts.
@@ -270,6 +276,9 @@ func notes(g *goal, job *jobGraph, s *solution) (out []string) {
 	}
 	if language != "" && g.message.GetDirectory() == "" {
 		out = append(out, "the code writes to the cluster's default file system; on Kubernetes, or if retries get a new cluster, pass --checkpoint-dir with a bucket")
+	}
+	if job.applied.any() {
+		out = append(out, "the estimates do not count what the existing checkpoints save")
 	}
 	if job.execution.Outcome != model.OK && language != "" {
 		out = append(out, "this run did not finish, so its log lacks any later queries; keep the columns that they need too")

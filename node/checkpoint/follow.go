@@ -302,7 +302,7 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 	code, err := job.code(g, r.name, []optimizer.Cut{fresh}, out.GetPersist())
 	if out.GetCommit() {
 		out.Code = code
-		out.Worthwhile, out.Verdict = g.verdict(out.GetWorth(), job)
+		out.Worthwhile, out.Verdict = g.verdict(out.GetWorth(), job, []optimizer.Cut{fresh})
 	}
 	return out, err
 }

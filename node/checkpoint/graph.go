@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,6 +21,8 @@ type jobGraph struct {
 	forecast    map[int]stage.Prediction
 	execution   *model.Execution
 	assumptions []string
+	// applied is the checkpoint code that the job already has.
+	applied applied
 	// price is zero where it is unknown.
 	price price
 }
@@ -30,8 +33,11 @@ func (g *goal) marks(e *model.Execution, stages []model.Stage) (optimizer.Marks,
 	if err != nil {
 		return optimizer.Marks{}, nil, err
 	}
-	m := optimizer.Marks{Pinned: pinned, WriteRatio: writeRatios(e, stages)}
+	m := optimizer.Marks{WriteRatio: writeRatios(e, stages)}
 	m.Stored, m.Feeds = g.results(e, stages)
+	closed := closedStages(e, stages)
+	m.Pinned = func(id int) bool { return pinned(id) || closed[id] }
+	maps.DeleteFunc(m.Stored, func(id int, _ bool) bool { return closed[id] })
 	if len(g.message.GetHotspots()) == 0 {
 		return m, nil, nil
 	}
@@ -41,6 +47,18 @@ func (g *goal) marks(e *model.Execution, stages []model.Stage) (optimizer.Marks,
 	}
 	m.Hotspot = func(id int) bool { return hot[id] }
 	return m, []string{note}, nil
+}
+
+// closedStages are those at which no code can be added, because a library runs them or the job's
+// own checkpoints cover them.
+func closedStages(e *model.Execution, stages []model.Stage) map[int]bool {
+	closed := appliedIn(stages).covered
+	for _, s := range stages {
+		if inLibrary(e, s) {
+			closed[s.ID] = true
+		}
+	}
+	return closed
 }
 
 // measured is the graph of an execution as it ran. The error wraps [ErrNoStages],
@@ -89,7 +107,7 @@ func stagesOf(e *model.Execution) ([]model.Stage, error) {
 }
 
 func newJobGraph(graph *optimizer.Graph, stages []model.Stage, e *model.Execution) *jobGraph {
-	out := &jobGraph{graph: graph, execution: e, stages: make(map[int]model.Stage, len(stages))}
+	out := &jobGraph{graph: graph, execution: e, applied: appliedIn(stages), stages: make(map[int]model.Stage, len(stages))}
 	for _, s := range stages {
 		out.stages[s.ID] = s
 		out.ids = append(out.ids, s.ID)

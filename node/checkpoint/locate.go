@@ -18,7 +18,7 @@ var internalSite = regexp.MustCompile(` at (<unknown>|(\w*AccessorImpl|DirectMet
 
 // findable returns a call site or query name, or "" if it does not point into the user's code.
 func findable(site string) string {
-	if internalSite.MatchString(site) {
+	if internalSite.MatchString(site) || strings.HasPrefix(site, stepPrefix) {
 		return ""
 	}
 	return strings.Join(strings.Fields(site), " ")
@@ -102,6 +102,9 @@ func appendNew[T comparable](list []T, values ...T) []T {
 
 // locate names the query or the line of code that a stage belongs to.
 func (j *jobGraph) locate(s model.Stage) string {
+	if handsToLibrary(j.execution, s) {
+		return fmt.Sprintf("the DataFrame that the job passes to a library (%s)", cmp.Or(s.CallSite, "such as the argument of fit"))
+	}
 	site := cmp.Or(findable(s.Name), s.CallSite)
 	if s.Query >= 0 && j.execution.Framework == "spark" {
 		text := fmt.Sprintf("SQL query %d", s.Query)
@@ -127,7 +130,7 @@ func (j *jobGraph) locate(s model.Stage) string {
 			}
 		}
 	}
-	if count > 1 {
+	if count > 1 && j.iterationOf(s).number == 0 {
 		return fmt.Sprintf("`%s` (occurrence %d of %d)", site, nth, count)
 	}
 	return "`" + site + "`"
@@ -135,12 +138,16 @@ func (j *jobGraph) locate(s model.Stage) string {
 
 // sources names the nearest tables of a stage.
 func (j *jobGraph) sources(s model.Stage) string {
+	return abbreviated(j.tables(s))
+}
+
+// abbreviated lists the first few names.
+func abbreviated(names []string) string {
 	const maxNamed = 4
-	tables := j.tables(s)
-	if len(tables) > maxNamed {
-		return strings.Join(tables[:maxNamed], ", ") + " and others"
+	if len(names) > maxNamed {
+		return strings.Join(names[:maxNamed], ", ") + " and others"
 	}
-	return strings.Join(tables, ", ")
+	return strings.Join(names, ", ")
 }
 
 // tables lists the tables and paths that a stage and its ancestors scan, nearest first.

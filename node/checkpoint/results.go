@@ -29,7 +29,7 @@ func (g *goal) results(e *model.Execution, stages []model.Stage) (stored map[int
 		switch {
 		case read[s.ID]:
 		case s.Query < 0 || last[s.Query] == s.ID:
-			stored[s.ID] = skips && s.OutputBytes+s.OutputRecords > 0
+			stored[s.ID] = skips && s.OutputBytes > 0 // only files can be checked before a write is skipped
 		case len(s.Parents) > 0 && lastReader[inputs(s)] > s.ID: // the sampling pass of a sort
 			feeds[s.ID] = []int{lastReader[inputs(s)]}
 		default: // logs do not say who reads a broadcast, so assume the worst case

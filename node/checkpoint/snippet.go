@@ -11,8 +11,6 @@ import (
 	texttemplate "text/template"
 
 	"github.com/karasu-project/karasu/model"
-	optimizer "github.com/karasu-project/karasu/optimizer/checkpoint"
-	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // Kinds of stages, by what writes their output.
@@ -51,10 +49,10 @@ const defaultDirectory = "/tmp/karasu-checkpoints"
 
 var (
 	// validDirectory excludes glob characters, and all that a string literal would have to escape.
-	validDirectory    = regexp.MustCompile(`^([a-z][a-z0-9]*:)?/[\pL\pN/_.:@=+~ -]+$`)
-	notIdentifier     = regexp.MustCompile(`[^a-z0-9]+`)
-	uncheckedOperator = regexp.MustCompile(`Python|Pandas|ExistingRDD|JDBC|BatchScan`)
-	pythonSite        = regexp.MustCompile(`\.py\b|py4j|pyspark`)
+	validDirectory = regexp.MustCompile(`^([a-z][a-z0-9]*:)?/[\pL\pN/_.:@=+~ -]+$`)
+	notIdentifier  = regexp.MustCompile(`[^a-z0-9]+`)
+	validTable     = regexp.MustCompile(`^\w+(\.\w+)*$`)
+	pythonSite     = regexp.MustCompile(`\.py\b|py4j|pyspark`)
 )
 
 // language returns the language to generate code in, or "" if there is none, and a note if the
@@ -81,8 +79,17 @@ type snippetData struct {
 	Directory, Job, Name string
 	Stage                int
 	Columns              []string
-	Persisted            []snippetData
+	// Destination is the path or table of a write; empty if the user must supply it.
+	Destination string
+	// Iteration is the pass of a loop that takes the checkpoint, from 1; 0 is no loop.
+	Iteration int
+	// TrustFlag is empty unless a retry needs it to reuse a step.
+	TrustFlag string
+	Persisted []snippetData
 }
+
+// StagePrefix starts the name that the code gives to the stages of its steps.
+func (snippetData) StagePrefix() string { return stepPrefix }
 
 // generator renders the code for one job. It keeps its first error.
 type generator struct {
@@ -114,74 +121,4 @@ func (g *generator) render(part string, stage int) string {
 	var out strings.Builder
 	g.err = g.templates.ExecuteTemplate(&out, part, g.data)
 	return out.String()
-}
-
-const needsTrust = " The code cannot check this step for changes, so a retry repeats it unless you submit with " +
-	"--conf spark.karasu.trustRunKey=true and use a new run key whenever the input or code changes."
-
-// trustNote returns needsTrust where the log shows that a checkpoint depends on unchecked code or input.
-func (j *jobGraph) trustNote(g *goal, s model.Stage) string {
-	if language, _ := g.language(j.execution); !g.restarts() || language != python && language != scala {
-		return ""
-	}
-	for _, from := range j.lineage(s) {
-		if kindOf(j.execution.Framework, from) == kindRDD || slices.ContainsFunc(from.Operators, uncheckedOperator.MatchString) {
-			return needsTrust
-		}
-	}
-	return ""
-}
-
-// Actions of steps.
-const (
-	actionPersist = "persist"
-	actionSkip    = "skip"
-	actionRelease = "release"
-)
-
-// code returns the changes that make a job follow the cuts, or nil without cuts. It also copies
-// each persist step to its stage in described.
-func (j *jobGraph) code(g *goal, name string, cuts []optimizer.Cut, described []*karasuv1.CheckpointStage) (*karasuv1.CheckpointCode, error) {
-	if len(cuts) == 0 {
-		return nil, nil
-	}
-	language, _ := g.language(j.execution)
-	gen := newGenerator(language, g.message.GetDirectory(), name)
-	out := &karasuv1.CheckpointCode{Language: language, Setup: gen.render("setup", 0)}
-	steps := make(map[int]*karasuv1.CheckpointStep)
-	add := func(action string, id int, how, part string) {
-		step := &karasuv1.CheckpointStep{Action: action, Stage: uint32(id), How: how, Snippet: gen.render(part, id)}
-		if out.Steps = append(out.Steps, step); action != actionRelease {
-			steps[id] = step
-		}
-	}
-	planned := j.planned()
-	for _, c := range cuts {
-		for _, id := range c.Before {
-			switch s := j.stages[id]; {
-			case steps[id] != nil:
-			case planned[id].Stored:
-				add(actionSkip, id, "Skip the completed write on a retry: "+j.locate(s)+"."+needsTrust, actionSkip)
-			case planned[id].Bytes > 0 && slices.Contains(c.Persist, id):
-				if gen.data.Columns, _ = j.columns(s); !selectable(gen.data.Columns) {
-					gen.data.Columns = nil
-				}
-				add(actionPersist, id, j.howToPersist(s)+j.trustNote(g, s), kindOf(j.execution.Framework, s))
-			}
-		}
-		if last := c.Before[len(c.Before)-1]; g.message.GetObjective() != Restart && language != "" {
-			when := "Then"
-			if unwritten(c) {
-				when = "After " + j.locate(j.stages[last]) + ","
-			}
-			add(actionRelease, last, when+" drop all references to earlier DataFrames and RDDs, and release their shuffle files.", actionRelease)
-		}
-	}
-	out.Cleanup = gen.render("cleanup", 0)
-	for _, m := range described {
-		if step := steps[int(m.GetId())]; m.GetPersist() {
-			m.How, m.Snippet = cmp.Or(step.GetHow(), "The output is empty and is recomputed."), step.GetSnippet()
-		}
-	}
-	return out, gen.err
 }

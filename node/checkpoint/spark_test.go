@@ -17,38 +17,17 @@ import (
 // input and code, a rerun, the next day's run, the release of shuffle files and the cleanup.
 // KARASU_DELTA_JARS, a class path with Delta Lake, adds a Delta table.
 func TestCodeOnSpark(t *testing.T) {
-	bin := os.Getenv("KARASU_SPARK")
-	if bin == "" || testing.Short() {
-		t.Skip("set KARASU_SPARK to a directory with spark-submit and spark-shell; takes a few minutes")
-	}
-	// The launchers of the pip package find Spark through the Python next to them.
-	path := "PATH=" + bin + string(os.PathListSeparator) + os.Getenv("PATH")
+	needSpark(t)
 	for _, tt := range []struct{ file, program, flag string }{{"job.py", "spark-submit", "--verbose"}, {"job.scala", "spark-shell", "-I"}} {
 		t.Run(tt.file, func(t *testing.T) {
 			dir := t.TempDir()
 			pasteCode(t, dir, tt.file)
 			run := func(mode string) string {
-				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
-				defer cancel()
-				cmd := exec.CommandContext(ctx, filepath.Join(bin, tt.program),
-					"--master", "local[1]", "--driver-java-options", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
-					"--conf", "spark.ui.enabled=false", "--conf", "spark.driver.bindAddress=127.0.0.1", "--conf", "spark.driver.host=127.0.0.1",
-					"--conf", "spark.local.dir="+filepath.Join(dir, mode),
-					"--conf", "spark.sql.catalogImplementation=in-memory", "--conf", "spark.sql.shuffle.partitions=2",
-					// The worst case: partial output is visible, and Spark writes no marker.
-					"--conf", "spark.hadoop.mapreduce.fileoutputcommitter.algorithm.version=2",
-					"--conf", "spark.hadoop.mapreduce.fileoutputcommitter.marksuccessfuljobs=false", tt.flag, tt.file)
-				if jars := os.Getenv("KARASU_DELTA_JARS"); jars != "" {
-					cmd.Args = slices.Insert(cmd.Args, 1, "--driver-class-path", jars, "--conf", "spark.databricks.delta.snapshotPartitions=1",
-						"--conf", "spark.sql.extensions=io.delta.sql.DeltaSparkSessionExtension",
-						"--conf", "spark.sql.catalog.spark_catalog=org.apache.spark.sql.delta.catalog.DeltaCatalog")
-				}
-				cmd.Dir, cmd.Env, cmd.WaitDelay = dir, append(os.Environ(), "MODE="+mode, path, "SPARK_LOCAL_IP=127.0.0.1"), time.Second
-				out, err := cmd.CombinedOutput()
+				out, err := runSpark(t, dir, mode, tt.program, tt.flag, tt.file)
 				if (err != nil) != (mode == "kill") {
 					t.Fatalf("%s: %v\n%s", mode, err, out)
 				}
-				return string(out)
+				return out
 			}
 			out := run("kill")
 			if parts, _ := filepath.Glob(filepath.Join(dir, "store/*/*/stage-3/part-*")); len(parts) != 1 {
@@ -64,6 +43,40 @@ func TestCodeOnSpark(t *testing.T) {
 	}
 }
 
+func needSpark(t *testing.T) {
+	t.Helper()
+	if os.Getenv("KARASU_SPARK") == "" || testing.Short() {
+		t.Skip("set KARASU_SPARK to a directory with spark-submit and spark-shell; takes a few minutes")
+	}
+}
+
+// runSpark runs one of Spark's launchers in dir, on loopback, and returns what it printed.
+func runSpark(t *testing.T, dir, mode, program string, args ...string) (string, error) {
+	t.Helper()
+	bin := os.Getenv("KARASU_SPARK")
+	// The launchers of the pip package find Spark through the Python next to them.
+	path := "PATH=" + bin + string(os.PathListSeparator) + os.Getenv("PATH")
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, filepath.Join(bin, program),
+		"--master", "local[1]", "--driver-java-options", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
+		"--conf", "spark.ui.enabled=false", "--conf", "spark.driver.bindAddress=127.0.0.1", "--conf", "spark.driver.host=127.0.0.1",
+		"--conf", "spark.local.dir="+filepath.Join(dir, mode),
+		"--conf", "spark.sql.catalogImplementation=in-memory", "--conf", "spark.sql.shuffle.partitions=2",
+		// The worst case: partial output is visible, and Spark writes no marker.
+		"--conf", "spark.hadoop.mapreduce.fileoutputcommitter.algorithm.version=2",
+		"--conf", "spark.hadoop.mapreduce.fileoutputcommitter.marksuccessfuljobs=false")
+	cmd.Args = append(cmd.Args, args...)
+	if jars := os.Getenv("KARASU_DELTA_JARS"); jars != "" {
+		cmd.Args = slices.Insert(cmd.Args, 1, "--driver-class-path", jars, "--conf", "spark.databricks.delta.snapshotPartitions=1",
+			"--conf", "spark.sql.extensions=io.delta.sql.DeltaSparkSessionExtension",
+			"--conf", "spark.sql.catalog.spark_catalog=org.apache.spark.sql.delta.catalog.DeltaCatalog")
+	}
+	cmd.Dir, cmd.Env, cmd.WaitDelay = dir, append(os.Environ(), "MODE="+mode, path, "SPARK_LOCAL_IP=127.0.0.1"), time.Second
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
 // pasteCode writes a job from testdata to dir, with the generated code in a function body.
 func pasteCode(t *testing.T, dir, file string) {
 	t.Helper()
@@ -72,9 +85,12 @@ func pasteCode(t *testing.T, dir, file string) {
 		generators[language] = newGenerator(language, filepath.Join(dir, "store"), `nightly "orders"`)
 		generators[language].data.Columns = []string{"v"}
 	}
-	job := texttemplate.New(file + ".tmpl").Funcs(texttemplate.FuncMap{"code": func(language, part string, stage int) string {
+	loop := func(language, part string, stage, iteration int) string {
+		generators[language].data.Iteration = iteration
 		return strings.ReplaceAll(generators[language].render(part, stage), "\n", "\n    ")
-	}})
+	}
+	code := func(language, part string, stage int) string { return loop(language, part, stage, 0) }
+	job := texttemplate.New(file + ".tmpl").Funcs(texttemplate.FuncMap{"code": code, "loop": loop})
 	var text strings.Builder
 	if err := texttemplate.Must(job.ParseFiles("testdata/"+file+".tmpl")).Execute(&text, nil); err != nil {
 		t.Fatal(err)

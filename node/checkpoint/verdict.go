@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
+	optimizer "github.com/karasu-project/karasu/optimizer/checkpoint"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -33,19 +34,32 @@ func writeSeconds(w *karasuv1.CheckpointWorth) float64 {
 }
 
 // verdict says whether cuts justify changing the job, and why.
-func (g *goal) verdict(w *karasuv1.CheckpointWorth, job *jobGraph) (worthwhile bool, reason string) {
+func (g *goal) verdict(w *karasuv1.CheckpointWorth, job *jobGraph, cuts []optimizer.Cut) (worthwhile bool, reason string) {
+	worthwhile, gain := g.gain(w, job)
+	reason = "checkpointing " + gain
+	if job.applied.any() {
+		reason = job.applied.String() + "; more " + reason
+	}
+	if condition := job.reuseCondition(g, cuts); worthwhile && condition != "" {
+		reason += ". The saving on a retry requires " + condition
+	}
+	return worthwhile, reason
+}
+
+// gain says what cuts achieve for the objective, and whether that is enough.
+func (g *goal) gain(w *karasuv1.CheckpointWorth, job *jobGraph) (enough bool, text string) {
 	frees, storage := g.storageVerdict(w, job)
-	saves, restart := restartVerdict(w, job.graph.Seconds())
+	saves, restart := restartVerdict(w, job)
 	switch g.message.GetObjective() {
 	case Restart:
-		return saves, "checkpointing " + restart
+		return saves, restart
 	case Mix:
-		return frees || saves, "checkpointing " + storage + ", and " + restart
+		return frees || saves, storage + ", and " + restart
 	}
 	if writeSeconds(w) > 0 {
 		storage += "; it " + overhead(w)
 	}
-	return frees, "checkpointing " + storage
+	return frees, storage
 }
 
 // workers is the number of machines that share the job's shuffle storage.
@@ -85,9 +99,12 @@ func (g *goal) releaseAdvice(w *karasuv1.CheckpointWorth, job *jobGraph) string 
 		"DataFrames and RDDs and runs with --conf spark.cleaner.periodicGC.interval=1min", report.Size(before), report.Size(after))
 }
 
-func restartVerdict(w *karasuv1.CheckpointWorth, jobSeconds float64) (bool, string) {
+func restartVerdict(w *karasuv1.CheckpointWorth, job *jobGraph) (bool, string) {
 	saved := w.GetLostWithoutSeconds() - w.GetLostSeconds()
 	text := fmt.Sprintf("%s of the %s that a failure costs on average", timeAndCost(saved, w.SavedUsd), duration(w.GetLostWithoutSeconds()))
+	if job.applied.any() { // the cost of a failure does not count the existing checkpoints
+		text = timeAndCost(saved, w.SavedUsd) + " per failure"
+	}
 	if saved < max(minSavedSeconds, minShare*w.GetLostWithoutSeconds()) {
 		return false, "saves only " + text
 	}
@@ -100,7 +117,7 @@ func restartVerdict(w *karasuv1.CheckpointWorth, jobSeconds float64) (bool, stri
 	}
 	text = fmt.Sprintf("saves %s, but %s", text, overhead(w))
 	if breakEven < 1 {
-		text += fmt.Sprintf("; it pays off above %.2g failures per hour", -math.Log1p(-breakEven)/jobSeconds*3600)
+		text += fmt.Sprintf("; it pays off above %.2g failures per hour", -math.Log1p(-breakEven)/job.graph.Seconds()*3600)
 	}
 	return false, text
 }

@@ -14,7 +14,7 @@ func CheckpointVerdict(worthwhile bool, reason string) string {
 func CheckpointSteps(c *karasuv1.CheckpointCode) (steps []*karasuv1.CheckpointStep) {
 	if c.GetSetup() != "" {
 		steps = append(steps, &karasuv1.CheckpointStep{Snippet: c.GetSetup(),
-			How: "Add this after the Spark session is created, and submit with --conf spark.karasu.runKey=KEY."})
+			How: "Add this after the Spark session is created, and submit with the flags in its first line."})
 	}
 	steps = append(steps, c.GetSteps()...)
 	if c.GetCleanup() != "" {

@@ -1,0 +1,112 @@
+package checkpoint
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// stepPrefix and a step's name are the call site of the stages that generated Python and Scala
+// code runs.
+const stepPrefix = "karasu step "
+
+// checkpointLocation matches the paths and tables that generated code writes, and captures the
+// stage's number. It identifies SQL, and the code of releases up to 0.4.0, which name no stages.
+var checkpointLocation = regexp.MustCompile(`_[0-9a-f]{6}/run-[\w-]+/stage-(\d+)$|(?:^|\.)karasu_\w+_[0-9a-f]{6}_(\d+)_\w+$`)
+
+// applied is the generated code that a run already had.
+type applied struct {
+	// steps are the names of its checkpoints and skipped writes, in order.
+	steps []string
+	// covered are the stages that need no further step.
+	covered map[int]bool
+	// unnamed is set if a checkpoint was written by code that does not name its stages.
+	unnamed bool
+}
+
+// appliedIn recognises generated code in the stages of a run.
+func appliedIn(stages []model.Stage) applied {
+	a := applied{covered: map[int]bool{}}
+	completed, lastUnnamed := map[string]bool{}, -1
+	for _, s := range stages {
+		for _, location := range s.Reads {
+			a.add(checkpointAt(location))
+		}
+		step := stepOf(s)
+		a.add(step)
+		if step == "" || !wrote(s) {
+			continue
+		}
+		completed[step] = true
+		if !strings.HasPrefix(s.Name, stepPrefix) {
+			a.unnamed, lastUnnamed = true, max(lastUnnamed, s.ID)
+		}
+	}
+	var pending []int
+	parents := make(map[int][]int, len(stages))
+	for _, s := range stages {
+		parents[s.ID] = s.Parents
+		// The advice skips every write before a checkpoint, which unnamed code does not show.
+		assumedSkipped := wrote(s) && s.ID < lastUnnamed
+		if completed[stepOf(s)] || assumedSkipped || onlyReadsCheckpoints(s) {
+			pending = append(pending, s.ID)
+		}
+	}
+	for i := 0; i < len(pending); i++ {
+		if id := pending[i]; !a.covered[id] {
+			a.covered[id] = true
+			pending = append(pending, parents[id]...)
+		}
+	}
+	return a
+}
+
+func (a *applied) add(step string) {
+	if step != "" {
+		a.steps = appendNew(a.steps, step)
+	}
+}
+
+func (a applied) any() bool { return len(a.steps) > 0 }
+
+// String opens a verdict.
+func (a applied) String() string {
+	return "the job already has checkpoint code (" + abbreviated(a.steps) + ")"
+}
+
+// stepOf returns the name of the step that ran a stage, or "".
+func stepOf(s model.Stage) string {
+	if name, named := strings.CutPrefix(s.Name, stepPrefix); named {
+		return name
+	}
+	return checkpointAt(s.Writes)
+}
+
+// checkpointAt returns the name of the checkpoint at a path or table, or "".
+func checkpointAt(location string) string {
+	m := checkpointLocation.FindStringSubmatch(location)
+	if m == nil {
+		return ""
+	}
+	return "stage-" + m[1] + m[2]
+}
+
+func wrote(s model.Stage) bool { return s.Outcome == model.OK && s.OutputBytes > 0 }
+
+// onlyReadsCheckpoints reports a shuffle of checkpoints and nothing else. Persisting it would
+// copy them.
+func onlyReadsCheckpoints(s model.Stage) bool {
+	readsOther := slices.ContainsFunc(s.Reads, func(location string) bool { return checkpointAt(location) == "" })
+	return s.ShuffleWriteBytes > 0 && len(s.Parents) == 0 && len(s.Reads) > 0 && !readsOther
+}
+
+// upgradeAdvice extends a verdict where the job's code may skip a write whose result is gone.
+func (j *jobGraph) upgradeAdvice() string {
+	if !j.applied.unnamed || j.execution.Language == sql {
+		return ""
+	}
+	return ". If release 0.4.0 or earlier printed that code, it skips a write even if its output was deleted; " +
+		"replace it with the advice for a run without it"
+}
