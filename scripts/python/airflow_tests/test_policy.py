@@ -80,7 +80,7 @@ def dags(daemon: Daemon, client: Client) -> Iterator[Any]:
             "AIRFLOW_CONN_KARASU": json.dumps({"password": token["secret"]}),
             "AIRFLOW__KARASU__API": f"http://{daemon.address}",
             "AIRFLOW__KARASU__TUNE": "other.*, pattern.sub*",
-            "AIRFLOW__KARASU__OBSERVE": "named.bash",
+            "AIRFLOW__KARASU__OBSERVE": "named.bash, signals.*",
             "AIRFLOW__KARASU__TARGETS": "guarded.target=1h30m",
             "AIRFLOW_CONN_SPARK_DEFAULT": "spark://yarn",
             "AIRFLOW_CONN_AWS_DEFAULT": "aws://",
@@ -266,6 +266,24 @@ def test_failures_of_named_tasks_and_clusters_are_recorded(dags: Any, client: Cl
     analysis = client.call("AnalyzeService/AnalyzeFleet", {"filter": "named.bash"})["jobs"]
     assert [(job["runs"], job["failedRuns"]) for job in analysis] == [(1, 1)]
     assert "named.unnamed" not in json.dumps(client.call("TuneService/ListTunings"))
+
+
+def test_the_recorded_outcome_is_the_schedulers(dags: Any, client: Client) -> None:
+    dags["triggered"].test()  # This stores the DAG, so that it can be triggered.
+    instances = {t.task_id: t for t in dags["signals"].test().get_task_instances()}
+    states = {name: str(instance.state) for name, instance in instances.items()}
+    assert states.pop("other") == states.pop("cut_off") == "skipped"  # They never start.
+    assert states["branch"] == states["circuit"] == states["trigger"] == "success"
+    assert states["trigger_missing"] == "failed"
+    assert instances["chosen"].xcom_pull(task_ids="chosen", key="called_back")
+
+    results = {"success": "SUCCEEDED", "failed": "FAILED", "skipped": "EXCUSED"}
+    expected = {
+        name: [f"RUN_RESULT_{results[state]}"] * instances[name].try_number
+        for name, state in states.items()
+    }
+    recorded = {name: [e["result"] for e in history(client, f"signals.{name}")] for name in states}
+    assert recorded == expected
 
 
 @pytest.fixture(scope="module")

@@ -27,8 +27,15 @@ _CONNECTION_ERRORS = {
     "unimplemented",
 }
 
-# Airflow uses these exceptions for control flow.
-_AIRFLOW_RESULTS = {"AirflowSkipException": "EXCUSED", "TaskDeferred": "UNKNOWN"}
+# Airflow's task runner treats these exceptions as signals, not as failures.
+_AIRFLOW_RESULTS = {
+    "AirflowRescheduleException": "UNKNOWN",
+    "AirflowSkipException": "EXCUSED",
+    "DagRunTriggerException": "UNKNOWN",
+    "DownstreamTasksSkipped": "SUCCEEDED",
+    "TaskAwaitingInput": "UNKNOWN",
+    "TaskDeferred": "UNKNOWN",
+}
 
 
 @dataclass

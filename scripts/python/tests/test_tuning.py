@@ -42,6 +42,10 @@ def test_an_oversized_job_shrinks(client: Client, job: str) -> None:
         (SystemExit(3), "FAILED"),
         (SystemExit(0), "SUCCEEDED"),
         (KeyboardInterrupt(), "CANCELLED"),
+        # Airflow's signals are recognised by name.
+        (type("DownstreamTasksSkipped", (Exception,), {})(), "SUCCEEDED"),
+        (type("AirflowRescheduleException", (Exception,), {})(), "UNKNOWN"),
+        (type("TaskAwaitingInput", (BaseException,), {})(), "UNKNOWN"),
     ],
 )
 def test_exceptions_propagate(client: Client, job: str, error: BaseException, result: str) -> None:

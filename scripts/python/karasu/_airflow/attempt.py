@@ -14,12 +14,12 @@ from typing import Any
 from .._errors import log, tolerate
 from .._messages import Message
 from .._tuning import MIN_RUNTIME_SECONDS, outcome
-from . import eligibility, settings, steps
+from . import eligibility, settings, steps, verdict
 from .cluster import Cluster, ends_cluster
 from .daemon import Daemon
 from .definition import Definition
 from .eligibility import Obstacle
-from .graph import mapped_at_runtime
+from .graph import mapped_at_runtime, provider_class
 from .operators import JOB_LABEL, RUN_LABEL, adapter_for
 
 XCOM_KEY = "karasu_run"
@@ -27,8 +27,10 @@ XCOM_KEY = "karasu_run"
 UNSPECIFIED = "unspecified"
 
 # The exceptions after which a try continues later, and those after which there is no retry.
-_PAUSES = ("TaskDeferred", "AirflowRescheduleException")
+_PAUSES = ("TaskDeferred", "TaskAwaitingInput", "AirflowRescheduleException")
 _FINAL = ("AirflowFailException", "AirflowSensorTimeout")
+# With this exception, an operator asks the task runner to start a DAG and perhaps to wait for it.
+_TRIGGER = "DagRunTriggerException"
 
 # The attempts of this process by run ID. The macro starts one before its operator is called.
 _open: dict[str, Attempt] = {}
@@ -95,7 +97,7 @@ class Attempt:
                 elif self._nodes and outcome(failure)[1] in _PAUSES:
                     self._save()  # The macro must not begin a run when the task resumes.
             with _harmless("the task's timeout will not limit its cluster"):
-                if not failure:
+                if outcome(failure)[0] == "SUCCEEDED":
                     steps.note(self._instance, self.task, self._elapsed())
             with _harmless("the cluster's failure was not reported"):
                 if failure and self._is_last_try(failure):
@@ -217,7 +219,9 @@ class Attempt:
         # A command may only submit its job, and a fixed ID may return yesterday's.
         self.report["mayBeDetached"] = by_macro or bool(self._adapter.fixed_id())
         self._start_clock()
-        if not eligibility.is_awaited(self._adapter, self._created):
+        # Starting a DAG is a task's whole work, unless the task passes it a size.
+        starts_job = by_macro or not provider_class(self.task, ("TriggerDagRunOperator",))
+        if starts_job and not eligibility.is_awaited(self._adapter, self._created):
             self.report.update(result="RUN_RESULT_UNKNOWN", note=eligibility.UNAWAITED.reason)
         if self._instance.try_number > 1 and not self._awaits_provider:
             with tolerate("the previous try may remain open"):
@@ -378,7 +382,7 @@ class Attempt:
     def _is_last_try(self, error: BaseException) -> bool:
         result, note = outcome(error)
         exhausted = self._instance.try_number > self._instance.max_tries
-        failed = result in ("FAILED", "CANCELLED") and note not in _PAUSES
+        failed = result in ("FAILED", "CANCELLED")
         return failed and (exhausted or note in _FINAL)
 
     def _fail_cluster(self, error: BaseException) -> None:
@@ -392,21 +396,52 @@ class Attempt:
         if self._started_job and not self._started_job():
             doubt = "a retry may have reattached to the previous try's job"
             self.report.update(result="RUN_RESULT_UNKNOWN", note=doubt)
-        if note in _PAUSES or (self._created and not error):
+        completed = result == "SUCCEEDED" or note == _TRIGGER
+        if note in _PAUSES or (self._created and completed):
             if not self._ended:
                 self._check_cluster(value)
                 self._save()
             return
-        if error and not self.report["onBaseline"] and not self._ended:
-            with tolerate("the trial's job may still be running"):
-                self._adapter.abandon()
-        if result == "SUCCEEDED" and "result" not in self.report:
+        if note == _TRIGGER:
+            self._finish_trigger()
+        elif completed:
+            self._finish_success(value)
+        else:
+            if not self.report["onBaseline"] and not self._ended:
+                with tolerate("the trial's job may still be running"):
+                    self._adapter.abandon()
+            self._send(result, note)
+
+    def _finish_trigger(self) -> None:
+        """Report when the task runner has done the task's work, which takes part of its time."""
+        if not self._ended:
+            self._save()  # The runner may defer the task instead.
+        if not verdict.subscribe(self.task, self._instance, lambda result: self._send(result, "")):
+            self._send("UNKNOWN", _TRIGGER)
+
+    def _finish_success(self, value: Any) -> None:
+        """Report an operator that has completed. Its post_execute or XCom push may still fail."""
+        is_open = "result" not in self.report
+        result = "SUCCEEDED"
+        if is_open:
             result = "UNKNOWN"
             with tolerate("cannot confirm the outcome"):
                 result = self._confirm(value)
-        self._send(result, note)
+        report = self._final_report(result, "")
+
+        def send(decided: str) -> None:
+            if is_open and decided != "SUCCEEDED":
+                note = "the operator completed, but the task did not succeed"
+                report.update(result=f"RUN_RESULT_{decided}", note=note)
+            self._daemon.finish(report)
+
+        if not verdict.subscribe(self.task, self._instance, send):
+            self._daemon.finish(report)
 
     def _send(self, result: str, note: str) -> None:
+        self._daemon.finish(self._final_report(result, note))
+
+    def _final_report(self, result: str, note: str) -> Message:
         seconds = max(time.time() - self.report["startUnixMillis"] / 1000, MIN_RUNTIME_SECONDS)
         report = {"result": f"RUN_RESULT_{result}", "note": note, "runtimeSeconds": seconds}
         if self._adapter.billed_seconds:
@@ -414,7 +449,7 @@ class Attempt:
         if self._ended and result == "SUCCEEDED":
             with tolerate("the steps' timeouts will not limit the cluster"):
                 report["limitSeconds"] = self._cluster_limit(self._ended, seconds)
-        self._daemon.finish({**report, **self.report})
+        return {**report, **self.report}
 
     def _cluster_limit(self, cluster: Cluster, seconds: float) -> float:
         """Return the runtime of a cluster at which one of its tasks would time out, or 0."""
