@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
@@ -52,14 +53,13 @@ func inLibrary(e *model.Execution, s model.Stage) bool {
 	return startedByLibrary(e, s) && !handsToLibrary(e, s)
 }
 
-// libraryShare is the share of the stages' time that is spent inside libraries, except where the
-// job's checkpoints cover it.
+// libraryShare is the share of the stages' time that is spent inside libraries.
 func (j *jobGraph) libraryShare() float64 {
 	var inside, all float64
 	for _, id := range j.ids {
 		s := j.stages[id]
 		all += s.RuntimeSeconds()
-		if inLibrary(j.execution, s) && !j.applied.covered[id] {
+		if inLibrary(j.execution, s) {
 			inside += s.RuntimeSeconds()
 		}
 	}
@@ -69,7 +69,8 @@ func (j *jobGraph) libraryShare() float64 {
 // libraryAdvice extends a verdict where a retry repeats much work inside a library.
 func (j *jobGraph) libraryAdvice(g *goal) string {
 	share := j.libraryShare()
-	if !g.restarts() || share < minShare {
+	alreadyKept := slices.ContainsFunc(j.ids, func(id int) bool { return j.applied.covered[id] && inLibrary(j.execution, j.stages[id]) })
+	if !g.restarts() || share < minShare || alreadyKept {
 		return ""
 	}
 	return fmt.Sprintf(". No checkpoint can be placed inside a library such as MLlib, which takes %.0f%% of the stages' time; "+

@@ -150,6 +150,11 @@ func TestLibrarysInputIsTheUsers(t *testing.T) {
 	if !strings.Contains(m.GetVerdict(), "which takes 60% of the stages' time; to keep a fitted model") {
 		t.Error(m.GetVerdict())
 	}
+	saved := &fit.Graph.Stages[3]
+	saved.Name, saved.OutputBytes = "karasu step model", 1e6
+	if verdict := advise(t, over(t, fit), app("app-1"), restart()).GetVerdict(); strings.Contains(verdict, "fitted model") {
+		t.Errorf("the job already keeps its model: %s", verdict)
+	}
 }
 
 func TestUsersCodeInAPipelineIsTheUsers(t *testing.T) {
