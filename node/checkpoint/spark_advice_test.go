@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -52,12 +53,11 @@ func adviseLog(t *testing.T, dir, name string) *karasuv1.AdviseCheckpointRespons
 	if len(logs) != 1 {
 		t.Fatalf("%s has the logs %v, want one", name, logs)
 	}
-	log, err := os.Open(logs[0])
+	log, err := os.ReadFile(logs[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
-	e, err := spark.ReadStream(t.Context(), log, name, spark.Options{})
+	e, err := spark.ReadStream(t.Context(), bytes.NewReader(log), name, spark.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,11 @@ func adviseLog(t *testing.T, dir, name string) *karasuv1.AdviseCheckpointRespons
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close()
+	defer func() {
+		if err := db.Close(); err != nil {
+			t.Error(err)
+		}
+	}()
 	if _, err := db.PutExecution(t.Context(), *e, private.Hints{}, func(model.Execution, private.Hints) *model.Run { return nil }); err != nil {
 		t.Fatal(err)
 	}
