@@ -40,7 +40,7 @@ func standingOf(score float64) standing {
 func (s standing) String() string {
 	return [...]string{
 		normal:         "it is treated normally",
-		outsideMeshes:  "it is kept out of gossip meshes",
+		outsideMeshes:  "it is excluded from gossip meshes",
 		withoutGossip:  "gossip is not forwarded to it",
 		withoutRecords: "it receives records only by reconciliation",
 		ignored:        "its gossip is ignored, and it receives records only by reconciliation",

@@ -38,7 +38,7 @@ func TestLowScoresAreExplainedAndLogged(t *testing.T) {
 	}{
 		{pubsub.PeerScoreSnapshot{Score: 0, BehaviourPenalty: 200}, "", ""},
 		{pubsub.PeerScoreSnapshot{Score: -44, Topics: invalid(21)}, "it sent invalid records (about 21 recently), so gossip is not forwarded to it", "score is low"},
-		{pubsub.PeerScoreSnapshot{Score: -0.9, Topics: invalid(2.9)}, "it sent invalid records (about 3 recently), so it is kept out of gossip meshes", ""},
+		{pubsub.PeerScoreSnapshot{Score: -0.9, Topics: invalid(2.9)}, "it sent invalid records (about 3 recently), so it is excluded from gossip meshes", ""},
 		{
 			pubsub.PeerScoreSnapshot{Score: -250, BehaviourPenalty: behaviourThreshold + 50},
 			"it floods this node with requests to join gossip meshes, so it receives records only by reconciliation", "score is low",

@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
-	"os"
+	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/karasu-project/karasu/model/modeltest"
 )
 
 // fileRead is a query that scans files, and one stage that runs some of the scan's partitions.
@@ -118,7 +120,8 @@ func TestDriverMetricsKeepALogsIdentity(t *testing.T) {
 
 // Spark 4.3.0 wrote the log. The job fits k-means to 8 Parquet files, which it scans twice.
 func TestInputOfARealVectoredRead(t *testing.T) {
-	log, err := os.ReadFile("testdata/kmeans_parquet_4.3.0.gz")
+	archive := modeltest.Recorded(t, "../logs.tar.xz")
+	log, err := exec.CommandContext(t.Context(), "tar", "-xOJf", archive, "peer/run-1").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

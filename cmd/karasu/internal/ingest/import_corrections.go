@@ -51,7 +51,7 @@ var resolutionTexts = []struct {
 	},
 	{
 		keptAsRepeat, "the table has other results for %s of the same job and size:",
-		"the rows count as repeats; if one is a correction, remove the old run with karasu runs delete ID",
+		"the rows count as repeats; if one is a correction, remove the old run with karasu runs delete --id ID",
 	},
 	{
 		keptStored, "the table disagrees with %s of the same application:",
@@ -59,7 +59,7 @@ var resolutionTexts = []struct {
 	},
 	{
 		keptLog, "the import disagrees with %s from a log of the same application:",
-		"the stored log was kept; to discard it, run karasu runs delete ID and import again",
+		"the stored log was kept; to discard it, run karasu runs delete --id ID and import again",
 	},
 }
 
