@@ -35,7 +35,8 @@ func (RecommendCmd) Help() string {
 	return `Recommends a configuration from your runs and peers' published records. For a job
 imported from Spark event logs it prints the advice of karasu analyze. Otherwise,
 or given candidates, a budget, a confidence or another objective, it ranks
-configurations. With several objectives it shows their Pareto front.
+configurations. With several objectives it shows their Pareto front. If the job
+has a search, its target applies, and its result comes first once it has stopped.
 
 Examples:
 
