@@ -55,12 +55,6 @@ func Runtimes(points []Point) []Point {
 	return slices.DeleteFunc(Informative(points), func(p Point) bool { return !p.Observed() })
 }
 
-// Evidence returns what a model may learn from a summary: the [Informative] of its [Summary.Plausible] points.
-func (s Summary) Evidence() Summary {
-	s = s.Plausible()
-	return s.With(Informative(s.Points))
-}
-
 // With returns the summary with a subset of its points, whose log runtimes are centred again.
 func (s Summary) With(subset []Point) Summary {
 	if slices.Equal(subset, s.Points) {

@@ -40,8 +40,7 @@ func (k kinds) supports(all []search.Support) []search.Support {
 	var out []search.Support
 	for _, s := range all {
 		if slices.ContainsFunc(s.Summary.Points, other) {
-			s.Summary = s.Summary.With(slices.DeleteFunc(slices.Clone(s.Summary.Points), other))
-			s.Model = nil // it was trained on all of them
+			s = s.Without(other)
 		}
 		if len(s.Summary.Points) > 0 {
 			out = append(out, s)

@@ -113,7 +113,7 @@ func (a *Advisor) peerSupports() ([]search.Support, error) {
 				records[e.ID] = decoded{}
 				continue
 			}
-			d.summary.Summary = implied.Evidence()
+			d.summary.Summary = implied.Plausible()
 		}
 		if len(d.summary.Summary.Points) == 0 {
 			continue
@@ -156,8 +156,8 @@ func (a *Advisor) decode(r *commons.Record) decoded {
 				q := &s.Points[i]
 				q.Resources.Accelerated = a.Catalog.Accelerated(s.Topic.Infrastructure, q.Configuration.MachineType)
 			}
-			evidence := s.Evidence()
-			return decoded{summary: support(evidence), trimmed: !slices.Equal(evidence.Points, s.Points)}
+			evidence := support(s.Plausible()).Informative()
+			return decoded{summary: &evidence, trimmed: !slices.Equal(evidence.Summary.Points, s.Points)}
 		}
 	}
 	return decoded{}

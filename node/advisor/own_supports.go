@@ -81,8 +81,8 @@ func (a *Advisor) summarise(ctx context.Context, w private.WorkloadCount) (ownSu
 		}
 	}
 	search.SortPoints(s.Summary.Points)
-	evidence := s.Summary.With(model.Informative(s.Summary.Points))
-	return ownSupport{w.Workload, w.Revision, search.Support{Organisation: a.Organisation, Summary: evidence}, s}, nil
+	support := search.Support{Organisation: a.Organisation, Summary: s.Summary}
+	return ownSupport{w.Workload, w.Revision, support.Informative(), s}, nil
 }
 
 // plainLookup gives no machine type a pseudonym, since own supports are not published.

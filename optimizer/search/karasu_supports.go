@@ -3,6 +3,7 @@ package search
 import (
 	"crypto/sha256"
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
@@ -103,7 +104,7 @@ func alike(p *Problem) []int {
 func supportModel(s *Support) ensemble.RankedSupport {
 	var points []model.Point
 	if s.Summary.Validate() == nil {
-		points = model.Runtimes(s.Summary.Points)
+		points = withBindingStops(s.allPoints())
 	}
 	out := ensemble.RankedSupport{Scale: spread(points)}
 	if s.Model != nil && s.Model.Dimensions == gp.FeatureDimensions {
@@ -115,6 +116,30 @@ func supportModel(s *Support) ensemble.RankedSupport {
 		}
 	}
 	return out
+}
+
+// withBindingStops returns the [model.Runtimes] of some points. It adds, as if they had completed, the other
+// stopped points that a Gaussian process would otherwise predict to be faster than their bound.
+func withBindingStops(points []model.Point) []model.Point {
+	runtimes, used := model.Runtimes(points), map[model.Configuration]bool{}
+	for _, p := range runtimes {
+		used[p.Configuration] = true
+	}
+	omitted := slices.DeleteFunc(slices.Clone(points), func(p model.Point) bool { return !p.IsBound() || used[p.Configuration] })
+	if len(omitted) == 0 {
+		return runtimes
+	}
+	g, err := gp.FitPoints(runtimes)
+	if err != nil {
+		return runtimes
+	}
+	for _, p := range omitted {
+		if mean, _, err := g.Posterior(gp.AppendFeatures(nil, p.Configuration, p.Resources)); err == nil && mean[0] < p.LogRuntime {
+			p.OK, p.Timeout = p.Timeout, 0
+			runtimes = append(runtimes, p)
+		}
+	}
+	return runtimes
 }
 
 // spread is the standard deviation of the points' log runtimes; 0 is unknown.
@@ -139,7 +164,7 @@ func hashSupport(s *Support) [sha256.Size]byte {
 	sum := &s.Summary
 	h.Write([]byte(sum.Topic.String() + "\x00" + sum.Pseudonym + "\x00"))
 	numbers(h, sum.InputBytes(), flag(sum.Absolute), sum.Level, sum.NoiseScale, float64(len(sum.Points)))
-	for _, q := range sum.Points {
+	for _, q := range slices.Concat(sum.Points, s.withStops) {
 		h.Write([]byte(q.Configuration.String() + "\x00"))
 		numbers(h, q.Resources.VCPUs, q.Resources.MemoryGiB, q.LogRuntime, float64(q.OK), float64(q.Failed), float64(q.Timeout))
 		for _, r := range series(&q.Metrics) {

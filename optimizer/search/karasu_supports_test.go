@@ -3,6 +3,7 @@ package search
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 	"time"
 
@@ -208,5 +209,30 @@ func BenchmarkKarasu(b *testing.B) {
 		warm := NewKarasu()
 		b.Run(fmt.Sprintf("supports=%d/warm", supports), func(b *testing.B) { run(b, func() Method { return warm }) })
 		b.Run(fmt.Sprintf("supports=%d/cold", supports), func(b *testing.B) { run(b, func() Method { return NewKarasu() }) })
+	}
+}
+
+// Far from its data, a Gaussian process predicts the mean runtime, so omitting a stopped run would make
+// a small cluster look fast.
+func TestASupportModelDoesNotUndercutAStoppedRun(t *testing.T) {
+	node := model.Resources{VCPUs: 4, MemoryGiB: 16}
+	on := func(nodes int, logRuntime float64) model.Point {
+		return model.Point{Configuration: model.Configuration{MachineType: "m5.xlarge", ScaleOut: nodes}, Resources: node, LogRuntime: logRuntime, OK: 1}
+	}
+	stopped := on(2, 1.5)
+	stopped.OK, stopped.Timeout = 0, 1
+	points := []model.Point{stopped, on(16, 0.1), on(24, -0.2), on(32, -0.4)}
+	support := Support{Summary: model.Summary{Topic: spark, Pseudonym: strings.Repeat("a", 32), Points: points}}.Informative()
+	if n := len(support.Summary.Points); n != 3 {
+		t.Fatalf("%d informative points, want the 3 completed ones", n)
+	}
+	x := gp.AppendFeatures(gp.AppendFeatures(nil, stopped.Configuration, node), points[1].Configuration, node)
+	fitted := supportModel(&support)
+	mean, _, err := fitted.Model.Posterior(x)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if slowdown := fitted.Scale * (mean[0] - mean[1]); slowdown < 1 {
+		t.Errorf("2 nodes are predicted to exceed the log runtime of 16 by %.2f, but their bound does by 1.4", slowdown)
 	}
 }

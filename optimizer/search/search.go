@@ -11,6 +11,7 @@ package search
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -84,6 +85,31 @@ type Support struct {
 	// Runtime is a general runtime model that stands in for the points of the summary; see
 	// [Support.Predicted].
 	Runtime predict.General
+	// withStops are the summary's points before [Support.Informative] omitted some, or nil.
+	withStops []model.Point
+}
+
+// Informative returns the support with only the [model.Informative] points in its summary.
+func (s Support) Informative() Support {
+	all := s.Summary.Points
+	if s.Summary = s.Summary.With(model.Informative(all)); len(s.Summary.Points) < len(all) {
+		s.withStops = all
+	}
+	return s
+}
+
+// Without returns the support without some points, and without the model that was trained on them.
+func (s Support) Without(omit func(model.Point) bool) Support {
+	s.Summary = s.Summary.With(slices.DeleteFunc(slices.Clone(s.Summary.Points), omit))
+	s.withStops, s.Model = slices.DeleteFunc(slices.Clone(s.withStops), omit), nil
+	return s
+}
+
+func (s *Support) allPoints() []model.Point {
+	if len(s.withStops) > 0 {
+		return s.withStops
+	}
+	return s.Summary.Points
 }
 
 // Curve is a prior of one job's relative runtimes, such as a simulation of its tasks.
