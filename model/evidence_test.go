@@ -37,19 +37,35 @@ func TestDoubts(t *testing.T) {
 		"minutes typed as seconds":      {[]model.Run{completedOn(24, "r", 18)}, model.TooFast},
 		"a repeat":                      {[]model.Run{completedOn(4, "m", 28), completedOn(4, "m", 25)}, model.NoDoubt},
 		"the end of a memory cliff":     {[]model.Run{completedOn(16, "r", 80)}, model.NoDoubt},
-		"a small input":                 {[]model.Run{with(completedOn(4, "m", 25), 1e9)}, model.NoDoubt},
+		"a small input":                 {[]model.Run{with(completedOn(4, "m", 25), 2e9)}, model.NoDoubt},
+		"a tiny input":                  {[]model.Run{with(completedOn(4, "m", 20), 100e6)}, model.OddInput},
+		"two tiny inputs":               {[]model.Run{with(completedOn(4, "m", 21), 150e6), with(completedOn(4, "m", 20), 100e6)}, model.NoDoubt},
+		"megabytes typed for gigabytes": {[]model.Run{with(completedOn(16, "m", 1500), 200e6)}, model.OddInput},
+		"terabytes typed for gigabytes": {[]model.Run{with(completedOn(16, "m", 1500), 200e12)}, model.OddInput},
+		"a huge input that takes long":  {[]model.Run{with(completedOn(16, "m", 900_000), 200e12)}, model.NoDoubt},
+		"a lost digit on few nodes":     {[]model.Run{completedOn(4, "m", 280)}, model.TooFast},
+		"faster on fewer nodes":         {[]model.Run{completedOn(4, "m", 450)}, model.NoDoubt},
 		"fewer iterations":              {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "iterations", Number: 1})}, model.NoDoubt},
 		"another mode":                  {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "mode", Text: "delta"})}, model.NoDoubt},
 		"a GPU":                         {[]model.Run{completedOn(4, "gpu", 25)}, model.NoDoubt},
 		"an unknown machine type":       {[]model.Run{completedOn(4, "other", 25)}, model.NoDoubt},
 		"a hang":                        {[]model.Run{completedOn(24, "m", 100_000)}, model.TooSlow},
 		"a memory cliff":                {[]model.Run{completedOn(8, "m", 100_000)}, model.NoDoubt},
-		"a peak":                        {[]model.Run{completedOn(16, "m", 100_000)}, model.NoDoubt},
+		"a peak":                        {[]model.Run{completedOn(16, "m", 1400), completedOn(16, "m", 100_000)}, model.NoDoubt},
+		"a hang on the usual input":     {[]model.Run{completedOn(16, "m", 1400), with(completedOn(16, "m", 100_000), 200e9)}, model.TooSlow},
+		"a hang beside one run":         {[]model.Run{completedOn(16, "m", 100_000)}, model.TooSlow},
 	} {
 		got := doubtsOf(slices.Concat(usual, c.last))
 		if want := append(make([]model.Doubt, len(got)-1), c.want); !slices.Equal(got, want) {
 			t.Errorf("%s: doubts %v, want %v", name, got, want)
 		}
+	}
+}
+
+func TestSmokeTestsOnDistantSizesDoNotConfirmEachOther(t *testing.T) {
+	runs := []model.Run{completedOn(3, "m", 20), completedOn(16, "m", 9), completedOn(8, "m", 1300), completedOn(8, "m", 1320), completedOn(8, "m", 1290)}
+	if got := doubtsOf(runs); got[0] != model.TooFast || got[1] != model.TooFast {
+		t.Errorf("doubts %v, want the first two runs too fast", got)
 	}
 }
 
@@ -59,6 +75,7 @@ func TestDoubtsIgnoreTheOrderAndSpareSomeRun(t *testing.T) {
 		runs := make([]model.Run, 1+random.IntN(7))
 		for i := range runs {
 			runs[i] = completedOn(1+random.IntN(32), []string{"m", "r"}[random.IntN(2)], math.Exp(14*random.Float64()))
+			runs[i].Workload.InputBytes = []float64{0, 1e6, 1e9, 1e9, 1e12}[random.IntN(5)]
 		}
 		doubts := doubtsOf(runs)
 		slices.Reverse(runs)

@@ -14,6 +14,8 @@ const (
 	NoDoubt Doubt = iota
 	TooFast
 	TooSlow
+	// OddInput is an input that is orders of magnitude from the job's usual one.
+	OddInput
 )
 
 // The limits of plausibility, as factors of runtime beyond what the sizes and inputs of two runs explain.
@@ -22,10 +24,14 @@ const (
 	plausibleSpeedup = 8
 	// cliffSpeedup applies instead to a run with more memory. The measured tables have cliffs of 25.
 	cliffSpeedup = 25
-	// slowMargin multiplies both before a run is too slow, because a job can be slow in many more ways.
+	// shrunkSpeedup applies instead to a run on fewer nodes of the same machine type.
+	shrunkSpeedup = 2.5
+	// slowMargin multiplies these before a run is too slow, because a job can be slow in many more ways.
 	slowMargin = 4
-	// confirmingFactor is how near a repeat must come, and confirmingInput how similar its input must be.
-	confirmingFactor, confirmingInput = 3, 2
+	// confirmingFactor is how near a repeat must come, and confirmingScale how similar its input and vCPUs must be.
+	confirmingFactor, confirmingScale = 3, 2
+	// oddInputFactor is how far from the usual input a run still says something about the job. It admits a 1% sample.
+	oddInputFactor = 128
 	// inputExponent allows for a runtime that grows faster than the input.
 	inputExponent = 1.5
 )
@@ -33,9 +39,9 @@ const (
 // Doubts examines the completed runs of one job, and returns one result for each run. resources describes
 // one node of a machine type, and is zero if that is unknown. The order of the runs does not matter.
 //
-// A run is doubted if it is implausibly faster or slower than most of the others, and none is like it.
-// Of two runs that contradict each other, the faster is doubted. A slow run on a size that has other
-// runs is never doubted, because it may be the job's peak.
+// A run is doubted if its runtime or its input is implausibly far from those of most of the others, and none
+// is like it. Of two runs that contradict each other, the faster or the smaller is doubted. A slow run of
+// unknown input on a size with several other runs is never doubted, because it may be the job's peak.
 func Doubts(runs []Run, resources func(machineType string) Resources) []Doubt {
 	completed, nodes := make([]timing, 0, len(runs)), map[string]Resources{}
 	for i := range runs {
@@ -118,15 +124,25 @@ type jury struct {
 	// runsOn counts the timings by configuration, and uses by the value of an argument.
 	runsOn map[Configuration]int
 	uses   map[Argument]int
+	// medianInput is the upper median of the known inputs, or 0.
+	medianInput float64
 }
 
 func newJury(timings []timing) *jury {
 	j := &jury{timings: timings, runsOn: map[Configuration]int{}, uses: map[Argument]int{}}
+	var inputs []float64
 	for i := range timings {
 		j.runsOn[timings[i].on]++
+		if known := timings[i].inputBytes; known > 0 {
+			inputs = append(inputs, known)
+		}
 		for _, a := range timings[i].arguments {
 			j.uses[a]++
 		}
+	}
+	if len(inputs) > 0 {
+		slices.Sort(inputs)
+		j.medianInput = inputs[len(inputs)/2]
 	}
 	return j
 }
@@ -136,16 +152,13 @@ const maxWitnesses = 256
 
 // judge returns n results, by the timings' indices. It overwrites the timings.
 func judge(timings []timing, n int) []Doubt {
-	out, fastest, slowest := make([]Doubt, n), math.Inf(1), 0.0
-	for i := range timings {
-		fastest, slowest = min(fastest, timings[i].seconds), max(slowest, timings[i].seconds)
-	}
-	if slowest <= plausibleSpeedup*fastest {
+	out := make([]Doubt, n)
+	if areAlike(timings) {
 		return out
 	}
 	slices.SortFunc(timings, compareTimings)
-	// Fast runs are judged first and are no witnesses against slow ones, so some run always remains.
-	for _, doubt := range [...]Doubt{TooFast, TooSlow} {
+	// A doubted run is no witness in a later round. Fast runs are judged before slow ones, so some run always remains.
+	for _, doubt := range [...]Doubt{OddInput, TooFast, TooSlow} {
 		j := newJury(timings)
 		for i := range timings {
 			if !timings[i].repeated && !j.confirmed(i) && j.deserves(i, doubt) {
@@ -155,6 +168,19 @@ func judge(timings []timing, n int) []Doubt {
 		timings = slices.DeleteFunc(timings, func(t timing) bool { return out[t.index] != NoDoubt })
 	}
 	return out
+}
+
+// areAlike reports whether the runtimes and the known inputs are too close together for any doubt.
+func areAlike(timings []timing) bool {
+	fastest, slowest, smallest, largest := math.Inf(1), 0.0, math.Inf(1), 0.0
+	for i := range timings {
+		t := &timings[i]
+		fastest, slowest = min(fastest, t.seconds), max(slowest, t.seconds)
+		if t.inputBytes > 0 {
+			smallest, largest = min(smallest, t.inputBytes), max(largest, t.inputBytes)
+		}
+	}
+	return slowest <= shrunkSpeedup*fastest && largest <= oddInputFactor*smallest
 }
 
 func compareTimings(a, b timing) int {
@@ -189,14 +215,23 @@ func (j *jury) deserves(i int, doubt Doubt) bool {
 			contradicting++
 		}
 	}
-	if mayBePeak := j.runsOn[t.on] > 1; doubt == TooSlow && (mayBePeak || contradicting < 2) {
+	mayBePeak := t.inputBytes == 0 && j.runsOn[t.on] > 2
+	if doubt == TooSlow && (mayBePeak || contradicting < 2) {
+		return false
+	}
+	if doubt == OddInput && t.inputBytes == j.medianInput {
 		return false
 	}
 	return 2*contradicting > witnesses
 }
 
-// contradicts reports whether t is too fast or too slow beside another timing.
+// contradicts reports whether another timing supports a doubt about t. A far larger input is odd only if
+// it did not take longer.
 func (t *timing) contradicts(other *timing, doubt Doubt) bool {
+	if doubt == OddInput {
+		input, tookLonger := t.inputRatio(other), t.seconds*t.vcpuRatio(other) > confirmingFactor*other.seconds
+		return input < 1.0/oddInputFactor || input > oddInputFactor && !tookLonger
+	}
 	if doubt == TooFast {
 		return other.seconds > t.seconds*t.maxSpeedupOver(other)
 	}
@@ -222,13 +257,13 @@ func (j *jury) comparable(a, b *timing) bool {
 	return true
 }
 
-// isLike reports whether another timing has about the same input, and a runtime that fits t's on its size.
+// isLike reports whether another timing has about the same input and vCPUs, and a runtime that fits t's.
 func (t *timing) isLike(other *timing) bool {
-	input := t.inputRatio(other)
-	if max(input, 1/input) > confirmingInput {
+	input, linear := t.inputRatio(other), 1/t.vcpuRatio(other)
+	if max(input, 1/input, linear, 1/linear) > confirmingScale {
 		return false
 	}
-	ratio, linear := t.seconds/other.seconds, 1/t.vcpuRatio(other)
+	ratio := t.seconds / other.seconds
 	return ratio >= min(1, linear)/confirmingFactor && ratio <= max(1, linear)*confirmingFactor
 }
 
@@ -244,8 +279,11 @@ func (t *timing) maxSpeedupOver(other *timing) float64 {
 		}
 	}
 	unexplained := float64(plausibleSpeedup)
-	if t.hasMoreMemory(other) {
+	switch {
+	case t.hasMoreMemory(other):
 		unexplained = cliffSpeedup
+	case t.on.MachineType == other.on.MachineType && fewerNodes > 1:
+		unexplained = max(shrunkSpeedup, math.Sqrt(fewerNodes)) // at worst, runtime is proportional to the nodes
 	}
 	return bySize * byInput * byArguments * unexplained
 }

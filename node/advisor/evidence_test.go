@@ -171,3 +171,13 @@ func TestRealCliffsAndSlowdownsCount(t *testing.T) {
 		}
 	}
 }
+
+func TestEitherOfTwoContradictingRunsCanBeDeleted(t *testing.T) {
+	runs := (&table{job: "new", inputBytes: 60e9}).ok("8xm5.xlarge", 1300).ok("12xm5.xlarge", 95_000).runs
+	notes := strings.Join(world{runs: runs}.open(t).recommend(t, newJob("kmeans", 60e9, 0)).GetNotes(), "\n")
+	for _, r := range runs {
+		if want := "karasu runs delete --id " + r.ID()[:8]; !strings.Contains(notes, want) {
+			t.Errorf("the notes lack %q:\n%s", want, notes)
+		}
+	}
+}

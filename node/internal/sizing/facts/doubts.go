@@ -2,10 +2,12 @@ package facts
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 )
 
@@ -23,13 +25,12 @@ const (
 func (j *Job) Doubts() (clauses []string) {
 	doubted := j.History.Doubted()
 	for _, r := range seq.Last(doubted, namedDoubts) {
-		how := "short"
-		if r.Doubt == model.TooSlow {
-			how = "long"
+		clause := fmt.Sprintf("%s on %s %s beside the job's other runs, so it is ignored and not published; repeat it to confirm it, or %s",
+			r.Name(), r.Configuration, describeDoubt(r), deletion(r))
+		if others := history.Completed(j.History.Runs); len(others) == 1 {
+			clause += fmt.Sprintf("; if the run of %s on %s is wrong instead, %s", finding.Seconds(others[0].RuntimeSeconds), others[0].Configuration, deletion(others[0]))
 		}
-		clauses = append(clauses, fmt.Sprintf(
-			"%s on %s took %s, which is implausibly %s beside the job's other runs, so it is ignored and not published; repeat it to confirm it, or delete it with karasu runs delete --id %s",
-			r.Name(), r.Configuration, finding.Seconds(r.RuntimeSeconds), how, r.StoredID()[:shortID]))
+		clauses = append(clauses, clause)
 	}
 	if len(doubted) > namedDoubts {
 		clauses = append(clauses, fmt.Sprintf("the job has %d implausible runs in all", len(doubted)))
@@ -41,4 +42,20 @@ func (j *Job) doubtFindings() []finding.Finding {
 	return seq.Map(j.Doubts(), func(clause string) finding.Finding {
 		return finding.New(Implausible).With(strings.ToUpper(clause[:1]) + clause[1:] + ".")
 	})
+}
+
+func describeDoubt(r *history.Run) string {
+	took := finding.Seconds(r.RuntimeSeconds)
+	if r.Doubt == model.OddInput {
+		gigabytes := strconv.FormatFloat(r.Workload.InputBytes/1e9, 'f', -1, 32)
+		return fmt.Sprintf("took %s for an input of %s GB, which is implausible", took, gigabytes)
+	}
+	if r.Doubt == model.TooSlow {
+		return fmt.Sprintf("took %s, which is implausibly long", took)
+	}
+	return fmt.Sprintf("took %s, which is implausibly short", took)
+}
+
+func deletion(r *history.Run) string {
+	return "delete it with karasu runs delete --id " + r.StoredID()[:shortID]
 }
