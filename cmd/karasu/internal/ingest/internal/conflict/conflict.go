@@ -24,7 +24,7 @@ const (
 	// SameSetup is the same workload, arguments, input size and configuration, on the same date
 	// or without any start. Ordinary repeats have that in common too.
 	SameSetup Evidence = iota + 1
-	// SameStart is the same workload, arguments, configuration and start time.
+	// SameStart is the same job, dataset, arguments, configuration and start time.
 	SameStart
 	// SameOrigin is the same application ID. The store keeps only one run of an application.
 	SameOrigin
@@ -160,7 +160,7 @@ func (f *finder) keyOf(r model.Run) key {
 	if !hasTimeOfDay(r.Start, f.zone) {
 		return key{SameSetup, contentID(r)}
 	}
-	r.Workload.InputBytes = 0
+	r.Workload = model.Workload{Job: r.Workload.Job, Dataset: r.Workload.Dataset, Arguments: r.Workload.Arguments}
 	return key{SameStart, contentID(r)}
 }
 

@@ -127,3 +127,11 @@ func TestExactlyTheEditedRowsAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestACorrectedLabelIsAConflict(t *testing.T) {
+	mistyped := run(morning, 100, func(r *model.Run) { r.Workload.Algorithm = "nd" })
+	found := find(t, []model.Run{run(morning, 100)}, []model.Run{mistyped})
+	if len(found) != 1 || !found[0].Replaceable() || found[0].Stored[0].Workload.Algorithm != "nd" {
+		t.Errorf("conflicts %v, want the mistyped run as replaceable", found)
+	}
+}
