@@ -21,6 +21,8 @@ type answer struct {
 	caveats []string
 	// concluded is the job's search if it has stopped, and its result is the first option.
 	concluded *evaluation
+	// abandoned is the job's search if it has stopped without a completed run.
+	abandoned *evaluation
 	// keepsSize is true if a tried size is first only because the next option saves too little.
 	keepsSize bool
 	// review is empty unless the job is in production.

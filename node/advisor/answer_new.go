@@ -21,8 +21,12 @@ func (a *Advisor) answerNew(ctx context.Context, q question, ev *evaluation) (*a
 	if err != nil {
 		return nil, err
 	}
+	abandoned, err := a.stoppedSearch(ctx, q, ev)
+	if err != nil {
+		return nil, err
+	}
 	return &answer{
-		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options),
+		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), abandoned: abandoned,
 		alone: alone, peers: ev.firstPeerEffect(ranked, alone), caveats: ev.firstRunCaveats(q, ranked),
 	}, nil
 }

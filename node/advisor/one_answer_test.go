@@ -1,6 +1,7 @@
 package advisor_test
 
 import (
+	"bytes"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
+	printed "github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -57,6 +59,19 @@ func TestASearchGivesUpOnAJobThatAlwaysFails(t *testing.T) {
 			if advice := state.GetNext().GetAdvice(); len(tried) > limit || largest < 1024 || !strings.Contains(advice, "fix") {
 				t.Errorf("%s, target %g: %d failed runs with up to %g GiB, then: %s", method, target, len(tried), largest, advice)
 			}
+		}
+	}
+}
+
+func TestRecommendDoesNotContinueASearchThatGaveUp(t *testing.T) {
+	for _, outcome := range []karasuv1.Outcome{failed, karasuv1.Outcome_OUTCOME_TIMEOUT} {
+		f, s := world{}.open(t), newJob("kmeans", 200e9, 1800)
+		state, _ := f.follow(t, s, 30, func(int, *karasuv1.Configuration) (float64, karasuv1.Outcome) { return 1800, outcome })
+		var text bytes.Buffer
+		printed.PrintRecommendation(&text, s, f.recommend(t, s))
+		headline, _, _ := strings.Cut(text.String(), "\n")
+		if !strings.Contains(headline, state.GetNext().GetAdvice()) || strings.Contains(text.String(), "run the job once") {
+			t.Errorf("the search stopped because %s, but recommend prints:\n%s", state.GetNext().GetAdvice(), &text)
 		}
 	}
 }

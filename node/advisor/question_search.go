@@ -59,6 +59,18 @@ func sameLabels(asked, searched *karasuv1.Workload) bool {
 
 // concludedSearch returns the job's search if it has stopped with a result that answers the question, or nil.
 func (a *Advisor) concludedSearch(ctx context.Context, q question, ev *evaluation) (*evaluation, error) {
+	searched, err := a.stoppedSearch(ctx, q, ev)
+	if searched == nil || searched.result.Incumbent < 0 {
+		return nil, err
+	}
+	if result := searched.configuration(searched.result.Incumbent); !q.admits(result) {
+		return nil, nil
+	}
+	return searched, nil
+}
+
+// stoppedSearch returns the job's search if it has the question's goal and has stopped, or nil.
+func (a *Advisor) stoppedSearch(ctx context.Context, q question, ev *evaluation) (*evaluation, error) {
 	outOfMemory := ev.job.Memory().Need == memory.Exhausted // no size helps then
 	if q.search == nil || outOfMemory || !ev.hasGoalOf(q.search.GetSettings()) {
 		return nil, nil
@@ -71,11 +83,8 @@ func (a *Advisor) concludedSearch(ctx context.Context, q question, ev *evaluatio
 	if errors.Is(err, ErrMachinesGone) {
 		return nil, nil // search status reports it
 	}
-	if err != nil || !searched.hasStopped() || searched.result.Incumbent < 0 {
+	if err != nil || !searched.hasStopped() {
 		return nil, err
-	}
-	if result := searched.configuration(searched.result.Incumbent); !q.admits(result) {
-		return nil, nil
 	}
 	return searched, nil
 }

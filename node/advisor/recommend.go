@@ -42,7 +42,7 @@ func (a *Advisor) render(q question, found *answer) *karasuv1.RecommendResponse 
 		Backtest: found.review.backtest, RuledOut: found.review.ruledOut, Analysis: found.review.analysis,
 		Notes:   slices.Concat(ev.notes(), ev.rankingNotes(q, ranked)),
 		Caveats: slices.Concat(q.searchCaveats(), ev.caveats(), ev.ruledOutCaveats(ranked.considered, q.settings), found.caveats),
-		Next:    a.suggestion(cmp.Or(found.concluded, ev)),
+		Next:    a.suggestion(cmp.Or(found.concluded, found.abandoned, ev)),
 	}
 	if ev.job.Runs() > 0 {
 		out.Latest = ev.prediction(ev.job.Current())

@@ -86,9 +86,14 @@ func printRanking(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv
 	printRemarks(w, slices.Concat(r.GetCaveats(), r.GetNotes()))
 	fmt.Fprintf(w, "\n%s", rankingTable(settings, r, r.GetPredictions(), cmp.Or(r.GetCurrent(), r.GetLatest())))
 	fmt.Fprintf(w, "\nBased on %s.\n", Clean(strings.TrimSuffix(r.GetBasis(), ".")))
-	if r.GetJobModel() == nil {
+	if r.GetJobModel() == nil && !searchGaveUp(r) {
 		printFirstRun(w, settings, r.GetPredictions()[0])
 	}
+}
+
+// searchGaveUp reports whether the job has no completed run, and a search advises against trying again.
+func searchGaveUp(r *karasuv1.RecommendResponse) bool {
+	return r.GetJobModel() == nil && r.GetNext().GetStop() && !r.GetNext().GetExhausted()
 }
 
 // printFirstRun says what to do with the answer for a job without a completed run.
@@ -136,6 +141,8 @@ func recommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.Recom
 	switch {
 	case r.GetSearchResult():
 		return searchResultHeadline(settings, r)
+	case searchGaveUp(r):
+		return fmt.Sprintf("Stop: %s. To continue anyway, try %s.", r.GetNext().GetAdvice(), name)
 	case r.GetNoEvidence():
 		return "No evidence yet of what this job needs. Start with " + name + " (trial)."
 	case r.GetJobModel() == nil && !likely(first):
