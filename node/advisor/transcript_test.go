@@ -28,9 +28,9 @@ var recordDir = flag.String("record", "", "write the answers for 400 generated j
 type transcript struct{ bytes.Buffer }
 
 func (r *transcript) add(command string, answer proto.Message, err error) {
-	fmt.Fprintf(r, "\n== %s\n", command)
+	_, _ = fmt.Fprintf(r, "\n== %s\n", command)
 	if err != nil {
-		fmt.Fprintln(r, "error:", err)
+		_, _ = fmt.Fprintln(r, "error:", err)
 		return
 	}
 	if s, ok := answer.(*karasuv1.SearchState); ok {
