@@ -114,7 +114,7 @@ func TestOneFailureDoesNotKeepASearchOnLargeSizes(t *testing.T) {
 	for _, r := range runs {
 		s.Configurations, measured[r.Configuration.String()] = append(s.Configurations, wire.FromConfiguration(r.Configuration)), r
 	}
-	for seed := range uint64(6) {
+	for seed := range uint64(20) {
 		f, random := world{}.open(t), rand.New(rand.NewPCG(seed, 1))
 		state, tried := f.follow(t, s, 12, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
 			r := wire.FromRun(measured[succeeded(wire.ToConfiguration(c)).String()])
