@@ -11,7 +11,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// ownPrior names the weight that rests on no other workload.
+// ownPrior names the weight that is based on no other workload.
 const ownPrior = "own prior"
 
 // foresight names the weight of a prediction of the job's runtimes.
@@ -21,7 +21,7 @@ const foresight = "prediction"
 // and nothing else.
 const othersLevel = "level"
 
-// ownHistory names the weight that rests on other workloads of the organisation.
+// ownHistory names the weight that is based on other workloads of the organisation.
 const ownHistory = "own history"
 
 // credits say what an answer is based on.
