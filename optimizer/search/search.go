@@ -85,15 +85,15 @@ type Support struct {
 	// Runtime is a general runtime model that stands in for the points of the summary; see
 	// [Support.Predicted].
 	Runtime predict.General
-	// withStops are the summary's points before [Support.Informative] omitted some, or nil.
-	withStops []model.Point
+	// WithStops are the summary's points before [Support.Informative] omitted some, or nil.
+	WithStops []model.Point
 }
 
 // Informative returns the support with only the [model.Informative] points in its summary.
 func (s Support) Informative() Support {
 	all := s.Summary.Points
 	if s.Summary = s.Summary.With(model.Informative(all)); len(s.Summary.Points) < len(all) {
-		s.withStops = all
+		s.WithStops = all
 	}
 	return s
 }
@@ -101,13 +101,13 @@ func (s Support) Informative() Support {
 // Without returns the support without some points, and without the model that was trained on them.
 func (s Support) Without(omit func(model.Point) bool) Support {
 	s.Summary = s.Summary.With(slices.DeleteFunc(slices.Clone(s.Summary.Points), omit))
-	s.withStops, s.Model = slices.DeleteFunc(slices.Clone(s.withStops), omit), nil
+	s.WithStops, s.Model = slices.DeleteFunc(slices.Clone(s.WithStops), omit), nil
 	return s
 }
 
 func (s *Support) allPoints() []model.Point {
-	if len(s.withStops) > 0 {
-		return s.withStops
+	if len(s.WithStops) > 0 {
+		return s.WithStops
 	}
 	return s.Summary.Points
 }
