@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -222,7 +223,7 @@ func TestReplays(t *testing.T) {
 	t.Run("values from 6e5 to 9e7", func(t *testing.T) {
 		p := search(t, "long")
 		p.start("--configs", smallSpace)
-		p.play(8, func(i int) string { return fmt.Sprintf("%.0fs", 6e5+float64(i)*(9e7-6e5)/7) })
+		p.play(8, func(i int) string { return fmt.Sprintf("%.0fs", 6e5*math.Pow(9e7/6e5, float64(i)/7)) })
 		if s := p.state(); s.Steps[7].Best == nil || s.Next.Prediction.Runtime < 1e4 {
 			t.Errorf("best %v, next %+v", s.Steps[7].Best, s.Next)
 		}
