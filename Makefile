@@ -68,7 +68,7 @@ spark:
 # The detector would keep each process for a second at its end.
 RACE ?= ./...
 race:
-	GORACE=atexit_sleep_ms=10 go test -race -short -parallel $(PARALLEL) $(RACE)
+	GORACE=atexit_sleep_ms=10 go test -race -short -timeout 20m -parallel $(PARALLEL) $(RACE)
 
 # Public data sets for tests and benchmarks, into measurements/: see docs/benchmarks/data.md.
 .PHONY: data data-test
