@@ -78,7 +78,10 @@ func (s *state) giveUpIfBroken(e *Evaluation) bool {
 // giveUp advises to stop where, after minRuns runs without an answer, it is unlikely that
 // any candidate keeps to the limits, and names the likeliest.
 func (s *state) giveUp(e *Evaluation, m *ensemble.Mixture, noiseSD float64) {
-	if e.Next < 0 || e.Incumbent >= 0 || s.history.runs < minRuns || s.giveUpIfBroken(e) {
+	if e.Next < 0 || e.Incumbent >= 0 || s.history.runs < minRuns {
+		return
+	}
+	if s.giveUpIfBroken(e) {
 		return
 	}
 	anyKeeps := s.anyKeeps(m, noiseSD)
