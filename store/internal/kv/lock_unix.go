@@ -23,5 +23,9 @@ func lockShared(dir string) (unlock func(), err error) {
 		}
 		return nil, fmt.Errorf("store: locking %s: %w", dir, err)
 	}
-	return func() { _ = f.Close() }, nil
+	return func() {
+		// Closing alone would leave the lock with a child process that is just being started.
+		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN)
+		_ = f.Close()
+	}, nil
 }
