@@ -10,6 +10,7 @@ import (
 // Cmd has a command for each capability. None needs a home or a daemon.
 type Cmd struct {
 	FirstAnswer benchFirstAnswerCmd `cmd:"" help:"Measure the recommendation for a new job on real nodes, alone and with peers."`
+	Peers       benchPeersCmd       `cmd:"" help:"Measure first answers and searches on a real node against the number of peers' jobs."`
 	Search      benchSearchCmd      `cmd:"" help:"Replay searches over a run table, with and without peers."`
 	Consortium  benchConsortiumCmd  `cmd:"" help:"Measure tuning on real nodes over a run table, alone and with peers."`
 	Tune        benchTuneCmd        `cmd:"" help:"Deprecated: replay the Go library's frozen tuning policy. Use bench consortium."`

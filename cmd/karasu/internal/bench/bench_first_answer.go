@@ -44,11 +44,11 @@ func (c benchFirstAnswerCmd) Run(a *cmdutil.App) (err error) {
 		return cmdutil.Usagef("--rounds must be 1 or more: %d", c.Rounds)
 	}
 	b := consortium.FirstAnswers{Rounds: c.Rounds, Seed: c.Seed, Progress: cmdutil.Progress(a, "networks")}
-	if b.Table, err = c.table(a, "--runs", c.Runs); err != nil {
+	if b.Table, err = newJobsTable(a, c.TableFlags, c.Catalog, "--runs", c.Runs); err != nil {
 		return err
 	}
 	if len(c.Supports) > 0 {
-		if b.Foreign, err = c.table(a, "--supports", c.Supports); err != nil {
+		if b.Foreign, err = newJobsTable(a, c.TableFlags, c.Catalog, "--supports", c.Supports); err != nil {
 			return err
 		}
 	}
@@ -72,14 +72,15 @@ func (c benchFirstAnswerCmd) Run(a *cmdutil.App) (err error) {
 	})
 }
 
-func (c benchFirstAnswerCmd) table(a *cmdutil.App, flag string, paths []string) (*consortium.Table, error) {
-	known, err := loadCatalog(c.Catalog)
+// newJobsTable reads the files that a flag names as jobs that a newcomer can ask about.
+func newJobsTable(a *cmdutil.App, options cmdutil.TableFlags, catalogs []string, flag string, paths []string) (*consortium.Table, error) {
+	known, err := loadCatalog(catalogs)
 	if err != nil {
 		return nil, err
 	}
 	var runs []model.Run
 	for _, path := range paths {
-		read, err := c.ReadWith(a, known, flag, path)
+		read, err := options.ReadWith(a, known, flag, path)
 		if err != nil {
 			return nil, err
 		}

@@ -70,20 +70,31 @@ type score struct {
 
 // score rates an answer against the cheapest configuration within a target; 0 is no target.
 func (t *Table) score(w *workload, answer model.Configuration, target float64) score {
-	valid := func(c model.Configuration) bool { return w.seconds(c) > 0 && (target == 0 || w.seconds(c) <= target) }
-	if !valid(answer) {
+	if !w.meets(answer, target) {
 		return score{excess: ensemble.MaxExcess, missed: 1}
 	}
-	cost := func(c model.Configuration) float64 {
-		return t.usdPerHour[c.MachineType] * float64(c.ScaleOut) * w.seconds(c)
-	}
+	return score{excess: min(t.cost(w, answer)/t.optimum(w, target)-1, ensemble.MaxExcess)}
+}
+
+// meets reports whether the workload completes within a target; 0 is no target.
+func (w *workload) meets(c model.Configuration, target float64) bool {
+	return w.seconds(c) > 0 && (target == 0 || w.seconds(c) <= target)
+}
+
+// cost is that of a completed run, in 1/3600 USD.
+func (t *Table) cost(w *workload, c model.Configuration) float64 {
+	return t.usdPerHour[c.MachineType] * float64(c.ScaleOut) * w.seconds(c)
+}
+
+// optimum is the minimum cost within a target.
+func (t *Table) optimum(w *workload, target float64) float64 {
 	optimum := math.Inf(1)
 	for _, c := range w.completed {
-		if valid(c) {
-			optimum = min(optimum, cost(c))
+		if w.meets(c, target) {
+			optimum = min(optimum, t.cost(w, c))
 		}
 	}
-	return score{excess: min(cost(answer)/optimum-1, ensemble.MaxExcess)}
+	return optimum
 }
 
 // byPriceList is the baseline without a network: the cheapest configuration if twice the vCPUs save

@@ -156,13 +156,19 @@ func (d *daemon) learn(ctx context.Context, dir string, runs []model.Run) error 
 	})
 }
 
-// ask scores a node's recommendation among the configurations that a workload was run on.
-func (t *Table) ask(ctx context.Context, d *daemon, w *workload, target float64) (score, error) {
+// settings asks about a workload, with the configurations that it was run on as candidates.
+func (t *Table) settings(w *workload, target float64) *karasuv1.SearchSettings {
 	settings := &karasuv1.SearchSettings{Workload: wire.FromWorkload(t.labels(w)), TargetSeconds: target}
 	for _, c := range w.configurations() {
 		settings.Configurations = append(settings.Configurations, wire.FromConfiguration(c))
 	}
-	answer, err := client.Service(d.conn, karasuv1connect.NewKarasuServiceClient).Recommend(ctx, connect.NewRequest(&karasuv1.RecommendRequest{Settings: settings}))
+	return settings
+}
+
+// ask scores a node's recommendation.
+func (t *Table) ask(ctx context.Context, d *daemon, w *workload, target float64) (score, error) {
+	request := connect.NewRequest(&karasuv1.RecommendRequest{Settings: t.settings(w, target)})
+	answer, err := client.Service(d.conn, karasuv1connect.NewKarasuServiceClient).Recommend(ctx, request)
 	if err != nil {
 		return score{}, err
 	}

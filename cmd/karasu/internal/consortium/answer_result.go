@@ -1,11 +1,5 @@
 package consortium
 
-import (
-	"math"
-
-	"gonum.org/v1/gonum/stat"
-)
-
 // AnswerRow is the result of one rule or kind of network. Figures are fractions, averaged over the
 // jobs that it could be tried on.
 type AnswerRow struct {
@@ -59,11 +53,7 @@ func compare(jobs []*workload, scores, alone map[*workload][]score) Answers {
 		means, gains = append(means, mean), append(gains, meanOf(alone[w]).excess-mean.excess)
 	}
 	overall := meanOf(means)
-	out := Answers{Excess: overall.excess, Missed: overall.missed, Gain: Gain{Mean: stat.Mean(gains, nil)}}
-	if len(gains) > 1 {
-		out.Gain.SE = stat.StdDev(gains, nil) / math.Sqrt(float64(len(gains)))
-	}
-	return out
+	return Answers{Excess: overall.excess, Missed: overall.missed, Gain: meanWithError(gains)}
 }
 
 func meanOf(scores []score) (mean score) {

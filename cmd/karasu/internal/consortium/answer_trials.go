@@ -13,6 +13,9 @@ import (
 // peerConfigurations is the number of random configurations on which a peer has run each of its jobs.
 const peerConfigurations = 8
 
+// failedSeconds is the runtime that is reported for a failed run.
+const failedSeconds = 60
+
 // trial is one newcomer with its peers.
 type trial struct {
 	// peers has the jobs of each organisation.
@@ -99,7 +102,6 @@ func (t *Table) labels(w *workload) model.Workload {
 
 // peerRuns returns a peer's noisy runs of a job, on the days before a time.
 func (t *Table) peerRuns(w *workload, random *rand.Rand, now time.Time) (runs []model.Run) {
-	const failedSeconds = 60
 	all := shuffled(w.configurations(), random)
 	for i, c := range all[:min(len(all), peerConfigurations)] {
 		r := model.Run{Workload: t.labels(w), Configuration: c, Start: now.AddDate(0, 0, -i-1), Outcome: model.OK}

@@ -1,5 +1,6 @@
 // Package consortium measures real nodes on loopback, with and without peers' records: tuning through
-// BeginRun and FinishRun ([Benchmark]), and the recommendation for a new job ([FirstAnswers]).
+// BeginRun and FinishRun ([Benchmark]), the recommendation for a new job ([FirstAnswers]), and both
+// that and a search in communities of any size ([NetworkEffect]).
 // docs/benchmarks describes the protocols.
 package consortium
 

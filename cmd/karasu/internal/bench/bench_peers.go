@@ -1,0 +1,134 @@
+package bench
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/chart"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/consortium"
+	"github.com/karasu-project/karasu/node/report"
+)
+
+// maxPeerJobs bounds the benchmark's memory and time.
+const maxPeerJobs = 10_000
+
+type benchPeersCmd struct {
+	Runs []string `help:"Run table (CSV); repeat it for a table in several files. Without one, jobs are simulated." placeholder:"FILE" type:"path" sep:"none"`
+	cmdutil.TableFlags
+	Catalog       []string `help:"Catalog file that extends the built-in one; repeatable." placeholder:"FILE" type:"path" sep:"none"`
+	PeersRun      string   `help:"What the peers have run: other-jobs of the program, the same-job, or other-programs under its label." enum:"other-jobs,same-job,other-programs" default:"other-jobs"`
+	PeerJobs      []int    `help:"Numbers of peers' jobs, in ascending order." default:"0,1,3,10,100,1000"`
+	JobsPerMember int      `help:"Jobs that each organisation publishes." default:"1"`
+	Clean         bool     `help:"Omit the mislabelled, noisy, stale and wrongly sized records."`
+	Label         string   `help:"Give every job this algorithm label, such as sql." placeholder:"NAME"`
+	Rounds        int      `help:"How often each community is drawn." default:"2"`
+	SearchRounds  int      `help:"In how many of the rounds one job per community is also searched." default:"1"`
+	Seed          uint64   `help:"Seed of the draws." default:"1"`
+	SVG           string   `name:"svg" help:"Also draw the first answer's excess against the number of peers' jobs." placeholder:"FILE" type:"path"`
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (benchPeersCmd) Help() string {
+	return `A new node on loopback receives the records of more and more synthetic members, and after each step is asked
+about jobs that it has never run. Each member has measured its job on 2 to 9 neighbouring configurations. Of
+their jobs, 20% are mislabelled, and 25% are noisy, stale or wrongly sized.
+
+Examples:
+
+  karasu bench peers
+  karasu bench peers --runs scout.csv --peers-run same-job --svg peers.svg
+  karasu bench peers --label sql --peer-jobs 0,12 --clean --search-rounds 0`
+}
+
+const peersLegend = `
+FIRST ANSWER  cost over that of the cheapest configuration, in percent, at most 200; a failure counts as 200
+GAIN          the first row's excess minus this row's; ± is one standard error over the communities
+PERTURBED     the same excess without a random quarter of the candidates
+REGRESSION    the excess of one robust regression over the same records; PRICE LIST needs no records
+`
+
+const searchesLegend = `
+Searches have a target that half of the configurations meet, and perturbed candidates.
+NAMED   excess of the size that recommend names when the search stops; MISSED is how often it is late or fails
+SPENT   cost until then, including failed runs, in runs on the best size
+AUC     mean excess of the truly best size so far over the first ten runs, as a fraction
+`
+
+// Run measures and prints the tables.
+func (c benchPeersCmd) Run(a *cmdutil.App) (err error) {
+	if err := c.validate(); err != nil {
+		return err
+	}
+	b := consortium.NetworkEffect{
+		Population: consortium.Population(c.PeersRun), PeerJobs: c.PeerJobs, JobsPerMember: c.JobsPerMember, Clean: c.Clean, Algorithm: c.Label,
+		Rounds: c.Rounds, SearchRounds: c.SearchRounds, Seed: c.Seed, Progress: cmdutil.Progress(a, "communities"),
+	}
+	if len(c.Runs) == 0 {
+		b.Table, err = consortium.SimulatedTable(c.Seed)
+	} else {
+		b.Table, err = newJobsTable(a, c.TableFlags, c.Catalog, "--runs", c.Runs)
+	}
+	if err != nil {
+		return err
+	}
+	rows, err := b.Run(a.Ctx)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		err = cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "simulated": len(c.Runs) == 0, "rows": rows})
+	} else {
+		err = a.Print(func(w *bytes.Buffer) { printPeers(w, rows) })
+	}
+	if err != nil || c.SVG == "" {
+		return err
+	}
+	return chart.WritePeersSVG(c.SVG, peersCurves(rows))
+}
+
+func (c benchPeersCmd) validate() error {
+	ascending := slices.IsSorted(c.PeerJobs) && len(slices.Compact(slices.Clone(c.PeerJobs))) == len(c.PeerJobs)
+	switch {
+	case len(c.PeerJobs) == 0 || !ascending || c.PeerJobs[0] < 0 || slices.Max(c.PeerJobs) > maxPeerJobs:
+		return cmdutil.Usagef("--peer-jobs must ascend from 0 or more to at most %d: %v", maxPeerJobs, c.PeerJobs)
+	case c.Rounds < 1:
+		return cmdutil.Usagef("--rounds must be 1 or more: %d", c.Rounds)
+	case c.JobsPerMember < 1:
+		return cmdutil.Usagef("--jobs-per-member must be 1 or more: %d", c.JobsPerMember)
+	case c.SearchRounds < 0:
+		return cmdutil.Usagef("--search-rounds must be 0 or more: %d", c.SearchRounds)
+	case len(c.Runs) == 0 && len(c.Given())+len(c.Catalog) > 0:
+		return cmdutil.Usagef("table options and --catalog require --runs FILE")
+	}
+	return nil
+}
+
+func printPeers(w *bytes.Buffer, rows []consortium.PeersRow) {
+	percent := func(g consortium.Gain) string { return fmt.Sprintf("%.0f ± %.0f", 100*g.Mean, 100*g.SE) }
+	first := report.NewTable(">PEERS' JOBS", ">FIRST ANSWER", ">GAIN", ">PERTURBED", ">REGRESSION", ">PRICE LIST")
+	searches := report.NewTable(">PEERS' JOBS", ">NAMED", ">MISSED", ">RUNS", ">SPENT", ">AUC")
+	for _, r := range rows {
+		first.Add(fmt.Sprint(r.PeerJobs), percent(r.FirstAnswer), percent(r.Gain), percent(r.Perturbed), percent(r.Regression), percent(r.PriceList))
+		if s := r.Search; s != nil {
+			searches.Add(fmt.Sprint(r.PeerJobs), percent(s.Named), fmt.Sprintf("%.0f%%", 100*s.Missed.Mean), fmt.Sprintf("%.1f", s.Runs.Mean),
+				fmt.Sprintf("%.1f ± %.1f", s.Spent.Mean, s.Spent.SE), fmt.Sprintf("%.2f ± %.2f", s.AUC.Mean, s.AUC.SE))
+		}
+	}
+	w.WriteString(first.String() + peersLegend)
+	if rows[0].Search != nil {
+		w.WriteString("\n" + searches.String() + searchesLegend)
+	}
+}
+
+func peersCurves(rows []consortium.PeersRow) []chart.PeersCurve {
+	curves := []chart.PeersCurve{{Name: "Karasu"}, {Name: "pooled regression"}, {Name: "price list"}}
+	for _, r := range rows {
+		for i, g := range []consortium.Gain{r.FirstAnswer, r.Regression, r.PriceList} {
+			curves[i].Points = append(curves[i].Points, chart.PeersPoint{PeerJobs: r.PeerJobs, Excess: g.Mean, SE: g.SE})
+		}
+	}
+	return curves
+}
