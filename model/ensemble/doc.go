@@ -22,13 +22,15 @@
 //     The learned prior is the same process, with its mean fitted to all support models together.
 //   - A shift of k multiplies a support model's node counts by 2^k, to allow for another input size.
 //
-// [Forecaster] and [ForecastFirstRun] use these terms as well:
+// [Forecaster] and [Pool] use these terms as well:
 //
 //   - A related job is another job of the same algorithm. It belongs to an organisation, its owner.
 //   - A site is a cluster's coordinates: mainly its log total vCPUs, log total memory and machine type.
 //   - A step is one change of size or one change of machine type.
 //   - A scenario is one way in which a job may scale. Its knee is the number of vCPUs at which half of
 //     the runtime is serial.
+//   - An effect is the part of the log runtime that a scenario does not explain.
+//   - A job's kinship says how closely it follows its program's scenario and effect.
 //   - An opinion is one related job's estimate of a step's effect.
 //   - A contrast is a weighted sum of log runtimes whose weights sum to 0, such as the difference
 //     between two clusters.
@@ -36,14 +38,15 @@
 //
 // # Models
 //
-// [Forecaster] predicts a job that has runs, and [ForecastFirstRun] a job that has none. Once a search has
+// [Forecaster] predicts a job that has runs, and a [Pool] a job that has none. Once a search has
 // made its first run, it chooses further runs with one of two ensembles: [Ensemble] or [RGPE].
 //
 // The default is [Ensemble], a mixture of Gaussian hypotheses about the target's log runtime on the
 // candidates. The hypotheses come from:
 //
 //   - the built-in prior and the learned prior, each at several kernel scales,
-//   - each support model, which is the prior conditioned on the runs of one other workload,
+//   - each support model, which is the prior conditioned on the runs of one other workload of the program,
+//   - the pool of all jobs with the target's label,
 //   - the possibility that more nodes do not help, and
 //   - the target's own scaling model, if it has one.
 //

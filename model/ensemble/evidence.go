@@ -31,6 +31,8 @@ type Config struct {
 	InputBytes float64
 	// Curve is the target's own scaling model, or nil.
 	Curve *Curve
+	// Pooled is what a [Pool] expects of the target, or nil.
+	Pooled *Pooled
 }
 
 // Level is a prior for the target's log runtime, averaged over the candidates.
@@ -85,6 +87,9 @@ func New(p Params, c Config) (*Ensemble, error) {
 		return nil, err
 	}
 	if err := c.Curve.validate(len(s.x)); err != nil {
+		return nil, err
+	}
+	if err := c.Pooled.validate(len(s.x), len(c.Supports)); err != nil {
 		return nil, err
 	}
 	for i := range c.Supports {

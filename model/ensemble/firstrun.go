@@ -3,6 +3,7 @@ package ensemble
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"gonum.org/v1/gonum/floats"
@@ -38,82 +39,96 @@ type FirstRunForecast struct {
 	// Excess is each candidate's expected relative regret, objective / best objective - 1. For example,
 	// 0.2 means 20% worse than the best candidate. It is at most [MaxExcess].
 	Excess []float64
+	// Choice is the index of the candidate to run first. It has the minimum Excess, unless that would give
+	// the job fewer vCPUs or less memory than one with less input gets, or more than one with more input.
+	Choice int
+	// NeededGiB is the median of the total memory below which the job is much slower or fails. It is 0 if
+	// the job more likely has no such limit.
+	NeededGiB float64
 	// Credits lists the related jobs that were used, with their weights. The weights sum to at most 1, and
 	// the remainder belongs to the prior.
 	Credits []Credit
 }
 
-// ForecastFirstRun compares the candidates of a job that has no runs. It predicts relative runtimes only.
-//
-// The forecast averages over scenarios of how the job scales and how much memory it needs. Without related
-// jobs, the scenarios depend only on the input size. Each related job adds the scenarios that explain its
-// runs, after its clusters have been scaled to the new job's input size. Each organisation has one vote,
-// however many jobs it has.
-//
-// Related jobs must run the same program as the new job, and be ordered by decreasing relevance. The error
-// wraps [ErrInvalid].
+// ForecastFirstRun fits a [Pool] to jobs that run the same program as a new job, and returns its forecast.
+// The error wraps [ErrInvalid].
 func ForecastFirstRun(p FirstRunParams, job NewJob, related []RelatedJob) (*FirstRunForecast, error) {
-	if err := p.validate(); err != nil {
-		return nil, err
-	}
-	if len(job.Candidates) == 0 || len(job.LogRates) != len(job.Candidates) {
-		return nil, fmt.Errorf("%w: %d candidates with %d rates", ErrInvalid, len(job.Candidates), len(job.LogRates))
-	}
-	origin := medianInMemory(job.Candidates)
-	// The forecaster is used only to compute cluster coordinates and to fit the related jobs. Neither
-	// needs the new job's runtime, so it gets a dummy measurement.
-	f, err := NewForecaster(Job{
-		Own: origin, Measurements: []Measurement{{Cluster: origin, SD: relatedSD}}, InputBytes: job.InputBytes, Processor: job.Processor,
-	}, related[:min(len(related), firstRunJobs)])
+	pool, err := NewPool(p, PoolOptions{Accelerated: MostlyAccelerated(job.Candidates), Processor: job.Processor}, related)
 	if err != nil {
 		return nil, err
 	}
-	sum := newScenarioSum(f, &job)
-	scalingShare := 1 / (1 + job.StartupOdds)
-	sum.addScenario(startupScenario, 1-scalingShare, nil)
-	shares, priorShare := sharesOf(f.relatives())
-	floats.Scale(scalingShare, shares)
-	for _, s := range p.scenariosAround(p.typicalScenario(job.InputBytes, origin, sum.sites)) {
-		sum.addScenario(s, scalingShare*priorShare, nil)
-	}
-	for i, r := range f.relatives() {
-		typical := p.typicalScenario(related[r.index].Summary.InputBytes(), origin, r.sites()).moved(r.shift)
-		sum.addRelative(&p, r, p.scenariosAround(typical), shares[i])
-		sum.Credits = append(sum.Credits, Credit{r.index, shares[i]})
-	}
-	return sum.result(), nil
+	return pool.Forecast(job)
 }
 
-func medianInMemory(clusters []Cluster) Cluster {
-	sorted := slices.SortedStableFunc(slices.Values(clusters), func(a, b Cluster) int {
-		_, first := a.totals()
-		_, second := b.totals()
-		return cmp.Compare(first, second)
-	})
-	return sorted[len(sorted)/2]
+// MostlyAccelerated reports whether more than half of the clusters have accelerators.
+func MostlyAccelerated(clusters []Cluster) bool {
+	accelerated := 0
+	for _, c := range clusters {
+		if c.Resources.Accelerated {
+			accelerated++
+		}
+	}
+	return 2*accelerated > len(clusters)
 }
 
-func (r *relative) sites() (out []site) {
-	for _, p := range r.points {
-		out = append(out, p.site)
+// Forecast compares the candidates of a job that has no runs. It predicts relative runtimes only, and uses
+// the pool's processor lookup. Without jobs in the pool, the scenarios depend only on the input size. The
+// error wraps [ErrInvalid].
+func (p *Pool) Forecast(job NewJob) (*FirstRunForecast, error) {
+	if len(job.Candidates) == 0 || len(job.LogRates) != len(job.Candidates) {
+		return nil, fmt.Errorf("%w: %d candidates with %d rates", ErrInvalid, len(job.Candidates), len(job.LogRates))
+	}
+	if !(job.InputBytes >= 0) || math.IsInf(job.InputBytes, 1) {
+		return nil, fmt.Errorf("%w: an input of %g bytes", ErrInvalid, job.InputBytes)
+	}
+	q, inputBytes := p.newQuestion(&job), job.InputBytes
+	if inputBytes > 0 {
+		inputBytes = bytesAt(rungOf(inputBytes))
+	}
+	o := q.outlookAt(inputBytes)
+	out := &FirstRunForecast{Excess: q.expectedExcess(o), NeededGiB: o.neededGiB(), Credits: p.credits(o.related)}
+	out.Choice = q.choose(inputBytes, out.Excess)
+	out.LogRuntime, out.Variance, out.Risk = o.moments(len(job.Candidates))
+	return out, nil
+}
+
+// moments returns each candidate's mean and variance of the centred log runtime, and its probability of failure.
+func (o outlook) moments(candidates int) (mean, variance, risk []float64) {
+	mean, variance, risk = make([]float64, candidates), make([]float64, candidates), make([]float64, candidates)
+	logs := make([]float64, candidates)
+	for _, d := range o.draws {
+		floats.AddTo(logs, d.knee.log, d.cliff.log)
+		floats.AddScaled(mean, d.weight, logs)
+		addSquares(variance, d.weight, logs)
+		floats.AddScaled(risk, d.weight, d.cliff.risk)
+	}
+	for i, m := range mean {
+		variance[i] = max(0, variance[i]-m*m)
+	}
+	return mean, variance, risk
+}
+
+// neededGiB returns the median location of the memory cliff, where a scenario without one counts as 0. If the
+// job probably follows the program, it is the median of that case.
+func (o outlook) neededGiB() float64 {
+	draws, total, cumulative := o.draws, 1.0, 0.0
+	if o.related > 0.5 {
+		draws, total = draws[o.unrelatedDraws:], o.related
+	}
+	for _, d := range slices.SortedFunc(slices.Values(draws), func(a, b draw) int { return cmp.Compare(a.need, b.need) }) {
+		if cumulative += d.weight; cumulative >= total/2 {
+			return math.Exp(d.need)
+		}
+	}
+	return 0
+}
+
+// credits divides a total weight among the contributors, by their vote and their agreement.
+func (p *Pool) credits(total float64) (out []Credit) {
+	for _, c := range p.contributors {
+		if share := total * c.Weight * c.Agreement / p.inputs.total; share > 0 {
+			out = append(out, Credit{c.Related, share})
+		}
 	}
 	return out
-}
-
-// sharesOf returns the weight of each related job and of the prior. Together they sum to 1.
-//
-// Each organisation has one vote, scaled by the highest relevance among its jobs. The vote is split among
-// those jobs in proportion to their relevance.
-func sharesOf(relatives []*relative) (shares []float64, prior float64) {
-	votes, totals := map[string]float64{}, map[string]float64{}
-	for _, r := range relatives {
-		votes[r.owner] = max(votes[r.owner], r.relevance)
-		totals[r.owner] += r.relevance
-	}
-	for _, r := range relatives {
-		shares = append(shares, votes[r.owner]*r.relevance/totals[r.owner])
-	}
-	total := priorWeight + floats.Sum(shares)
-	floats.Scale(1/total, shares)
-	return shares, priorWeight / total
 }

@@ -25,30 +25,17 @@ type FirstRunParams struct {
 	// at this fraction of the candidates' median memory.
 	UnknownCliffShare float64
 	// RelatedSD is how much the new job may differ from a related job that has been scaled to the same
-	// input size. It is the standard deviation of both log(knee) and log(memory at the cliff). The forecast
-	// doubles RelatedSD if either input size is unknown.
+	// input size. It is the scale of the difference in both log(knee) and log(memory at the cliff).
 	RelatedSD float64
 }
 
 // These are the parts of the first-run prior that [FirstRunParams] cannot change.
 const (
 	referenceInputBytes = 100e9
-	// kneeSD is the standard deviation of the knee's logarithm.
-	kneeSD = 1.2
-	// failingShare is the fraction of memory cliffs that cause failures.
-	failingShare = 0.3
-	// cliffRisk is the added probability of failure far below a memory cliff that causes failures.
-	cliffRisk = 0.9
-	// A cliff that causes no failures adds either mildCliff or steepCliff to the log runtime.
-	mildCliff, steepCliff = 0.6, 1.4
 	// cliffWidth is the range of log memory over which a memory cliff's effect sets in.
 	cliffWidth = 0.35
 	// backgroundRisk is the probability that a run fails although it has enough memory.
 	backgroundRisk = 0.02
-	// priorWeight is the weight of the prior's scenarios in a forecast. For comparison, each
-	// organisation's related jobs have a total weight of up to 1. A small value is enough, because the
-	// related jobs' scenarios are themselves drawn from the prior.
-	priorWeight = 0.05
 	// timeWeight adds a slight preference for speed, so that the faster of two equally cheap clusters
 	// wins. The objective is multiplied by runtime^timeWeight, so halving the runtime is worth 3.5% of the
 	// objective.
@@ -66,10 +53,8 @@ const (
 	// NewJob.UncheckedTarget is set. The penalty is lower because a late run still reveals the job's
 	// runtime.
 	lateExcess = 1.2
-	// drawsPerJob is the number of scenarios drawn for each related job.
-	drawsPerJob = 32
-	// firstRunJobs is the maximum number of related jobs that a forecast uses.
-	firstRunJobs = 16
+	// drawCount is the number of scenarios that represent a forecast.
+	drawCount = 256
 )
 
 // MaxExcess caps a run's relative regret, which is objective / best objective - 1. A failed run is charged

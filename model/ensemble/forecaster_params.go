@@ -46,6 +46,8 @@ const (
 	// jobsPerOwner limits the related jobs per organisation, to bound the work. Those with the most
 	// similar input size are kept.
 	jobsPerOwner = 8
+	// maxRelatives limits the related jobs of all organisations together.
+	maxRelatives = 64
 	// pointsPerJob limits the configurations per related job, to bound the work. Those nearest in size to
 	// the job's own cluster are kept.
 	pointsPerJob = 40

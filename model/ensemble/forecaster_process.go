@@ -24,26 +24,32 @@ type site struct {
 	// family and series are interned, because sites are compared and hashed in the inner loops.
 	family, series unique.Handle[string]
 	accelerated    bool
-	// hidden is true if only the resources of the machine type are known, not its name.
-	hidden bool
 }
 
 func (f *Forecaster) site(c Cluster) site {
 	s, known := f.sites[c]
 	if !known {
-		s = f.newSite(c)
+		s = newSite(c, f.job.Own, f.job.Processor)
 		f.sites[c] = s
 	}
 	return s
 }
 
-// newSite computes a cluster's coordinates.
+// processorLookup is the type of [Job.Processor].
+type processorLookup = func(machineType string) (family, series string, logScore float64)
+
+// absoluteSite returns a cluster's coordinates relative to one vCPU and one GiB.
+func absoluteSite(c Cluster, processor processorLookup) site {
+	return newSite(c, Cluster{Configuration: model.Configuration{ScaleOut: 1}}, processor)
+}
+
+// newSite computes a cluster's coordinates relative to another.
 //
 // The processor behind an executor shape, such as exec-4c-16g, is unknown. All shapes therefore get the
 // same expected speed per vCPU, and shapes with the same number of cores count as one machine family.
-func (f *Forecaster) newSite(c Cluster) site {
+func newSite(c, own Cluster, processor processorLookup) site {
 	cores, memory := c.totals()
-	ownCores, ownMemory := f.job.Own.totals()
+	ownCores, ownMemory := own.totals()
 	name, vcpus := c.Configuration.MachineType, c.Resources.VCPUs
 	s := site{cores: math.Log(cores / ownCores), memory: math.Log(memory / ownMemory), node: math.Log(max(vcpus, 1)), accelerated: c.Resources.Accelerated}
 	if executor, ok := model.ParseExecutorShape(name); ok {
@@ -51,8 +57,7 @@ func (f *Forecaster) newSite(c Cluster) site {
 		s.series = s.family
 		return s
 	}
-	family, series, score := f.job.Processor(name)
-	s.hidden = family == ""
+	family, series, score := processor(name)
 	s.family, s.series = unique.Make(cmp.Or(family, name)), unique.Make(cmp.Or(series, name))
 	s.slowness = scoreSlope*(cmp.Or(score, typicalScore)-typicalScore) + reservedVCPUs/max(vcpus, 2) + contention*min(vcpus, 32)
 	return s

@@ -29,9 +29,6 @@ type relative struct {
 	relevance float64
 	// scaled is true if both input sizes are known, so that the clusters could be scaled.
 	scaled bool
-	// shift is the log of the factor by which the related job's vCPUs and memory were multiplied, to match
-	// the predicted job's input size.
-	shift float64
 }
 
 type relativePoint struct {
@@ -44,19 +41,14 @@ type relativePoint struct {
 
 func (p *relativePoint) failed() bool { return p.outcome == model.Failed }
 
-// fitRelatives fits up to jobsPerOwner related jobs per organisation, preferring similar input sizes. It
-// skips jobs that contradict the predicted job's measurements. The result is ordered by index.
+// fitRelatives fits up to maxRelatives related jobs, and up to jobsPerOwner per organisation. It skips
+// jobs that contradict the predicted job's measurements. The result is ordered by index.
 func (f *Forecaster) fitRelatives(related []RelatedJob) (out []*relative) {
-	order := make([]int, len(related))
-	for i := range order {
-		order[i] = i
-	}
-	distance := func(i int) float64 { return math.Abs(f.logInputRatio(&related[i].Summary)) }
-	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Or(cmp.Compare(distance(a), distance(b)), len(related[b].Summary.Points)-len(related[a].Summary.Points))
-	})
 	taken := map[string]int{}
-	for _, i := range order {
+	for _, i := range f.byPriority(related) {
+		if len(out) == maxRelatives {
+			break
+		}
 		if taken[related[i].Owner] == jobsPerOwner {
 			continue
 		}
@@ -67,6 +59,25 @@ func (f *Forecaster) fitRelatives(related []RelatedJob) (out []*relative) {
 	}
 	slices.SortFunc(out, func(a, b *relative) int { return a.index - b.index })
 	return out
+}
+
+// byPriority orders the indices of related jobs. Organisations take turns, and similar input sizes come
+// first. More configurations count only within an organisation, so that they cannot displace another one.
+func (f *Forecaster) byPriority(related []RelatedJob) []int {
+	order, turns, distances := make([]int, len(related)), make([]int, len(related)), make([]float64, len(related))
+	for i := range order {
+		order[i], distances[i] = i, math.Abs(f.logInputRatio(&related[i].Summary))
+	}
+	slices.SortFunc(order, func(a, b int) int {
+		return cmp.Or(cmp.Compare(distances[a], distances[b]), len(related[b].Summary.Points)-len(related[a].Summary.Points), a-b)
+	})
+	counts := map[string]int{}
+	for _, i := range order {
+		turns[i] = counts[related[i].Owner]
+		counts[related[i].Owner]++
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Or(turns[a]-turns[b], cmp.Compare(distances[a], distances[b]), a-b) })
+	return order
 }
 
 // logInputRatio returns the log of the job's input size divided by the summary's input size, or 0 if
@@ -85,7 +96,7 @@ func (f *Forecaster) newRelative(index int, job *RelatedJob) *relative {
 		shift = 0 // published sizes are rounded, so the two inputs may be equal
 	}
 	distance := shift / math.Ln2 / inputScale
-	r := &relative{index: index, owner: job.Owner, fit: 1, shift: shift, relevance: math.Exp(-distance * distance), scaled: f.job.InputBytes > 0 && s.InputBytes() > 0}
+	r := &relative{index: index, owner: job.Owner, fit: 1, relevance: math.Exp(-distance * distance), scaled: f.job.InputBytes > 0 && s.InputBytes() > 0}
 	for _, p := range model.Informative(s.Points) {
 		if p.Resources.Validate() != nil || p.Resources.Accelerated != f.job.Own.Resources.Accelerated {
 			continue

@@ -65,8 +65,8 @@ type cliff struct {
 const expectedRuns = 6
 
 // build creates all hypotheses and their prior masses. The built-in prior comes first, with a total mass
-// of 1. It is followed by the learned prior, the support models, the hypotheses in which more nodes do not
-// help, and the target's own scaling model.
+// of 1. It is followed by the learned prior, the support models, the pooled model, the hypotheses in
+// which more nodes do not help, and the target's own scaling model.
 func (e *Ensemble) build(c *Config) error {
 	ev := newEvaluator(&e.params, e.s)
 	e.kernel = newKernelRows(ev.prior, e.s)
@@ -90,7 +90,8 @@ func (e *Ensemble) build(c *Config) error {
 		}
 	}
 	e.addSupports(ev, supports, c.InputBytes)
-	e.addOverhead(ev, c.LevelMean)
+	dilution := e.addPooled(c.Pooled)
+	e.addOverhead(ev, c.LevelMean, dilution)
 	if c.Curve != nil {
 		e.addCurve(ev, c.Curve)
 	}

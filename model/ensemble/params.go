@@ -260,10 +260,9 @@ func Default() Params {
 	p.CliffMean, p.CliffSD, p.CliffShare = .6, .8, .55
 	p.CliffsFollowInput = true
 
-	// Support models get more mass than in Base. This is safe because the settings above make the built-in
-	// prior fit real jobs well. If a support model is misleading, a few runs move its weight to that
-	// prior.
-	p.Mass = [classes]float64{Unrelated: 6, Related: 12, Same: 6}
+	// Only jobs of the same program are hypotheses of their own. Ten runs are too few to reject the curves
+	// of many other programs, because one of them always fits.
+	p.Mass = [classes]float64{Same: 6}
 	p.CentredMass = .8
 	p.Shrinkage = .93
 
@@ -291,7 +290,8 @@ func Default() Params {
 		UnknownCliffShare: .37, RelatedSD: .48,
 	}
 
-	p.PopulationMass, p.PopulationSlopeSD, p.PopulationFamilySD = 6, .1, .15
+	// Jobs of any program show which machine families are fast. They do not show how the target scales.
+	p.PopulationMass, p.PopulationSlopeSD, p.PopulationFamilySD = 6, 0, .15
 	p.RelevanceScale, p.OwnerWorkloads = 1, 4
 	p.FailureShare, p.NoisyIncumbent = .15, true
 	return p

@@ -100,8 +100,10 @@ func (p *Params) StartupOdds(logRuntime float64) float64 {
 //   - Start-up time dominates, and runtimes are erratic. This is likely if the job is short.
 //   - Coordination between nodes dominates. This can happen to any job.
 //
-// level is the prior expectation of the target's mean log runtime.
-func (e *Ensemble) addOverhead(ev *evaluator, level float64) {
+// level is the prior expectation of the target's mean log runtime. The pool and the learned prior may be
+// based on other programs, so they must not weaken the hypothesis that would contradict them. dilution is
+// the factor by which the pool has grown the total mass.
+func (e *Ensemble) addOverhead(ev *evaluator, level, dilution float64) {
 	p, trend := &e.params, make([]float64, len(e.s.x))
 	for i, x := range e.s.x {
 		trend[i] = overheadCoreSlope*x[0] + overheadNodeSizeSlope*x[1] + p.Curvature*bend(x[0])
@@ -109,7 +111,7 @@ func (e *Ensemble) addOverhead(ev *evaluator, level float64) {
 	if odds := p.StartupOdds(level); odds > 0 {
 		e.addFamily(e.newTrendShape(ev, trend, p.ShapeSDs[0], overheadSlopeSD, startupNuggetSD), odds*floats.Sum(e.prior), nil, nil)
 	}
-	if mass := p.OverheadMass; mass > 0 {
+	if mass := p.OverheadMass * dilution; mass > 0 {
 		if ev.population != nil {
 			mass *= 1 + p.PopulationMass*ev.population.credence()
 		}
