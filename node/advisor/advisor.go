@@ -81,7 +81,10 @@ type Advisor struct {
 	// mu serialises changes of searches.
 	mu     sync.Mutex
 	known  knowledge
+	index  peerIndex
 	models ownModels
+	// stopWatching ends the background work on peers' records.
+	stopWatching func()
 }
 
 // New returns an advisor.
@@ -90,14 +93,18 @@ func New(o Options) (*Advisor, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all}
+	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all, stopWatching: func() {}}
+	if c, ok := o.Commons.(watchedCommons); ok {
+		a.stopWatching = a.watch(c)
+	}
 	a.models.open(o.Runs)
 	return a, nil
 }
 
-// Close ends the advisor's subscriptions to the private store and what it computes in
+// Close ends the advisor's subscriptions to the stores and what it computes in
 // the background.
 func (a *Advisor) Close() {
+	a.stopWatching()
 	a.models.close()
 }
 

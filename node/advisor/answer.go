@@ -17,6 +17,8 @@ type answer struct {
 	// alone is the first option without other jobs' runs, and peers how peers changed it. Both may be nil.
 	alone *option
 	peers *karasuv1.PeerEffect
+	// sources describes the pool behind a first answer, or is nil.
+	sources *karasuv1.Sources
 	// caveats are those of the job's kind.
 	caveats []string
 	// concluded is the job's search if it has stopped, and its result is the first option.

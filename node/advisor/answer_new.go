@@ -4,19 +4,22 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize/english"
+	"github.com/dustin/go-humanize"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/search"
-	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // answerNew ranks the candidates of a job without a completed run by the rule for a first run.
 func (a *Advisor) answerNew(ctx context.Context, q question, ev *evaluation) (*answer, error) {
 	ranked := ev.rank()
+	if q.firstOnly {
+		return &answer{model: ev, ranking: ranked}, nil
+	}
 	alone, err := a.soloAnswer(ctx, q, ev)
 	if err != nil {
 		return nil, err
@@ -25,9 +28,11 @@ func (a *Advisor) answerNew(ctx context.Context, q question, ev *evaluation) (*a
 	if err != nil {
 		return nil, err
 	}
+	sources := ev.sources()
 	return &answer{
 		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), abandoned: abandoned,
-		alone: alone, peers: ev.firstPeerEffect(ranked, alone), caveats: ev.firstRunCaveats(q, ranked),
+		alone: alone, peers: ev.firstPeerEffect(sources, ranked, alone), sources: sources,
+		caveats: append(ev.firstRunCaveats(q, ranked), omissionCaveats(sources, ev.workload.Algorithm)...),
 	}, nil
 }
 
@@ -52,11 +57,39 @@ func (ev *evaluation) firstRunCaveats(q question, ranked ranking) []string {
 	if others := otherPrograms(p); ev.lacksEvidence() && len(others) > 0 {
 		caveats = append(caveats, fmt.Sprintf("only jobs with the same framework and algorithm are used, and peers' known jobs are labelled %s; see karasu topics", strings.Join(others, ", ")))
 	}
-	mayBeTooSmall := p.InputBytes >= largeInputBytes || isLargest(p, ev.result.Next)
-	if mayBeTooSmall && !q.listsSizes() {
-		caveats = append(caveats, "even the largest default candidates may be too small or have too little memory for this job; to consider more nodes, pass --nodes")
+	return append(caveats, ev.sizeCaveats(q)...)
+}
+
+// sizeCaveats say that no candidate may be large enough, and how to ask about larger ones.
+func (ev *evaluation) sizeCaveats(q question) []string {
+	p := ev.problem
+	memory := func(c search.Candidate) float64 { return float64(c.Configuration.ScaleOut) * c.Resources.MemoryGiB }
+	largest := slices.MaxFunc(p.Candidates, func(a, b search.Candidate) int { return cmp.Compare(memory(a), memory(b)) })
+	if needed := ev.result.NeededGiB; needed > memory(largest) {
+		return []string{fmt.Sprintf("no candidate is likely to have enough memory: the job needs about %s GiB, and the largest has %s GiB; to consider larger ones, pass --nodes %s",
+			humanize.Commaf(roughly(needed)), humanize.Commaf(math.Round(memory(largest))), nodesFrom(needed/largest.Resources.MemoryGiB))}
 	}
-	return caveats
+	if mayBeTooSmall := p.InputBytes >= largeInputBytes || isLargest(p, ev.result.Next); mayBeTooSmall && !q.listsSizes() {
+		widest := slices.MaxFunc(p.Candidates, func(a, b search.Candidate) int { return a.Configuration.ScaleOut - b.Configuration.ScaleOut })
+		return []string{"even the largest default candidates may be too small or have too little memory for this job; to consider more nodes, pass --nodes " +
+			nodesFrom(float64(widest.Configuration.ScaleOut))}
+	}
+	return nil
+}
+
+// roughly rounds a positive number up to a whole one with two significant digits.
+func roughly(x float64) float64 {
+	unit := math.Pow(10, max(math.Floor(math.Log10(x))-1, 0))
+	return math.Ceil(x/unit) * unit
+}
+
+// nodesFrom returns a value of --nodes that spans one to four times a number of nodes.
+func nodesFrom(nodes float64) string {
+	var sizes []string
+	for _, factor := range [...]float64{1, 1.5, 2, 3, 4} {
+		sizes = append(sizes, fmt.Sprintf("%.0f", min(roughly(factor*nodes), model.MaxScaleOut)))
+	}
+	return strings.Join(slices.Compact(sizes), ",")
 }
 
 // otherPrograms names a few programs that peers have published and that are not the problem's, in
@@ -88,7 +121,7 @@ const largeInputBytes = 512e9
 
 // informs reports whether a support would inform a first answer at a similar input.
 func informs(p *search.Problem, s *search.Support) bool {
-	return s.SameProgram(p.Topic) && len(s.Summary.Points) > 1 && s.Summary.InputBytes() > 0
+	return s.SameLabel(p.Topic) && len(s.Summary.Points) > 1 && s.Summary.InputBytes() > 0
 }
 
 // uncheckedLimits says that nothing shows yet whether a job can meet its limits.
@@ -103,45 +136,4 @@ func uncheckedLimits(p *search.Problem) string {
 func isLargest(p *search.Problem, i int) bool {
 	vcpus := func(c search.Candidate) float64 { return float64(c.Configuration.ScaleOut) * c.Resources.VCPUs }
 	return i >= 0 && !slices.ContainsFunc(p.Candidates, func(c search.Candidate) bool { return vcpus(c) > vcpus(p.Candidates[i]) })
-}
-
-// firstPeerEffect says what peers' summaries made of a first answer; nil if none has weight. A
-// runtime model is credited in the answer's basis.
-func (ev *evaluation) firstPeerEffect(ranked ranking, alone *option) *karasuv1.PeerEffect {
-	p := ev.problem
-	var owners, names []string
-	peerJobs := 0
-	for _, w := range ev.result.Weights {
-		if w.Support < 0 || w.Share < smallWeight {
-			continue
-		}
-		s := &p.Supports[w.Support]
-		if s.Author == "" || s.Author == search.PredictionAuthor {
-			continue
-		}
-		peerJobs++
-		if owner := cmp.Or(s.Owner, s.Author); !slices.Contains(owners, owner) {
-			owners, names = append(owners, owner), append(names, s.Organisation)
-		}
-	}
-	if peerJobs == 0 || alone == nil || len(ranked.options) == 0 {
-		return nil
-	}
-	effect := &karasuv1.PeerEffect{
-		Alone: alone.Configuration.String(), Joined: ranked.options[0].Configuration.String(), Organisations: uint32(len(owners)),
-	}
-	const maxNames = 3
-	whose := english.WordSeries(names, "and")
-	if len(names) > maxNames {
-		whose = english.Plural(len(names), "organisation", "")
-	}
-	effect.Text = fmt.Sprintf("Based on %s of %s.", english.Plural(peerJobs, p.Topic.Algorithm+" job", ""), whose)
-	switch {
-	case len(ranked.front) > 0: // a front has no single answer to compare
-	case effect.GetAlone() == effect.GetJoined():
-		effect.Text += " Without any other jobs' runs, the answer is the same."
-	default:
-		effect.Text += " Without any other jobs' runs, the answer is " + effect.GetAlone() + "."
-	}
-	return effect
 }

@@ -108,6 +108,9 @@ func (ev *evaluation) methodBasis() string {
 			used++
 		}
 	}
+	if e.Sources != nil && ev.pooledShare() >= smallWeight {
+		used = len(e.Sources.Jobs)
+	}
 	var parts []string
 	switch {
 	case len(t.runs)+t.apart > 0:
@@ -178,6 +181,9 @@ func weights(p *search.Problem, ws []search.Weight) []*karasuv1.Weight {
 		switch w.Support {
 		case search.OwnPrior:
 			out = append(out, &karasuv1.Weight{Origin: ownPrior, Share: w.Share})
+			continue
+		case search.OtherPooledJobs:
+			out = append(out, &karasuv1.Weight{Origin: peerRuns, Organisation: several, Topic: p.Topic.String(), Share: w.Share})
 			continue
 		case search.OthersLevel:
 			organisation, _ := lenders(p)

@@ -9,9 +9,16 @@ import (
 
 // FamilySpeeds learns the speeds of machine families from own and peers' workloads.
 func (a *Advisor) FamilySpeeds(ctx context.Context) ([]search.FamilySpeed, error) {
-	all, err := a.otherWorkloads(ctx, model.Workload{})
+	all, err := a.otherOwnWorkloads(ctx, model.Workload{})
 	if err != nil {
 		return nil, err
+	}
+	programs, err := a.peers()
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range programs {
+		all = append(all, p.jobs...)
 	}
 	return search.FamilySpeeds(all)
 }

@@ -60,8 +60,13 @@ func (a *Advisor) runtimeModels(w model.Workload) (models []*peerModel, elsewher
 // that has none among them.
 func (a *Advisor) withRuntimeModels(related []search.Support, topic model.Topic) ([]search.Support, error) {
 	usable, _, err := a.RuntimeModels.For(topic, a.Self(), suitsDefaultMethod)
+	represented := map[string]bool{}
+	for i := range related {
+		represented[related[i].Owner] = true
+	}
 	for _, m := range usable {
-		if owner := m.Author.String(); !slices.ContainsFunc(related, func(s search.Support) bool { return s.Owner == owner }) {
+		if owner := m.Author.String(); !represented[owner] && len(related) < sampledJobs {
+			represented[owner] = true
 			related = append(related, search.Support{
 				Organisation: m.Organisation, Author: owner, Owner: owner, Runtime: m.General,
 				Summary: model.Summary{Topic: m.Topic, Pseudonym: m.ID.String()},

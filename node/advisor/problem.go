@@ -173,6 +173,11 @@ func (a *Advisor) problem(ctx context.Context, t *task, observed []search.Observ
 		if p.Supports, err = a.supports(ctx, p, t.workload, observed); err != nil {
 			return nil, err
 		}
+		if t.capabilities().FirstRun {
+			if p.Pool, err = a.pool(ctx, t.workload, p.MostlyAccelerated()); err != nil {
+				return nil, err
+			}
+		}
 		if mean, sd := level(p); sd > 0 && t.usesFirstRunRule() || contradicts(p, mean, sd) {
 			p.LevelMean, p.LevelSD, p.LevelDoubt = mean, sd, levelDoubt
 		}

@@ -38,7 +38,7 @@ func (a *Advisor) render(q question, found *answer) *karasuv1.RecommendResponse 
 		Objective: ev.settings.GetObjective(), Confidence: ev.requiredConfidence(),
 		TargetSeconds: ev.settings.GetTargetSeconds(), BudgetUsd: ev.settings.GetBudgetUsd(), SearchResult: found.concluded != nil,
 		Current: ev.prediction(ev.compared), JobModel: ev.jobModel(), LevelKnown: ev.levelKnown(), NoEvidence: ev.lacksEvidence(),
-		Weights: found.credits.weights, Basis: found.credits.basis + found.describeOrder(), Peers: found.peers,
+		Weights: found.credits.weights, Basis: found.credits.basis + found.describeOrder(), Peers: found.peers, Sources: found.sources,
 		Backtest: found.review.backtest, RuledOut: found.review.ruledOut, Analysis: found.review.analysis,
 		Notes:   slices.Concat(ev.notes(), ev.rankingNotes(q, ranked)),
 		Caveats: slices.Concat(q.searchCaveats(), ev.caveats(), ev.ruledOutCaveats(ranked.considered, q.settings), found.caveats),

@@ -2,7 +2,6 @@ package advisor
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -20,7 +19,8 @@ const maxOwnRelated = 16
 
 // Related returns the jobs of a topic's framework and algorithm, on any infrastructure, that ran on
 // several configurations. Own jobs have their name as pseudonym, and count only if the algorithm
-// is more than a coarse class, as do peers' runtime models. It does not use the network.
+// is more than a coarse class, as do peers' runtime models. Of a large community, it returns a
+// representative sample. It does not use the network.
 func (a *Advisor) Related(ctx context.Context, topic model.Topic) ([]search.Support, error) {
 	return a.RelatedTo(ctx, model.Workload{Infrastructure: topic.Infrastructure, Framework: topic.Framework, Algorithm: topic.Algorithm})
 }
@@ -31,15 +31,14 @@ func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]searc
 	if topic.Framework == jobs.UnknownFramework && topic.Algorithm == model.ClassBatch {
 		return nil, nil
 	}
-	a.known.mu.Lock()
-	defer a.known.mu.Unlock()
-	out, err := a.peerSupports()
-	out = slices.DeleteFunc(out, func(s search.Support) bool {
-		return s.Summary.Topic.Framework != topic.Framework || s.Summary.Topic.Algorithm != topic.Algorithm || len(s.Summary.Points) < 2
-	})
-	search.SortSupports(out)
-	if err != nil || model.IsFallbackAlgorithm(topic.Algorithm) {
-		return out, err
+	programs, err := a.peers()
+	if err != nil {
+		return nil, err
+	}
+	out := slices.Clone(programs.of(labelOf(topic)).sample(sampledJobs))
+	out = slices.DeleteFunc(out, func(s search.Support) bool { return len(s.Summary.Points) < 2 })
+	if model.IsFallbackAlgorithm(topic.Algorithm) {
+		return out, nil
 	}
 	if out, err = a.withRuntimeModels(out, topic); err != nil {
 		return nil, err
@@ -52,7 +51,9 @@ func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]searc
 		itself := target.Job != "" && w.Workload.Job == target.Job
 		return itself || w.Configurations < 2
 	})
-	own, err := a.summaries(ctx, topWorkloads(workloads, maxOwnRelated, func(w *private.WorkloadCount) float64 { return float64(w.Configurations) }))
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	own, err := a.summaries(ctx, topWorkloads(workloads, maxOwnRelated, configurationCount))
 	for _, o := range own {
 		o.support.Summary.Pseudonym = o.workload.Job
 		out = append(out, o.support)
@@ -68,23 +69,6 @@ func (a *Advisor) Alternatives(infrastructure string, on model.Configuration) []
 		types = append(types, m.Name)
 	}
 	return types
-}
-
-// PeerRevisions returns a non-zero number for each topic in which peers have published runs
-// on several configurations. The number changes when those records do.
-func (a *Advisor) PeerRevisions() (map[model.Topic]uint64, error) {
-	a.known.mu.Lock()
-	defer a.known.mu.Unlock()
-	if _, err := a.peerSupports(); err != nil { // brings a.known.records up to date
-		return nil, err
-	}
-	out := map[model.Topic]uint64{}
-	for id, d := range a.known.records {
-		if s := d.summary; s != nil && len(s.Summary.Points) > 1 {
-			out[s.Summary.Topic] += binary.BigEndian.Uint64(id[:]) | 1
-		}
-	}
-	return out, nil
 }
 
 // PeerScaling predicts a stored job's runtime on configurations that the catalog knows, and returns

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -102,58 +103,53 @@ func (a *Advisor) freeze(ctx context.Context, t *task) error {
 	return nil
 }
 
-// knownTypes lists the machine types on which the own organisation or, unless the
-// search is solo, peers completed the same framework and algorithm; those that most
-// workloads ran on first. It says whether they have accelerators, which all or none do.
+// knownTypes lists the machine types on which the own organisation or, unless the search is solo, peers
+// completed the same framework and algorithm; those with the most votes first. It says whether they have
+// accelerators, which all or none do.
 func (a *Advisor) knownTypes(ctx context.Context, t *task) (types []string, accelerated bool, err error) {
-	a.known.mu.Lock()
-	defer a.known.mu.Unlock()
-	nearest, err := a.ownSupports(ctx, t.workload)
+	own, err := a.ownWithLabel(ctx, t.workload)
 	if err != nil {
 		return nil, false, err
 	}
-	var supports []search.Support
-	for _, o := range nearest {
-		supports = append(supports, o.support)
-	}
-	own := len(supports)
+	var peers []search.Support
 	if !t.settings.GetSolo() {
-		peers, err := a.peerSupports()
+		programs, err := a.peers()
 		if err != nil {
 			return nil, false, err
 		}
-		supports = append(supports, peers...)
+		peers = programs.of(labelOf(t.workload.Topic())).sample(sampledJobs)
 	}
-	if accelerated, err = a.accelerates(ctx, t, supports[:own], supports[own:]); err != nil {
+	if accelerated, err = a.accelerates(ctx, t, own, peers); err != nil {
 		return nil, false, err
 	}
-	workloads := map[string]int{}
-	for i := range supports {
-		s := &supports[i].Summary
-		if s.Topic.Framework != t.workload.Framework || s.Topic.Algorithm != t.workload.Algorithm {
-			continue
-		}
-		types := map[string]bool{}
-		for _, p := range s.Points {
-			if p.Outcome() == model.OK {
-				types[p.Configuration.MachineType] = true
-			}
-		}
-		for name := range types {
-			if m, err := a.Catalog.Lookup(t.workload.Infrastructure, name); err == nil && m.Accelerated == accelerated {
-				workloads[name]++
-			}
-		}
-	}
-	names := slices.SortedFunc(maps.Keys(workloads), func(x, y string) int {
-		return cmp.Or(cmp.Compare(workloads[y], workloads[x]), cmp.Compare(x, y))
+	votes := typeVotes(slices.Concat(own, peers))
+	maps.DeleteFunc(votes, func(name string, _ float64) bool {
+		m, err := a.Catalog.Lookup(t.workload.Infrastructure, name)
+		return err != nil || m.Accelerated != accelerated
+	})
+	rounded := func(name string) float64 { return math.Round(votes[name] / voteTolerance) }
+	names := slices.SortedFunc(maps.Keys(votes), func(x, y string) int {
+		return cmp.Or(cmp.Compare(rounded(y), rounded(x)), cmp.Compare(x, y))
 	})
 	return names[:min(len(names), maxKnownTypes)], accelerated, nil
 }
 
+// ownWithLabel returns the own workloads with a target's framework and algorithm, including the target.
+func (a *Advisor) ownWithLabel(ctx context.Context, target model.Workload) (out []search.Support, err error) {
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	nearest, err := a.ownSupports(ctx, target)
+	for _, o := range nearest {
+		if o.support.SameLabel(target.Topic()) {
+			out = append(out, o.support)
+		}
+	}
+	return out, err
+}
+
 // accelerates says whether default candidates have accelerators: as the configuration that
 // they are compared with, or else as the job's newest run, or else as most of the own
-// workloads of the framework and algorithm, or else of the peers'.
+// workloads of the framework and algorithm, or else as the peers vote.
 func (a *Advisor) accelerates(ctx context.Context, t *task, own, peers []search.Support) (bool, error) {
 	if current := t.compared.MachineType; current != "" {
 		return a.Catalog.Accelerated(t.workload.Infrastructure, current), nil
@@ -172,21 +168,11 @@ func (a *Advisor) accelerates(ctx context.Context, t *task, own, peers []search.
 			return with, nil
 		}
 	}
-	for _, nearest := range [][]search.Support{own, peers} {
-		with, all := 0, 0
-		for i := range nearest {
-			if s := &nearest[i].Summary; s.Topic.Framework == t.workload.Framework && s.Topic.Algorithm == t.workload.Algorithm {
-				all++
-				if mostlyAccelerated(s) {
-					with++
-				}
-			}
-		}
-		if all > 0 {
-			return 2*with > all, nil
-		}
+	if accelerated, known := acceleratedByVote(own); known {
+		return accelerated, nil
 	}
-	return false, nil
+	accelerated, _ := acceleratedByVote(peers)
+	return accelerated, nil
 }
 
 // mostlyAccelerated reports whether more than half of a workload's configurations have

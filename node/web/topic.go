@@ -80,6 +80,7 @@ func (s *site) recommendNewJob(ctx context.Context, q query, topics []string) (*
 	var text, sources bytes.Buffer
 	report.PrintRecommendation(&text, settings, res)
 	report.PrintWeights(&sources, res.GetWeights())
+	report.PrintSources(&sources, res.GetSources())
 	headline, details, _ := strings.Cut(text.String(), "\n")
 	// The last paragraph is prose, which has to wrap.
 	ranking, basis := details, ""

@@ -102,6 +102,12 @@ func fingerprint(c *ensemble.Config) [sha256.Size]byte {
 	if c.Curve != nil {
 		b = appendNumbers(appendNumbers(b, c.Curve.SlopeSD), c.Curve.LogRuntime...)
 	}
+	if b = appendNumbers(b, flag(c.Pooled != nil)); c.Pooled != nil {
+		b = appendNumbers(appendNumbers(b, c.Pooled.Credence, float64(len(c.Pooled.Origin))), c.Pooled.LogRuntime...)
+		for _, i := range c.Pooled.Origin {
+			b = appendNumbers(b, float64(i))
+		}
+	}
 	h.Write(b)
 	for i := range c.Supports {
 		t := &c.Supports[i]

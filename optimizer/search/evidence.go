@@ -33,6 +33,7 @@ const (
 type Evidence struct {
 	params      ensemble.Params
 	cache       *ensembleCache
+	pools       *memo[poolKey, func() (*Pool, error)]
 	noIntervals bool
 }
 
@@ -42,13 +43,13 @@ func NewEvidence() *Evidence { return NewEvidenceWith(ensemble.Default()) }
 // NewEvidenceWith returns the method with other constants, such as
 // [ensemble.Base]. Invalid ones are reported by Evaluate.
 func NewEvidenceWith(p ensemble.Params) *Evidence {
-	return &Evidence{params: p, cache: newEnsembleCache()}
+	return &Evidence{params: p, cache: newEnsembleCache(), pools: newMemo[poolKey, func() (*Pool, error)](cachedProblems)}
 }
 
 // WithoutIntervals returns a faster method that makes the same decisions, but leaves the
 // quantiles of every [Prediction] at zero and its Improvement at its Acquisition. It is for replays, not for [EvaluatePending].
 func (m *Evidence) WithoutIntervals() *Evidence {
-	return &Evidence{params: m.params, cache: m.cache, noIntervals: true}
+	return &Evidence{params: m.params, cache: m.cache, pools: m.pools, noIntervals: true}
 }
 
 // Name returns "evidence".
@@ -136,6 +137,9 @@ func (m *Evidence) posterior(p *Problem, observed []Observation) (*posterior, er
 		return nil, err
 	}
 	config := m.config(s)
+	if config.Pooled, err = m.pooledHypothesis(s, config.supports); err != nil {
+		return nil, fmt.Errorf("evidence ensemble: %w", err)
+	}
 	conditioned, release, err := m.cache.conditioned(m.params, config, s.history.points)
 	if err != nil && len(config.Supports) > 0 {
 		// No record of a peer may stop a search, whatever is in it.

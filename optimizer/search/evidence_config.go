@@ -72,9 +72,9 @@ func (m *Evidence) config(s *state) *ensembleConfig {
 // withoutBroken leaves out the supports with which no ensemble can be built.
 func (m *Evidence) withoutBroken(c *ensembleConfig) *ensembleConfig {
 	out := &ensembleConfig{Config: c.Config}
-	out.Supports = nil
+	out.Supports, out.Pooled = nil, nil
 	for i, t := range c.Supports {
-		alone := c.Config
+		alone := out.Config
 		alone.Supports = []ensemble.Trace{t}
 		if _, err := ensemble.New(m.params, alone); err == nil {
 			out.Supports, out.supports = append(out.Supports, t), append(out.supports, c.supports[i])

@@ -25,6 +25,8 @@ const (
 	extrapolatingSD = 0.2
 	// A machine type with unmeasuredTypeFactor times the best one's error is unknown to the model.
 	unmeasuredTypeFactor = 2
+	// tieBreak moves a candidate just above or below another in the ranking by excess.
+	tieBreak = 1e-9
 )
 
 func (p *Problem) firstRunConfidence() float64 { return cmp.Or(p.Confidence, FirstRunConfidence) }
@@ -38,14 +40,18 @@ type firstRanks struct {
 }
 
 // firstRun evaluates a problem without observations. The forecast is based on the input size and on the
-// supports that run the same program, unless a runtime model's prediction replaces it. Candidates that
+// pool of the jobs with the same label, unless a runtime model's prediction replaces it. Candidates that
 // are confident to meet the limits are ranked by their expected excess, and the others by that probability.
 func (m *Evidence) firstRun(p *Problem) (*Evaluation, error) {
 	s, err := newState(p, nil)
 	if err != nil {
 		return nil, err
 	}
-	e, ranks, err := s.forecastFirstRun(&m.params)
+	pool, err := m.poolOf(p)
+	if err != nil {
+		return nil, fmt.Errorf("first run: %w", err)
+	}
+	e, ranks, err := s.forecastFirstRun(&m.params, pool)
 	if err == nil && p.Predicted != nil {
 		err = s.applyPrediction(e, ranks)
 	}
@@ -75,7 +81,6 @@ func (m *Evidence) firstRun(p *Problem) (*Evaluation, error) {
 // demoteDominated ranks a candidate below every other that meets a tighter target with a lower
 // predicted objective. Otherwise, a looser target could make the choice more expensive.
 func (s *state) demoteDominated(predictions []Prediction, r *firstRanks) {
-	const tieBreak = 1e-9
 	order, values := make([]int, len(predictions)), make([]float64, len(predictions))
 	for i := range order {
 		order[i], values[i] = i, s.logValue(i, predictions[i].LogMean)
@@ -133,11 +138,11 @@ func (s *state) applyPrediction(e *Evaluation, ranks *firstRanks) error {
 		}
 	}
 	if choice := floats.MinIdx(predicted); e.Predictions[choice].LogSD <= extrapolatingSD {
-		e.Weights, ranks.excess = []Weight{{Support: source, Share: 1}}, predicted
+		e.Weights, e.Sources, e.NeededGiB, ranks.excess = []Weight{{Support: source, Share: 1}}, nil, 0, predicted
 		return nil
 	}
 	for i, w := range e.Weights {
-		if w.Support < 0 {
+		if w.Support == OwnPrior || w.Support == OthersLevel {
 			e.Weights[i].Support = source
 		}
 	}
@@ -166,23 +171,22 @@ func (s *state) logRate(candidate int) (mean float64) {
 }
 
 // forecastFirstRun returns the predictions and weights, and what the candidates are ranked by.
-func (s *state) forecastFirstRun(params *ensemble.Params) (e *Evaluation, ranks *firstRanks, err error) {
+func (s *state) forecastFirstRun(params *ensemble.Params, pool *Pool) (e *Evaluation, ranks *firstRanks, err error) {
 	p := s.problem
-	job := ensemble.NewJob{InputBytes: p.InputBytes, UncheckedTarget: p.Target > 0 && p.LevelSD == 0, Processor: Processor}
-	for i, c := range p.Candidates {
-		job.Candidates = append(job.Candidates, ensemble.Cluster{Configuration: c.Configuration, Resources: c.Resources})
+	job := ensemble.NewJob{InputBytes: p.InputBytes, Candidates: p.clusters(), UncheckedTarget: p.Target > 0 && p.LevelSD == 0}
+	for i := range p.Candidates {
 		job.LogRates = append(job.LogRates, s.logRate(i))
 	}
 	level, levelSD := s.firstRunLevel(params)
 	if p.InputBytes == 0 { // otherwise the input already shows whether the job is small
 		job.StartupOdds = params.StartupOdds(level)
 	}
-	related, supports := sameProgram(p)
-	forecast, err := ensemble.ForecastFirstRun(*params.FirstRun, job, related)
+	forecast, err := pool.model.Forecast(job)
 	if err != nil {
 		return nil, nil, err
 	}
-	e, ranks = &Evaluation{Incumbent: -1, Next: -1}, &firstRanks{excess: forecast.Excess}
+	e, ranks = &Evaluation{Incumbent: -1, Next: -1, Sources: &pool.sources, NeededGiB: forecast.NeededGiB}, &firstRanks{excess: forecast.Excess}
+	ranks.excess[forecast.Choice] = floats.Min(ranks.excess) - tieBreak
 	runSD := p.runSD(params.NoiseSD)
 	for i := range p.Candidates {
 		sd := math.Sqrt(levelSD*levelSD + forecast.Variance[i] + runSD*runSD)
@@ -194,9 +198,9 @@ func (s *state) forecastFirstRun(params *ensemble.Params) (e *Evaluation, ranks 
 		})
 	}
 	e.Weights = []Weight{{Support: OwnPrior, Share: 1}}
-	for _, c := range forecast.Credits {
-		e.Weights[0].Share -= c.Share
-		e.Weights = append(e.Weights, Weight{Support: supports[c.Related], Share: c.Share})
+	for _, w := range pool.weights(forecast.Credits, p.Supports) {
+		e.Weights[0].Share = max(0, e.Weights[0].Share-w.Share)
+		e.Weights = append(e.Weights, w)
 	}
 	if borrowed := p.LevelSD > 0 && p.LevelDoubt > 0; borrowed {
 		e.OthersLevel, e.Weights[0].Support = 1, OthersLevel
@@ -215,15 +219,4 @@ func (s *state) firstRunLevel(params *ensemble.Params) (mean, sd float64) {
 		return s.logTarget, params.LevelSD
 	}
 	return defaultLogRuntime, freeLevelSD
-}
-
-// sameProgram returns the valid supports that run the problem's program, with their indices.
-func sameProgram(p *Problem) (related []ensemble.RelatedJob, indices []int) {
-	for i := range p.Supports {
-		if s := &p.Supports[i]; s.SameProgram(p.Topic) && s.Summary.Validate() == nil {
-			related = append(related, ensemble.RelatedJob{Owner: s.owner(), Summary: s.Summary})
-			indices = append(indices, i)
-		}
-	}
-	return related, indices
 }

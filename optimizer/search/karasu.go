@@ -12,8 +12,8 @@ import (
 // ensemble of the target's process and those of its supports as the model, from the
 // first run on. Without usable supports it is CherryPick.
 //
-// Source: Scheinert et al.: Karasu, arXiv 2308.11792. There, the first run is drawn at
-// random; here it follows the consensus of the supports.
+// Source: Scheinert et al.: Karasu, arXiv 2308.11792. docs/design/search.md lists where
+// this method departs from it, above all in the selection of supports.
 type Karasu struct{ supports *supportCache }
 
 // NewKarasu returns the method "karasu". The value keeps the models of the supports

@@ -162,6 +162,9 @@ type Problem struct {
 	// Supports are ignored by methods that search alone. Where a method bounds their
 	// number it takes the first: see [SelectSupports].
 	Supports []Support
+	// Pool is the pooled model of all jobs with the topic's label, which may be many more than the
+	// supports. If it is nil, one is fitted to the supports. Only the evidence method uses it.
+	Pool *Pool
 	// Seed drives whatever is random.
 	Seed uint64
 }
@@ -201,11 +204,13 @@ const (
 	OwnPrior = -1
 	// OthersLevel is the weight that takes nothing but its level from other workloads.
 	OthersLevel = -2
+	// OtherPooledJobs is the weight of the jobs in Problem.Pool that are not among the supports.
+	OtherPooledJobs = -3
 )
 
 // Weight is the share of the ensemble that one origin carries.
 type Weight struct {
-	// Support is the index into Problem.Supports, [OwnPrior] or [OthersLevel].
+	// Support is the index into Problem.Supports, [OwnPrior], [OthersLevel] or [OtherPooledJobs].
 	Support int
 	// Share is in [0, 1]; all shares add up to 1.
 	Share float64
@@ -220,6 +225,10 @@ type Evaluation struct {
 	// OthersLevel is the share of all weight that takes its level from other workloads,
 	// in [0, 1].
 	OthersLevel float64
+	// Sources describes the pool that a first run was chosen by, or is nil. NeededGiB is that pool's
+	// [ensemble.FirstRunForecast.NeededGiB].
+	Sources   *Sources
+	NeededGiB float64
 	// Next is the index of the candidate to try; -1 where the space is exhausted.
 	Next int
 	// Incumbent is the index of the best valid candidate observed; -1 where none is.

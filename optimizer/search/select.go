@@ -37,6 +37,7 @@ func SelectSupports(p *Problem, all []Support, observed []Observation, limit int
 	type entry struct {
 		index, class, turn int
 		score              float64
+		hash               uint64
 	}
 	entries, own := make([]entry, 0, len(all)), rankRuns(observed)
 	for i := range all {
@@ -45,12 +46,14 @@ func SelectSupports(p *Problem, all []Support, observed []Observation, limit int
 		if measuredConfigurations(&s.Summary) < 2 {
 			class -= int(ensemble.Same) + 1 // no relative runtimes: after all that have some
 		}
-		entries = append(entries, entry{index: i, class: class, score: promise(p, &s.Summary, own)})
+		entries = append(entries, entry{index: i, class: class, score: promise(p, &s.Summary, own), hash: s.ContentHash()})
 	}
 	byScore := func(a, b entry) int {
-		x, y := &all[a.index], &all[b.index]
-		return cmp.Or(cmp.Compare(b.class, a.class), cmp.Compare(a.turn, b.turn), cmp.Compare(b.score, a.score),
-			compareSupports(x, y), cmp.Compare(a.index, b.index))
+		// The hash breaks ties without favouring any size of cluster.
+		if c := cmp.Or(b.class-a.class, a.turn-b.turn, cmp.Compare(b.score, a.score), cmp.Compare(a.hash, b.hash)); c != 0 {
+			return c
+		}
+		return cmp.Or(compareSupports(&all[a.index], &all[b.index]), cmp.Compare(a.index, b.index))
 	}
 	slices.SortFunc(entries, byScore)
 	type lane struct {

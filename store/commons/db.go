@@ -362,6 +362,9 @@ func (d *DB) Sweep(now time.Time) (int, error) {
 // only one value. The returned function unsubscribes and closes the channel.
 func (d *DB) Subscribe() (<-chan struct{}, func()) { return d.kv.Subscribe() }
 
+// Now returns the time by which the database decides which records have expired.
+func (d *DB) Now() time.Time { return d.kv.Now() }
+
 // CleanShutdown reports whether the database was closed properly the last time it was used.
 func (d *DB) CleanShutdown() bool { return d.kv.CleanShutdown() }
 

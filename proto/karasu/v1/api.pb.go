@@ -1388,7 +1388,8 @@ type Weight struct {
 	// "own prior" for the part that rests on no other workload, "own history", "peer", or
 	// "prediction" for the predicted runtimes of the job, or "level" for the part that takes
 	// only how long other workloads take.
-	Origin       string `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
+	Origin string `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
+	// "several" for a sum over several organisations.
 	Organisation string `protobuf:"bytes,2,opt,name=organisation,proto3" json:"organisation,omitempty"`
 	Author       string `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`
 	// The origin's pseudonym.
@@ -2699,7 +2700,9 @@ type RecommendResponse struct {
 	SearchResult bool `protobuf:"varint,24,opt,name=search_result,json=searchResult,proto3" json:"search_result,omitempty"`
 	// Present if peers' records changed the first prediction of a job in production, or if their
 	// summaries informed that of a job without runs.
-	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
+	Peers *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
+	// Present for a job without a completed run, if other jobs have its framework and algorithm.
+	Sources       *Sources `protobuf:"bytes,91,opt,name=sources,proto3" json:"sources,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2909,6 +2912,93 @@ func (x *RecommendResponse) GetPeers() *PeerEffect {
 	return nil
 }
 
+func (x *RecommendResponse) GetSources() *Sources {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+// Sources describes the jobs in the pooled model of a program, the organisation's own included.
+type Sources struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Organisations uint32                 `protobuf:"varint,1,opt,name=organisations,proto3" json:"organisations,omitempty"`
+	Jobs          uint32                 `protobuf:"varint,2,opt,name=jobs,proto3" json:"jobs,omitempty"`
+	// The jobs that more likely than not scale like the program.
+	AgreeingJobs uint32 `protobuf:"varint,3,opt,name=agreeing_jobs,json=agreeingJobs,proto3" json:"agreeing_jobs,omitempty"`
+	// By rising agreement.
+	Contributors []*Sources_Contributor `protobuf:"bytes,4,rep,name=contributors,proto3" json:"contributors,omitempty"`
+	// The other jobs with the same framework and algorithm.
+	Omitted       []*Sources_Omission `protobuf:"bytes,5,rep,name=omitted,proto3" json:"omitted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Sources) Reset() {
+	*x = Sources{}
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sources) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sources) ProtoMessage() {}
+
+func (x *Sources) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sources.ProtoReflect.Descriptor instead.
+func (*Sources) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Sources) GetOrganisations() uint32 {
+	if x != nil {
+		return x.Organisations
+	}
+	return 0
+}
+
+func (x *Sources) GetJobs() uint32 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *Sources) GetAgreeingJobs() uint32 {
+	if x != nil {
+		return x.AgreeingJobs
+	}
+	return 0
+}
+
+func (x *Sources) GetContributors() []*Sources_Contributor {
+	if x != nil {
+		return x.Contributors
+	}
+	return nil
+}
+
+func (x *Sources) GetOmitted() []*Sources_Omission {
+	if x != nil {
+		return x.Omitted
+	}
+	return nil
+}
+
 type ListPeersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2917,7 +3007,7 @@ type ListPeersRequest struct {
 
 func (x *ListPeersRequest) Reset() {
 	*x = ListPeersRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2929,7 +3019,7 @@ func (x *ListPeersRequest) String() string {
 func (*ListPeersRequest) ProtoMessage() {}
 
 func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2942,7 +3032,7 @@ func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListPeersRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 type Peer struct {
@@ -2987,7 +3077,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3089,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3102,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Peer) GetPeerId() string {
@@ -3152,7 +3242,7 @@ type ListPeersResponse struct {
 
 func (x *ListPeersResponse) Reset() {
 	*x = ListPeersResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3164,7 +3254,7 @@ func (x *ListPeersResponse) String() string {
 func (*ListPeersResponse) ProtoMessage() {}
 
 func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3177,7 +3267,7 @@ func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListPeersResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListPeersResponse) GetPeers() []*Peer {
@@ -3204,7 +3294,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3216,7 +3306,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3229,7 +3319,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListTopicsRequest) GetAll() bool {
@@ -3261,7 +3351,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3273,7 +3363,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3376,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Topic) GetName() string {
@@ -3368,7 +3458,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +3470,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3393,7 +3483,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -3426,7 +3516,7 @@ type PreviewShareRequest struct {
 
 func (x *PreviewShareRequest) Reset() {
 	*x = PreviewShareRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3438,7 +3528,7 @@ func (x *PreviewShareRequest) String() string {
 func (*PreviewShareRequest) ProtoMessage() {}
 
 func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3451,7 +3541,7 @@ func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareRequest.ProtoReflect.Descriptor instead.
 func (*PreviewShareRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PreviewShareRequest) GetPolicy() string {
@@ -3528,7 +3618,7 @@ type SharePolicy struct {
 
 func (x *SharePolicy) Reset() {
 	*x = SharePolicy{}
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3630,7 @@ func (x *SharePolicy) String() string {
 func (*SharePolicy) ProtoMessage() {}
 
 func (x *SharePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3643,7 @@ func (x *SharePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePolicy.ProtoReflect.Descriptor instead.
 func (*SharePolicy) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SharePolicy) GetMode() string {
@@ -3669,7 +3759,7 @@ type PreviewedRecord struct {
 
 func (x *PreviewedRecord) Reset() {
 	*x = PreviewedRecord{}
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3681,7 +3771,7 @@ func (x *PreviewedRecord) String() string {
 func (*PreviewedRecord) ProtoMessage() {}
 
 func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3694,7 +3784,7 @@ func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewedRecord.ProtoReflect.Descriptor instead.
 func (*PreviewedRecord) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PreviewedRecord) GetRecord() *Record {
@@ -3799,7 +3889,7 @@ type WithheldWorkload struct {
 
 func (x *WithheldWorkload) Reset() {
 	*x = WithheldWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3811,7 +3901,7 @@ func (x *WithheldWorkload) String() string {
 func (*WithheldWorkload) ProtoMessage() {}
 
 func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3824,7 +3914,7 @@ func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithheldWorkload.ProtoReflect.Descriptor instead.
 func (*WithheldWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WithheldWorkload) GetJob() string {
@@ -3873,7 +3963,7 @@ type PreviewShareResponse struct {
 
 func (x *PreviewShareResponse) Reset() {
 	*x = PreviewShareResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3885,7 +3975,7 @@ func (x *PreviewShareResponse) String() string {
 func (*PreviewShareResponse) ProtoMessage() {}
 
 func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3898,7 +3988,7 @@ func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareResponse.ProtoReflect.Descriptor instead.
 func (*PreviewShareResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PreviewShareResponse) GetRecords() []*PreviewedRecord {
@@ -3979,7 +4069,7 @@ type NoiseBudget struct {
 
 func (x *NoiseBudget) Reset() {
 	*x = NoiseBudget{}
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3991,7 +4081,7 @@ func (x *NoiseBudget) String() string {
 func (*NoiseBudget) ProtoMessage() {}
 
 func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4004,7 +4094,7 @@ func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
 func (*NoiseBudget) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NoiseBudget) GetLimit() float64 {
@@ -4026,6 +4116,138 @@ func (x *NoiseBudget) GetExhausted() uint32 {
 		return x.Exhausted
 	}
 	return 0
+}
+
+type Sources_Contributor struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name is self-declared. The ID is empty for the node's own organisation.
+	Organisation   string `protobuf:"bytes,1,opt,name=organisation,proto3" json:"organisation,omitempty"`
+	OrganisationId string `protobuf:"bytes,2,opt,name=organisation_id,json=organisationId,proto3" json:"organisation_id,omitempty"`
+	Jobs           uint32 `protobuf:"varint,3,opt,name=jobs,proto3" json:"jobs,omitempty"`
+	// The mean probability that its jobs scale like the program.
+	Agreement     float64 `protobuf:"fixed64,4,opt,name=agreement,proto3" json:"agreement,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Sources_Contributor) Reset() {
+	*x = Sources_Contributor{}
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sources_Contributor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sources_Contributor) ProtoMessage() {}
+
+func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sources_Contributor.ProtoReflect.Descriptor instead.
+func (*Sources_Contributor) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34, 0}
+}
+
+func (x *Sources_Contributor) GetOrganisation() string {
+	if x != nil {
+		return x.Organisation
+	}
+	return ""
+}
+
+func (x *Sources_Contributor) GetOrganisationId() string {
+	if x != nil {
+		return x.OrganisationId
+	}
+	return ""
+}
+
+func (x *Sources_Contributor) GetJobs() uint32 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *Sources_Contributor) GetAgreement() float64 {
+	if x != nil {
+		return x.Agreement
+	}
+	return 0
+}
+
+type Sources_Omission struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "one-configuration", "other-machines" or "over-limit".
+	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	Jobs   uint32 `protobuf:"varint,2,opt,name=jobs,proto3" json:"jobs,omitempty"`
+	// Completes the sentence "These jobs".
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Sources_Omission) Reset() {
+	*x = Sources_Omission{}
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sources_Omission) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sources_Omission) ProtoMessage() {}
+
+func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sources_Omission.ProtoReflect.Descriptor instead.
+func (*Sources_Omission) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34, 1}
+}
+
+func (x *Sources_Omission) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Sources_Omission) GetJobs() uint32 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *Sources_Omission) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
 }
 
 var File_karasu_v1_api_proto protoreflect.FileDescriptor
@@ -4282,7 +4504,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14DeleteSearchResponse\"}\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\x87\b\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xb5\b\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -4315,8 +4537,24 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"budget_usd\x18\x17 \x01(\x01R\tbudgetUsd\x12#\n" +
 	"\rsearch_result\x18\x18 \x01(\bR\fsearchResult\x12+\n" +
-	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peersB\a\n" +
-	"\x05_best\"\x12\n" +
+	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12,\n" +
+	"\asources\x18[ \x01(\v2\x12.karasu.v1.SourcesR\asourcesB\a\n" +
+	"\x05_best\"\xbe\x03\n" +
+	"\aSources\x12$\n" +
+	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +
+	"\x04jobs\x18\x02 \x01(\rR\x04jobs\x12#\n" +
+	"\ragreeing_jobs\x18\x03 \x01(\rR\fagreeingJobs\x12B\n" +
+	"\fcontributors\x18\x04 \x03(\v2\x1e.karasu.v1.Sources.ContributorR\fcontributors\x125\n" +
+	"\aomitted\x18\x05 \x03(\v2\x1b.karasu.v1.Sources.OmissionR\aomitted\x1a\x8c\x01\n" +
+	"\vContributor\x12\"\n" +
+	"\forganisation\x18\x01 \x01(\tR\forganisation\x12'\n" +
+	"\x0forganisation_id\x18\x02 \x01(\tR\x0eorganisationId\x12\x12\n" +
+	"\x04jobs\x18\x03 \x01(\rR\x04jobs\x12\x1c\n" +
+	"\tagreement\x18\x04 \x01(\x01R\tagreement\x1aJ\n" +
+	"\bOmission\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04jobs\x18\x02 \x01(\rR\x04jobs\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"\x12\n" +
 	"\x10ListPeersRequest\"\xe8\x04\n" +
 	"\x04Peer\x12\x17\n" +
 	"\apeer_id\x18\x01 \x01(\tR\x06peerId\x12\"\n" +
@@ -4502,7 +4740,7 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(*Workload)(nil),                     // 1: karasu.v1.Workload
@@ -4539,109 +4777,112 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*DeleteSearchResponse)(nil),         // 32: karasu.v1.DeleteSearchResponse
 	(*RecommendRequest)(nil),             // 33: karasu.v1.RecommendRequest
 	(*RecommendResponse)(nil),            // 34: karasu.v1.RecommendResponse
-	(*ListPeersRequest)(nil),             // 35: karasu.v1.ListPeersRequest
-	(*Peer)(nil),                         // 36: karasu.v1.Peer
-	(*ListPeersResponse)(nil),            // 37: karasu.v1.ListPeersResponse
-	(*ListTopicsRequest)(nil),            // 38: karasu.v1.ListTopicsRequest
-	(*Topic)(nil),                        // 39: karasu.v1.Topic
-	(*ListTopicsResponse)(nil),           // 40: karasu.v1.ListTopicsResponse
-	(*PreviewShareRequest)(nil),          // 41: karasu.v1.PreviewShareRequest
-	(*SharePolicy)(nil),                  // 42: karasu.v1.SharePolicy
-	(*PreviewedRecord)(nil),              // 43: karasu.v1.PreviewedRecord
-	(*WithheldWorkload)(nil),             // 44: karasu.v1.WithheldWorkload
-	(*PreviewShareResponse)(nil),         // 45: karasu.v1.PreviewShareResponse
-	(*NoiseBudget)(nil),                  // 46: karasu.v1.NoiseBudget
-	nil,                                  // 47: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 48: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 49: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 50: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 51: karasu.v1.Pricing
-	(*JobModel)(nil),                     // 52: karasu.v1.JobModel
-	(*JobAnalysis)(nil),                  // 53: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 54: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 55: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 56: karasu.v1.PeerEffect
-	(*Refusal)(nil),                      // 57: karasu.v1.Refusal
-	(*Record)(nil),                       // 58: karasu.v1.Record
-	(*RunSummary)(nil),                   // 59: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 60: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 61: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 62: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 63: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 64: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 65: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 66: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 67: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 68: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 69: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 70: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 71: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 72: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 73: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 74: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 75: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 76: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 77: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 78: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 79: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 80: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 81: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 82: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 83: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 84: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 85: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 86: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 87: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 88: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 89: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 90: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 91: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 92: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 93: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 94: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 95: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 96: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 97: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 98: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 99: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 100: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 101: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 102: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 103: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 104: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 105: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 106: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 107: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 108: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 109: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 110: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 111: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 112: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 113: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 114: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 115: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 116: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 117: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 118: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 119: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 120: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 121: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 122: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 123: karasu.v1.BackupResponse
+	(*Sources)(nil),                      // 35: karasu.v1.Sources
+	(*ListPeersRequest)(nil),             // 36: karasu.v1.ListPeersRequest
+	(*Peer)(nil),                         // 37: karasu.v1.Peer
+	(*ListPeersResponse)(nil),            // 38: karasu.v1.ListPeersResponse
+	(*ListTopicsRequest)(nil),            // 39: karasu.v1.ListTopicsRequest
+	(*Topic)(nil),                        // 40: karasu.v1.Topic
+	(*ListTopicsResponse)(nil),           // 41: karasu.v1.ListTopicsResponse
+	(*PreviewShareRequest)(nil),          // 42: karasu.v1.PreviewShareRequest
+	(*SharePolicy)(nil),                  // 43: karasu.v1.SharePolicy
+	(*PreviewedRecord)(nil),              // 44: karasu.v1.PreviewedRecord
+	(*WithheldWorkload)(nil),             // 45: karasu.v1.WithheldWorkload
+	(*PreviewShareResponse)(nil),         // 46: karasu.v1.PreviewShareResponse
+	(*NoiseBudget)(nil),                  // 47: karasu.v1.NoiseBudget
+	(*Sources_Contributor)(nil),          // 48: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 49: karasu.v1.Sources.Omission
+	nil,                                  // 50: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 51: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 52: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 53: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 54: karasu.v1.Pricing
+	(*JobModel)(nil),                     // 55: karasu.v1.JobModel
+	(*JobAnalysis)(nil),                  // 56: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 57: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 58: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 59: karasu.v1.PeerEffect
+	(*Refusal)(nil),                      // 60: karasu.v1.Refusal
+	(*Record)(nil),                       // 61: karasu.v1.Record
+	(*RunSummary)(nil),                   // 62: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 63: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 64: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 65: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 66: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 67: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 68: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 69: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 70: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 71: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 72: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 73: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 74: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 75: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 76: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 77: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 78: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 79: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 80: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 81: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 82: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 83: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 84: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 85: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 86: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 87: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 88: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 89: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 90: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 91: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 92: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 93: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 94: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 95: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 96: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 97: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 98: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 99: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 100: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 101: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 102: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 103: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 104: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 105: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 106: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 107: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 108: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 109: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 110: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 111: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 112: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 113: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 114: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 115: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 116: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 117: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 118: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 119: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 120: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 121: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 122: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 123: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 124: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 125: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 126: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	48,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	51,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
 	1,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
 	2,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	49,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	52,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	4,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	50,  // 6: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	53,  // 6: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
 	3,   // 7: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
 	3,   // 8: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
 	1,   // 9: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
 	2,   // 10: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	51,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	54,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
 	2,   // 12: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
 	14,  // 13: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
 	15,  // 14: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
@@ -4655,7 +4896,7 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	16,  // 22: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
 	17,  // 23: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
 	2,   // 24: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	52,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	55,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
 	13,  // 26: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
 	18,  // 27: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
 	16,  // 28: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
@@ -4674,124 +4915,127 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	14,  // 41: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
 	14,  // 42: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
 	16,  // 43: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	53,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	52,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	56,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	55,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
 	2,   // 46: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
 	14,  // 47: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	54,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	55,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	57,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	58,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
 	14,  // 50: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	56,  // 51: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	57,  // 52: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	36,  // 53: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	39,  // 54: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	58,  // 55: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	59,  // 56: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	60,  // 57: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	61,  // 58: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	62,  // 59: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	63,  // 60: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	64,  // 61: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	65,  // 62: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	66,  // 63: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	67,  // 64: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	43,  // 65: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	44,  // 66: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	42,  // 67: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	43,  // 68: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	47,  // 69: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	46,  // 70: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	5,   // 71: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 72: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 73: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 74: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	68,  // 75: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	69,  // 76: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	70,  // 77: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	71,  // 78: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	72,  // 79: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 80: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 81: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 82: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 83: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 84: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 85: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 86: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 87: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	73,  // 88: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	74,  // 89: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	75,  // 90: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	76,  // 91: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	77,  // 92: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	78,  // 93: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	79,  // 94: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	80,  // 95: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	81,  // 96: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	82,  // 97: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	83,  // 98: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	84,  // 99: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	35,  // 100: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	85,  // 101: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	86,  // 102: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	38,  // 103: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	87,  // 104: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	88,  // 105: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	89,  // 106: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	90,  // 107: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	91,  // 108: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	41,  // 109: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	92,  // 110: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	93,  // 111: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	94,  // 112: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	95,  // 113: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 114: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 115: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 116: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 117: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	96,  // 118: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	97,  // 119: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	98,  // 120: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	99,  // 121: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	100, // 122: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 123: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 124: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 125: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 126: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 127: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 128: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 129: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 130: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	101, // 131: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	102, // 132: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	103, // 133: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	104, // 134: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	105, // 135: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	106, // 136: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	107, // 137: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	108, // 138: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	109, // 139: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	110, // 140: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	111, // 141: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	112, // 142: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	37,  // 143: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	113, // 144: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	114, // 145: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	40,  // 146: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	115, // 147: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	116, // 148: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	117, // 149: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	118, // 150: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	119, // 151: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	45,  // 152: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	120, // 153: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	121, // 154: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	122, // 155: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	123, // 156: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	114, // [114:157] is the sub-list for method output_type
-	71,  // [71:114] is the sub-list for method input_type
-	71,  // [71:71] is the sub-list for extension type_name
-	71,  // [71:71] is the sub-list for extension extendee
-	0,   // [0:71] is the sub-list for field type_name
+	59,  // 51: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	35,  // 52: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	48,  // 53: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	49,  // 54: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	60,  // 55: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	37,  // 56: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	40,  // 57: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	61,  // 58: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	62,  // 59: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	63,  // 60: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	64,  // 61: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	65,  // 62: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	66,  // 63: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	67,  // 64: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	68,  // 65: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	69,  // 66: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	70,  // 67: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	44,  // 68: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	45,  // 69: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	43,  // 70: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	44,  // 71: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	50,  // 72: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	47,  // 73: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	5,   // 74: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 75: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 76: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 77: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	71,  // 78: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	72,  // 79: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	73,  // 80: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	74,  // 81: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	75,  // 82: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 83: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 84: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 85: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 86: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 87: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 88: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 89: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 90: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	76,  // 91: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	77,  // 92: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	78,  // 93: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	79,  // 94: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	80,  // 95: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	81,  // 96: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	82,  // 97: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	83,  // 98: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	84,  // 99: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	85,  // 100: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	86,  // 101: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	87,  // 102: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	36,  // 103: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	88,  // 104: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	89,  // 105: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	39,  // 106: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	90,  // 107: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	91,  // 108: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	92,  // 109: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	93,  // 110: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	94,  // 111: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	42,  // 112: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	95,  // 113: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	96,  // 114: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	97,  // 115: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	98,  // 116: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 117: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 118: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 119: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 120: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	99,  // 121: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	100, // 122: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	101, // 123: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	102, // 124: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	103, // 125: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 126: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 127: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 128: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 129: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 130: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 131: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 132: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 133: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	104, // 134: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	105, // 135: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	106, // 136: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	107, // 137: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	108, // 138: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	109, // 139: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	110, // 140: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	111, // 141: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	112, // 142: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	113, // 143: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	114, // 144: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	115, // 145: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	38,  // 146: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	116, // 147: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	117, // 148: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	41,  // 149: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	118, // 150: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	119, // 151: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	120, // 152: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	121, // 153: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	122, // 154: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	46,  // 155: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	123, // 156: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	124, // 157: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	125, // 158: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	126, // 159: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	117, // [117:160] is the sub-list for method output_type
+	74,  // [74:117] is the sub-list for method input_type
+	74,  // [74:74] is the sub-list for extension type_name
+	74,  // [74:74] is the sub-list for extension extendee
+	0,   // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -4816,14 +5060,14 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_api_proto_msgTypes[13].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[16].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[33].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[35].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   47,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -109,6 +109,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 			}
 			report.PrintReasons(w, settings, res.Msg)
 			report.PrintWeights(w, res.Msg.GetWeights())
+			report.PrintSources(w, res.Msg.GetSources())
 		}
 	})
 }

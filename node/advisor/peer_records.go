@@ -1,0 +1,98 @@
+package advisor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/gp"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// decoded is one record of a peer. Its summary is nil if it describes no workload, or cannot be decoded.
+// A model also has a summary, with the record's description. It gets the points that the model implies
+// once they are needed, and is nil if they are not valid.
+type decoded struct {
+	summary *search.Support
+	model   *gp.Weights
+	// trimmed is true if a summary has points that are no evidence. Its model was trained on them too.
+	trimmed bool
+	expires time.Time
+}
+
+// supportsOf returns one support for each workload, in no order: its summary, paired with its model, or
+// else what the model alone implies. It stores the implied points in records.
+func supportsOf(records map[commons.ID]decoded) (out []search.Support) {
+	type origin struct{ owner, workload string }
+	of := func(s *search.Support) origin { return origin{s.Owner, s.Summary.Pseudonym} }
+	models, summarised := map[origin]commons.ID{}, map[origin]bool{}
+	for id, d := range records {
+		switch {
+		case d.summary == nil:
+		case d.model == nil:
+			summarised[of(d.summary)] = true
+		default:
+			// Several hosts of an organisation may publish one workload.
+			if other, taken := models[of(d.summary)]; !taken || slices.Compare(id[:], other[:]) < 0 {
+				models[of(d.summary)] = id
+			}
+		}
+	}
+	for id, d := range records {
+		if d.summary == nil || d.model != nil && summarised[of(d.summary)] {
+			continue
+		}
+		if d.model != nil && len(d.summary.Summary.Points) == 0 {
+			d.summary = impliedBy(d)
+			records[id] = d
+		}
+		if d.summary == nil || len(d.summary.Summary.Points) == 0 {
+			continue
+		}
+		s := *d.summary
+		if modelID, paired := models[of(&s)]; paired && !d.trimmed {
+			s.Model = records[modelID].model
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+// impliedBy returns the support with the points that a model implies, or nil if they are not valid.
+func impliedBy(d decoded) *search.Support {
+	implied, err := search.SummaryOfModel(d.summary.Summary, d.model)
+	if err != nil {
+		return nil
+	}
+	s := *d.summary
+	s.Summary = implied.Plausible()
+	return &s
+}
+
+func (a *Advisor) decode(r *commons.Record) decoded {
+	if r.By() == a.Self() {
+		return decoded{}
+	}
+	support := func(s model.Summary) *search.Support {
+		return &search.Support{Organisation: r.Organisation, Author: r.Author.String(), Owner: r.By().Organisation.String(), Summary: s}
+	}
+	switch r.Kind {
+	case karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL:
+		if m, err := commons.DecodeModel(r); err == nil {
+			return decoded{summary: support(model.Summary{Topic: m.Topic, Pseudonym: m.Pseudonym, InputSizeLog2: m.InputSizeLog2, ExactInputBytes: m.ExactInputBytes}), model: m.Weights}
+		}
+	case karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY:
+		if s, err := commons.DecodeSummary(r); err == nil {
+			search.SortPoints(s.Points)
+			for i := range s.Points {
+				q := &s.Points[i]
+				q.Resources.Accelerated = a.Catalog.Accelerated(s.Topic.Infrastructure, q.Configuration.MachineType)
+			}
+			evidence := support(s.Plausible()).Informative()
+			return decoded{summary: &evidence, trimmed: !slices.Equal(evidence.Summary.Points, s.Points)}
+		}
+	}
+	return decoded{}
+}

@@ -1,0 +1,76 @@
+package advisor
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/search"
+)
+
+// votesOf returns each job's share of its organisation's one vote.
+func votesOf(jobs []search.Support) []float64 {
+	counts := map[string]float64{}
+	for i := range jobs {
+		counts[ownerOf(&jobs[i])]++
+	}
+	votes := make([]float64, len(jobs))
+	for i := range jobs {
+		votes[i] = 1 / counts[ownerOf(&jobs[i])]
+	}
+	return votes
+}
+
+// ownerOf identifies a job's organisation; "" is the node's own.
+func ownerOf(s *search.Support) string { return cmp.Or(s.Owner, s.Author) }
+
+// voteTolerance absorbs the rounding of sums of votes.
+const voteTolerance = 1e-9
+
+// medianByVote returns the weighted median of values. If the votes split evenly, it is the mean of the two
+// middle values.
+func medianByVote(values, votes []float64) float64 {
+	order, total := make([]int, len(values)), 0.0
+	for i := range order {
+		order[i], total = i, total+votes[i]
+	}
+	slices.SortFunc(order, func(i, k int) int { return cmp.Compare(values[i], values[k]) })
+	below, middle := votes[order[0]], 0
+	for ; below < total/2-voteTolerance; below += votes[order[middle]] {
+		middle++
+	}
+	if isEven := below < total/2+voteTolerance; isEven {
+		return (values[order[middle]] + values[order[middle+1]]) / 2
+	}
+	return values[order[middle]]
+}
+
+// acceleratedByVote reports whether most votes are for jobs that mostly ran with accelerators. known is
+// false without jobs.
+func acceleratedByVote(jobs []search.Support) (accelerated, known bool) {
+	lead := 0.0
+	for i, vote := range votesOf(jobs) {
+		if mostlyAccelerated(&jobs[i].Summary) {
+			lead += vote
+		} else {
+			lead -= vote
+		}
+	}
+	return lead > voteTolerance, len(jobs) > 0
+}
+
+// typeVotes returns the votes of the jobs that completed on each machine type.
+func typeVotes(jobs []search.Support) map[string]float64 {
+	out := map[string]float64{}
+	var counted []string
+	for i, vote := range votesOf(jobs) {
+		counted = counted[:0]
+		for _, p := range jobs[i].Summary.Points {
+			if name := p.Configuration.MachineType; p.Outcome() == model.OK && !slices.Contains(counted, name) {
+				counted = append(counted, name)
+				out[name] += vote
+			}
+		}
+	}
+	return out
+}

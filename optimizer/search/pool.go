@@ -1,0 +1,216 @@
+package search
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/ensemble"
+)
+
+// These bound the time to fit a [Pool].
+const (
+	// MaxPooledJobs is the limit for all organisations together.
+	MaxPooledJobs = 2048
+	// MaxPooledJobsPerOwner is the limit for one organisation.
+	MaxPooledJobsPerOwner = 16
+)
+
+// Omission says why a job with a pool's label is not part of it.
+type Omission int
+
+// The reasons.
+const (
+	// OneConfiguration jobs show no relative runtimes.
+	OneConfiguration Omission = iota
+	// OtherMachines jobs ran with accelerators while the pool is for machines without, or the reverse.
+	OtherMachines
+	// OverLimit jobs exceed [MaxPooledJobs] or [MaxPooledJobsPerOwner].
+	OverLimit
+	omissions
+)
+
+// PooledJob is one job that a pool is based on.
+type PooledJob struct {
+	// Organisation is a display name, and Owner the organisation's identity; "" is one's own.
+	Organisation, Owner string
+	// Agreement is the probability that the job follows the same program as the others.
+	Agreement float64
+}
+
+// Sources describes the jobs with a pool's label. It must not be modified.
+type Sources struct {
+	Jobs []PooledJob
+	// Omitted counts the other jobs, by [Omission].
+	Omitted [omissions]int
+}
+
+// Pool is the [ensemble.Pool] of the jobs with one framework and algorithm. It is immutable.
+type Pool struct {
+	model   *ensemble.Pool
+	sources Sources
+	// offered identifies the jobs that the model was given.
+	offered []supportID
+}
+
+type supportID struct {
+	author, pseudonym string
+	topic             model.Topic
+}
+
+func (s *Support) id() supportID { return supportID{s.Author, s.Summary.Pseudonym, s.Summary.Topic} }
+
+// NewPool fits a pool with the default constants. The supports must have the topic's framework and
+// algorithm, and their order has no effect. Invalid ones are ignored.
+func NewPool(topic model.Topic, supports []Support, accelerated bool) (*Pool, error) {
+	return newPool(ensemble.Default().FirstRun, model.IsFallbackAlgorithm(topic.Algorithm), supports, accelerated)
+}
+
+func newPool(params *ensemble.FirstRunParams, isClass bool, supports []Support, accelerated bool) (_ *Pool, err error) {
+	p, taken := &Pool{}, map[string]int{}
+	var related []ensemble.RelatedJob
+	var names []string
+	for _, s := range Representative(supports) {
+		switch {
+		case s.Summary.Validate() != nil:
+		case len(s.Summary.Points) < 2:
+			p.sources.Omitted[OneConfiguration]++
+		case countOfKind(s.Summary.Points, accelerated) < 2:
+			p.sources.Omitted[OtherMachines]++
+		case len(related) == MaxPooledJobs || taken[s.owner()] == MaxPooledJobsPerOwner:
+			p.sources.Omitted[OverLimit]++
+		default:
+			taken[s.owner()]++
+			p.offered, names = append(p.offered, s.id()), append(names, s.Organisation)
+			related = append(related, ensemble.RelatedJob{Owner: s.owner(), Summary: s.Summary})
+		}
+	}
+	p.model, err = ensemble.NewPool(*params, ensemble.PoolOptions{Class: isClass, Accelerated: accelerated, Processor: Processor}, related)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range p.model.Contributors() {
+		p.sources.Jobs = append(p.sources.Jobs, PooledJob{names[c.Related], related[c.Related].Owner, c.Agreement})
+	}
+	return p, nil
+}
+
+func countOfKind(points []model.Point, accelerated bool) (n int) {
+	for i := range points {
+		if points[i].Resources.Accelerated == accelerated {
+			n++
+		}
+	}
+	return n
+}
+
+// weights converts a forecast's credits to weights of a problem's supports. The jobs that are not among
+// those share one weight.
+func (p *Pool) weights(credits []ensemble.Credit, supports []Support) (out []Weight) {
+	indices, shares, rest := map[supportID]int{}, make([]float64, len(supports)), 0.0
+	for i := range slices.Backward(supports) {
+		indices[supports[i].id()] = i
+	}
+	for _, c := range credits {
+		if i, listed := indices[p.offered[c.Related]]; listed {
+			shares[i] += c.Share
+		} else {
+			rest += c.Share
+		}
+	}
+	for i, share := range shares {
+		if share > 0 {
+			out = append(out, Weight{Support: i, Share: share})
+		}
+	}
+	if rest > 0 {
+		out = append(out, Weight{Support: OtherPooledJobs, Share: rest})
+	}
+	return out
+}
+
+// SameLabel reports whether the support has a topic's framework and algorithm, even if that is only a class.
+func (s *Support) SameLabel(t model.Topic) bool {
+	return s.Summary.Topic.Framework == t.Framework && s.Summary.Topic.Algorithm == t.Algorithm
+}
+
+// MostlyAccelerated reports which kind of machine a problem's pool is for.
+func (p *Problem) MostlyAccelerated() bool { return ensemble.MostlyAccelerated(p.clusters()) }
+
+func (p *Problem) clusters() []ensemble.Cluster {
+	out := make([]ensemble.Cluster, len(p.Candidates))
+	for i, c := range p.Candidates {
+		out[i] = ensemble.Cluster{Configuration: c.Configuration, Resources: c.Resources}
+	}
+	return out
+}
+
+// poolOf returns the problem's pool, or else fits one to its supports with the same label. Under the label
+// of a class, the job's own runs on other data are better evidence than any pool of the class.
+func (m *Evidence) poolOf(p *Problem) (*Pool, error) {
+	isClass := model.IsFallbackAlgorithm(p.Topic.Algorithm)
+	supports := slices.DeleteFunc(slices.Clone(p.Supports), func(s Support) bool { return !s.SameLabel(p.Topic) || s.Author == PredictionAuthor })
+	showsOwnScaling := func(s Support) bool { return s.SameJob && len(s.Summary.Points) > 1 }
+	if isClass && slices.ContainsFunc(supports, showsOwnScaling) {
+		isClass, supports = false, slices.DeleteFunc(supports, func(s Support) bool { return !s.SameJob })
+	} else if p.Pool != nil {
+		return p.Pool, nil
+	}
+	accelerated := p.MostlyAccelerated()
+	return m.pools.get(poolKey{Digest(supports), isClass, accelerated}, func() func() (*Pool, error) {
+		pool, err := newPool(m.params.FirstRun, isClass, supports, accelerated)
+		return func() (*Pool, error) { return pool, err }
+	})()
+}
+
+// pooledHypothesis returns what the pool expects of the candidates and of the other configurations with
+// runs, or nil. used are the indices of the ensemble's supports; those with the pool's label are credited.
+func (m *Evidence) pooledHypothesis(s *state, used []int) (*ensemble.Pooled, error) {
+	p := s.problem
+	var origin []int
+	for k, i := range used {
+		if support := &p.Supports[i]; support.SameLabel(p.Topic) && support.Author != PredictionAuthor {
+			origin = append(origin, k)
+		}
+	}
+	if m.params.FirstRun == nil || len(origin) == 0 {
+		return nil, nil
+	}
+	pool, err := m.poolOf(p)
+	if err != nil {
+		return nil, err
+	}
+	clusters := p.clusters()
+	for i := range s.history.points {
+		if pt := &s.history.points[i]; pt.candidate < 0 {
+			clusters = append(clusters, ensemble.Cluster{Configuration: pt.configuration, Resources: pt.resources})
+		}
+	}
+	hypothesis := pool.model.Hypothesis(p.InputBytes, clusters)
+	if hypothesis != nil {
+		hypothesis.Origin = origin
+	}
+	return hypothesis, nil
+}
+
+// poolKey identifies what a pool was fitted from.
+type poolKey struct {
+	supports             [sha256.Size]byte
+	isClass, accelerated bool
+}
+
+// Digest hashes all that a pool uses of some supports, in their order.
+func Digest(supports []Support) [sha256.Size]byte {
+	var b []byte
+	for i := range supports {
+		s := &supports[i].Summary
+		b = appendNames(b, supports[i].Author, supports[i].Owner, supports[i].Organisation, s.Pseudonym, s.Topic.String())
+		b = appendNumbers(b, float64(s.InputSizeLog2), s.ExactInputBytes, s.NoiseScale, float64(len(s.Points)))
+		for _, q := range s.Points {
+			b = appendNames(b, q.Configuration.MachineType)
+			b = appendNumbers(b, float64(q.Configuration.ScaleOut), q.Resources.VCPUs, q.Resources.MemoryGiB, flag(q.Resources.Accelerated))
+			b = appendNumbers(b, q.LogRuntime, float64(q.OK), float64(q.Failed), float64(q.Timeout))
+		}
+	}
+	return sha256.Sum256(b)
+}
