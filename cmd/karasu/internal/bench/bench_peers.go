@@ -11,8 +11,12 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 )
 
-// maxPeerJobs bounds the benchmark's memory and time.
-const maxPeerJobs = 10_000
+const (
+	// maxPeerJobs bounds the benchmark's memory and time.
+	maxPeerJobs = 10_000
+	// simulatedJobs is the number of jobs of each program if there is no run table.
+	simulatedJobs = 200
+)
 
 type benchPeersCmd struct {
 	Runs []string `help:"Run table (CSV); repeat it for a table in several files. Without one, jobs are simulated." placeholder:"FILE" type:"path" sep:"none"`
@@ -23,6 +27,7 @@ type benchPeersCmd struct {
 	JobsPerMember int      `help:"Jobs that each organisation publishes." default:"1"`
 	Clean         bool     `help:"Omit the mislabelled, noisy, stale and wrongly sized records."`
 	Label         string   `help:"Give every job this algorithm label, such as sql." placeholder:"NAME"`
+	Communities   int      `help:"Maximum number of communities, each for one program or job; 0 for all." placeholder:"N"`
 	Rounds        int      `help:"How often each community is drawn." default:"2"`
 	SearchRounds  int      `help:"In how many of the rounds one job per community is also searched." default:"1"`
 	Seed          uint64   `help:"Seed of the draws." default:"1"`
@@ -64,10 +69,10 @@ func (c benchPeersCmd) Run(a *cmdutil.App) (err error) {
 	}
 	b := consortium.NetworkEffect{
 		Population: consortium.Population(c.PeersRun), PeerJobs: c.PeerJobs, JobsPerMember: c.JobsPerMember, Clean: c.Clean, Algorithm: c.Label,
-		Rounds: c.Rounds, SearchRounds: c.SearchRounds, Seed: c.Seed, Progress: cmdutil.Progress(a, "communities"),
+		Communities: c.Communities, Rounds: c.Rounds, SearchRounds: c.SearchRounds, Seed: c.Seed, Progress: cmdutil.Progress(a, "communities"),
 	}
 	if len(c.Runs) == 0 {
-		b.Table, err = consortium.SimulatedTable(c.Seed)
+		b.Table, err = consortium.SimulatedTable(simulatedJobs, c.Seed)
 	} else {
 		b.Table, err = newJobsTable(a, c.TableFlags, c.Catalog, "--runs", c.Runs)
 	}
@@ -98,8 +103,8 @@ func (c benchPeersCmd) validate() error {
 		return cmdutil.Usagef("--rounds must be 1 or more: %d", c.Rounds)
 	case c.JobsPerMember < 1:
 		return cmdutil.Usagef("--jobs-per-member must be 1 or more: %d", c.JobsPerMember)
-	case c.SearchRounds < 0:
-		return cmdutil.Usagef("--search-rounds must be 0 or more: %d", c.SearchRounds)
+	case c.SearchRounds < 0 || c.Communities < 0:
+		return cmdutil.Usagef("--search-rounds and --communities must be 0 or more")
 	case len(c.Runs) == 0 && len(c.Given())+len(c.Catalog) > 0:
 		return cmdutil.Usagef("table options and --catalog require --runs FILE")
 	}

@@ -2,12 +2,15 @@ package bench
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/schollz/progressbar/v3"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/consortium"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ui"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/demo"
@@ -67,7 +70,7 @@ func (c DemoCmd) Run(a *cmdutil.App) error {
 	if c.UI {
 		return c.serve(a, options)
 	}
-	report, err := demo.Run(a.Ctx, options)
+	report, err := play(a.Ctx, options)
 	if err != nil {
 		return err
 	}
@@ -78,6 +81,30 @@ func (c DemoCmd) Run(a *cmdutil.App) error {
 	printDemo(&out, report, c.Details)
 	_, err = a.Stdout.Write(out.Bytes())
 	return err
+}
+
+// demoReport is all that the demo found.
+type demoReport struct {
+	*demo.Report
+	// Growth is present if the runs are simulated.
+	Growth []consortium.PeersRow `json:"growth,omitempty"`
+}
+
+func play(ctx context.Context, options demo.Options) (out demoReport, err error) {
+	start := time.Now()
+	if options.Simulated {
+		if options.Progress != nil {
+			options.Progress(0, 1, "growing communities")
+		}
+		if out.Growth, err = growCommunities(ctx, options.MaxSearches); err != nil {
+			return out, err
+		}
+	}
+	if out.Report, err = demo.Run(ctx, options); err != nil {
+		return out, err
+	}
+	out.WallSeconds = time.Since(start).Seconds()
+	return out, nil
 }
 
 // serve shows the organisations in the web interface until the command is interrupted.

@@ -14,12 +14,15 @@ import (
 const notYet = 3.0
 
 // printDemo tells what the organisations publish, and then what the newcomer gains with each method.
-func printDemo(w *bytes.Buffer, r *demo.Report, details bool) {
+func printDemo(w *bytes.Buffer, r demoReport, details bool) {
 	if r.Simulated {
 		fmt.Fprintf(w, "%s\n\n", simulator.Notice)
 	}
 	printOrganisations(w, r.Organisations)
 	printSearches(w, r.Searches)
+	if r.Growth != nil {
+		printGrowth(w, r.Growth)
+	}
 	if r.Predictions != nil {
 		printPredictions(w, r.Predictions)
 	}
@@ -30,7 +33,7 @@ func printDemo(w *bytes.Buffer, r *demo.Report, details bool) {
 		printTraining(w, r.Training)
 	}
 	if details {
-		printDetails(w, r)
+		printDetails(w, r.Report)
 	}
 	fmt.Fprintf(w, "\nTook %s.", report.Seconds(r.WallSeconds))
 	if !details {

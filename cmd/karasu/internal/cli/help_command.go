@@ -36,6 +36,7 @@ var commonFlags = map[string]string{
 	"init":                "org bootstrap share local",
 	"demo":                "runs ui details json",
 	"bench first-answer":  "runs catalog supports rounds json",
+	"bench peers":         "runs peers-run peer-jobs rounds svg json",
 	"bench search":        benchReplayFlags,
 	"bench tune":          benchReplayFlags,
 	"bench pareto":        benchReplayFlags,

@@ -27,6 +27,8 @@ type NetworkEffect struct {
 	Clean bool
 	// Algorithm replaces every job's label, unless it is empty.
 	Algorithm string
+	// Communities limits the groups to that many, spread evenly over all; 0 is no limit.
+	Communities int
 	// Rounds is how often each community is drawn. In the first SearchRounds, one job is also searched.
 	Rounds, SearchRounds int
 	Seed                 uint64
@@ -68,8 +70,9 @@ func (b NetworkEffect) eachCommunity(visit func(*community) error) error {
 		if len(groups) == 0 {
 			return fmt.Errorf("the table has no jobs for peers that run %s; use %s", b.Population, SameJob)
 		}
-		for i, g := range groups {
-			c, err := b.draw(g, i, round)
+		count := min(cmp.Or(b.Communities, len(groups)), len(groups))
+		for i := range count {
+			c, err := b.draw(groups[i*len(groups)/count], i, round)
 			if err == nil {
 				err = visit(c)
 			}
@@ -77,7 +80,7 @@ func (b NetworkEffect) eachCommunity(visit func(*community) error) error {
 				return err
 			}
 			if b.Progress != nil {
-				b.Progress(round*len(groups)+i+1, b.Rounds*len(groups))
+				b.Progress(round*count+i+1, b.Rounds*count)
 			}
 		}
 	}

@@ -10,13 +10,12 @@ import (
 	"gonum.org/v1/gonum/mat"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/optimizer/search"
 )
 
 // The settings of the pooled regression.
 const (
 	// Each of its two curves is linear between knots that are knotSpacing apart, in log units.
-	knots, knotSpacing = 25, 0.4
+	knots, knotSpacing = 41, 0.25
 	// regressionSlope is the slope of log runtime in log vCPUs that it assumes without data.
 	regressionSlope = -0.7
 	// ridge penalises the coefficients, and smoothing the differences between neighbouring knots.
@@ -26,27 +25,26 @@ const (
 )
 
 // regression is the simple baseline with peers: one robust regression over all their summaries. It has
-// an intercept per job, and features for the machine family, vCPUs per input and memory per input.
+// an intercept per job, and features for the machine type, vCPUs per input and memory per input.
 type regression struct {
-	families     []string
+	types        []string
 	coefficients []float64
+	// inputs has the share of the jobs with each published input size.
+	inputs map[float64]float64
 	// runs and failures count configurations by their knot of memory per input.
 	runs, failures [knots]float64
 }
 
 func (t *Table) fitRegression(summaries []model.Summary) *regression {
-	families := map[string]bool{}
-	for name := range t.resources {
-		families[search.Family(name)] = true
-	}
-	r := &regression{families: slices.Sorted(maps.Keys(families))}
+	r := &regression{types: slices.Sorted(maps.Keys(t.resources)), inputs: map[float64]float64{}}
 	var rows [][]float64
 	var targets []float64
 	for i := range summaries {
+		r.inputs[summaries[i].InputBytes()] += 1 / float64(len(summaries))
 		jobRows, jobTargets := r.observe(&summaries[i])
 		rows, targets = append(rows, jobRows...), append(targets, jobTargets...)
 	}
-	r.coefficients = make([]float64, 2*knots+len(r.families))
+	r.coefficients = make([]float64, 2*knots+len(r.types))
 	for range huberSweeps {
 		r.refit(rows, targets)
 	}
@@ -65,7 +63,7 @@ func (r *regression) observe(s *model.Summary) (rows [][]float64, targets []floa
 		rows, targets = append(rows, row), append(targets, p.LogRuntime-offset)
 	}
 	share := 1 / float64(max(len(rows), 1))
-	mean := make([]float64, 2*knots+len(r.families))
+	mean := make([]float64, 2*knots+len(r.types))
 	for _, row := range rows {
 		floats.AddScaled(mean, share, row)
 	}
@@ -82,10 +80,10 @@ func (r *regression) features(c model.Configuration, node model.Resources, input
 	const centreVCPUs, centreGiB, centreBytes = 100, 400, 100e9
 	nodesPerInput := float64(c.ScaleOut) * centreBytes / cmp.Or(inputBytes, centreBytes)
 	cores, memory := math.Log(nodesPerInput*node.VCPUs/centreVCPUs), math.Log(nodesPerInput*node.MemoryGiB/centreGiB)
-	row = make([]float64, 2*knots+len(r.families))
+	row = make([]float64, 2*knots+len(r.types))
 	interpolate(row[:knots], cores)
 	memoryKnot = interpolate(row[knots:2*knots], memory)
-	row[2*knots+slices.Index(r.families, search.Family(c.MachineType))] = 1
+	row[2*knots+slices.Index(r.types, c.MachineType)] = 1
 	return row, regressionSlope * cores, memoryKnot
 }
 
@@ -125,8 +123,12 @@ func (r *regression) refit(rows [][]float64, targets []float64) {
 // choose returns the configuration with the minimum predicted cost. One where peers' jobs failed costs more.
 func (r *regression) choose(t *Table, w *workload) model.Configuration {
 	const failurePenalty = 3
+	inputBytes := w.maxInputBytes
+	if rounded := math.Exp2(math.Round(math.Log2(inputBytes))); r.inputs[rounded] > 0.5 { // probably the same data
+		inputBytes = rounded
+	}
 	cost := func(c model.Configuration) float64 {
-		row, offset, knot := r.features(c, t.resources[c.MachineType], w.maxInputBytes)
+		row, offset, knot := r.features(c, t.resources[c.MachineType], inputBytes)
 		risk := r.failures[knot] / (r.runs[knot] + 1)
 		return t.usdPerHour[c.MachineType] * float64(c.ScaleOut) * math.Exp(offset+floats.Dot(row, r.coefficients)) * (1 + failurePenalty*risk)
 	}

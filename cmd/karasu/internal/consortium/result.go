@@ -30,7 +30,8 @@ type Arm struct {
 	Extrapolated float64 `json:"extrapolated"`
 }
 
-// Gain is the saving joined minus alone. SE is clustered by home, whose jobs inform each other.
+// Gain is a mean with its standard error. In tuning, it is the saving joined minus alone, and SE is
+// clustered by home, whose jobs inform each other.
 type Gain struct {
 	Mean float64 `json:"mean"`
 	SE   float64 `json:"se"`

@@ -7,10 +7,10 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search/simulator"
 )
 
-// SimulatedTable returns the runtimes that the demo's formula gives for many jobs of each Spark
+// SimulatedTable returns the runtimes that the demo's formula gives for some jobs of each Spark
 // program, on the default candidates of a cloud.
-func SimulatedTable(seed uint64) (*Table, error) {
-	const infrastructure, jobsPerProgram = "aws-ec2", 200
+func SimulatedTable(jobsPerProgram int, seed uint64) (*Table, error) {
+	const infrastructure = "aws-ec2"
 	choices, err := catalog.Builtin().DefaultSpace(infrastructure, catalog.Need{})
 	if err != nil {
 		return nil, err
