@@ -165,6 +165,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 		Host: a.network.Host(), PubSub: a.network.PubSub(), Store: a.commons, Self: a.signer.Writer, Admit: a.circle.Admit, Patterns: config.Network.Subscribe,
 		SyncInterval: time.Duration(config.Network.SyncInterval), Logger: a.logger, Tap: o.Tap, Leaving: a.leaving,
 		TopicScore: p2p.TopicScore(), Held: a.hold.Active, Superseded: a.recallRemovals, AnnounceOwnOnly: config.AnnouncesOwnOnly(),
+		Receipts: a.commons,
 	}
 	if config.Network.AnnounceTopics {
 		exchanging.Seal = a.seal
@@ -276,7 +277,8 @@ func (a *App) Start(ctx context.Context) error {
 }
 
 // Stop shuts down in the reverse order and closes the databases. It returns once
-// everything has ended; ctx bounds how long running requests may take.
+// everything has ended; ctx bounds how long running requests and the delivery of
+// retractions may take.
 func (a *App) Stop(ctx context.Context) error {
 	var err error
 	if a.server != nil {
@@ -295,6 +297,7 @@ func (a *App) Stop(ctx context.Context) error {
 		a.cancel()
 	}
 	a.loops.Wait()
+	a.deliverBeforeStop(ctx)
 	return errors.Join(err, a.close())
 }
 

@@ -29,9 +29,18 @@ func (a *App) PreviewShareAs(ctx context.Context, trial share.Trial) (*karasuv1.
 }
 
 // Retract withdraws what was shared of a job or a topic and keeps it from leaving, or
-// lets it leave again.
+// lets it leave again. Unless it undoes a retraction, it waits up to ten seconds for
+// the connected peers to confirm the node's retractions.
 func (a *App) Retract(ctx context.Context, req *karasuv1.RetractShareRequest) (*karasuv1.RetractShareResponse, error) {
-	return a.sharing.Retract(ctx, req)
+	out, err := a.sharing.Retract(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	if !req.GetUndo() {
+		out.Receipts = a.deliverRetractions(ctx)
+	}
+	out.UnconfirmedRetractions = uint32(len(a.commons.Unconfirmed()))
+	return out, nil
 }
 
 // Records describes the records of the commons that a request asks for.

@@ -31,4 +31,5 @@
 //     key.
 //   - A claim is a session's reservation of a record that it is about to fetch.
 //     It keeps other sessions from fetching the same record.
+//   - A receipt is a session's finding that the peer has stored a record.
 package exchange

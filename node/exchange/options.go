@@ -135,6 +135,8 @@ type Options struct {
 	// Superseded, if set, is called when a peer sends an outdated revision of one of this node's own
 	// records. The argument is the outdated record. Superseded must be safe for concurrent use.
 	Superseded func(context.Context, *commons.Record)
+	// Receipts, if set, is told when a sync session shows that a peer has stored an awaited record.
+	Receipts Receipts
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
 	// Logger may be nil.

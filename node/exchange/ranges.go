@@ -57,8 +57,7 @@ func (ranges) Protocol() protocol.ID { return RangeProtocol }
 func (g ranges) Initiate(ctx context.Context, s Stream, r Replica) (Result, error) {
 	var res Result
 	w := newWalk(newFramer(s, g.timeout), r, &res)
-	w.firstDay = r.Since()
-	res.Full = w.firstDay == 0
+	w.compareSince(r.Since())
 	mine := newOpening(w, r.Patterns())
 	if err := mine.send(w.f, w.firstDay); err != nil {
 		return res, err
@@ -95,8 +94,7 @@ func (g ranges) Respond(ctx context.Context, s Stream, r Replica) (Result, error
 		return res, fmt.Errorf("%w: topics received before the response", ErrProtocol)
 	}
 	res.Wants = theirs.patterns
-	w.firstDay = theirs.firstDay
-	res.Full = w.firstDay == 0
+	w.compareSince(theirs.firstDay)
 	mine := newOpening(w, r.Patterns())
 	w.begin(mine, theirs, theirs.nonce, mine.nonce)
 	if err := mine.send(w.f, w.firstDay); err != nil {
@@ -116,6 +114,13 @@ func (g ranges) Respond(ctx context.Context, s Stream, r Replica) (Result, error
 		return res, err
 	}
 	return res, w.transfer(ctx, sentFinalTurn)
+}
+
+// compareSince limits the session to the records created on or after firstDay.
+func (w *walk) compareSince(firstDay commons.Day) {
+	w.firstDay = firstDay
+	w.res.Full = firstDay == 0
+	w.res.Comparison = &Comparison{Since: firstDay, Lacking: w.lacking}
 }
 
 // begin prepares the comparison once both opening messages are known. It stores both sides' patterns, and

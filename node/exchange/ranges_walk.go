@@ -28,9 +28,13 @@ type walk struct {
 	out outbox
 	// offered holds the ids that the peer has and this node lacks.
 	offered map[model.Topic][]commons.ID
+	// lacking holds the ids that this node has offered to the peer.
+	lacking map[commons.ID]bool
 	// These counters track the range messages and offered record ids in each direction, to enforce the
 	// session's limits.
 	rangesSent, rangesRead, offersSent, offersRead int
+	// searched counts the local ids that were scanned in topics that the peer does not want.
+	searched int
 }
 
 // outbox holds the messages that this side sends in one turn.
@@ -45,6 +49,7 @@ func newWalk(f *framer, r Replica, res *Result) *walk {
 		f: f, r: r, index: r.Index(), res: res, numbers: make(map[model.Topic]uint32),
 		out:     outbox{offers: make(map[model.Topic][]commons.ID)},
 		offered: make(map[model.Topic][]commons.ID),
+		lacking: make(map[commons.ID]bool),
 	}
 }
 
@@ -183,12 +188,17 @@ func (w *walk) answerList(h peerRange) {
 // the number of local records in r. peerTags holds the tags of the peer's records in r; offerSome deletes
 // each tag whose record it finds locally.
 func (w *walk) offerSome(r commons.Range, localCount int, peerTags map[uint64]struct{}) {
-	capacity := 0
+	capacity, search := 0, 0
 	wanted := matchAny(w.theirs, r.Topic)
 	if wanted {
 		capacity = maxSessionWants - w.offersSent
+	} else if len(peerTags) > 0 {
+		// The peer may publish in a topic that it does not want. It gets no receipt for a record that
+		// this scan misses.
+		search = min(localCount, maxSessionWants-w.searched)
+		w.searched += search
 	}
-	limit, skip := capacity+len(peerTags)+commons.Leaf, 0
+	limit, skip := capacity+search+len(peerTags)+commons.Leaf, 0
 	if localCount > limit {
 		skip = rand.IntN(localCount - limit + 1)
 		w.res.More = w.res.More || wanted
@@ -227,6 +237,7 @@ func (w *walk) answerLack(h peerRange) {
 
 func (w *walk) offer(t model.Topic, id commons.ID) {
 	w.offersSent++
+	w.lacking[id] = true
 	w.out.offers[t] = append(w.out.offers[t], id)
 }
 

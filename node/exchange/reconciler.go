@@ -64,6 +64,8 @@ type Result struct {
 	// Full is set if the session compared all wanted records, not only recent
 	// ones.
 	Full bool
+	// Comparison is nil if the reconciler does not report which records the peer lacks.
+	Comparison *Comparison
 }
 
 // Replica gives a sync session access to the local node's records. Many sessions may run at once, each

@@ -158,7 +158,7 @@ func (e *Exchange) schedule(id peer.ID, delay time.Duration, skipIfSyncedAfter t
 				e.schedule(id, jitter(fullWait), time.Time{}, 0)
 			}
 		}
-		if err := e.syncWith(e.ctx, id, firstDay, true); err != nil && e.ctx.Err() == nil {
+		if _, err := e.syncWith(e.ctx, id, firstDay, true); err != nil && e.ctx.Err() == nil {
 			e.opts.Logger.Debug("sync failed", "peer", id, "error", err)
 		}
 	})
@@ -252,7 +252,7 @@ func (e *Exchange) SyncNow(ctx context.Context) error {
 		}
 		wg.Go(func() {
 			defer release(slots)
-			if err := e.syncWith(ctx, id, 0, false); err != nil && !isUnsupported(err) {
+			if _, err := e.syncWith(ctx, id, 0, false); err != nil && !isUnsupported(err) {
 				mu.Lock()
 				errs = append(errs, err)
 				mu.Unlock()

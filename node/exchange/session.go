@@ -158,10 +158,12 @@ func (e *Exchange) run(ctx context.Context, s network.Stream, firstDay commons.D
 		firstDay: firstDay, oldest: e.recent(),
 	}
 	defer func() { e.fetches.release(&r.fetcher, time.Now()) }()
+	awaited := e.awaited()
 	res, err := runSide(ctx, &tapped{Stream: s, e: e}, r)
 	if err != nil {
 		_ = s.Reset()
 	} else {
+		e.collectReceipts(id, res, awaited)
 		err = s.Close()
 	}
 	e.joinLearned(slices.Collect(maps.Keys(r.learned)))
@@ -203,37 +205,37 @@ func (e *Exchange) account(id peer.ID, res Result, err error) {
 }
 
 // syncWith reconciles with one peer, covering the records created on or after firstDay. It runs as many
-// sessions as the per-session limits require.
+// sessions as the per-session limits require, and returns the result of the last.
 //
 // If the peer refuses a session, syncWith waits and retries. It does the same if it skipped records that
 // another session was fetching. If queueRetry is true, it hands that second kind of retry to spreadLoop
 // and returns without waiting.
-func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Day, queueRetry bool) error {
+func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Day, queueRetry bool) (res Result, err error) {
 	e.mu.Lock()
 	st := e.state(id)
 	e.mu.Unlock()
 	if err := acquire(ctx, st.outbound); err != nil {
-		return err
+		return res, err
 	}
 	defer release(st.outbound)
 	retries := 0
 	for range maxRounds {
-		res, err := e.session(ctx, id, firstDay)
+		res, err = e.session(ctx, id, firstDay)
 		switch {
 		case err == nil && res.More && res.Stored+res.Sent > 0:
 			continue
 		case err == nil && res.Busy > 0 && queueRetry:
 			e.scheduleSoon(id, firstDay)
-			return nil
+			return res, nil
 		case err == nil && res.Busy == 0, err != nil && !errors.Is(err, ErrRefused), retries == maxRetries:
-			return err
+			return res, err
 		}
 		if !sleep(ctx, jitter(retryWait<<retries)) {
-			return ctx.Err()
+			return res, ctx.Err()
 		}
 		retries++
 	}
-	return nil
+	return res, nil
 }
 
 // session initiates one session with a connected peer.

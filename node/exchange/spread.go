@@ -107,7 +107,7 @@ func (e *Exchange) spreadTo(id peer.ID, firstDay commons.Day) {
 	done := make(chan struct{})
 	e.work.Go(func() {
 		defer close(done)
-		if err := e.syncWith(e.ctx, id, firstDay, true); err != nil && e.ctx.Err() == nil {
+		if _, err := e.syncWith(e.ctx, id, firstDay, true); err != nil && e.ctx.Err() == nil {
 			e.opts.Logger.Debug("sync failed", "peer", id, "error", err)
 		}
 	})

@@ -49,6 +49,8 @@ type page struct {
 	Visitor *visitor
 	// Held reports that sharing is on hold after a restore.
 	Held bool
+	// RetractionsPending reports that some retractions have reached no peer.
+	RetractionsPending bool
 	// Frozen pages do not update themselves.
 	Frozen bool
 

@@ -103,6 +103,7 @@ func (s *site) show(section string, load func(context.Context, request) (*page, 
 		}
 		p.Section, p.Organisation, p.Organisations, p.Notice = section, status.GetOrganisation(), s.organisations, s.Notice
 		p.Held = status.GetSharingHeld() && section == "sharing"
+		p.RetractionsPending = status.GetUnconfirmedRetractions() > 0 && section == "sharing"
 		p.send(w, r)
 	}
 }

@@ -46,7 +46,12 @@ const (
 	floorPrefix  = 'n'
 	sourceKey    = "s"
 	baseKey      = "b"
-	flagOwn      = 1
+)
+
+// The flags of a stored record.
+const (
+	flagOwn       = 1 << iota
+	flagConfirmed // see [DB.Confirm]
 )
 
 // maxBatch is the maximum total size, in bytes, of the records written in one transaction.
@@ -114,6 +119,7 @@ func (d *DB) load() error {
 				return err
 			}
 			m := metaOf(r, own)
+			m.confirmed = value[0]&flagConfirmed != 0
 			held, _ := merge(d.slots[m.slot], m)
 			d.replace(m.slot, held)
 			return nil
@@ -320,6 +326,9 @@ func (d *DB) write(t *kv.Txn, r *Record, oldRecords, newRecords []*meta) error {
 		var flags byte
 		if m.own {
 			flags |= flagOwn
+		}
+		if m.confirmed {
+			flags |= flagConfirmed
 		}
 		if err := t.Set(recordKey(m.id), append([]byte{flags}, r.Envelope...)); err != nil {
 			return err

@@ -59,6 +59,9 @@ type meta struct {
 	created, notAfter int64 // seconds since 1970
 	organisation      string
 	own               bool
+	// confirmed reports whether a peer is known to have stored the record. It is the only field that
+	// changes, and is guarded by DB.mu.
+	confirmed bool
 	// body is the SHA-256 hash of the record's kind and body. Two records with the same revision but
 	// different hashes are an equivocation.
 	body [sha256.Size]byte

@@ -562,10 +562,12 @@ type StatusResponse struct {
 	// The home was restored, and no record is sent until ResumeSharing.
 	SharingHeld bool `protobuf:"varint,17,opt,name=sharing_held,json=sharingHeld,proto3" json:"sharing_held,omitempty"`
 	// The name and scopes of the request's token; empty for the owner on the unix socket.
-	Token         string   `protobuf:"bytes,18,opt,name=token,proto3" json:"token,omitempty"`
-	Scopes        []string `protobuf:"bytes,19,rep,name=scopes,proto3" json:"scopes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Token  string   `protobuf:"bytes,18,opt,name=token,proto3" json:"token,omitempty"`
+	Scopes []string `protobuf:"bytes,19,rep,name=scopes,proto3" json:"scopes,omitempty"`
+	// This node's retraction records that no peer is known to have stored.
+	UnconfirmedRetractions uint32 `protobuf:"varint,20,opt,name=unconfirmed_retractions,json=unconfirmedRetractions,proto3" json:"unconfirmed_retractions,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -729,6 +731,13 @@ func (x *StatusResponse) GetScopes() []string {
 		return x.Scopes
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetUnconfirmedRetractions() uint32 {
+	if x != nil {
+		return x.UnconfirmedRetractions
+	}
+	return 0
 }
 
 type ImportRunsRequest struct {
@@ -4080,7 +4089,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"spotDriver\x12\x12\n" +
 	"\x04flex\x18\f \x01(\bR\x04flex\x12!\n" +
 	"\fglue_version\x18\r \x01(\rR\vglueVersion\"\x0f\n" +
-	"\rStatusRequest\"\x9d\x05\n" +
+	"\rStatusRequest\"\xd6\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x17\n" +
@@ -4104,7 +4113,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\awatched\x18\x10 \x03(\v2\x18.karasu.v1.WatchedFolderR\awatched\x12!\n" +
 	"\fsharing_held\x18\x11 \x01(\bR\vsharingHeld\x12\x14\n" +
 	"\x05token\x18\x12 \x01(\tR\x05token\x12\x16\n" +
-	"\x06scopes\x18\x13 \x03(\tR\x06scopes\"7\n" +
+	"\x06scopes\x18\x13 \x03(\tR\x06scopes\x127\n" +
+	"\x17unconfirmed_retractions\x18\x14 \x01(\rR\x16unconfirmedRetractions\"7\n" +
 	"\x11ImportRunsRequest\x12\"\n" +
 	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"N\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +

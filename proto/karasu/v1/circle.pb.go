@@ -635,7 +635,7 @@ func (x *ReloadDelegationResponse) GetRestartNeeded() bool {
 type RetractShareRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the two says what: all workloads of a job, or a topic pattern. Neither, with
-	// nothing else, only lists what is retracted.
+	// nothing else, retracts nothing new, and lists what is retracted and who has confirmed it.
 	Job   string `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
 	// Let it leave again.
@@ -701,10 +701,15 @@ type RetractShareResponse struct {
 	Withdrawn uint32 `protobuf:"varint,1,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
 	Shared    uint32 `protobuf:"varint,2,opt,name=shared,proto3" json:"shared,omitempty"`
 	// What is retracted now.
-	Jobs          []string `protobuf:"bytes,3,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	Topics        []string `protobuf:"bytes,4,rep,name=topics,proto3" json:"topics,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Jobs   []string `protobuf:"bytes,3,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	Topics []string `protobuf:"bytes,4,rep,name=topics,proto3" json:"topics,omitempty"`
+	// One for each connected peer that subscribes to a topic of this node's retraction records,
+	// including earlier ones. Empty after an undo, and while sharing is on hold.
+	Receipts []*RetractionReceipt `protobuf:"bytes,5,rep,name=receipts,proto3" json:"receipts,omitempty"`
+	// This node's retraction records that no peer is known to have stored.
+	UnconfirmedRetractions uint32 `protobuf:"varint,6,opt,name=unconfirmed_retractions,json=unconfirmedRetractions,proto3" json:"unconfirmed_retractions,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *RetractShareResponse) Reset() {
@@ -765,6 +770,91 @@ func (x *RetractShareResponse) GetTopics() []string {
 	return nil
 }
 
+func (x *RetractShareResponse) GetReceipts() []*RetractionReceipt {
+	if x != nil {
+		return x.Receipts
+	}
+	return nil
+}
+
+func (x *RetractShareResponse) GetUnconfirmedRetractions() uint32 {
+	if x != nil {
+		return x.UnconfirmedRetractions
+	}
+	return 0
+}
+
+// RetractionReceipt counts the retraction records that a peer has confirmed.
+type RetractionReceipt struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	PeerId string                 `protobuf:"bytes,1,opt,name=peer_id,json=peerId,proto3" json:"peer_id,omitempty"`
+	// Self-declared; empty if it is not known.
+	Organisation string `protobuf:"bytes,2,opt,name=organisation,proto3" json:"organisation,omitempty"`
+	Stored       uint32 `protobuf:"varint,3,opt,name=stored,proto3" json:"stored,omitempty"`
+	// The other records in the topics that it subscribes to, or all if it did not answer.
+	Missing       uint32 `protobuf:"varint,4,opt,name=missing,proto3" json:"missing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetractionReceipt) Reset() {
+	*x = RetractionReceipt{}
+	mi := &file_karasu_v1_circle_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetractionReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetractionReceipt) ProtoMessage() {}
+
+func (x *RetractionReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_circle_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetractionReceipt.ProtoReflect.Descriptor instead.
+func (*RetractionReceipt) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_circle_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *RetractionReceipt) GetPeerId() string {
+	if x != nil {
+		return x.PeerId
+	}
+	return ""
+}
+
+func (x *RetractionReceipt) GetOrganisation() string {
+	if x != nil {
+		return x.Organisation
+	}
+	return ""
+}
+
+func (x *RetractionReceipt) GetStored() uint32 {
+	if x != nil {
+		return x.Stored
+	}
+	return 0
+}
+
+func (x *RetractionReceipt) GetMissing() uint32 {
+	if x != nil {
+		return x.Missing
+	}
+	return 0
+}
+
 var File_karasu_v1_circle_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_circle_proto_rawDesc = "" +
@@ -817,12 +907,19 @@ const file_karasu_v1_circle_proto_rawDesc = "" +
 	"\x13RetractShareRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x12\n" +
-	"\x04undo\x18\x03 \x01(\bR\x04undo\"x\n" +
+	"\x04undo\x18\x03 \x01(\bR\x04undo\"\xeb\x01\n" +
 	"\x14RetractShareResponse\x12\x1c\n" +
 	"\twithdrawn\x18\x01 \x01(\rR\twithdrawn\x12\x16\n" +
 	"\x06shared\x18\x02 \x01(\rR\x06shared\x12\x12\n" +
 	"\x04jobs\x18\x03 \x03(\tR\x04jobs\x12\x16\n" +
-	"\x06topics\x18\x04 \x03(\tR\x06topicsB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x06topics\x18\x04 \x03(\tR\x06topics\x128\n" +
+	"\breceipts\x18\x05 \x03(\v2\x1c.karasu.v1.RetractionReceiptR\breceipts\x127\n" +
+	"\x17unconfirmed_retractions\x18\x06 \x01(\rR\x16unconfirmedRetractions\"\x82\x01\n" +
+	"\x11RetractionReceipt\x12\x17\n" +
+	"\apeer_id\x18\x01 \x01(\tR\x06peerId\x12\"\n" +
+	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +
+	"\x06stored\x18\x03 \x01(\rR\x06stored\x12\x18\n" +
+	"\amissing\x18\x04 \x01(\rR\amissingB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_circle_proto_rawDescOnce sync.Once
@@ -836,7 +933,7 @@ func file_karasu_v1_circle_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_circle_proto_rawDescData
 }
 
-var file_karasu_v1_circle_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_karasu_v1_circle_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_karasu_v1_circle_proto_goTypes = []any{
 	(*ListMembersRequest)(nil),           // 0: karasu.v1.ListMembersRequest
 	(*ListMembersResponse)(nil),          // 1: karasu.v1.ListMembersResponse
@@ -849,17 +946,19 @@ var file_karasu_v1_circle_proto_goTypes = []any{
 	(*ReloadDelegationResponse)(nil),     // 8: karasu.v1.ReloadDelegationResponse
 	(*RetractShareRequest)(nil),          // 9: karasu.v1.RetractShareRequest
 	(*RetractShareResponse)(nil),         // 10: karasu.v1.RetractShareResponse
-	(Role)(0),                            // 11: karasu.v1.Role
+	(*RetractionReceipt)(nil),            // 11: karasu.v1.RetractionReceipt
+	(Role)(0),                            // 12: karasu.v1.Role
 }
 var file_karasu_v1_circle_proto_depIdxs = []int32{
 	2,  // 0: karasu.v1.ListMembersResponse.members:type_name -> karasu.v1.CircleMember
-	11, // 1: karasu.v1.CircleMember.role:type_name -> karasu.v1.Role
-	11, // 2: karasu.v1.ChangeMembersRequest.role:type_name -> karasu.v1.Role
-	3,  // [3:3] is the sub-list for method output_type
-	3,  // [3:3] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	12, // 1: karasu.v1.CircleMember.role:type_name -> karasu.v1.Role
+	12, // 2: karasu.v1.ChangeMembersRequest.role:type_name -> karasu.v1.Role
+	11, // 3: karasu.v1.RetractShareResponse.receipts:type_name -> karasu.v1.RetractionReceipt
+	4,  // [4:4] is the sub-list for method output_type
+	4,  // [4:4] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_circle_proto_init() }
@@ -874,7 +973,7 @@ func file_karasu_v1_circle_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_circle_proto_rawDesc), len(file_karasu_v1_circle_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

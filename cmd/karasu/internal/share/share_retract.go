@@ -2,7 +2,9 @@ package share
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
@@ -22,7 +24,10 @@ type shareRetractCmd struct {
 func (shareRetractCmd) Help() string {
 	return `Withdraws the published records and publishes no new ones until --undo. Peers stop using
 them, but may have kept copies. The retraction itself names the topic for one year. Your
-runs are not deleted. Without --job or --topic, lists what is retracted.
+runs are not deleted.
+
+Waits up to ten seconds for the connected peers, and names those that have stored all your
+retractions. Without --job or --topic, lists what is retracted and asks the peers again.
 
 Examples:
 
@@ -67,7 +72,10 @@ func (c shareRetractCmd) Run(a *cmdutil.App) error {
 			if m.GetWithdrawn()+m.GetShared() == 0 {
 				fmt.Fprintln(w, "No published record had to change.")
 			}
+			printReceipts(w, m)
 			fmt.Fprintf(w, "To resume publishing: karasu share retract %s --undo\n", c.what())
+		default:
+			printReceipts(w, m)
 		}
 		t := report.NewTable("RETRACTED", "NAME")
 		for _, j := range m.GetJobs() {
@@ -78,4 +86,35 @@ func (c shareRetractCmd) Run(a *cmdutil.App) error {
 		}
 		t.Print(w, "Nothing is retracted.")
 	})
+}
+
+// printReceipts reports which peers have the retractions, and whether any retraction has reached no peer.
+func printReceipts(w *bytes.Buffer, m *karasuv1.RetractShareResponse) {
+	var confirmed, unconfirmed []string
+	for _, r := range m.GetReceipts() {
+		name := report.Clean(cmp.Or(r.GetOrganisation(), r.GetPeerId()))
+		if r.GetMissing() == 0 {
+			confirmed = append(confirmed, name)
+		} else {
+			unconfirmed = append(unconfirmed, name)
+		}
+	}
+	printPeers(w, "Confirmed by", confirmed)
+	printPeers(w, "Not confirmed by", unconfirmed)
+	if n := m.GetUnconfirmedRetractions(); n > 0 {
+		fmt.Fprintf(w, "No peer has confirmed %s. Keep the daemon running until karasu status shows none pending.\n", report.Counted(n, "retraction"))
+	}
+}
+
+func printPeers(w *bytes.Buffer, label string, names []string) {
+	const maxNames = 10
+	total := len(names)
+	if total == 0 {
+		return
+	}
+	slices.Sort(names)
+	if total > maxNames {
+		names = append(names[:maxNames], report.Counted(total-maxNames, "other"))
+	}
+	fmt.Fprintf(w, "%s %s: %s.\n", label, report.Counted(total, "peer"), report.Listed(names))
 }

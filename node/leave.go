@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	// receiptWait bounds how long a retraction waits for peers to confirm it.
+	receiptWait = 10 * time.Second
+	// lastDeliveryWait bounds how long unconfirmed retractions delay a stopping daemon.
+	lastDeliveryWait = 5 * time.Second
+)
+
+// deliverRetractions sends all of the node's retractions to its peers, and returns a receipt for each peer
+// that subscribes to any of their topics.
+func (a *App) deliverRetractions(ctx context.Context) []*karasuv1.RetractionReceipt {
+	ctx, cancel := context.WithTimeout(ctx, receiptWait)
+	defer cancel()
+	deliveries := a.exchange.Deliver(ctx, a.commons.OwnRetractions())
+	if len(deliveries) == 0 {
+		return nil
+	}
+	authors := a.commons.Authors()
+	var receipts []*karasuv1.RetractionReceipt
+	for _, d := range deliveries {
+		if d.Stored+d.Missing == 0 {
+			continue
+		}
+		receipts = append(receipts, &karasuv1.RetractionReceipt{
+			PeerId: d.Peer.String(), Organisation: authors[a.circle.OrganisationOf(d.Peer)].Organisation,
+			Stored: uint32(d.Stored), Missing: uint32(d.Missing),
+		})
+	}
+	return receipts
+}
+
+// deliverBeforeStop makes a last attempt to deliver the retractions that no peer has confirmed.
+func (a *App) deliverBeforeStop(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, lastDeliveryWait)
+	defer cancel()
+	a.exchange.Deliver(ctx, a.commons.Unconfirmed())
+	if n := len(a.commons.Unconfirmed()); n > 0 {
+		a.logger.WarnContext(ctx, "no peer has confirmed some retractions; start the daemon again to deliver them", "retractions", n)
+	}
+}
