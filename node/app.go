@@ -20,6 +20,7 @@ import (
 	"github.com/karasu-project/karasu/node/door"
 	"github.com/karasu-project/karasu/node/elastic"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/evidence"
 	"github.com/karasu-project/karasu/node/internal/importer"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sharing"
@@ -74,6 +75,7 @@ type App struct {
 	circle    *membership.Circle
 	network   *p2p.Network
 	exchange  *exchange.Exchange
+	evidence  *evidence.Service
 	importer  *importer.Importer
 	tuning    *tuning.Service
 	sharing   *sharing.Service
@@ -162,7 +164,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 		return nil, err
 	}
 	exchanging := exchange.Options{
-		Host: a.network.Host(), PubSub: a.network.PubSub(), Store: a.commons, Self: a.signer.Writer, Admit: a.circle.Admit, Patterns: config.Network.Subscribe,
+		Host: a.network.Host(), PubSub: a.network.PubSub(), Store: a.commons, Self: a.signer.Writer, Admit: a.admit, Patterns: config.Network.Subscribe,
 		SyncInterval: time.Duration(config.Network.SyncInterval), Logger: a.logger, Tap: o.Tap, Leaving: a.leaving,
 		TopicScore: p2p.TopicScore(), Held: a.hold.Active, Superseded: a.recallRemovals, AnnounceOwnOnly: config.AnnouncesOwnOnly(),
 		Receipts: a.commons,
@@ -171,6 +173,9 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 		exchanging.Seal = a.seal
 	}
 	if a.exchange, err = exchange.New(exchanging); err != nil {
+		return nil, err
+	}
+	if a.evidence, err = a.openEvidence(); err != nil {
 		return nil, err
 	}
 	a.network.ScoreBy(func(id peer.ID) float64 {

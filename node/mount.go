@@ -28,6 +28,7 @@ func (a *App) mountServices() {
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active}
 	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, browse.Topics{Commons: a.commons, Signer: a.signer}}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewEvidenceServiceHandler(a.evidence, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(maintenance{a}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewPublicationServiceHandler(a.sharing, a.server.HandlerOptions()))

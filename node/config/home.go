@@ -94,6 +94,9 @@ func (h Home) ScopedTokensFile() string { return filepath.Join(h.ConfigDir, "api
 // InvitationsFile lists the invitations that this node has issued.
 func (h Home) InvitationsFile() string { return filepath.Join(h.ConfigDir, "invitations.json") }
 
+// IgnoredFile lists the organisations and workloads whose records the node ignores.
+func (h Home) IgnoredFile() string { return filepath.Join(h.ConfigDir, "ignored.json") }
+
 // AppointmentsFile remembers the circle's admins.
 func (h Home) AppointmentsFile() membership.AppointmentFile {
 	return membership.AppointmentFile(filepath.Join(h.DataDir, "circle-admins.json"))

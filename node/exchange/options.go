@@ -30,6 +30,8 @@ var (
 	// ErrOutdated means that a record cannot be published because its key already has a newer revision, or
 	// a different record with the same revision.
 	ErrOutdated = errors.New("record is superseded by a newer revision")
+	// ErrBlocked is what [Options.Admit] returns for a record that the operator does not want to forward.
+	ErrBlocked = errors.New("this node has stopped forwarding it; see karasu peers ignore")
 )
 
 // Defaults of [Options].
@@ -104,7 +106,7 @@ type Options struct {
 	// runs. Self must be safe for concurrent use. If Self is nil, the host's peer id is used.
 	Self func() commons.Writer
 	// Admit decides whether to accept an otherwise valid record. It returns an error if the author is not
-	// in the circle. It must be safe for concurrent use. If Admit is nil, every author is accepted.
+	// in the circle, or [ErrBlocked]. It must be safe for concurrent use. If Admit is nil, every author is accepted.
 	Admit func(*commons.Record) error
 	// Quotas limit the records that are accepted, per author and in total.
 	Quotas Quotas

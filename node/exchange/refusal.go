@@ -19,6 +19,7 @@ const (
 	Undelegated Reason = "undelegated"  // the signing host lacks the organisation's authority for this record
 	Ended       Reason = "ended"        // the organisation has revoked the signing host's delegation
 	NotMember   Reason = "not_member"   // the organisation is not in the circle
+	Blocked     Reason = "blocked"      // the operator has stopped forwarding the author or the workload
 	WrongTopic  Reason = "wrong_topic"  // the record names a topic other than the one it arrived in
 	BadBody     Reason = "bad_body"     // the body does not fit its kind or key
 	Version     Reason = "version"      // the record has an unsupported major version

@@ -98,7 +98,10 @@ func (v *Validator) judge(r *commons.Record, topic model.Topic, from Source) *Re
 		return ignore(Expired, err)
 	}
 	if r.By() != v.self() {
-		if err := v.checkMember(r); err != nil {
+		switch err := v.checkMember(r); {
+		case errors.Is(err, ErrBlocked):
+			return ignore(Blocked, err)
+		case err != nil:
 			return ignore(NotMember, err)
 		}
 	}

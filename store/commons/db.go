@@ -87,6 +87,8 @@ type DB struct {
 	rotations map[peer.ID]Rotation
 	// revocations holds the latest revocation of each revoked host.
 	revocations map[revoked]Revocation
+	// exclusions holds the user's exclusions by author.
+	exclusions map[peer.ID][]Exclusion
 }
 
 // OpenDB opens the database in dir, creating it if necessary. The error wraps [ErrInUse] if another
@@ -248,7 +250,7 @@ func (d *DB) put(records []*Record, isOwn bool, now time.Time) ([]Outcome, error
 		clear(floors)
 		for _, r := range records {
 			m := metaOf(r, isOwn)
-			if d.ended(m) {
+			if d.ended(m) || d.blocked(m) {
 				outcomes = append(outcomes, Stale)
 				continue
 			}

@@ -22,7 +22,8 @@
 // are then kept as proof, and neither is used. The outcome does not depend on the order in which
 // records arrive.
 //
-// A record is usable if it is the only record in its slot, is not a retraction and has not expired.
+// A record is usable if it is the only record in its slot, is not a retraction, has not expired and is
+// not covered by an [Exclusion].
 //
 // # Models
 //

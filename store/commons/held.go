@@ -30,6 +30,8 @@ const (
 	Equivocates
 	// Lapsed means that the record has expired but has not been deleted yet.
 	Lapsed
+	// Ignored means that the record is in effect for other nodes, but an [Exclusion] covers it.
+	Ignored
 )
 
 // Held is the in-memory metadata of a stored record.
@@ -61,7 +63,7 @@ func (d *DB) Held(matchTopic func(model.Topic) bool) []Held {
 			continue
 		}
 		for _, m := range held {
-			out = append(out, m.describe(held, now))
+			out = append(out, d.describe(m, held, now))
 		}
 	}
 	names := make(map[model.Topic]string, len(d.topics))
@@ -78,8 +80,8 @@ func (d *DB) Held(matchTopic func(model.Topic) bool) []Held {
 }
 
 // describe returns m's metadata and state. slotRecords must list all records in m's slot, including m. The
-// current time is given in Unix seconds.
-func (m *meta) describe(slotRecords []*meta, now int64) Held {
+// current time is given in Unix seconds. The caller must hold d.mu.
+func (d *DB) describe(m *meta, slotRecords []*meta, now int64) Held {
 	h := Held{
 		ID: m.id, Author: m.author, Organisation: m.organisation, Topic: m.topic, Kind: m.kind, Key: m.key, Revision: m.revision,
 		Created: time.Unix(m.created, 0).UTC(), NotAfter: time.Unix(m.notAfter, 0).UTC(), Bytes: m.size, Own: m.own, State: Counts,
@@ -91,6 +93,8 @@ func (m *meta) describe(slotRecords []*meta, now int64) Held {
 		h.State = Equivocates
 	case m.kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION:
 		h.State = Withdraws
+	case d.excluded(m):
+		h.State = Ignored
 	}
 	return h
 }
@@ -104,7 +108,7 @@ func (d *DB) Describe(id ID) (Held, error) {
 	if m == nil {
 		return Held{}, fmt.Errorf("%w: record %s", ErrNotFound, id)
 	}
-	return m.describe(d.slots[m.slot], d.kv.Now().Unix()), nil
+	return d.describe(m, d.slots[m.slot], d.kv.Now().Unix()), nil
 }
 
 // Find returns the ids of the stored records whose id, in hexadecimal, starts with the given digits. It

@@ -25,7 +25,7 @@ const (
 	// Duplicate means that the record was already stored.
 	Duplicate
 	// Stale means that the record was not stored. Either a newer record has replaced it, or it was signed
-	// under a revoked delegation.
+	// under a revoked delegation, or an [Exclusion] blocks it.
 	Stale
 	// Equivocation means that the author signed different bodies with the same revision. Two of the
 	// conflicting records are kept as proof, and none is used.
@@ -159,9 +159,9 @@ func signedLater(a, b *meta) bool {
 	return bytes.Compare(a.id[:], b.id[:]) < 0
 }
 
-// usable takes the records of one slot and returns the newest revision, as a slice of length one. It
+// inEffect takes the records of one slot and returns the newest revision, as a slice of length one. It
 // returns nil if the slot holds a retraction or an equivocation. It does not check expiry.
-func usable(slotRecords []*meta) []*meta {
+func inEffect(slotRecords []*meta) []*meta {
 	if len(slotRecords) != 1 || slotRecords[0].kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION {
 		return nil
 	}

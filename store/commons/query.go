@@ -130,7 +130,7 @@ func (d *DB) all(matchTopic func(model.Topic) bool, matchRecord func(*meta) bool
 	defer unlock()
 	var out []*Record
 	err := d.kv.View(func(t *kv.Txn) error {
-		metas := slices.DeleteFunc(d.current(matchTopic, usable), func(m *meta) bool { return !matchRecord(m) })
+		metas := slices.DeleteFunc(d.current(matchTopic, d.usable), func(m *meta) bool { return !matchRecord(m) })
 		unlock()
 		out = make([]*Record, 0, len(metas))
 		for _, m := range metas {
@@ -149,7 +149,7 @@ func (d *DB) all(matchTopic func(model.Topic) bool, matchRecord func(*meta) bool
 func (d *DB) Usable(matchTopic func(model.Topic) bool) []Entry {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return entries(d.current(matchTopic, usable))
+	return entries(d.current(matchTopic, d.usable))
 }
 
 // UsableFromOthers returns an entry for each usable record in any topic, except the records that
@@ -161,7 +161,7 @@ func (d *DB) UsableFromOthers(localWriter Writer) []Entry {
 	var metas []*meta
 	for s, held := range d.slots {
 		if !localWriter.signed(s.author, s.writer) {
-			metas = append(metas, usable(live(held, now))...)
+			metas = append(metas, d.usable(live(held, now))...)
 		}
 	}
 	slices.SortFunc(metas, (*meta).compare)
@@ -202,7 +202,7 @@ func (d *DB) Topics() []TopicCount {
 	for topic, firsts := range d.topics {
 		c, authors := TopicCount{Topic: topic}, make(map[peer.ID]bool)
 		for first := range firsts {
-			for _, m := range usable(live(d.slots[first.slot], now)) {
+			for _, m := range d.usable(live(d.slots[first.slot], now)) {
 				if authors[m.author] = true; m.own {
 					c.Own++
 				} else {
@@ -250,7 +250,7 @@ func (d *DB) Authors() map[peer.ID]AuthorInfo {
 			}
 		}
 		if held[0].topic != ControlTopic() {
-			a.Usable += len(usable(held))
+			a.Usable += len(inEffect(held))
 		}
 		if len(held) > 1 {
 			a.Equivocations++

@@ -82,7 +82,7 @@ func (d *DB) DropSince(cutoffs map[peer.ID]time.Time) (int, error) {
 func (d *DB) Control() []Entry {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	metas := d.current(func(t model.Topic) bool { return t == ControlTopic() }, usable)
+	metas := d.current(func(t model.Topic) bool { return t == ControlTopic() }, inEffect)
 	return entries(slices.DeleteFunc(metas, func(m *meta) bool {
 		return m.kind != karasuv1.RecordKind_RECORD_KIND_MEMBERSHIP && m.kind != karasuv1.RecordKind_RECORD_KIND_DELEGATION
 	}))

@@ -10,7 +10,8 @@ import (
 )
 
 // Served returns the numbers of usable records and of their organisations in each topic, sorted by topic
-// name. It omits the control topic and topics that have no usable records. It does not read from disk.
+// name. It omits the control topic and topics that have no usable records. It also counts the records that an
+// [Exclusion] hides. It does not read from disk.
 func (d *DB) Served() []Served {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -23,7 +24,7 @@ func (d *DB) Served() []Served {
 		s := Served{Topic: topic}
 		authors := make(map[peer.ID]struct{})
 		for at := range slots {
-			if n := len(usable(live(d.slots[at.slot], now))); n > 0 {
+			if n := len(inEffect(live(d.slots[at.slot], now))); n > 0 {
 				s.Records += n
 				authors[at.author] = struct{}{}
 			}

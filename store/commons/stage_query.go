@@ -107,7 +107,7 @@ func (q *StageModels) ranked(framework string, infrastructures []string, localWr
 	q.db.mu.RLock()
 	metas := q.db.current(func(t model.Topic) bool {
 		return t == StageTopic(t.Infrastructure, framework)
-	}, usable)
+	}, q.db.usable)
 	q.db.mu.RUnlock()
 	metas = slices.DeleteFunc(metas, func(m *meta) bool {
 		return m.kind != karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL || localWriter.signed(m.author, m.writer)

@@ -106,7 +106,7 @@ func (q *Throughputs) For(topic model.Topic, localWriter Writer) (selected, skip
 // the records that localWriter signed. [Throughputs.For] describes the order.
 func (q *Throughputs) ranked(kind karasuv1.RecordKind, topic model.Topic, localWriter Writer) []*meta {
 	q.db.mu.RLock()
-	metas := q.db.current(func(t model.Topic) bool { return t.Framework == topic.Framework }, usable)
+	metas := q.db.current(func(t model.Topic) bool { return t.Framework == topic.Framework }, q.db.usable)
 	q.db.mu.RUnlock()
 	metas = slices.DeleteFunc(metas, func(m *meta) bool {
 		return m.kind != kind || localWriter.signed(m.author, m.writer)

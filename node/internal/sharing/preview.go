@@ -119,12 +119,17 @@ func (s *Service) nextAnnouncement(preview *share.Preview) *karasuv1.Announcemen
 		own[r.Record.Topic]++
 	}
 	published := s.commons.AuthorTopics()[s.signer.Writer().Organisation]
-	var served []commons.Served
+	ownStored := make(map[model.Topic]int)
 	for _, t := range s.commons.Topics() {
-		n := own[t.Topic]
+		ownStored[t.Topic] = t.Own
+	}
+	var served []commons.Served
+	for _, t := range s.commons.Served() { // includes the records that the node ignores but forwards
+		n, stored := own[t.Topic], ownStored[t.Topic]
+		received := t.Records - stored
 		announced := !s.announcesOwnOnly || n > 0 || slices.Contains(published, t.Topic)
-		if announced && t.Received > 0 {
-			served = append(served, commons.Served{Topic: t.Topic, Records: t.Received + n, Organisations: max(t.Authors-min(t.Own, 1)+min(n, 1), 1)})
+		if announced && received > 0 {
+			served = append(served, commons.Served{Topic: t.Topic, Records: received + n, Organisations: max(t.Organisations-min(stored, 1)+min(n, 1), 1)})
 			delete(own, t.Topic)
 		}
 	}

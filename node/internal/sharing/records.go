@@ -62,6 +62,8 @@ func wireHeld(h commons.Held) *karasuv1.HeldRecord {
 		w.State = karasuv1.RecordState_RECORD_STATE_RETRACTION
 	case commons.Equivocates:
 		w.State = karasuv1.RecordState_RECORD_STATE_EQUIVOCAL
+	case commons.Ignored:
+		w.State = karasuv1.RecordState_RECORD_STATE_IGNORED
 	case commons.Lapsed:
 		w.State = karasuv1.RecordState_RECORD_STATE_EXPIRED
 	}

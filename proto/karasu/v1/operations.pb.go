@@ -39,6 +39,8 @@ const (
 	RecordState_RECORD_STATE_EXPIRED RecordState = 4
 	// Counts for others: this version does not know its kind.
 	RecordState_RECORD_STATE_UNKNOWN_KIND RecordState = 5
+	// Counts for others: this node ignores its author or its workload.
+	RecordState_RECORD_STATE_IGNORED RecordState = 6
 )
 
 // Enum value maps for RecordState.
@@ -50,6 +52,7 @@ var (
 		3: "RECORD_STATE_EQUIVOCAL",
 		4: "RECORD_STATE_EXPIRED",
 		5: "RECORD_STATE_UNKNOWN_KIND",
+		6: "RECORD_STATE_IGNORED",
 	}
 	RecordState_value = map[string]int32{
 		"RECORD_STATE_UNSPECIFIED":  0,
@@ -58,6 +61,7 @@ var (
 		"RECORD_STATE_EQUIVOCAL":    3,
 		"RECORD_STATE_EXPIRED":      4,
 		"RECORD_STATE_UNKNOWN_KIND": 5,
+		"RECORD_STATE_IGNORED":      6,
 	}
 )
 
@@ -991,14 +995,15 @@ const file_karasu_v1_operations_proto_rawDesc = "" +
 	"\x06sha256\x18\x02 \x01(\tR\x06sha256\x12\"\n" +
 	"\forganisation\x18\x03 \x01(\tR\forganisation\x12\x17\n" +
 	"\apeer_id\x18\x04 \x01(\tR\x06peerId\x12\x19\n" +
-	"\bleft_out\x18\x05 \x03(\tR\aleftOut*\xb6\x01\n" +
+	"\bleft_out\x18\x05 \x03(\tR\aleftOut*\xd0\x01\n" +
 	"\vRecordState\x12\x1c\n" +
 	"\x18RECORD_STATE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13RECORD_STATE_USABLE\x10\x01\x12\x1b\n" +
 	"\x17RECORD_STATE_RETRACTION\x10\x02\x12\x1a\n" +
 	"\x16RECORD_STATE_EQUIVOCAL\x10\x03\x12\x18\n" +
 	"\x14RECORD_STATE_EXPIRED\x10\x04\x12\x1d\n" +
-	"\x19RECORD_STATE_UNKNOWN_KIND\x10\x05B;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x19RECORD_STATE_UNKNOWN_KIND\x10\x05\x12\x18\n" +
+	"\x14RECORD_STATE_IGNORED\x10\x06B;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_operations_proto_rawDescOnce sync.Once

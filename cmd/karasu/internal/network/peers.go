@@ -14,9 +14,10 @@ import (
 
 // PeersCmd is the command karasu peers.
 type PeersCmd struct {
-	List  peersListCmd  `cmd:"" default:"withargs" help:"List known peers (the default)."`
-	Reset peersResetCmd `cmd:"" help:"Clear remembered peers, dial backoff and the greylist, and reconnect."`
-	DNS   peersDNSCmd   `cmd:"" name:"dns" help:"Print the DNS records that list this hub under a community's name."`
+	List   peersListCmd   `cmd:"" default:"withargs" help:"List known peers (the default)."`
+	Reset  peersResetCmd  `cmd:"" help:"Clear remembered peers, dial backoff and the greylist, and reconnect."`
+	Ignore peersIgnoreCmd `cmd:"" help:"Keep an organisation or one of its workloads out of your answers."`
+	DNS    peersDNSCmd    `cmd:"" name:"dns" help:"Print the DNS records that list this hub under a community's name."`
 }
 
 type peersListCmd struct{ cmdutil.JSONFlag }

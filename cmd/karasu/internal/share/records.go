@@ -105,6 +105,7 @@ func stateText(s karasuv1.RecordState) string {
 		karasuv1.RecordState_RECORD_STATE_EQUIVOCAL:    "conflicting",
 		karasuv1.RecordState_RECORD_STATE_EXPIRED:      "expired",
 		karasuv1.RecordState_RECORD_STATE_UNKNOWN_KIND: "relayed",
+		karasuv1.RecordState_RECORD_STATE_IGNORED:      "ignored",
 	}[s]
 }
 
@@ -116,6 +117,7 @@ func stateReason(s karasuv1.RecordState) string {
 		karasuv1.RecordState_RECORD_STATE_EQUIVOCAL:    "conflicting: its author signed two bodies with one revision, so neither is used",
 		karasuv1.RecordState_RECORD_STATE_EXPIRED:      "expired: not used, and will be deleted",
 		karasuv1.RecordState_RECORD_STATE_UNKNOWN_KIND: "relayed only: this version does not know its kind",
+		karasuv1.RecordState_RECORD_STATE_IGNORED:      "ignored: relayed, but not used; see karasu peers ignore",
 	}[s]
 }
 

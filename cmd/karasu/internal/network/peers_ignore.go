@@ -1,0 +1,106 @@
+package network
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+)
+
+type peersIgnoreCmd struct {
+	Organisation   string `arg:"" optional:"" help:"An organisation's name or ID."`
+	Workload       string `help:"Ignore only this workload, as karasu topics show prints it." placeholder:"DIGITS"`
+	StopForwarding bool   `help:"Also delete and refuse the records, so that this node does not pass them on."`
+	Undo           bool   `help:"Use and forward the records again."`
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (peersIgnoreCmd) Help() string {
+	return `Answers are then given as if the records had never arrived, which also applies to later ones.
+Without --stop-forwarding, the node still stores them for its peers. Without an organisation,
+lists what is ignored.
+
+Examples:
+
+  karasu peers ignore initech
+  karasu peers ignore initech --workload 3f2a17c8
+  karasu peers ignore initech --stop-forwarding
+  karasu peers ignore initech --undo`
+}
+
+// Run changes or lists what is ignored.
+func (c peersIgnoreCmd) Run(a *cmdutil.App) error {
+	hasFlags := c.Workload != "" || c.StopForwarding || c.Undo
+	if c.Organisation == "" && hasFlags {
+		return cmdutil.Usagef("--workload, --stop-forwarding and --undo need an organisation")
+	}
+	if c.Undo && c.StopForwarding {
+		return cmdutil.Usagef("--undo and --stop-forwarding are mutually exclusive; --undo also resumes forwarding")
+	}
+	service, err := cmdutil.Service(a, karasuv1connect.NewEvidenceServiceClient)
+	if err != nil {
+		return err
+	}
+	if c.Organisation == "" {
+		res, err := service.ListIgnored(a.Ctx, connect.NewRequest(&karasuv1.ListIgnoredRequest{}))
+		if err != nil {
+			return err
+		}
+		return c.Show(a, res.Msg, func(w *bytes.Buffer) { printIgnored(w, res.Msg.GetIgnored()) })
+	}
+	res, err := service.Ignore(a.Ctx, connect.NewRequest(&karasuv1.IgnoreRequest{
+		Organisation: c.Organisation, Workload: c.Workload, StopForwarding: c.StopForwarding, Undo: c.Undo,
+	}))
+	if err != nil {
+		return err
+	}
+	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
+		c.printChange(w, res.Msg.GetChanged())
+		printIgnored(w, res.Msg.GetIgnored())
+	})
+}
+
+func (c peersIgnoreCmd) printChange(w *bytes.Buffer, e *karasuv1.IgnoredEvidence) {
+	subject := report.Clean(cmp.Or(e.GetOrganisation(), e.GetOrganisationId()))
+	undo := "karasu peers ignore " + e.GetOrganisationId()
+	if e.GetWorkload() != "" {
+		subject = fmt.Sprintf("workload %s of %s", report.Short(e.GetWorkload()), subject)
+		undo += " --workload " + e.GetWorkload()
+	}
+	records := report.Counted(e.GetRecords(), "record")
+	switch {
+	case c.Undo && e.GetStopForwarding():
+		fmt.Fprintf(w, "Removed the entry for %s. Its records are fetched from peers again.\n", subject)
+	case c.Undo:
+		fmt.Fprintf(w, "Removed the entry for %s, which covered %s.\n", subject, records)
+	case e.GetStopForwarding():
+		fmt.Fprintf(w, "Stopped forwarding %s, and deleted %s. Peers keep the copies that they have.\n", subject, records)
+	default:
+		fmt.Fprintf(w, "Ignoring %s: %s, and any that arrive later.\n", subject, records)
+	}
+	if !c.Undo {
+		fmt.Fprintf(w, "To undo: %s --undo\n", undo)
+	}
+}
+
+func printIgnored(w *bytes.Buffer, ignored []*karasuv1.IgnoredEvidence) {
+	t := report.NewTable("IGNORED", "WORKLOAD", "TOPIC", ">RECORDS", "FORWARDED", "ID")
+	for _, e := range ignored {
+		forwarded := "yes"
+		if e.GetStopForwarding() {
+			forwarded = "no"
+		}
+		t.Add(report.TableName(report.Dash(e.GetOrganisation())), cmp.Or(report.Short(e.GetWorkload()), "all"),
+			cmp.Or(strings.TrimPrefix(e.GetTopic(), model.TopicPrefix), "all"), report.Number(e.GetRecords()), forwarded, e.GetOrganisationId())
+	}
+	t.Print(w, "Nothing is ignored.")
+}

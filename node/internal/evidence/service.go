@@ -1,0 +1,219 @@
+// Package evidence keeps the user's list of ignored organisations and workloads, and serves
+// EvidenceService. The commons applies the list, so no reader of records has to know about it.
+//
+// The list is a file of the home, so that it outlives the commons, which peers can refill.
+package evidence
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"connectrpc.com/connect"
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/internal/jsonfile"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// Options configure a [Service]. All fields are required.
+type Options struct {
+	// File stores the list. It need not exist.
+	File    string
+	Commons *commons.DB
+	// Self returns the identity under which the node signs.
+	Self func() commons.Writer
+	// OrganisationOf returns the organisation for which a host signs, or else the host's own id.
+	OrganisationOf func(host peer.ID) peer.ID
+	// Refetch asks the peers again for the records that were refused.
+	Refetch func()
+}
+
+// Service implements EvidenceService. It is safe for concurrent use.
+type Service struct {
+	opts Options
+
+	mu      sync.Mutex
+	entries []entry
+}
+
+// entry is one ignored organisation or workload, as the file stores it.
+type entry struct {
+	Organisation peer.ID `json:"organisation_id"`
+	Name         string  `json:"organisation"`
+	Workload     string  `json:"workload,omitempty"`
+	// Topic is the full name of the workload's topic.
+	Topic          string `json:"topic,omitempty"`
+	StopForwarding bool   `json:"stop_forwarding,omitempty"`
+}
+
+func (e entry) exclusion() (commons.Exclusion, error) {
+	x := commons.Exclusion{Author: e.Organisation, Workload: e.Workload, Block: e.StopForwarding}
+	if err := e.Organisation.Validate(); err != nil {
+		return x, fmt.Errorf("organisation_id: %w", err)
+	}
+	if e.Workload == "" {
+		return x, nil
+	}
+	var err error
+	x.Topic, err = model.ParseTopic(e.Topic)
+	return x, err
+}
+
+// Open reads the list and applies it to the commons. Call it before any record is read or exchanged.
+func Open(opts Options) (*Service, error) {
+	s := &Service{opts: opts}
+	if err := jsonfile.Read(opts.File, &s.entries); err != nil {
+		return nil, err
+	}
+	return s, s.apply()
+}
+
+func (s *Service) exclusions() ([]commons.Exclusion, error) {
+	exclusions := make([]commons.Exclusion, len(s.entries))
+	for i, e := range s.entries {
+		var err error
+		if exclusions[i], err = e.exclusion(); err != nil {
+			return nil, fmt.Errorf("%s, entry %d: %w; correct or remove the entry", s.opts.File, i+1, err)
+		}
+	}
+	return exclusions, nil
+}
+
+func (s *Service) apply() error {
+	exclusions, err := s.exclusions()
+	if err != nil {
+		return err
+	}
+	return s.opts.Commons.Exclude(exclusions)
+}
+
+// ListIgnored implements the service.
+func (s *Service) ListIgnored(context.Context, *connect.Request[karasuv1.ListIgnoredRequest]) (*connect.Response[karasuv1.ListIgnoredResponse], error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ignored, err := s.describe(s.entries...)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&karasuv1.ListIgnoredResponse{Ignored: ignored}), nil
+}
+
+// Ignore implements the service.
+func (s *Service) Ignore(_ context.Context, req *connect.Request[karasuv1.IgnoreRequest]) (*connect.Response[karasuv1.IgnoreResponse], error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	edit := s.add
+	if req.Msg.GetUndo() {
+		edit = s.remove
+	}
+	changed, entries, err := edit(req.Msg)
+	if err != nil {
+		return nil, err
+	}
+	described, err := s.describe(changed) // before blocked records are deleted
+	if err != nil {
+		return nil, err
+	}
+	if err := s.replace(entries); err != nil {
+		return nil, err
+	}
+	if req.Msg.GetUndo() && changed.StopForwarding {
+		s.opts.Refetch()
+	}
+	ignored, err := s.describe(s.entries...)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&karasuv1.IgnoreResponse{Changed: described[0], Ignored: ignored}), nil
+}
+
+// add returns the entry that a request asks for, and the list with it.
+func (s *Service) add(req *karasuv1.IgnoreRequest) (entry, []entry, error) {
+	e, err := s.resolve(req)
+	if err != nil {
+		return e, nil, err
+	}
+	if e.Organisation == s.opts.Self().Organisation {
+		return e, nil, api.Invalid("%s is this organisation; withdraw its records with karasu share retract", e.Organisation)
+	}
+	entries := slices.Clone(s.entries)
+	at := s.find(e)
+	if at < 0 {
+		e.StopForwarding = req.GetStopForwarding()
+		return e, append(entries, e), nil
+	}
+	entries[at].StopForwarding = entries[at].StopForwarding || req.GetStopForwarding()
+	return entries[at], entries, nil
+}
+
+// remove returns the entry that a request names, and the list without it.
+func (s *Service) remove(req *karasuv1.IgnoreRequest) (entry, []entry, error) {
+	if req.GetStopForwarding() {
+		return entry{}, nil, api.Invalid("an undo removes the whole entry, and cannot be combined with stop_forwarding")
+	}
+	e, err := s.resolve(req)
+	if err != nil {
+		return e, nil, err
+	}
+	at := s.find(e)
+	if at < 0 {
+		what := strings.TrimSpace(model.Clip(req.GetOrganisation()) + " " + req.GetWorkload())
+		return e, nil, api.Invalid("there is no entry for %q; karasu peers ignore lists the entries", what)
+	}
+	return s.entries[at], slices.Delete(slices.Clone(s.entries), at, at+1), nil
+}
+
+// find returns the index of the entry for the same organisation and workload, or -1.
+func (s *Service) find(e entry) int {
+	return slices.IndexFunc(s.entries, func(o entry) bool { return o.Organisation == e.Organisation && o.Workload == e.Workload })
+}
+
+// replace saves a new list, and then applies it.
+func (s *Service) replace(entries []entry) error {
+	if err := jsonfile.Write(s.opts.File, entries); err != nil {
+		return fmt.Errorf("saving the list of ignored evidence: %w", err)
+	}
+	s.entries = entries
+	return s.apply()
+}
+
+// describe converts entries to messages, and counts the stored run data that each covers.
+func (s *Service) describe(entries ...entry) ([]*karasuv1.IgnoredEvidence, error) {
+	if len(entries) == 0 {
+		return nil, nil
+	}
+	records := s.runData()
+	out := make([]*karasuv1.IgnoredEvidence, len(entries))
+	for i, e := range entries {
+		x, err := e.exclusion()
+		if err != nil {
+			return nil, err
+		}
+		out[i] = &karasuv1.IgnoredEvidence{
+			OrganisationId: e.Organisation.String(), Organisation: e.Name, Workload: e.Workload, Topic: e.Topic, StopForwarding: e.StopForwarding,
+		}
+		for _, h := range records[e.Organisation] {
+			if x.Covers(h) {
+				out[i].Records++
+			}
+		}
+	}
+	return out, nil
+}
+
+// runData returns the stored records that are or could be evidence, by author.
+func (s *Service) runData() map[peer.ID][]commons.Held {
+	records := make(map[peer.ID][]commons.Held)
+	for _, h := range s.opts.Commons.Held(func(t model.Topic) bool { return t != commons.ControlTopic() }) {
+		if h.State == commons.Counts || h.State == commons.Ignored {
+			records[h.Author] = append(records[h.Author], h)
+		}
+	}
+	return records
+}
