@@ -164,7 +164,7 @@ func (e *Exchange) run(ctx context.Context, s network.Stream, firstDay commons.D
 		_ = s.Reset()
 	} else {
 		e.collectReceipts(id, res, awaited)
-		err = s.Close()
+		_ = s.Close() // The session is complete. QUIC reports an error if the peer has closed the stream first.
 	}
 	e.joinLearned(slices.Collect(maps.Keys(r.learned)))
 	e.account(id, res, err)
