@@ -26,6 +26,9 @@ type gater struct {
 	permit  atomic.Pointer[func(peer.ID) bool]
 	guests  atomic.Pointer[func(peer.ID) bool]
 	refused atomic.Uint64
+	// isProbe, if set, recognises the denied connections that are not worth reporting. It is set before
+	// the host listens.
+	isProbe func(from ma.Multiaddr) bool
 	// handshakes has an entry for each peer that [Network.dialNamed] is currently dialling. The value is
 	// true once the security handshake has completed.
 	handshakes sync.Map
@@ -133,14 +136,15 @@ func (g *gater) InterceptAccept(network.ConnMultiaddrs) bool { return true }
 
 // InterceptSecured denies an authenticated peer unless it is allowed or has an invitation to join the
 // circle.
-func (g *gater) InterceptSecured(d network.Direction, id peer.ID, _ network.ConnMultiaddrs) bool {
+func (g *gater) InterceptSecured(d network.Direction, id peer.ID, addrs network.ConnMultiaddrs) bool {
 	if d == network.DirOutbound {
 		g.handshakes.CompareAndSwap(id, false, true)
 	}
 	if g.guest(id) || g.check(id) {
 		return true
 	}
-	if d == network.DirInbound {
+	probe := g.isProbe != nil && g.isProbe(addrs.RemoteMultiaddr())
+	if d == network.DirInbound && !probe {
 		g.note(id, time.Now())
 	}
 	return false

@@ -139,6 +139,7 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 	if n.host, err = newHost(priv, s, n.gater, n.reserved); err != nil {
 		return nil, err
 	}
+	n.gater.isProbe = n.isProbe
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	n.scores = &scores{logger: n.logger}
 	//nolint:contextcheck // the gossip layer lives as long as the network
