@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
+	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	circuit "github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/proto"
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/relay"
 )
@@ -24,12 +26,27 @@ func TestBootstrapHubRelaysForAllLeaves(t *testing.T) {
 		leaf := start(t, newKey(t), func(c *Config) { c.Listen, c.DialOnly, c.Bootstrap = nil, true, []string{addrOf(hub, "/tcp/")} })
 		eventually(t, "the leaf has a relay address", func() bool { return addrOf(leaf, "/p2p-circuit") != "" })
 		for _, other := range leaves {
-			if err := leaf.Connect(t.Context(), addrOf(other, "/p2p-circuit")); err != nil {
+			if err := connectDespiteStalls(t, leaf, other); err != nil {
 				t.Fatalf("leaf %d: %v", len(leaves)+1, err)
 			}
 		}
 		leaves = append(leaves, leaf)
 	}
+}
+
+// connectDespiteStalls dials through a relay, and repeats a dial that used up its time. libp2p allows a
+// private address five seconds, for which a busy machine can stall a test. A refusal is returned at once.
+func connectDespiteStalls(t *testing.T, from, to *Network) (err error) {
+	const attempts, localDialTimeout = 3, 5 * time.Second
+	for range attempts {
+		begin := time.Now()
+		err = from.Connect(t.Context(), addrOf(to, "/p2p-circuit"))
+		if err == nil || time.Since(begin) < localDialTimeout {
+			break
+		}
+		from.host.Network().(*swarm.Swarm).Backoff().Clear(to.ID())
+	}
+	return err
 }
 
 // TestHubBuffersAreBounded checks a hub's worst-case memory use, in which every leaf opens its maximum
