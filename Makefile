@@ -64,6 +64,12 @@ spark:
 	venv=$$(scripts/python/environment scripts/checkpoint/requirements.txt) && PATH=$$venv/bin:$$PATH KARASU_SPARK=$$venv/bin \
 		go test -p 1 -count=1 -timeout 15m -run 'OnSpark/job.py' ./cmd/karasu/e2e ./node/checkpoint
 
+# Restarts, kills, NAT and a failing name server, with real daemons in network namespaces. Needs root,
+# iproute2, nftables and dnsmasq. Not run in CI.
+.PHONY: life
+life:
+	KARASU_LIFE=1 KARASU_REQUIRE_NAMESPACES=1 go test -count=1 -v -run '^TestLifeOf' ./cmd/karasu/e2e
+
 # Everything once more under the race detector, but for long replays of one goroutine each.
 # The detector would keep each process for a second at its end.
 RACE ?= ./...

@@ -50,9 +50,12 @@ func (n namespace) sh(format string, args ...any) {
 }
 
 // link connects n, as 10.80.subnet.1, with other, as 10.80.subnet.2 and routing through n.
-func (n namespace) link(other namespace, subnet int) {
-	n.sh("ip link add v%[1]d type veth peer name up0 netns %[2]s; ip addr add 10.80.%[1]d.1/24 dev v%[1]d; ip link set v%[1]d up", subnet, other.pid)
-	other.sh("ip addr add 10.80.%[1]d.2/24 dev up0; ip link set up0 up; ip route add default via 10.80.%[1]d.1", subnet)
+func (n namespace) link(other namespace, subnet int) { n.linkIn("10.80", other, subnet) }
+
+// linkIn is like link, with another prefix than 10.80.
+func (n namespace) linkIn(prefix string, other namespace, subnet int) {
+	n.sh("ip link add v%[2]d type veth peer name up0 netns %[3]s; ip addr add %[1]s.%[2]d.1/24 dev v%[2]d; ip link set v%[2]d up", prefix, subnet, other.pid)
+	other.sh("ip addr add %[1]s.%[2]d.2/24 dev up0; ip link set up0 up; ip route add default via %[1]s.%[2]d.1", prefix, subnet)
 }
 
 // organisation returns a home whose commands run in the namespace, with only the given environment.
