@@ -26,7 +26,7 @@ func startAnnouncer(t *testing.T, organisation string, patterns ...string) *node
 }
 
 // newAnnouncer is like startAnnouncer, but leaves the start to the caller.
-func newAnnouncer(t *testing.T, organisation string, patterns ...string) *node {
+func newAnnouncer(t testing.TB, organisation string, patterns ...string) *node {
 	t.Helper()
 	n := &node{t: t, key: newKey(t), dir: t.TempDir()}
 	n.opts = Options{SyncInterval: time.Hour, AnnounceInterval: 50 * time.Millisecond, Patterns: patterns}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
+	"github.com/libp2p/go-libp2p/core/metrics"
 	"github.com/libp2p/go-libp2p/core/network"
 	"google.golang.org/protobuf/proto"
 
@@ -28,13 +29,15 @@ var (
 
 // node is a test node with a network, a commons and an exchange, but no API.
 type node struct {
-	t    *testing.T
+	t    testing.TB
 	key  crypto.PrivKey
 	dir  string
 	net  *p2p.Network
 	db   *commons.DB
 	ex   *Exchange
 	opts Options
+	// bandwidth, if set, counts the node's traffic.
+	bandwidth metrics.Reporter
 }
 
 func newKey(t testing.TB) crypto.PrivKey {
@@ -62,7 +65,9 @@ func startNode(t *testing.T, change func(*Options)) *node {
 func (n *node) start() {
 	n.t.Helper()
 	var err error
-	if n.net, err = p2p.New(n.t.Context(), n.key, p2p.Loopback(), nil); err != nil {
+	config := p2p.Loopback()
+	config.Bandwidth = n.bandwidth
+	if n.net, err = p2p.New(n.t.Context(), n.key, config, nil); err != nil {
 		n.t.Fatal(err)
 	}
 	if err = n.net.Start(n.t.Context()); err != nil {

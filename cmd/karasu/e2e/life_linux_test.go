@@ -207,7 +207,7 @@ func TestLifeOfAPublicCircle(t *testing.T) {
 	world := newInternet(t)
 	world.router.serveDNS()
 	hubHost, hubIP := world.publicHost()
-	memberHost, _ := world.publicHost()
+	memberHost, memberIP := world.publicHost()
 	hub, member := hubHost.resolving("hub"), memberHost.resolving("acme")
 	hub.must("init", "--org", "hub", "--hub")
 	hub.start()
@@ -225,8 +225,7 @@ func TestLifeOfAPublicCircle(t *testing.T) {
 	// A real stranger is still reported.
 	strangerHost, _ := world.publicHost()
 	stranger := strangerHost.resolving("stranger")
-	at := slices.IndexFunc(member.status().Addresses, func(a string) bool { return strings.HasPrefix(a, "/ip4/"+publicPrefix) && !strings.Contains(a, "circuit") })
-	stranger.must("init", "--org", "stranger", "--bootstrap", member.status().Addresses[at])
+	stranger.must("init", "--org", "stranger", "--bootstrap", "/ip4/"+memberIP+"/tcp/4747/p2p/"+member.status().PeerID)
 	stranger.start()
 	id := stranger.status().PeerID
 	member.eventually("the stranger is reported", func() bool { return strings.Contains(member.must("peers"), "Rejected "+id) })
