@@ -30,6 +30,8 @@ var (
 	// ErrOutdated means that a record cannot be published because its key already has a newer revision, or
 	// a different record with the same revision.
 	ErrOutdated = errors.New("record is superseded by a newer revision")
+	// ErrBlocked is what [Options.Admit] returns for a record that the operator does not want to forward.
+	ErrBlocked = errors.New("this node has stopped forwarding it; see karasu peers ignore")
 )
 
 // Defaults of [Options].
@@ -104,7 +106,7 @@ type Options struct {
 	// runs. Self must be safe for concurrent use. If Self is nil, the host's peer id is used.
 	Self func() commons.Writer
 	// Admit decides whether to accept an otherwise valid record. It returns an error if the author is not
-	// in the circle. It must be safe for concurrent use. If Admit is nil, every author is accepted.
+	// in the circle, or [ErrBlocked]. It must be safe for concurrent use. If Admit is nil, every author is accepted.
 	Admit func(*commons.Record) error
 	// Quotas limit the records that are accepted, per author and in total.
 	Quotas Quotas
@@ -135,6 +137,8 @@ type Options struct {
 	// Superseded, if set, is called when a peer sends an outdated revision of one of this node's own
 	// records. The argument is the outdated record. Superseded must be safe for concurrent use.
 	Superseded func(context.Context, *commons.Record)
+	// Receipts, if set, is told when a sync session shows that a peer has stored an awaited record.
+	Receipts Receipts
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
 	// Logger may be nil.

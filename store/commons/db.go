@@ -46,7 +46,12 @@ const (
 	floorPrefix  = 'n'
 	sourceKey    = "s"
 	baseKey      = "b"
-	flagOwn      = 1
+)
+
+// The flags of a stored record.
+const (
+	flagOwn       = 1 << iota
+	flagConfirmed // see [DB.Confirm]
 )
 
 // maxBatch is the maximum total size, in bytes, of the records written in one transaction.
@@ -82,6 +87,8 @@ type DB struct {
 	rotations map[peer.ID]Rotation
 	// revocations holds the latest revocation of each revoked host.
 	revocations map[revoked]Revocation
+	// exclusions holds the user's exclusions by author.
+	exclusions map[peer.ID][]Exclusion
 }
 
 // OpenDB opens the database in dir, creating it if necessary. The error wraps [ErrInUse] if another
@@ -114,6 +121,7 @@ func (d *DB) load() error {
 				return err
 			}
 			m := metaOf(r, own)
+			m.confirmed = value[0]&flagConfirmed != 0
 			held, _ := merge(d.slots[m.slot], m)
 			d.replace(m.slot, held)
 			return nil
@@ -242,7 +250,7 @@ func (d *DB) put(records []*Record, isOwn bool, now time.Time) ([]Outcome, error
 		clear(floors)
 		for _, r := range records {
 			m := metaOf(r, isOwn)
-			if d.ended(m) {
+			if d.ended(m) || d.blocked(m) {
 				outcomes = append(outcomes, Stale)
 				continue
 			}
@@ -320,6 +328,9 @@ func (d *DB) write(t *kv.Txn, r *Record, oldRecords, newRecords []*meta) error {
 		var flags byte
 		if m.own {
 			flags |= flagOwn
+		}
+		if m.confirmed {
+			flags |= flagConfirmed
 		}
 		if err := t.Set(recordKey(m.id), append([]byte{flags}, r.Envelope...)); err != nil {
 			return err
