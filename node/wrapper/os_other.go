@@ -5,6 +5,7 @@ package wrapper
 import (
 	"errors"
 	"os"
+	"syscall"
 )
 
 var userSignals []os.Signal
@@ -12,3 +13,17 @@ var userSignals []os.Signal
 func tryLock(*os.File) error { return errors.ErrUnsupported }
 
 func inForeground() bool { return true }
+
+func awaitLock(*os.File) error { return errors.ErrUnsupported }
+
+func makeFIFO(string) error { return errors.ErrUnsupported }
+
+func inheritedFile(descriptor int, name string) *os.File {
+	return os.NewFile(uintptr(descriptor), name)
+}
+
+func ownSession() *syscall.SysProcAttr { return nil }
+
+func ownGroup() *syscall.SysProcAttr { return nil }
+
+func kill(int, syscall.Signal) error { return errors.ErrUnsupported }

@@ -3,7 +3,9 @@
 package wrapper
 
 import (
+	"errors"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -25,3 +27,27 @@ func inForeground() bool {
 	group, err := unix.IoctlGetInt(tty, unix.TIOCGPGRP)
 	return err == nil && group == unix.Getpgrp()
 }
+
+// awaitLock waits until nobody else has locked a file.
+func awaitLock(f *os.File) error {
+	for {
+		if err := unix.Flock(int(f.Fd()), unix.LOCK_SH); !errors.Is(err, unix.EINTR) {
+			return err
+		}
+	}
+}
+
+func makeFIFO(path string) error { return unix.Mkfifo(path, 0o600) }
+
+// inheritedFile returns an inherited descriptor, which child processes will not inherit in turn.
+func inheritedFile(descriptor int, name string) *os.File {
+	unix.CloseOnExec(descriptor)
+	return os.NewFile(uintptr(descriptor), name)
+}
+
+func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
+
+func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+
+// kill signals a process, or the process group -pid.
+func kill(pid int, s syscall.Signal) error { return unix.Kill(pid, s) }

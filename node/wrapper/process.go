@@ -59,12 +59,44 @@ func (j *Job) launch(ctx context.Context, argv, env []string, signals signalQueu
 			return ending{code: exitSignal + int(s), result: karasuv1.RunResult_RUN_RESULT_CANCELLED, note: "stopped before it started"}
 		}
 	}
+	p, end := j.start(ctx, argv, env, nil)
+	if p == nil {
+		return end
+	}
+	stopped := false
+	for {
+		select {
+		case s := <-signals:
+			stopped = stopped || slices.Contains(stopSignals, s)
+			// A terminal sends these to the whole group, and a second one often means "abort".
+			if typed := (s == syscall.SIGINT || s == syscall.SIGQUIT) && inForeground(); !typed {
+				_ = p.cmd.Process.Signal(s) // fails only if the command has just ended
+			}
+		case <-p.done:
+			return p.ending(stopped)
+		}
+	}
+}
+
+// process is a command that has started.
+type process struct {
+	cmd *exec.Cmd
+	// printed is nil unless the command prints its result.
+	printed *databricksRun
+	// done is closed once the command has ended and err is set.
+	done chan struct{}
+	err  error
+}
+
+// start returns the process of a command, or nil and the reason why it did not start.
+func (j *Job) start(ctx context.Context, argv, env []string, attributes *syscall.SysProcAttr) (*process, ending) {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // running the user's command is the purpose
 	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), j.Stdin, j.Stdout, j.Stderr
-	var printed *databricksRun
+	cmd.SysProcAttr = attributes
+	p := &process{cmd: cmd, done: make(chan struct{})}
 	if _, program := splitPrefix(argv); j.Detached == nil && waitsForDatabricks(program) {
-		printed = new(databricksRun)
-		cmd.Stdout = io.MultiWriter(printed, cmp.Or(j.Stdout, io.Discard))
+		p.printed = new(databricksRun)
+		cmd.Stdout = io.MultiWriter(p.printed, cmp.Or(j.Stdout, io.Discard))
 	}
 	if err := cmd.Start(); err != nil {
 		j.Note("cannot start the command: %v", err)
@@ -72,29 +104,25 @@ func (j *Job) launch(ctx context.Context, argv, env []string, signals signalQueu
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
 			end.code = exitNotFound
 		}
-		return end
+		return nil, end
 	}
-	done, stopped := make(chan error, 1), false
-	go func() { done <- cmd.Wait() }()
-	for {
-		select {
-		case s := <-signals:
-			stopped = stopped || slices.Contains(stopSignals, s)
-			// A terminal sends these to the whole group, and a second one often means "abort".
-			if typed := (s == syscall.SIGINT || s == syscall.SIGQUIT) && inForeground(); !typed {
-				_ = cmd.Process.Signal(s) // fails only if the command has just ended
-			}
-		case err := <-done:
-			if cmd.ProcessState == nil {
-				return ending{started: true, code: 1, result: karasuv1.RunResult_RUN_RESULT_UNKNOWN, note: err.Error()}
-			}
-			end := ended(cmd.ProcessState, stopped)
-			if printed != nil && !stopped {
-				end.result, end.note = printed.result()
-			}
-			return end
-		}
+	go func() {
+		p.err = cmd.Wait()
+		close(p.done)
+	}()
+	return p, ending{started: true}
+}
+
+// ending must be called after done is closed. stopped is true if the process was sent a stop signal.
+func (p *process) ending(stopped bool) ending {
+	if p.cmd.ProcessState == nil {
+		return ending{started: true, code: 1, result: karasuv1.RunResult_RUN_RESULT_UNKNOWN, note: p.err.Error()}
 	}
+	end := ended(p.cmd.ProcessState, stopped)
+	if p.printed != nil && !stopped {
+		end.result, end.note = p.printed.result()
+	}
+	return end
 }
 
 func ended(state *os.ProcessState, stopped bool) ending {

@@ -24,10 +24,12 @@ import (
 //	pending/TIME-ID/events/  the event log, if the wrapper enabled it
 //	rejected/TIME-ID/        what the daemon refused, for inspection
 //	last-good/HASH           a BeginRunResponse for each job and baseline, and for an operator's decision
+//	searches/HASH/           the [Journal] of a job's search
 const (
 	pendingDir  = "pending"
 	rejectedDir = "rejected"
 	lastGoodDir = "last-good"
+	searchesDir = "searches"
 	reportFile  = "report"
 	localName   = "local"
 

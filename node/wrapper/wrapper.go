@@ -1,6 +1,8 @@
 // Package wrapper runs a job's command on the configuration that the daemon chooses and
 // reports the result. A failure of the daemon or of the spool never prevents the command
 // from running, and the command is never passed to a shell.
+//
+// A search runs the same kinds of command as trials: see [Launcher], [Journal] and [Supervise].
 package wrapper
 
 import (

@@ -29,13 +29,6 @@ const (
 	maxNote     = 200
 	maxBudget   = 1e9
 	maxContexts = 64
-
-	// A command is taken for a mere submission if it returns within maxSubmitSeconds and
-	// within a share of the job's fastest run, else of its deadline, else within minJobSeconds.
-	maxSubmitSeconds = 120
-	shareOfFastest   = 0.2
-	shareOfDeadline  = 0.01
-	minJobSeconds    = 10
 )
 
 func invalid(field, format string, args ...any) error {
@@ -299,5 +292,5 @@ func (l *ledger) onlySubmitted(e *karasuv1.TunedRun, report *karasuv1.FinishRunR
 		}
 	}
 	return report.GetMayBeDetached() && report.GetResult() == succeeded &&
-		report.GetRuntimeSeconds() < min(maxSubmitSeconds, cmp.Or(shareOfFastest*fastest, shareOfDeadline*e.GetTargetSeconds(), minJobSeconds))
+		report.GetRuntimeSeconds() < model.ShortestJobSeconds(fastest, e.GetTargetSeconds())
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
+var errNoInfrastructure = errors.New("--infrastructure is missing and cannot be inferred; give one such as aws-ec2")
+
 // RecommendCmd is the command karasu recommend.
 type RecommendCmd struct {
 	Job      string              `help:"Name of the job. A stored job needs no other flag." placeholder:"NAME"`
@@ -172,5 +174,5 @@ func knownInfrastructure(a *cmdutil.App, client karasuv1connect.KarasuServiceCli
 			return "", cmdutil.Usagef("--infrastructure is missing, and several are known: %s", strings.Join(names, ", "))
 		}
 	}
-	return "", &cmdutil.UsageError{Err: errors.New("--infrastructure is missing and cannot be inferred; give one such as aws-ec2")}
+	return "", &cmdutil.UsageError{Err: errNoInfrastructure}
 }

@@ -5,24 +5,24 @@ import (
 	"fmt"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"github.com/karasu-project/karasu/cmd/karasu/internal/chart"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // Cmd is the command karasu search.
 type Cmd struct {
+	Run    searchRunCmd    `cmd:"" help:"Run a job's trials until its best configuration is found."`
 	Start  searchStartCmd  `cmd:"" help:"Start a search for a job's best configuration."`
 	Next   searchNextCmd   `cmd:"" help:"Suggest the next configuration to try."`
 	Report searchReportCmd `cmd:"" help:"Report the outcome of a run."`
 	Status searchStatusCmd `cmd:"" help:"Show a search's runs, best configuration and next step."`
 	List   searchListCmd   `cmd:"" help:"List searches."`
 	Delete searchDeleteCmd `cmd:"" help:"Delete a search and keep its runs."`
+
+	Supervise searchSuperviseCmd `cmd:"" help:"Run one trial for karasu search run." hidden:""`
 }
 
 // jobFlag names a search.
@@ -32,53 +32,6 @@ type jobFlag struct {
 
 type explainFlag struct {
 	Explain bool `help:"Show the reasoning and alternatives; in status, also all runs and the model weights."`
-}
-
-type searchNextCmd struct {
-	jobFlag
-	Claim bool `help:"Reserve the suggestion for a parallel trial, until it is reported, imported or released (search report --abandon)."`
-	explainFlag
-	cmdutil.JSONFlag
-}
-
-// Help implements kong's interface for examples.
-func (searchNextCmd) Help() string {
-	return "Examples:\n\n  karasu search next --job nightly-pagerank\n  karasu search next --job nightly-pagerank --claim"
-}
-
-// Run asks the daemon for the next configuration.
-func (c searchNextCmd) Run(a *cmdutil.App) error {
-	client, err := a.Client()
-	if err != nil {
-		return err
-	}
-	var next *karasuv1.Suggestion
-	if c.Claim || c.JSON {
-		res, err := client.NextConfiguration(a.Ctx, connect.NewRequest(&karasuv1.NextConfigurationRequest{Job: c.Job, Claim: c.Claim}))
-		if err != nil {
-			return err
-		}
-		if c.JSON {
-			return c.Show(a, res.Msg, nil)
-		}
-		next = res.Msg.GetSuggestion()
-	}
-	// The state has the incumbent to compare with and, unless it was just claimed, the suggestion.
-	res, err := client.GetSearch(a.Ctx, connect.NewRequest(&karasuv1.GetSearchRequest{Job: c.Job}))
-	if err != nil {
-		return err
-	}
-	state := res.Msg.GetState()
-	if !c.Claim {
-		next = state.GetNext()
-	}
-	return a.Print(func(w *bytes.Buffer) {
-		report.PrintSuggestion(w, c.Job, next, report.StandingOf(state).Explained(c.Explain))
-		if p := next.GetPrediction(); c.Claim && p != nil {
-			config := report.Configuration(p.GetConfiguration())
-			fmt.Fprintf(w, "Claimed: %s is not suggested again. To release it: karasu search report --job %s --config %s --abandon\n", config, terminal.ShellWord(c.Job), config)
-		}
-	})
 }
 
 type searchListCmd struct{ cmdutil.JSONFlag }

@@ -70,8 +70,8 @@ func (c searchReportCmd) Run(a *cmdutil.App) error {
 	return c.Show(a, res, func(w *bytes.Buffer) {
 		if c.Abandon {
 			fmt.Fprintf(w, "Released: %s.\n", report.Configuration(c.Config.Message()))
-		} else {
-			printLastStep(w, s)
+		} else if n := len(s.GetSteps()); n > 0 {
+			printStep(w, s, n-1)
 		}
 		if s.GetHint() != "" {
 			fmt.Fprintf(w, "So far %s.\n", report.Clean(s.GetHint()))
@@ -81,12 +81,9 @@ func (c searchReportCmd) Run(a *cmdutil.App) error {
 	})
 }
 
-func printLastStep(w *bytes.Buffer, s *karasuv1.SearchState) {
-	if len(s.GetSteps()) == 0 {
-		return
-	}
-	step := s.GetSteps()[len(s.GetSteps())-1]
-	fmt.Fprintf(w, "Run %d: %s, %s", len(s.GetSteps()), report.Configuration(step.GetRun().GetConfiguration()), stepOutcome(s.GetSettings(), step))
+func printStep(w *bytes.Buffer, s *karasuv1.SearchState, index int) {
+	step := s.GetSteps()[index]
+	fmt.Fprintf(w, "Run %d: %s, %s", index+1, report.Configuration(step.GetRun().GetConfiguration()), stepOutcome(s.GetSettings(), step))
 	if t := step.GetRun().GetRuntimeSeconds(); t > 0 {
 		fmt.Fprintf(w, " after %s", report.Seconds(t))
 	}
@@ -103,7 +100,7 @@ func printLastStep(w *bytes.Buffer, s *karasuv1.SearchState) {
 			fmt.Fprint(w, ": on the Pareto front")
 		}
 	} else if step.GetValid() && isBest(step) {
-		if equalsBest(s.GetSteps()) {
+		if equalsBest(s.GetSteps()[:index+1]) {
 			fmt.Fprint(w, ": still the best so far")
 		} else {
 			fmt.Fprint(w, ": the best so far")

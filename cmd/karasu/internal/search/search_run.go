@@ -1,0 +1,228 @@
+package search
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"syscall"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	// defaultMaxCostUSD is what a search may spend unless the user allows more: ten trials of half
+	// an hour on 200 vCPUs at $0.05 per vCPU-hour.
+	defaultMaxCostUSD = 50
+	// maxParallel is far above any useful number, since parallel trials cannot learn from each other.
+	maxParallel = 32
+	// exitSignal is what a shell adds to the number of the signal that ended a command.
+	exitSignal = 128
+)
+
+type searchRunCmd struct {
+	Command []string `arg:"" help:"The job's command, after --."`
+	jobFlag
+	MaxRuns   int                 `help:"Maximum number of trials, including those before a resume. Default: 10." placeholder:"N" default:"10"`
+	MaxCost   cmdutil.USD         `help:"Maximum cost of all trials in USD. Default: 50." placeholder:"USD"`
+	Parallel  int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
+	Exclude   []string            `help:"Machine types on which no trial is started, such as unavailable ones." placeholder:"NAMES"`
+	Stoppable *bool               `help:"State whether ending the command's processes ends its job, so that a trial that cannot win is stopped. Default: only for spark-submit in client mode." negatable:""`
+	Detached  *bool               `help:"With --no-detached, trust the command's time and exit code, however soon it returns." negatable:""`
+	Baseline  *cmdutil.ConfigFlag `help:"Configuration to compare the result with. Default: that of spark-submit, or else of the job's first completed run." placeholder:"CONFIG"`
+	cmdutil.WorkloadFlags
+	cmdutil.SettingsFlags
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (searchRunCmd) Help() string {
+	return `Runs the command several times, each time on the search's next configuration, until another
+trial is not expected to pay off or a limit is reached. The job must be safe to repeat.
+spark-submit gets executor options. Any other command must apply {nodes} or {machine_type}
+in its arguments, and wait for its job. The same command resumes an interrupted search.
+
+Examples:
+
+  karasu search run --job segments --algorithm kmeans --input 80GB --target 30m -- \
+      spark-submit segments.py
+  karasu search run --job md --infrastructure lab --framework mpi --algorithm gromacs \
+      --machine-types standard --max-runs 6 -- sbatch --wait --nodes {nodes} md.sh`
+}
+
+// Run runs the trials of a search, which it starts if necessary.
+func (c searchRunCmd) Run(a *cmdutil.App) error {
+	if err := c.check(); err != nil {
+		return err
+	}
+	launcher, err := wrapper.NewLauncher(c.Command, c.Detached, c.Stoppable, a.Getenv)
+	if err != nil {
+		return cmdutil.Usagef("%w", err)
+	}
+	home, err := a.LocateHome()
+	if err != nil {
+		return err
+	}
+	journal, err := wrapper.NewSpool(home.DataDir, a.API).OpenJournal(model.NormalizeName(c.Job))
+	if errors.Is(err, wrapper.ErrSearchRunning) {
+		return &cmdutil.InUseError{Err: fmt.Errorf("%w; to run several trials at once, use --parallel", err)}
+	}
+	if err != nil {
+		return fmt.Errorf("open the journal of trials: %w", err)
+	}
+	defer func() { _ = journal.Close() }() // it only releases a lock
+
+	state, err := c.openSearch(a, launcher, journal)
+	if err != nil {
+		return err
+	}
+	runner, err := c.newRunner(a, launcher, journal, state)
+	if err != nil {
+		return err
+	}
+	a.NotePrices(state.GetSettings(), state.GetNext().GetPrediction())
+	c.introduce(a, launcher, state, runner.Spent())
+	result, err := runner.Run(a.Ctx)
+	if errors.As(err, new(*cmdutil.UnreachableError)) {
+		a.Note("the results so far are saved; repeat the command to resume the search")
+	}
+	if err != nil {
+		return err
+	}
+	if signal, interrupted := result.Signal.(syscall.Signal); interrupted {
+		a.Note("interrupted after %s; repeat the command to resume the search", report.Counted(result.Spent.Trials, "trial"))
+		a.Parser.Exit(exitSignal + int(signal))
+	}
+	return c.conclude(a, launcher, result)
+}
+
+func (c searchRunCmd) check() error {
+	switch {
+	case model.NormalizeName(c.Job) == "":
+		return cmdutil.Usagef("--job must not be empty")
+	case c.MaxRuns < 1:
+		return cmdutil.Usagef("--max-runs must be at least 1: %d", c.MaxRuns)
+	case c.Parallel < 1 || c.Parallel > maxParallel:
+		return cmdutil.Usagef("--parallel must be between 1 and %d: %d", maxParallel, c.Parallel)
+	}
+	return nil
+}
+
+func (c searchRunCmd) maxCostUSD() float64 { return cmp.Or(float64(c.MaxCost), defaultMaxCostUSD) }
+
+func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, state *karasuv1.SearchState) (*trials.Runner, error) {
+	if c.MaxCost > 0 && !trials.Priced(state) {
+		return nil, cmdutil.Usagef("--max-cost needs prices; use --max-runs, or give prices in a catalog file ([catalog] in config.toml)")
+	}
+	if err := c.checkExcluded(a, state.GetSettings()); err != nil {
+		return nil, err
+	}
+	client, err := a.Client()
+	if err != nil {
+		return nil, err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	launch := wrapper.Launch{Launcher: launcher, Supervisor: []string{self, "search", "supervise"}, Stdin: repeatableInput(a), Stdout: a.Stdout, Stderr: a.Stderr}
+	if c.JSON {
+		launch.Stdout = a.Stderr
+	}
+	return trials.New(state, trials.Options{
+		Daemon: client, Journal: journal, Launch: launch, Excluded: c.Exclude,
+		Limits:   trials.Limits{Runs: c.MaxRuns, Parallel: c.Parallel, USD: c.maxCostUSD()},
+		Note:     oneLineNotes(a),
+		Recorded: func(state *karasuv1.SearchState, step int) { noteStep(a, state, step) },
+	})
+}
+
+// checkExcluded rejects a misspelled machine type, which would exclude nothing.
+func (c searchRunCmd) checkExcluded(a *cmdutil.App, settings *karasuv1.SearchSettings) error {
+	if len(c.Exclude) == 0 || a.API != "" { // a remote daemon has its own catalog
+		return nil
+	}
+	machines, err := a.Catalog("")
+	if err != nil {
+		return err
+	}
+	for _, name := range c.Exclude {
+		if _, err := machines.Lookup(settings.GetWorkload().GetInfrastructure(), name); err != nil {
+			return cmdutil.Usagef("--exclude: %w", err)
+		}
+	}
+	return nil
+}
+
+// repeatableInput returns standard input if it is a file, since nothing else can be read by several trials.
+func repeatableInput(a *cmdutil.App) io.Reader {
+	f, ok := a.Stdin.(*os.File)
+	if !ok {
+		return nil
+	}
+	info, err := f.Stat()
+	switch {
+	case err != nil:
+	case info.Mode().IsRegular():
+		return f
+	case info.Mode()&os.ModeNamedPipe != 0:
+		a.Note("trials do not read from a pipe; if the command needs standard input, redirect it from a file")
+	}
+	return nil
+}
+
+// introduce says what is about to happen, unless the search has nothing left to try.
+func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, spent trials.Spending) {
+	a.Note("search %s: %s over %s%s", report.Clean(c.Job), describeGoal(state.GetSettings()),
+		report.Counted(state.GetCandidates(), "configuration"), describeMethod(state.GetSettings()))
+	if spent.Trials > 0 {
+		a.Note("resuming after %s, which cost %s", report.Counted(spent.Trials, "trial"), trials.Amount(spent.Cost, spent.Priced))
+	}
+	left := c.MaxRuns - spent.Trials
+	if left <= 0 || state.GetNext().GetStop() {
+		return
+	}
+	money := "no cost limit applies without prices"
+	if spent.Priced {
+		money = "the limit for all trials is " + report.Dollars(c.maxCostUSD()) + " (--max-cost)"
+	}
+	a.Note("the command will run up to %s (--max-runs), so its job must be safe to repeat; %s", report.Counted(left, "time"), money)
+	if !launcher.Stoppable {
+		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")
+	}
+}
+
+// noteStep shows a trial's result and the best configuration so far.
+func noteStep(a *cmdutil.App, state *karasuv1.SearchState, index int) {
+	var line bytes.Buffer
+	printStep(&line, state, index)
+	text := "r" + strings.TrimPrefix(strings.TrimSpace(line.String()), "R")
+	config, value := bestStep(state)
+	ranOn := report.Configuration(state.GetSteps()[index].GetRun().GetConfiguration())
+	if config != report.Unknown && config != ranOn && !report.Several(state.GetSettings().GetObjective()) {
+		text += fmt.Sprintf("; the best so far is %s at %s", config, value)
+	}
+	a.Note("%s", text)
+}
+
+func oneLineNotes(a *cmdutil.App) func(format string, args ...any) {
+	return func(format string, args ...any) { a.Note("%s", cmdutil.OneLine(fmt.Sprintf(format, args...))) }
+}
+
+// searchSuperviseCmd is the process that search run starts for each trial.
+type searchSuperviseCmd struct {
+	Folder string `arg:"" help:"The trial's folder."`
+}
+
+// Run runs the trial.
+func (c searchSuperviseCmd) Run(a *cmdutil.App) error {
+	return wrapper.Supervise(a.Ctx, c.Folder, oneLineNotes(a))
+}

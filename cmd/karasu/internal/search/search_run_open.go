@@ -1,0 +1,200 @@
+package search
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/wrapper"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// openSearch returns the job's search, and starts one if it has none.
+func (c searchRunCmd) openSearch(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal) (*karasuv1.SearchState, error) {
+	asked, err := c.SettingsFlags.Message(a, c.WorkloadFlags.Message(c.Job))
+	if err != nil {
+		return nil, err
+	}
+	existing, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job})
+	if err == nil {
+		return existing.GetState(), c.checkResumable(asked, existing.GetState().GetSettings(), launcher)
+	}
+	if connect.CodeOf(err) != connect.CodeNotFound {
+		return nil, err
+	}
+	if err := completeSettings(a, asked, launcher); err != nil {
+		return nil, err
+	}
+	if err := checkCandidates(asked, launcher); err != nil {
+		return nil, cmdutil.Usagef("%w", err)
+	}
+	if err := clearJournal(journal); err != nil {
+		return nil, err
+	}
+	started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: asked})
+	return started.GetState(), err
+}
+
+// clearJournal removes the trials of a search that has been deleted.
+func clearJournal(journal *wrapper.Journal) error {
+	old, err := journal.Trials()
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(old, (*wrapper.Trial).Running) {
+		return &cmdutil.InUseError{Err: errors.New("a trial of the job's deleted search is still running; wait for it, or end its command")}
+	}
+	for _, t := range old {
+		if err := t.Remove(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c searchRunCmd) checkResumable(asked, stored *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
+	remedy := "to begin again with the runs so far: karasu search delete --job " + terminal.ShellWord(c.Job)
+	if flags := changedFlags(asked, stored); len(flags) > 0 {
+		return cmdutil.Usagef("the job's search was started with another %s; %s", report.Listed(flags), remedy)
+	}
+	if err := checkCandidates(stored, launcher); err != nil {
+		return cmdutil.Usagef("the job's search does not fit the command: %w; %s", err, remedy)
+	}
+	return nil
+}
+
+// changedFlags returns the flags that are given and contradict the settings of a search.
+func changedFlags(asked, stored *karasuv1.SearchSettings) []string {
+	given, used := flagValues(asked), flagValues(stored)
+	if asked.GetObjective() == string(search.Cost) { // the flag's default
+		delete(given, "--objective")
+	}
+	unset := flagValues(new(karasuv1.SearchSettings))
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(given)), func(flag string) bool {
+		return given[flag] == unset[flag] || given[flag] == used[flag]
+	})
+}
+
+// flagValues returns settings by their flags, in a spelling that can be compared.
+func flagValues(s *karasuv1.SearchSettings) map[string]string {
+	m := s.GetWorkload()
+	w := model.Workload{Infrastructure: m.GetInfrastructure(), Framework: m.GetFramework(), Algorithm: m.GetAlgorithm(), Dataset: m.GetDataset()}.Normalize()
+	machineTypes, nodes := dimensions(s)
+	var configurations []string
+	for _, c := range s.GetConfigurations() {
+		configurations = append(configurations, strings.ToLower(report.Configuration(c)))
+	}
+	return map[string]string{
+		"--infrastructure": w.Infrastructure, "--framework": w.Framework, "--algorithm": w.Algorithm, "--dataset": w.Dataset,
+		"--input": fmt.Sprint(m.GetInputBytes()), "--target": fmt.Sprint(s.GetTargetSeconds()), "--budget": fmt.Sprint(s.GetBudgetUsd()),
+		"--confidence": fmt.Sprint(s.GetConfidence()), "--objective": s.GetObjective(), "--region": strings.ToLower(s.GetRegion()),
+		"--method": s.GetMethod(), "--solo": fmt.Sprint(s.GetSolo()), "--seed": fmt.Sprint(s.GetSeed()),
+		"--machine-types": fmt.Sprint(machineTypes), "--nodes": fmt.Sprint(nodes), "--configs": fmt.Sprint(distinct(configurations)),
+	}
+}
+
+// dimensions returns the machine types and the node counts that settings name. Empty is the default.
+func dimensions(s *karasuv1.SearchSettings) (machineTypes []string, nodes []uint32) {
+	nodes = slices.Clone(s.GetScaleOuts())
+	for _, name := range s.GetMachineTypes() {
+		machineTypes = append(machineTypes, strings.ToLower(name))
+	}
+	for _, c := range s.GetConfigurations() {
+		machineTypes, nodes = append(machineTypes, strings.ToLower(c.GetMachineType())), append(nodes, c.GetScaleOut())
+	}
+	return distinct(machineTypes), distinct(nodes)
+}
+
+func distinct[T cmp.Ordered](values []T) []T {
+	slices.Sort(values)
+	return slices.Compact(values)
+}
+
+// checkCandidates returns an error unless the command can apply every candidate.
+func checkCandidates(s *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
+	machineTypes, nodes := dimensions(s)
+	isMachine := func(name string) bool {
+		_, isShape := model.ParseExecutorShape(name)
+		return !isShape
+	}
+	switch {
+	case launcher.Spark && len(machineTypes) == 0:
+		return errors.New("the size of an executor is not known; give spark-submit --executor-cores, or pass a shape such as --machine-types exec-4c-16g")
+	case launcher.Spark && slices.ContainsFunc(machineTypes, isMachine):
+		return errors.New("spark-submit sets executors, not machines; --machine-types must be shapes such as exec-4c-16g")
+	case !launcher.SetsMachineType && len(machineTypes) != 1:
+		return errors.New("the command has no {machine_type}, so name the one that it runs on with --machine-types")
+	case !launcher.SetsNodes && len(nodes) != 1:
+		return errors.New("the command has no {nodes}, so give the number that it runs on with --nodes")
+	}
+	return nil
+}
+
+// completeSettings fills in what the flags omit, from the command and from the job's latest run.
+func completeSettings(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
+	w := s.GetWorkload()
+	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: w.GetJob(), Limit: 1})
+	if err != nil {
+		return err
+	}
+	ownType := launcher.Own.MachineType
+	isNew := len(res.GetRuns()) == 0
+	if !isNew && !launcher.SetsMachineType {
+		ownType = res.GetRuns()[0].GetConfiguration().GetMachineType()
+	}
+	if named, _ := dimensions(s); len(named) == 0 && ownType != "" {
+		s.MachineTypes = []string{ownType}
+	}
+	if !isNew { // the daemon takes the labels from the job's runs
+		return nil
+	}
+	return labelNewJob(a, w, launcher)
+}
+
+func labelNewJob(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) error {
+	if launcher.Spark {
+		w.Framework = cmp.Or(w.GetFramework(), "spark")
+	}
+	switch {
+	case w.GetAlgorithm() == "":
+		return cmdutil.Usagef("the job is new, so name its program with --algorithm, such as kmeans or sql")
+	case w.GetFramework() == "":
+		return cmdutil.Usagef("the job is new, so name its framework with --framework, such as spark or mpi")
+	case w.GetInfrastructure() != "":
+		return nil
+	}
+	name, err := assumedInfrastructure(a, w, launcher)
+	if err != nil {
+		return err
+	}
+	a.Note("assuming --infrastructure %s", report.Clean(name))
+	w.Infrastructure = name
+	return nil
+}
+
+// assumedInfrastructure returns the one that the daemon knows for the algorithm. For spark-submit,
+// it may also be the label that an import would assign to the job's log.
+func assumedInfrastructure(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) (string, error) {
+	if launcher.Manager == "kubernetes" {
+		return launcher.Manager, nil
+	}
+	client, err := a.Client()
+	if err != nil {
+		return "", err
+	}
+	name, err := knownInfrastructure(a, client, w.GetFramework(), w.GetAlgorithm())
+	if launcher.Spark && errors.Is(err, errNoInfrastructure) {
+		return "on-premises", nil
+	}
+	return name, err
+}

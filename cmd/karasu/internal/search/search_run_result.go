@@ -1,0 +1,201 @@
+package search
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/chart"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// conclusion is the answer of search run. Its costs are in Unit.
+type conclusion struct {
+	End trials.End `json:"end"`
+	// Best, Command and BestCost are empty if no run met the limits.
+	Best     string   `json:"best"`
+	Command  []string `json:"command"`
+	BestCost float64  `json:"best_cost"`
+	// Unit is "usd", or "core-hours" without prices.
+	Unit       string  `json:"unit"`
+	Trials     int     `json:"trials"`
+	SearchCost float64 `json:"search_cost"`
+	// Baseline is nil if there is nothing to compare with.
+	Baseline *baseline `json:"baseline"`
+	// PayoffRuns is the number of production runs whose saving covers the search; nil without a saving.
+	PayoffRuns *int            `json:"payoff_runs"`
+	State      cmdutil.Message `json:"state"`
+}
+
+// baseline is the configuration on which the job would have run without the search.
+type baseline struct {
+	Configuration string  `json:"configuration"`
+	Cost          float64 `json:"cost"`
+	// Measured is false if the cost is a prediction.
+	Measured bool `json:"measured"`
+}
+
+// conclude prints the answer, and returns an error if there is none.
+func (c searchRunCmd) conclude(a *cmdutil.App, launcher *wrapper.Launcher, r trials.Result) error {
+	out := conclusion{End: r.End, Unit: "core-hours", Trials: r.Spent.Trials, SearchCost: r.Spent.Cost, State: cmdutil.Message{Message: r.State}}
+	if r.Spent.Priced {
+		out.Unit = "usd"
+	}
+	if r.Best != nil {
+		best := r.Best.GetRun().GetConfiguration()
+		out.Best, out.Command = report.Configuration(best), launcher.Command(best)
+		out.BestCost, _ = measuredCost(r, best)
+		out.Baseline = c.baseline(a, launcher, r)
+	}
+	if b := out.Baseline; b != nil && b.Cost > out.BestCost {
+		out.PayoffRuns = new(int(math.Ceil(out.SearchCost / (b.Cost - out.BestCost))))
+	}
+	var err error
+	if c.JSON {
+		err = cmdutil.WriteJSON(a.Stdout, out)
+	} else {
+		err = a.Print(func(w *bytes.Buffer) { c.printConclusion(w, out, r) })
+	}
+	if err != nil || r.Best != nil {
+		return err
+	}
+	return errors.New("the search has no answer: " + cmp.Or(r.State.GetHint(), "no run on an available machine type is known"))
+}
+
+// measuredCost returns the mean cost of a configuration's completed runs, at the search's input size.
+func measuredCost(r trials.Result, c *karasuv1.Configuration) (mean float64, measured bool) {
+	sum, runs := 0.0, 0
+	for _, step := range r.State.GetSteps() {
+		run := step.GetRun()
+		if !proto.Equal(run.GetConfiguration(), c) || run.GetOutcome() != karasuv1.Outcome_OUTCOME_OK || step.GetImplausible() {
+			continue
+		}
+		adjustment := cmp.Or(step.GetAdjustedRuntimeSeconds()/run.GetRuntimeSeconds(), 1)
+		sum += adjustment * trials.CostOf(step, r.Spent.Priced)
+		runs++
+	}
+	return sum / float64(max(runs, 1)), runs > 0
+}
+
+// baseline returns nil if the cost of the configuration to compare with is unknown.
+func (c searchRunCmd) baseline(a *cmdutil.App, launcher *wrapper.Launcher, r trials.Result) *baseline {
+	compared := c.compared(launcher, r)
+	if cost, measured := measuredCost(r, compared); measured {
+		return &baseline{report.Configuration(compared), cost, true}
+	}
+	res, err := cmdutil.Call(a, cmdutil.Daemon.Recommend, &karasuv1.RecommendRequest{Settings: r.State.GetSettings(), Current: compared})
+	if err != nil { // the answer is worth more than the comparison
+		line, _ := cmdutil.Describe(err)
+		a.Note("the result cannot be compared with %s: %s", report.Configuration(compared), line)
+		return nil
+	}
+	cost := res.GetCurrent().GetCoreHours()
+	if r.Spent.Priced {
+		cost = res.GetCurrent().GetCostUsd()
+	}
+	if cost == 0 {
+		return nil
+	}
+	return &baseline{report.Configuration(compared), cost, false}
+}
+
+// compared returns the baseline's configuration. The search must have a completed run.
+func (c searchRunCmd) compared(launcher *wrapper.Launcher, r trials.Result) *karasuv1.Configuration {
+	if c.Baseline != nil {
+		return c.Baseline.Message()
+	}
+	if launcher.Own.Validate() == nil {
+		return wire.FromConfiguration(launcher.Own)
+	}
+	first := slices.IndexFunc(r.State.GetSteps(), func(step *karasuv1.SearchStep) bool {
+		return step.GetRun().GetOutcome() == karasuv1.Outcome_OUTCOME_OK && !step.GetImplausible()
+	})
+	return r.State.GetSteps()[first].GetRun().GetConfiguration()
+}
+
+func (c searchRunCmd) printConclusion(w *bytes.Buffer, out conclusion, r trials.Result) {
+	amount := func(cost float64) string { return trials.Amount(cost, r.Spent.Priced) }
+	fmt.Fprintln(w, c.describeEnd(r))
+	fmt.Fprintln(w)
+	printSteps(w, r.State, false)
+	if report.Several(r.State.GetSettings().GetObjective()) {
+		chart.PrintFront(w, r.State)
+	}
+	fmt.Fprintln(w)
+	if r.Best != nil {
+		seconds := cmp.Or(r.Best.GetAdjustedRuntimeSeconds(), r.Best.GetRun().GetRuntimeSeconds())
+		fmt.Fprintf(w, "Best: %s, %s and %s per run. To run the job on it:\n", out.Best, report.Seconds(seconds), amount(out.BestCost))
+		fmt.Fprintf(w, "  %s\n", shellLine(out.Command))
+	}
+	fmt.Fprintf(w, "The search cost %s in %s.\n", amount(out.SearchCost), describeTrials(r.Spent))
+	if out.Baseline != nil {
+		fmt.Fprintln(w, describePayoff(out, amount))
+	}
+	if basis := r.State.GetCostBasis(); basis != "" {
+		fmt.Fprintln(w, report.Clean(basis))
+	}
+}
+
+func (c searchRunCmd) describeEnd(r trials.Result) string {
+	switch r.End {
+	case trials.RunLimit:
+		return fmt.Sprintf("Stop: the limit of %s is reached. To continue, repeat the command with a higher --max-runs.", report.Counted(c.MaxRuns, "trial"))
+	case trials.CostLimit:
+		return fmt.Sprintf("Stop: another trial would exceed the limit of %s. To continue, repeat the command with a higher --max-cost.", report.Dollars(c.maxCostUSD()))
+	case trials.Blocked:
+		return "Stop: the remaining candidates are unavailable, or claimed by somebody else."
+	}
+	return report.Verdict(r.State.GetNext())
+}
+
+// describeTrials is "5 trials (1 stopped, 2 failed)".
+func describeTrials(s trials.Spending) string {
+	var incomplete []string
+	if s.Stopped > 0 {
+		incomplete = append(incomplete, fmt.Sprintf("%d stopped", s.Stopped))
+	}
+	if s.Failed > 0 {
+		incomplete = append(incomplete, fmt.Sprintf("%d failed", s.Failed))
+	}
+	if len(incomplete) == 0 {
+		return report.Counted(s.Trials, "trial")
+	}
+	return fmt.Sprintf("%s (%s)", report.Counted(s.Trials, "trial"), strings.Join(incomplete, ", "))
+}
+
+func describePayoff(out conclusion, amount func(float64) string) string {
+	b := out.Baseline
+	if b.Configuration == out.Best {
+		return fmt.Sprintf("It confirmed %s, so there is no saving to pay for it. To compare with another size, pass --baseline.", out.Best)
+	}
+	against := fmt.Sprintf("Against %s at %s", b.Configuration, amount(b.Cost))
+	if !b.Measured {
+		against += " (predicted)"
+	}
+	if out.PayoffRuns == nil {
+		return against + ", the best size saves nothing."
+	}
+	saving := b.Cost - out.BestCost
+	return fmt.Sprintf("%s, each run saves %s (%s), so the search pays off after %s.",
+		against, amount(saving), report.Percent(saving/b.Cost), report.Counted(*out.PayoffRuns, "production run"))
+}
+
+func shellLine(words []string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = terminal.ShellWord(word)
+	}
+	return strings.Join(quoted, " ")
+}

@@ -1,0 +1,126 @@
+package trials
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+var outcomes = map[wrapper.EndingKind]model.Outcome{wrapper.Completed: model.OK, wrapper.Failed: model.Failed, wrapper.Stopped: model.Timeout}
+
+// record adds a trial's run to the search, once, however often it is called.
+func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Execution) error {
+	index, err := r.importLog(ctx, t, logs)
+	if err == nil && index < 0 {
+		index, err = r.reportRun(ctx, t, logs)
+	}
+	if err != nil {
+		return err
+	}
+	state := r.state
+	step := state.GetSteps()[index]
+	run, ranOn := step.GetRun(), configuration(step.GetRun().GetConfiguration())
+	r.refusals = 0
+	t.Outcome, t.Cost = wire.ToOutcome(run.GetOutcome()), cmp.Or(CostOf(step, Priced(state)), t.costAfter())
+	if t.Outcome == model.OK {
+		t.OverheadSeconds = max(t.ending.WallSeconds-run.GetRuntimeSeconds(), 0)
+	}
+	gotFewer := ranOn.MachineType == t.Configuration.MachineType && ranOn.ScaleOut < t.Configuration.ScaleOut
+	if gotFewer {
+		t.Granted = ranOn.ScaleOut
+	}
+	asked := t.Configuration
+	if err := r.close(ctx, t); err != nil {
+		return err
+	}
+	r.Recorded(state, index)
+	switch {
+	case gotFewer:
+		r.Note("the job asked for %s but used only %s, so larger sizes are skipped", asked, ranOn)
+	case ranOn != asked:
+		return fmt.Errorf("the job was started on %s but ran on %s; remove the settings of its size from the program, or search with --machine-types %s",
+			asked, ranOn, ranOn.MachineType)
+	}
+	return nil
+}
+
+// importLog imports the log of a trial with one Spark context, and returns the index of its step or
+// -1. Several contexts would each become a run of their own.
+func (r *Runner) importLog(ctx context.Context, t *trial, logs []*karasuv1.Execution) (int, error) {
+	if len(logs) != 1 {
+		return -1, nil
+	}
+	log, err := wire.ToExecution(logs[0])
+	if err != nil {
+		return -1, err
+	}
+	stopped := t.ending.Kind == wrapper.Stopped
+	if stopped {
+		log.Outcome = model.Timeout
+	}
+	shape, sized := log.Cluster.Shape()
+	// A trial that ended early may not have had all its executors yet, which says nothing about the cluster.
+	endedWhileGrowing := log.Outcome != model.OK && log.Cluster.MaxExecutors < t.Configuration.ScaleOut
+	if !sized || endedWhileGrowing {
+		return -1, nil
+	}
+	execution, _ := wire.FromExecution(log)
+	// The search counts executors, even if the log names the machines that they ran on.
+	hints := &karasuv1.ExecutionHints{MachineType: shape.MachineType()}
+	res, err := r.Daemon.ImportExecutions(ctx, connect.NewRequest(&karasuv1.ImportExecutionsRequest{Executions: []*karasuv1.Execution{execution}, Hints: hints}))
+	if connect.CodeOf(err) == connect.CodeInvalidArgument || connect.CodeOf(err) == connect.CodeResourceExhausted {
+		r.Note("the trial's event log was rejected, so only its runtime is recorded: %v", err)
+		return -1, nil
+	}
+	if err != nil {
+		return -1, err
+	}
+	if err := r.refresh(ctx); err != nil {
+		return -1, err
+	}
+	isImported := func(step *karasuv1.SearchStep) bool {
+		return slices.ContainsFunc(res.Msg.GetExecutions(), func(x *karasuv1.ImportedExecution) bool { return x.GetOrigin() == step.GetRun().GetOrigin() })
+	}
+	return slices.IndexFunc(r.state.GetSteps(), isImported), nil
+}
+
+// reportRun reports a trial unless the search has it already, and returns the index of its step.
+func (r *Runner) reportRun(ctx context.Context, t *trial, logs []*karasuv1.Execution) (int, error) {
+	if len(stepsOn(r.state, t.Configuration)) <= t.EarlierRuns {
+		req := &karasuv1.ReportRunRequest{
+			Configuration: wire.FromConfiguration(t.Configuration), Outcome: wire.FromOutcome(outcomes[t.ending.Kind]),
+			RuntimeSeconds: r.runtimeSeconds(t, logs), Repeat: true,
+		}
+		if err := r.report(ctx, req); err != nil {
+			return -1, err
+		}
+	}
+	steps := stepsOn(r.state, t.Configuration)
+	if len(steps) == 0 {
+		return -1, fmt.Errorf("the search does not list the run on %s that was just reported; see karasu search status", t.Configuration)
+	}
+	return steps[len(steps)-1], nil
+}
+
+// runtimeSeconds returns the runtime of a trial's job, from the best source that it has.
+func (r *Runner) runtimeSeconds(t *trial, logs []*karasuv1.Execution) float64 {
+	logged := 0.0
+	for _, m := range logs {
+		if log, err := wire.ToExecution(m); err == nil {
+			logged += log.RuntimeSeconds()
+		}
+	}
+	wall := t.ending.WallSeconds
+	if overhead := r.overheadSeconds(); t.ending.Kind == wrapper.Stopped && overhead < wall { // it must remain a lower bound
+		wall -= overhead
+	}
+	return max(cmp.Or(t.ending.StatedSeconds, logged, wall), model.MinRuntime.Seconds())
+}

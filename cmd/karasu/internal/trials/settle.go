@@ -1,0 +1,154 @@
+package trials
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	// maxRefusalSeconds is the time within which a launcher rejects a job, as for a wrong option or a quota.
+	maxRefusalSeconds = 10
+	// maxRefusals is the number of trials in a row that may fail to start. More point at the command.
+	maxRefusals = 3
+)
+
+// settle records the result of a trial that has ended, and releases its claim. After an error
+// of the daemon, the trial stays in the journal as it is, for the next command.
+func (r *Runner) settle(ctx context.Context, t *trial) error {
+	if t.unreadable != nil {
+		return t.unreadable
+	}
+	if err := r.refresh(ctx); err != nil {
+		return err
+	}
+	logs, expected := t.Logs(ctx, t.ending)
+	switch kind, why := r.judge(t, logs, expected); {
+	case t.Phase == held && !r.confirms(t), kind == wrapper.NeverLaunched:
+		if err := r.release(ctx, t); err != nil {
+			return err
+		}
+		return r.forget(t)
+	case kind == tooFast:
+		return r.hold(ctx, t)
+	case kind == wrapper.Completed, kind == wrapper.Failed, kind == wrapper.Stopped:
+		return r.record(ctx, t, logs)
+	default:
+		t.Cost = t.costAfter()
+		if err := r.close(ctx, t); err != nil {
+			return err
+		}
+		return r.excuse(t, kind, why)
+	}
+}
+
+// tooFast is the kind of a success that may have been only a submission.
+const tooFast wrapper.EndingKind = "too fast"
+
+// judge corrects how a trial's command ended with what is known of the job, and gives a reason.
+func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (_ wrapper.EndingKind, why string) {
+	end := t.ending
+	trusted := r.Launch.Launcher.Waits || end.StatedSeconds > 0
+	shortest := model.ShortestJobSeconds(fastestSeconds(r.state), r.state.GetSettings().GetTargetSeconds())
+	failed, completed := end.Kind == wrapper.Failed, end.Kind == wrapper.Completed
+	switch {
+	case failed && logExpected && !slices.ContainsFunc(logs, ranJob):
+		return wrapper.NotStarted, end.Note + " before Spark ran a job"
+	case failed && !trusted && end.WallSeconds < min(shortest, maxRefusalSeconds):
+		return wrapper.NotStarted, fmt.Sprintf("%s after only %s; with --no-detached, such a failure counts as the job's", end.Note, report.Seconds(end.WallSeconds))
+	case completed && end.LeftRunning:
+		return wrapper.Unmeasured, "the command left processes running in the background; make it wait for its job"
+	case completed && !trusted && end.WallSeconds < shortest:
+		return tooFast, ""
+	}
+	return end.Kind, end.Note
+}
+
+func ranJob(log *karasuv1.Execution) bool {
+	return log.GetJobs()+log.GetFailedJobs() > 0 || log.GetTasks().GetCount() > 0
+}
+
+// confirms reports whether the user has stated that the command of a held trial waits for its job.
+func (r *Runner) confirms(t *trial) bool {
+	return r.Launch.Launcher.Waits && slices.Equal(t.Command, r.Launch.Launcher.Words)
+}
+
+// hold ends the search, and keeps the result in case the job really is that fast.
+func (r *Runner) hold(ctx context.Context, t *trial) error {
+	if err := r.release(ctx, t); err != nil {
+		return err
+	}
+	t.Phase = held
+	if err := t.SaveNotes(t.notes); err != nil {
+		return err
+	}
+	return fmt.Errorf("the command returned after only %s on %s, so it may only have submitted the job, and nothing was recorded; "+
+		"make it wait for the job, or add --no-detached if it does", report.Seconds(t.ending.WallSeconds), t.Configuration)
+}
+
+// close releases a trial's claim and marks it as settled.
+func (r *Runner) close(ctx context.Context, t *trial) error {
+	if err := r.release(ctx, t); err != nil {
+		return err
+	}
+	t.Phase = settled
+	if err := t.SaveNotes(t.notes); err != nil {
+		return err
+	}
+	return t.DeleteLogs()
+}
+
+// excuse reports a trial that says nothing about its configuration. It returns an error if further
+// trials would probably end in the same way.
+func (r *Runner) excuse(t *trial, kind wrapper.EndingKind, why string) error {
+	c := t.Configuration
+	switch kind {
+	case wrapper.Unavailable:
+		r.Excluded = append(r.Excluded, c.MachineType)
+		r.Note("the command reports that %s is unavailable, so it is excluded", c.MachineType)
+		return nil
+	case wrapper.NotStarted:
+		return r.refuse(t, why)
+	case wrapper.Lost:
+		r.Note("the trial on %s was killed and has no result; if its job is still running, cancel it", c)
+		return r.haltUnlessInherited(t, "its supervisor was killed")
+	case wrapper.Interrupted:
+		r.Note("the trial on %s was interrupted and does not count", c)
+		if !r.Launch.Launcher.Stoppable {
+			r.Note("its command has ended; if that had submitted the job to a cluster, cancel the job there")
+		}
+		return r.haltUnlessInherited(t, cmp.Or(why, "it was interrupted"))
+	}
+	return fmt.Errorf("the trial on %s has no result, and nothing was recorded: %s", c, why)
+}
+
+// haltUnlessInherited ends the search if somebody else has just ended one of its trials. Starting
+// it again would work against them.
+func (r *Runner) haltUnlessInherited(t *trial, why string) error {
+	if t.inherited || r.signal != nil {
+		return nil
+	}
+	return errors.New("a trial was ended from outside (" + why + "); repeat the command to resume the search")
+}
+
+// refuse skips a configuration on which the job did not start, provided that it has run on another.
+func (r *Runner) refuse(t *trial, why string) error {
+	if t.inherited { // the command may have been corrected since
+		return nil
+	}
+	t.refused = true
+	r.refusals++
+	problem := fmt.Sprintf("the job did not start on %s (%s), which does not count against that size", t.Configuration, why)
+	if !r.commandHasWorked() || r.refusals >= maxRefusals {
+		return fmt.Errorf("%s; correct the command, or pass --exclude %s if that machine type is unavailable", problem, t.Configuration.MachineType)
+	}
+	r.Note("%s; skipping it", problem)
+	return nil
+}

@@ -1,0 +1,118 @@
+package trials
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// phase is how far a trial has come.
+type phase string
+
+const (
+	// claimed trials may have a claim, a running command or a result that the daemon lacks.
+	claimed phase = "claimed"
+	// held trials have no claim. They succeeded so fast that the user must confirm their result.
+	held phase = "held"
+	// settled trials are kept only for the limits and the summary.
+	settled phase = "settled"
+)
+
+// notes are what the journal keeps of a trial. They are stored as JSON.
+type notes struct {
+	Phase         phase
+	Command       []string
+	Configuration model.Configuration
+	Estimate      estimate
+	// EarlierRuns is the number of the search's runs on the configuration before this trial. With
+	// more than that, the trial has been recorded.
+	EarlierRuns int
+
+	// The rest is set when the trial is settled. Outcome is 0 if the trial added no run.
+	Outcome model.Outcome
+	// Cost is in the unit of [Spending].
+	Cost float64
+	// OverheadSeconds is how much longer the command took than its job.
+	OverheadSeconds float64
+	// Granted is the number of executors that the job got, if that is fewer than it asked for.
+	Granted int
+}
+
+// trial is a trial of this command or of an earlier one.
+type trial struct {
+	*wrapper.Trial
+	notes
+	// inherited is true if an earlier command added the trial, and launched if this one started it.
+	inherited, launched bool
+	// ending or unreadable is set once the trial has ended.
+	ending     wrapper.Ending
+	unreadable error
+	// refused is true if the job did not start on the configuration. A later command tries it again.
+	refused bool
+}
+
+// available reports whether a trial can be expected to run on a configuration.
+func (r *Runner) available(c model.Configuration) bool {
+	rulesOut := func(t *trial) bool {
+		exceedsCluster := t.Granted > 0 && c.MachineType == t.Configuration.MachineType && c.ScaleOut > t.Granted
+		return exceedsCluster || t.refused && c == t.Configuration
+	}
+	return !r.excluded(c) && !slices.ContainsFunc(r.trials, rulesOut)
+}
+
+func (r *Runner) excluded(c model.Configuration) bool {
+	return slices.ContainsFunc(r.Excluded, func(name string) bool { return strings.EqualFold(name, c.MachineType) })
+}
+
+// best returns the latest step on the configuration with the best typical run that meets the limits, or nil.
+func (r *Runner) best() (best *karasuv1.SearchStep) {
+	for _, step := range r.state.GetSteps() {
+		if step.TypicalObjective == nil || r.excluded(configuration(step.GetRun().GetConfiguration())) {
+			continue
+		}
+		if best == nil || step.GetTypicalObjective() <= best.GetTypicalObjective() {
+			best = step
+		}
+	}
+	return best
+}
+
+// commandHasWorked reports whether a trial has completed with the present command.
+func (r *Runner) commandHasWorked() bool {
+	return slices.ContainsFunc(r.trials, func(t *trial) bool {
+		return t.Outcome == model.OK && slices.Equal(t.Command, r.Launch.Launcher.Words)
+	})
+}
+
+// fastestSeconds returns the runtime of the search's fastest completed run, or 0.
+func fastestSeconds(state *karasuv1.SearchState) (fastest float64) {
+	for _, step := range state.GetSteps() {
+		run := step.GetRun()
+		completed := run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK
+		if completed && (fastest == 0 || run.GetRuntimeSeconds() < fastest) {
+			fastest = run.GetRuntimeSeconds()
+		}
+	}
+	return fastest
+}
+
+// stepsOn returns the indices of a search's runs on a configuration.
+func stepsOn(state *karasuv1.SearchState, c model.Configuration) (indices []int) {
+	for i, step := range state.GetSteps() {
+		if configuration(step.GetRun().GetConfiguration()) == c {
+			indices = append(indices, i)
+		}
+	}
+	return indices
+}
+
+func suggested(s *karasuv1.Suggestion) model.Configuration {
+	return configuration(s.GetPrediction().GetConfiguration())
+}
+
+func configuration(c *karasuv1.Configuration) model.Configuration {
+	return model.Configuration{MachineType: c.GetMachineType(), ScaleOut: int(c.GetScaleOut())}
+}

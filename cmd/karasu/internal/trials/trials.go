@@ -1,0 +1,318 @@
+// Package trials runs the trials of a search. The daemon chooses each configuration and decides when
+// to stop; this package launches the trials, enforces the user's limits and records the results.
+//
+// Every step can be repeated after a crash. A trial enters the journal before it is claimed, its
+// supervisor stores its result there, and it is marked as settled only once the daemon has the run.
+package trials
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// maxRevisions bounds the attempts to claim a suggestion while others change the search.
+const maxRevisions = 10
+
+// Options configure a [Runner].
+type Options struct {
+	Daemon  cmdutil.Daemon
+	Journal *wrapper.Journal
+	// Launch has the launcher, the supervisor and the streams. The runner adds the rest.
+	Launch wrapper.Launch
+	Limits Limits
+	// Excluded are machine types on which no trial is started.
+	Excluded []string
+	// Note receives progress messages. Recorded is called with the index of each step that a trial adds.
+	Note     func(format string, args ...any)
+	Recorded func(state *karasuv1.SearchState, step int)
+}
+
+// End says why a runner started no further trial.
+type End string
+
+// The ends. With the first, the search itself advises no further run.
+const (
+	Concluded   End = "concluded"
+	RunLimit    End = "max-runs"
+	CostLimit   End = "max-cost"
+	Blocked     End = "blocked"
+	Interrupted End = "interrupted"
+)
+
+// Result describes a search after its trials.
+type Result struct {
+	State *karasuv1.SearchState
+	End   End
+	// Signal is the one that interrupted the search, if any.
+	Signal os.Signal
+	// Best is the step of the best configuration that is available, or nil.
+	Best *karasuv1.SearchStep
+	// Spent covers all trials in the journal, including those of earlier commands.
+	Spent Spending
+}
+
+// Runner runs the trials of one search. It is not safe for concurrent use.
+type Runner struct {
+	Options
+	state *karasuv1.SearchState
+	// trials are all that the journal has, and running those whose endings are awaited.
+	trials, running []*trial
+	ended           chan *trial
+	signals         <-chan os.Signal
+
+	// signal and failure, once set, prevent further trials.
+	signal  os.Signal
+	failure error
+	// refusals counts the latest trials that did not start.
+	refusals int
+	// revisions counts the latest claims that returned another configuration than the search had suggested.
+	revisions int
+}
+
+// New returns a runner for a search, with the trials that its journal already has.
+func New(state *karasuv1.SearchState, o Options) (*Runner, error) {
+	r := &Runner{Options: o, state: state, ended: make(chan *trial)}
+	stored, err := o.Journal.Trials()
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range stored {
+		t := &trial{Trial: s, inherited: true}
+		if err := s.ReadNotes(&t.notes); err != nil {
+			return nil, err
+		}
+		r.trials = append(r.trials, t)
+	}
+	return r, nil
+}
+
+// Run runs trials until the search or a limit ends them, and takes over the process's signal handling.
+// When it returns, no trial is running. Its claims are released unless the daemon is unreachable.
+func (r *Runner) Run(ctx context.Context) (Result, error) {
+	r.signals = wrapper.Signals(ctx)
+	ctx = context.WithoutCancel(ctx) // an interrupted search still records its runs
+	r.resume(ctx)
+	end := r.fill(ctx)
+	for len(r.running) > 0 {
+		select {
+		case t := <-r.ended:
+			r.running = without(r.running, t)
+			r.fail(r.settle(ctx, t))
+			r.renewLimits()
+			end = r.fill(ctx)
+		case s := <-r.signals:
+			r.forward(s)
+		}
+	}
+	result := Result{State: r.state, End: end, Signal: r.signal, Best: r.best(), Spent: r.Spent()}
+	if r.signal != nil {
+		result.End = Interrupted
+	}
+	r.fail(r.releaseSkipped(ctx))
+	return result, r.failure
+}
+
+// resume takes over the trials of an earlier command. Those that have ended are settled first,
+// because their runs decide the next trial.
+func (r *Runner) resume(ctx context.Context) {
+	for _, t := range slices.Clone(r.trials) {
+		switch {
+		case t.Phase == settled:
+		case t.Running():
+			r.Note("waiting for the trial on %s, which is still running", t.Configuration)
+			r.await(t)
+		default:
+			t.ending, t.unreadable = t.Wait()
+			r.fail(r.settle(ctx, t))
+		}
+	}
+}
+
+func (r *Runner) await(t *trial) {
+	r.running = append(r.running, t)
+	go func() {
+		t.ending, t.unreadable = t.Wait()
+		r.ended <- t
+	}()
+}
+
+// fail keeps the first error. Running trials may finish, because they are paid for.
+func (r *Runner) fail(err error) {
+	if err != nil && r.failure == nil && len(r.running) > 0 {
+		r.Note("after an error, no further trial starts; waiting for those that are running")
+	}
+	r.failure = cmp.Or(r.failure, err)
+}
+
+func (r *Runner) forward(s os.Signal) {
+	if wrapper.Interrupts(s) {
+		r.signal = s
+	}
+	for _, t := range r.running {
+		t.Signal(s)
+	}
+}
+
+// fill starts trials until all slots are taken, or else returns why it starts no more.
+func (r *Runner) fill(ctx context.Context) End {
+	// Each pass claims another candidate or counts a revision, so the loop ends.
+	for len(r.running) < r.Limits.Parallel && r.failure == nil {
+		for range len(r.signals) {
+			r.forward(<-r.signals)
+		}
+		if end := r.obstacle(); end != "" {
+			return end
+		}
+		r.fail(r.startNext(ctx))
+	}
+	return ""
+}
+
+// obstacle returns why the search's suggestion must not be taken now, or "".
+func (r *Runner) obstacle() End {
+	next := r.state.GetNext()
+	switch {
+	case r.signal != nil:
+		return Interrupted
+	case next.GetStop():
+		return Concluded
+	case next.GetExhausted():
+		return Blocked
+	case r.Spent().Trials+len(r.running) >= r.Limits.Runs:
+		return RunLimit
+	case r.available(suggested(next)) && !r.affordable(r.estimate(next)):
+		return CostLimit
+	}
+	return ""
+}
+
+// startNext claims the suggestion and starts its trial. An unavailable configuration stays claimed
+// without one, which makes the search suggest another.
+func (r *Runner) startNext(ctx context.Context) error {
+	t, err := r.claim(ctx)
+	if err != nil || t == nil || !r.available(t.Configuration) {
+		return err
+	}
+	launch := r.Launch
+	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
+	launch.StopAfterSeconds = r.stopAfter(t)
+	r.announce(t, launch.StopAfterSeconds)
+	if err := t.Start(ctx, launch); err != nil {
+		return fmt.Errorf("start a trial: %w", err)
+	}
+	t.launched = true
+	r.await(t)
+	return nil
+}
+
+// claim returns a trial for the suggestion, or nil if the search has changed its mind meanwhile.
+func (r *Runner) claim(ctx context.Context) (*trial, error) {
+	expected := r.state.GetNext()
+	t := &trial{notes: notes{Phase: claimed, Command: r.Launch.Launcher.Words, Configuration: suggested(expected), Estimate: r.estimate(expected)}}
+	t.EarlierRuns = len(stepsOn(r.state, t.Configuration))
+	var err error
+	if t.Trial, err = r.Journal.Add(t.notes); err != nil {
+		return nil, fmt.Errorf("save a trial: %w", err)
+	}
+	r.trials = append(r.trials, t)
+	res, err := r.Daemon.NextConfiguration(ctx, connect.NewRequest(&karasuv1.NextConfigurationRequest{Job: r.job(), Claim: true}))
+	if err != nil {
+		return nil, err
+	}
+	got := res.Msg.GetSuggestion()
+	if got.GetPrediction() != nil && suggested(got) == t.Configuration && !got.GetStop() {
+		r.revisions = 0
+		return t, r.refresh(ctx)
+	}
+	// A run or a peer's record has arrived. The limits were checked for another trial.
+	if got.GetPrediction() != nil {
+		err = r.abandon(ctx, suggested(got))
+	}
+	r.revisions++
+	if r.revisions >= maxRevisions && err == nil {
+		err = errors.New("the search's suggestion keeps changing; repeat the command when nobody else is reporting to it")
+	}
+	return nil, cmp.Or(err, r.forget(t), r.refresh(ctx))
+}
+
+// releaseSkipped releases the claims for which no trial was started.
+func (r *Runner) releaseSkipped(ctx context.Context) error {
+	for _, t := range slices.Clone(r.trials) {
+		if t.inherited || t.launched {
+			continue
+		}
+		if err := r.refreshAfterFailure(ctx); err != nil {
+			return err
+		}
+		if err := r.release(ctx, t); err != nil {
+			return err
+		}
+		if err := r.forget(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refreshAfterFailure finds out whether a request that failed has still claimed something.
+func (r *Runner) refreshAfterFailure(ctx context.Context) error {
+	if r.failure == nil {
+		return nil
+	}
+	return r.refresh(ctx)
+}
+
+// release gives up a trial's claim, if the search still has it.
+func (r *Runner) release(ctx context.Context, t *trial) error {
+	isOwn := func(c *karasuv1.Configuration) bool { return configuration(c) == t.Configuration }
+	if !slices.ContainsFunc(r.state.GetClaims(), isOwn) {
+		return nil
+	}
+	return r.abandon(ctx, t.Configuration)
+}
+
+func (r *Runner) abandon(ctx context.Context, c model.Configuration) error {
+	return r.report(ctx, &karasuv1.ReportRunRequest{Configuration: wire.FromConfiguration(c), Abandon: true})
+}
+
+func (r *Runner) report(ctx context.Context, req *karasuv1.ReportRunRequest) error {
+	req.Job = r.job()
+	res, err := r.Daemon.ReportRun(ctx, connect.NewRequest(req))
+	if err != nil {
+		return err
+	}
+	r.state = res.Msg.GetState()
+	return nil
+}
+
+func (r *Runner) refresh(ctx context.Context) error {
+	res, err := r.Daemon.GetSearch(ctx, connect.NewRequest(&karasuv1.GetSearchRequest{Job: r.job()}))
+	if err != nil {
+		return err
+	}
+	r.state = res.Msg.GetState()
+	return nil
+}
+
+func (r *Runner) forget(t *trial) error {
+	r.trials = without(r.trials, t)
+	return t.Remove()
+}
+
+func (r *Runner) job() string { return r.state.GetSettings().GetWorkload().GetJob() }
+
+func without(trials []*trial, t *trial) []*trial {
+	return slices.DeleteFunc(trials, func(other *trial) bool { return other == t })
+}

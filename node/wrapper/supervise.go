@@ -1,0 +1,253 @@
+package wrapper
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// runtimeVariable names the file to which a trial's command may write its job's runtime.
+const runtimeVariable = "KARASU_RUNTIME_FILE"
+
+const (
+	// exitUnavailable is EX_UNAVAILABLE of sysexits(3), and exitTimedOut is the code of timeout(1).
+	exitUnavailable, exitTimedOut = 69, 124
+	// The descriptors of the files that [Trial.Start] passes on.
+	lockDescriptor, controlDescriptor = 3, 4
+
+	// killDelay is how long a command has to cancel its job and clean up after a stop signal.
+	killDelay = 30 * time.Second
+	// settleDelay is how long a command's other processes have to end after it has ended.
+	settleDelay = 3 * time.Second
+	// pollInterval is the time between two looks at those processes.
+	pollInterval = 25 * time.Millisecond
+)
+
+// interruptCodes are the exit codes with which shells and the JVM report a signal from outside.
+// SIGPIPE means that the reader of the command's output has gone.
+var interruptCodes = []int{
+	exitSignal + int(syscall.SIGHUP), exitSignal + int(syscall.SIGINT), exitSignal + int(syscall.SIGPIPE), exitSignal + int(syscall.SIGTERM),
+}
+
+// Supervise runs the trial in a folder with the process's standard streams, and stores its [Ending].
+// The process must have been started by [Trial.Start], and must do nothing else.
+func Supervise(ctx context.Context, dir string, note func(format string, args ...any)) error {
+	t := &Trial{dir}
+	var o order
+	if err := readJSON(t.path(orderFile), &o); err != nil {
+		return err
+	}
+	lock := inheritedFile(lockDescriptor, lockFile)
+	defer func() { _ = lock.Close() }() // nothing is written to it
+	s := &supervisor{trial: t, order: o, signals: catchSignals(ctx), instructions: make(chan instruction)}
+	go s.listen(inheritedFile(controlDescriptor, controlFile))
+	adoptOrphans()
+
+	// This stays if the supervisor is killed.
+	if err := writeJSON(t.path(endingFile), Ending{Kind: Lost, Start: time.Now()}); err != nil {
+		return err
+	}
+	job := &Job{Detached: o.Detached, Stdin: fromBeginning(os.Stdin), Stdout: os.Stdout, Stderr: os.Stderr, Note: note}
+	return writeJSON(t.path(endingFile), s.run(context.WithoutCancel(ctx), job))
+}
+
+// fromBeginning returns a reader of a whole regular file that other trials do not disturb, or else nil.
+func fromBeginning(f *os.File) io.Reader {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	return io.NewSectionReader(f, 0, info.Size())
+}
+
+// supervisor runs one trial.
+type supervisor struct {
+	trial        *Trial
+	order        order
+	signals      signalQueue
+	instructions chan instruction
+
+	process *process
+	start   time.Time
+}
+
+// listen passes on what is written to the trial's FIFO, for as long as the process lives.
+func (s *supervisor) listen(control io.Reader) {
+	decoder := json.NewDecoder(control)
+	for {
+		var i instruction
+		if decoder.Decode(&i) != nil {
+			return
+		}
+		if i.Signal != 0 {
+			s.signals <- i.Signal
+		} else {
+			s.instructions <- i
+		}
+	}
+}
+
+func (s *supervisor) run(ctx context.Context, job *Job) Ending {
+	s.start = time.Now()
+	p, refusal := job.start(ctx, s.order.Argv, s.order.Env, ownGroup())
+	if p == nil {
+		return Ending{Kind: NotStarted, Note: refusal.note, Start: s.start}
+	}
+	s.process = p
+	var limit <-chan time.Time
+	for {
+		select {
+		case <-p.done:
+			return s.ownEnding()
+		case <-limit:
+			return s.cutShort(Stopped, syscall.SIGTERM)
+		case i := <-s.instructions:
+			limit = s.after(i.StopAfterSeconds)
+		case signal := <-s.signals:
+			number, _ := signal.(syscall.Signal)
+			if Interrupts(signal) {
+				return s.cutShort(Interrupted, number)
+			}
+			_ = p.cmd.Process.Signal(signal) // fails only if the command has just ended
+		}
+	}
+}
+
+// after returns a channel that fires once the trial has run for a time. With 0 it never fires.
+func (s *supervisor) after(seconds float64) <-chan time.Time {
+	if seconds <= 0 || seconds > model.MaxRuntime.Seconds() {
+		return nil
+	}
+	return time.After(time.Until(s.start.Add(time.Duration(seconds * float64(time.Second)))))
+}
+
+func (s *supervisor) tree() tree { return treeOf(s.process.cmd.Process.Pid) }
+
+func (s *supervisor) endingNow(kind EndingKind) Ending {
+	return Ending{Kind: kind, Start: s.start, WallSeconds: max(time.Since(s.start), time.Millisecond).Seconds()}
+}
+
+// ownEnding describes a command that has ended by itself.
+func (s *supervisor) ownEnding() Ending {
+	exit := s.process.ending(false)
+	end := s.endingNow(kindOf(exit))
+	end.Note = exit.note
+	var err error
+	if end.StatedSeconds, err = s.statedSeconds(); err != nil {
+		end.Kind, end.Note = Unmeasured, err.Error()
+	}
+	switch {
+	case end.Kind == Interrupted:
+		s.endProcesses(syscall.SIGTERM)
+	case end.Kind == Completed && !s.order.Waits && end.StatedSeconds == 0:
+		end.LeftRunning = s.groupOutlastsCommand()
+	}
+	return end
+}
+
+func kindOf(exit ending) EndingKind {
+	switch {
+	case exit.result == karasuv1.RunResult_RUN_RESULT_SUCCEEDED:
+		return Completed
+	case exit.result == karasuv1.RunResult_RUN_RESULT_UNKNOWN:
+		return Unmeasured
+	case exit.result == karasuv1.RunResult_RUN_RESULT_CANCELLED, slices.Contains(interruptCodes, exit.code):
+		return Interrupted
+	case exit.result == karasuv1.RunResult_RUN_RESULT_EXCUSED, exit.code == exitCannotRun, exit.code == exitNotFound:
+		return NotStarted
+	case exit.code == exitUnavailable:
+		return Unavailable
+	case exit.code == exitTimedOut:
+		return Stopped
+	}
+	return Failed
+}
+
+// statedSeconds returns the runtime that the command has written, or 0.
+func (s *supervisor) statedSeconds() (float64, error) {
+	data, err := os.ReadFile(s.trial.path(runtimeFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	text := strings.TrimSpace(string(data))
+	seconds, err := units.ParseSeconds(text)
+	if err != nil || model.ValidateSeconds("runtime", seconds) != nil {
+		return 0, fmt.Errorf("$%s must hold a time such as 800 or 13m20s, but holds %q", runtimeVariable, model.Clip(text))
+	}
+	return seconds, nil
+}
+
+// groupOutlastsCommand reports whether the command left work in the background. A daemon that it
+// started, such as a shared SSH connection, has a process group of its own and does not count.
+func (s *supervisor) groupOutlastsCommand() bool {
+	for deadline := time.Now().Add(settleDelay); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		if s.tree().group == 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// cutShort ends the command. If it had just completed its job, the result is kept.
+func (s *supervisor) cutShort(kind EndingKind, signal syscall.Signal) Ending {
+	end := s.endingNow(kind)
+	if !s.endProcesses(signal) {
+		end.Kind, end.Note = Unmeasured, "some of its processes could not be ended"
+		return end
+	}
+	// An exit code of 0 alone proves nothing, because many commands return it after a signal.
+	stated, _ := s.statedSeconds()
+	if stated > 0 && s.process.ending(false).result == karasuv1.RunResult_RUN_RESULT_SUCCEEDED {
+		end.Kind, end.StatedSeconds = Completed, stated
+	}
+	return end
+}
+
+// endProcesses ends the command and all that it has started, and reports whether it succeeded. They
+// get the signal first, SIGTERM if they outlast the command, and SIGKILL in the end.
+func (s *supervisor) endProcesses(signal syscall.Signal) bool {
+	s.tree().signal(signal)
+	poll := time.NewTicker(pollInterval)
+	defer poll.Stop()
+	var settled <-chan time.Time
+	exited, killing := s.process.done, false
+	patience, giveUp := time.After(killDelay), time.After(2*killDelay)
+	for {
+		select {
+		case <-exited:
+			exited, settled = nil, time.After(settleDelay)
+		case <-settled: // a shell's background processes ignore SIGINT
+			s.tree().signal(syscall.SIGTERM)
+		case <-patience:
+			killing = true
+		case again := <-s.signals:
+			killing = killing || Interrupts(again)
+		case <-s.instructions: // a limit no longer matters
+		case <-giveUp:
+			return false
+		case <-poll.C:
+			left := s.tree()
+			if left.empty() && exited == nil {
+				return true
+			}
+			if killing {
+				left.signal(syscall.SIGKILL)
+			}
+		}
+	}
+}

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package wrapper
+
+func adoptOrphans() {}
+
+func treeOf(leader int) tree { return groupOnly(leader) }

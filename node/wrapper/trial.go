@@ -1,0 +1,218 @@
+package wrapper
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/karasu-project/karasu/node/platform"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// Trial is one run of a search. A supervisor process runs and times it, so its result survives the
+// process that started it, and a later one can take over. Its methods are safe for concurrent use.
+type Trial struct{ dir string }
+
+// Launch describes how a trial starts.
+type Launch struct {
+	Launcher      *Launcher
+	Workload      *karasuv1.Workload
+	Configuration *karasuv1.Configuration
+	// StopAfterSeconds is as in [Trial.StopAfter].
+	StopAfterSeconds float64
+	// Supervisor is a command that calls [Supervise] with one more argument.
+	Supervisor []string
+	// Stdin is nil, or a regular file that each trial reads from its beginning.
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+}
+
+// order is what a supervisor runs.
+type order struct {
+	Argv, Env []string
+	Detached  *bool
+	// Waits is as in [Launcher].
+	Waits bool
+	// LogDir is the local folder of the event log, or "".
+	LogDir string
+}
+
+// instruction is a message to a running supervisor. It has a signal, or else a time limit.
+type instruction struct {
+	Signal           syscall.Signal
+	StopAfterSeconds float64
+}
+
+func (t *Trial) path(name string) string { return filepath.Join(t.dir, name) }
+
+func (t *Trial) id() string { return filepath.Base(t.dir) }
+
+// SaveNotes replaces the trial's notes atomically.
+func (t *Trial) SaveNotes(notes any) error { return writeJSON(t.path(notesFile), notes) }
+
+// ReadNotes decodes the trial's notes.
+func (t *Trial) ReadNotes(notes any) error { return readJSON(t.path(notesFile), notes) }
+
+// Start starts the trial's supervisor. It must be called at most once.
+func (t *Trial) Start(ctx context.Context, l Launch) error {
+	if err := writeJSON(t.path(orderFile), t.order(l)); err != nil {
+		return err
+	}
+	// The supervisor inherits the lock and the FIFO, so both work from this moment.
+	lock, err := openLock(t.dir)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = lock.Close() }() // nothing is written to it
+	if err := errors.Join(tryLock(lock), makeFIFO(t.path(controlFile))); err != nil {
+		return err
+	}
+	control, err := os.OpenFile(t.path(controlFile), os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = control.Close() }() // nothing is written to it
+	t.StopAfter(l.StopAfterSeconds)
+
+	arguments := slices.Concat(l.Supervisor[1:], []string{t.dir})
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), l.Supervisor[0], arguments...) //nolint:gosec // it is this program
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = l.Stdin, l.Stdout, l.Stderr
+	cmd.ExtraFiles, cmd.SysProcAttr = []*os.File{lock, control}, ownSession()
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	go func() { _ = cmd.Wait() }() // the result is in the trial's folder
+	return nil
+}
+
+func (t *Trial) order(l Launch) order {
+	w := l.Workload
+	run := &karasuv1.BeginRunRequest{Job: w.GetJob(), RunId: t.id(), Infrastructure: w.GetInfrastructure(), Algorithm: w.GetAlgorithm()}
+	o := order{Detached: l.Launcher.detached, Waits: l.Launcher.Waits}
+	o.Argv, o.LogDir = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
+	o.Env = append(platform.Environment(l.Configuration), "KARASU_JOB="+w.GetJob(), runtimeVariable+"="+t.path(runtimeFile))
+	return o
+}
+
+// StopAfter ends the trial's processes once it has run for so many seconds in all; 0 is never.
+// It replaces any earlier limit.
+func (t *Trial) StopAfter(seconds float64) { t.instruct(instruction{StopAfterSeconds: seconds}) }
+
+// Signal passes a signal to the trial's processes. Those that outlast a signal that [Interrupts] are
+// killed, at once if it is repeated.
+func (t *Trial) Signal(s os.Signal) {
+	if number, ok := s.(syscall.Signal); ok {
+		t.instruct(instruction{Signal: number})
+	}
+}
+
+// Interrupts reports whether a signal ends a trial.
+func Interrupts(s os.Signal) bool { return slices.Contains(stopSignals, s) }
+
+// instruct ignores failures, which mean that the supervisor has ended.
+func (t *Trial) instruct(i instruction) {
+	control, err := os.OpenFile(t.path(controlFile), os.O_WRONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return
+	}
+	_ = json.NewEncoder(control).Encode(i)
+	_ = control.Close()
+}
+
+// Running reports whether the trial has a supervisor.
+func (t *Trial) Running() bool {
+	control, err := os.OpenFile(t.path(controlFile), os.O_WRONLY|syscall.O_NONBLOCK, 0) // this needs a reader
+	if err != nil {
+		return false
+	}
+	_ = control.Close() // nothing was written to it
+	return true
+}
+
+// Wait returns the trial's ending once it has no supervisor.
+func (t *Trial) Wait() (Ending, error) {
+	end := Ending{Kind: NeverLaunched}
+	lock, err := openLock(t.dir)
+	if err != nil {
+		return end, err
+	}
+	defer func() { _ = lock.Close() }() // nothing is written to it
+	if err := awaitLock(lock); err != nil {
+		return end, err
+	}
+	if err := readJSON(t.path(endingFile), &end); !errors.Is(err, fs.ErrNotExist) {
+		return end, err
+	}
+	return end, nil
+}
+
+// Logs returns the event logs of the trial's Spark contexts, the latest first. expected is false
+// if the trial writes none, or none that can be read here.
+func (t *Trial) Logs(ctx context.Context, end Ending) (logs []*karasuv1.Execution, expected bool) {
+	var o order
+	if readJSON(t.path(orderFile), &o) != nil || o.LogDir == "" {
+		return nil, false
+	}
+	report := &karasuv1.FinishRunRequest{Run: &karasuv1.BeginRunRequest{RunId: t.id()}}
+	if end.Kind != Completed {
+		report.Result = karasuv1.RunResult_RUN_RESULT_FAILED
+	}
+	since := end.Start.Add(-fileTimeSlack)
+	return findLogs(ctx, &karasuv1.PendingRun{Report: report, LogDir: o.LogDir, SearchedUnixMillis: since.UnixMilli()}), true
+}
+
+// DeleteLogs deletes the event logs that were written only for the trial.
+func (t *Trial) DeleteLogs() error { return os.RemoveAll(t.path(eventsDir)) }
+
+// Remove deletes the trial from its journal.
+func (t *Trial) Remove() error {
+	// Without notes, a folder that is only partly deleted is not taken for a trial.
+	if err := os.RemoveAll(t.path(notesFile)); err != nil {
+		return err
+	}
+	return os.RemoveAll(t.dir)
+}
+
+// EndingKind says how a trial ended.
+type EndingKind string
+
+// The kinds of ending. Only the first three say anything about the trial's configuration.
+const (
+	Completed EndingKind = "completed"
+	Failed    EndingKind = "failed"
+	// Stopped trials reached a time limit: that of [Trial.StopAfter], or the command's own.
+	Stopped EndingKind = "stopped"
+	// Interrupted trials were ended by a signal.
+	Interrupted EndingKind = "interrupted"
+	// NotStarted means that the command could not be run, or could not run its job.
+	NotStarted EndingKind = "not started"
+	// Unavailable means that the command reported that its machine type cannot be had.
+	Unavailable EndingKind = "unavailable"
+	// Unmeasured means that the command ended without its job's result.
+	Unmeasured EndingKind = "unmeasured"
+	// Lost means that the supervisor was killed while the command ran.
+	Lost EndingKind = "lost"
+	// NeverLaunched means that no supervisor has tried to run the command.
+	NeverLaunched EndingKind = "never launched"
+)
+
+// Ending is the result of a trial's command.
+type Ending struct {
+	Kind EndingKind
+	// Note gives a detail, such as "exit code 3".
+	Note  string
+	Start time.Time
+	// WallSeconds is how long the command ran. StatedSeconds is the runtime that it wrote to
+	// $KARASU_RUNTIME_FILE, or 0.
+	WallSeconds, StatedSeconds float64
+	// LeftRunning is true if the command succeeded, but processes of its group went on running.
+	LeftRunning bool
+}
