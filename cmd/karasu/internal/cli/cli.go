@@ -65,7 +65,7 @@ type cli struct {
 	Run        tune.RunCmd         `cmd:"" help:"Start a production job, and tune its size from run to run."`
 	Tune       tune.Cmd            `cmd:"" help:"Show what karasu run has saved; pause, pin or bound its tuning."`
 	Predict    predict.Cmd         `cmd:"" help:"Predict the runtime and cost of a job on any cluster."`
-	Search     search.Cmd          `cmd:"" help:"Find the best size in a few trial runs, which you start."`
+	Search     search.Cmd          `cmd:"" help:"Find the best size in a few trial runs."`
 	Checkpoint checkpoint.Cmd      `cmd:"" help:"Choose which stage outputs to persist."`
 	Elastic    elastic.Cmd         `cmd:"" help:"Size and scale distributed training jobs."`
 	UI         ui.Cmd              `cmd:"" name:"ui" help:"Show jobs, training, network and sharing in a browser."`

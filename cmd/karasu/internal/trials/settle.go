@@ -132,7 +132,7 @@ func (r *Runner) excuse(t *trial, kind wrapper.EndingKind, why string) error {
 // haltUnlessInherited ends the search if somebody else has just ended one of its trials. Starting
 // it again would work against them.
 func (r *Runner) haltUnlessInherited(t *trial, why string) error {
-	if t.inherited || r.signal != nil {
+	if t.inherited || r.interrupted() {
 		return nil
 	}
 	return errors.New("a trial was ended from outside (" + why + "); repeat the command to resume the search")

@@ -165,13 +165,18 @@ func (r *Runner) forward(s os.Signal) {
 	}
 }
 
+// interrupted forwards the signals that are waiting, and reports whether the search must end.
+func (r *Runner) interrupted() bool {
+	for range len(r.signals) {
+		r.forward(<-r.signals)
+	}
+	return r.signal != nil
+}
+
 // fill starts trials until all slots are taken, or else returns why it starts no more.
 func (r *Runner) fill(ctx context.Context) End {
 	// Each pass claims another candidate or counts a revision, so the loop ends.
 	for len(r.running) < r.Limits.Parallel && r.failure == nil {
-		for range len(r.signals) {
-			r.forward(<-r.signals)
-		}
 		if end := r.obstacle(); end != "" {
 			return end
 		}
@@ -184,7 +189,7 @@ func (r *Runner) fill(ctx context.Context) End {
 func (r *Runner) obstacle() End {
 	next := r.state.GetNext()
 	switch {
-	case r.signal != nil:
+	case r.interrupted():
 		return Interrupted
 	case next.GetStop():
 		return Concluded
@@ -202,7 +207,7 @@ func (r *Runner) obstacle() End {
 // without one, which makes the search suggest another.
 func (r *Runner) startNext(ctx context.Context) error {
 	t, err := r.claim(ctx)
-	if err != nil || t == nil || !r.available(t.Configuration) {
+	if err != nil || t == nil || !r.available(t.Configuration) || r.interrupted() {
 		return err
 	}
 	launch := r.Launch
