@@ -15,6 +15,9 @@ import (
 // the best run, and a trial that nearly wins tells the search more if it completes.
 const stopMargin = 1.1
 
+// longestShownSeconds hides the time after which a cheap trial would reach the cost limit.
+const longestShownSeconds = 24 * 3600
+
 // Limits bound all trials of a search, including those of earlier commands.
 type Limits struct {
 	// Runs is the maximum number of trials that add a run, and Parallel the maximum that run at once.
@@ -181,7 +184,7 @@ func (r *Runner) announce(t *trial, stopAfter float64) {
 	if e := t.Estimate; e.Seconds > 0 {
 		text += fmt.Sprintf(", expected to take %s and %s", report.Seconds(e.Seconds), Amount(e.Cost, Priced(r.state)))
 	}
-	if stopAfter > 0 {
+	if stopAfter > 0 && stopAfter < longestShownSeconds {
 		text += "; it is stopped after " + report.Seconds(stopAfter)
 	}
 	r.Note("%s", text)

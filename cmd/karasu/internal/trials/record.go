@@ -62,9 +62,9 @@ func (r *Runner) importLog(ctx context.Context, t *trial, logs []*karasuv1.Execu
 	if err != nil {
 		return -1, err
 	}
-	stopped := t.ending.Kind == wrapper.Stopped
-	if stopped {
-		log.Outcome = model.Timeout
+	if t.ending.Kind == wrapper.Stopped {
+		// It has read only part of its input. Scaling its time up to the whole would no longer give a lower bound.
+		log.Outcome, log.InputBytes = model.Timeout, 0
 	}
 	shape, sized := log.Cluster.Shape()
 	// A trial that ended early may not have had all its executors yet, which says nothing about the cluster.
