@@ -222,7 +222,7 @@ func Verdict(s *karasuv1.Suggestion) string {
 	case s.GetExhausted() && !s.GetStop():
 		return "Wait: " + Clean(s.GetReason()) + "."
 	case s.GetExhausted():
-		return "Stop: every configuration has been tried."
+		return "Stop: " + Clean(s.GetReason()) + "."
 	case s.GetStop() && s.GetAdvice() != "":
 		return "Stop: " + Clean(strings.TrimSuffix(s.GetAdvice(), ".")) + "."
 	case s.GetStop():

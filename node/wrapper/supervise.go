@@ -117,7 +117,7 @@ func (s *supervisor) run(ctx context.Context, job *Job) Ending {
 			limit = s.after(i.StopAfterSeconds)
 		case signal := <-s.signals:
 			number, _ := signal.(syscall.Signal)
-			if Interrupts(signal) {
+			if Interrupts(signal) || signal == os.Kill {
 				return s.cutShort(Interrupted, number)
 			}
 			_ = p.cmd.Process.Signal(signal) // fails only if the command has just ended
@@ -236,7 +236,7 @@ func (s *supervisor) endProcesses(signal syscall.Signal) bool {
 		case <-patience:
 			killing = true
 		case again := <-s.signals:
-			killing = killing || Interrupts(again)
+			killing = killing || again == os.Kill
 		case <-s.instructions: // a limit no longer matters
 		case <-giveUp:
 			return false

@@ -107,7 +107,7 @@ func (t *Trial) order(l Launch) order {
 func (t *Trial) StopAfter(seconds float64) { t.instruct(instruction{StopAfterSeconds: seconds}) }
 
 // Signal passes a signal to the trial's processes. Those that outlast a signal that [Interrupts] are
-// killed, at once if it is repeated.
+// killed after a delay, which [os.Kill] cuts short.
 func (t *Trial) Signal(s os.Signal) {
 	if number, ok := s.(syscall.Signal); ok {
 		t.instruct(instruction{Signal: number})

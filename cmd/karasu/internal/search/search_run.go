@@ -32,6 +32,7 @@ type searchRunCmd struct {
 	Command []string `arg:"" help:"The job's command, after --."`
 	jobFlag
 	MaxRuns   int                 `help:"Maximum number of trials, including those before a resume. Default: 10." placeholder:"N" default:"10"`
+	MinRuns   int                 `help:"Make at least this many trials, even if they are not expected to pay off." placeholder:"N"`
 	MaxCost   cmdutil.USD         `help:"Maximum cost of all trials in USD. Default: 50." placeholder:"USD"`
 	Parallel  int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
 	Exclude   []string            `help:"Machine types on which no trial is started, such as unavailable ones." placeholder:"NAMES"`
@@ -110,6 +111,8 @@ func (c searchRunCmd) check() error {
 		return cmdutil.Usagef("--job must not be empty")
 	case c.MaxRuns < 1:
 		return cmdutil.Usagef("--max-runs must be at least 1: %d", c.MaxRuns)
+	case c.MinRuns < 0 || c.MinRuns > c.MaxRuns:
+		return cmdutil.Usagef("--min-runs must be between 0 and the %d of --max-runs: %d", c.MaxRuns, c.MinRuns)
 	case c.Parallel < 1 || c.Parallel > maxParallel:
 		return cmdutil.Usagef("--parallel must be between 1 and %d: %d", maxParallel, c.Parallel)
 	}
@@ -139,7 +142,7 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 	}
 	return trials.New(state, trials.Options{
 		Daemon: client, Journal: journal, Launch: launch, Excluded: c.Exclude,
-		Limits:   trials.Limits{Runs: c.MaxRuns, Parallel: c.Parallel, USD: c.maxCostUSD()},
+		Limits:   trials.Limits{Runs: c.MaxRuns, MinRuns: c.MinRuns, Parallel: c.Parallel, USD: c.maxCostUSD()},
 		Note:     oneLineNotes(a),
 		Recorded: func(state *karasuv1.SearchState, step int) { noteStep(a, state, step) },
 	})
@@ -187,7 +190,8 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		a.Note("resuming after %s, which cost %s", report.Counted(spent.Trials, "trial"), trials.Amount(spent.Cost, spent.Priced))
 	}
 	left := c.MaxRuns - spent.Trials
-	if left <= 0 || state.GetNext().GetStop() {
+	concluded := state.GetNext().GetStop() && spent.Trials >= c.MinRuns
+	if left <= 0 || concluded {
 		return
 	}
 	money := "no cost limit applies without prices"

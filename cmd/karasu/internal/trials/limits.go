@@ -15,6 +15,9 @@ import (
 // the best run, and a trial that nearly wins tells the search more if it completes.
 const stopMargin = 1.1
 
+// spentOutUSD is the share of a trial for which nothing is left, since 0 would mean no limit.
+const spentOutUSD = 1e-9
+
 // longestShownSeconds hides the time after which a cheap trial would reach the cost limit.
 const longestShownSeconds = 24 * 3600
 
@@ -22,6 +25,8 @@ const longestShownSeconds = 24 * 3600
 type Limits struct {
 	// Runs is the maximum number of trials that add a run, and Parallel the maximum that run at once.
 	Runs, Parallel int
+	// MinRuns is the number of trials that are made even if the search advises to stop.
+	MinRuns int
 	// USD is the maximum cost of all trials. It has no effect without prices.
 	USD float64
 }
@@ -137,7 +142,7 @@ func (r *Runner) stopAfter(t *trial) float64 {
 	lost := stopMargin*r.lostAfter(t.Estimate) + r.overheadSeconds()
 	// Several trials may exceed their estimates, so each can use only its share of what is left.
 	share := t.Estimate.Cost + max(r.remainingUSD(t)-t.Estimate.Cost, 0)/float64(r.Limits.Parallel)
-	limit := min(lost, secondsUntil(share, t.Estimate.CostPerSecond))
+	limit := min(lost, secondsUntil(max(share, spentOutUSD), t.Estimate.CostPerSecond))
 	if math.IsInf(limit, 1) {
 		return 0
 	}
@@ -180,7 +185,7 @@ func (r *Runner) renewLimits() {
 }
 
 func (r *Runner) announce(t *trial, stopAfter float64) {
-	text := fmt.Sprintf("trial %d of at most %d: %s", r.Spent().Trials+len(r.running)+1, r.Limits.Runs, t.Configuration)
+	text := fmt.Sprintf("trial %d of at most %d: %s", r.begun()+1, r.Limits.Runs, t.Configuration)
 	if e := t.Estimate; e.Seconds > 0 {
 		text += fmt.Sprintf(", expected to take %s and %s", report.Seconds(e.Seconds), Amount(e.Cost, Priced(r.state)))
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -63,8 +64,7 @@ func (r *Runner) importLog(ctx context.Context, t *trial, logs []*karasuv1.Execu
 		return -1, err
 	}
 	if t.ending.Kind == wrapper.Stopped {
-		// It has read only part of its input. Scaling its time up to the whole would no longer give a lower bound.
-		log.Outcome, log.InputBytes = model.Timeout, 0
+		markStopped(&log, t.ending)
 	}
 	shape, sized := log.Cluster.Shape()
 	// A trial that ended early may not have had all its executors yet, which says nothing about the cluster.
@@ -90,6 +90,16 @@ func (r *Runner) importLog(ctx context.Context, t *trial, logs []*karasuv1.Execu
 		return slices.ContainsFunc(res.Msg.GetExecutions(), func(x *karasuv1.ImportedExecution) bool { return x.GetOrigin() == step.GetRun().GetOrigin() })
 	}
 	return slices.IndexFunc(r.state.GetSteps(), isImported), nil
+}
+
+// markStopped makes the runtime in the log of a stopped trial a lower bound.
+func markStopped(log *model.Execution, end wrapper.Ending) {
+	log.Outcome = model.Timeout
+	log.InputBytes = 0 // it has read only a part, and its time must not be scaled up to the whole
+	stopped := end.Start.Add(time.Duration(end.WallSeconds * float64(time.Second)))
+	if stopped.After(log.Start) && stopped.Before(log.End) { // the rest is Spark's shutdown
+		log.End = stopped
+	}
 }
 
 // reportRun reports a trial unless the search has it already, and returns the index of its step.

@@ -157,7 +157,11 @@ func (r *Runner) fail(err error) {
 }
 
 func (r *Runner) forward(s os.Signal) {
-	if wrapper.Interrupts(s) {
+	switch {
+	// Only Ctrl-C counts twice. Terminals and timeout(1) repeat the other signals by themselves.
+	case s == os.Interrupt && r.signal != nil:
+		s = os.Kill
+	case wrapper.Interrupts(s):
 		r.signal = s
 	}
 	for _, t := range r.running {
@@ -191,17 +195,25 @@ func (r *Runner) obstacle() End {
 	switch {
 	case r.interrupted():
 		return Interrupted
-	case next.GetStop():
+	case r.concluded(next):
 		return Concluded
 	case next.GetExhausted():
 		return Blocked
-	case r.Spent().Trials+len(r.running) >= r.Limits.Runs:
+	case r.begun() >= r.Limits.Runs:
 		return RunLimit
 	case r.available(suggested(next)) && !r.affordable(r.estimate(next)):
 		return CostLimit
 	}
 	return ""
 }
+
+// concluded reports whether a suggestion ends the search.
+func (r *Runner) concluded(next *karasuv1.Suggestion) bool {
+	return next.GetStop() && (next.GetExhausted() || r.begun() >= r.Limits.MinRuns)
+}
+
+// begun returns the number of trials that have added a run, or are running.
+func (r *Runner) begun() int { return r.Spent().Trials + len(r.running) }
 
 // startNext claims the suggestion and starts its trial. An unavailable configuration stays claimed
 // without one, which makes the search suggest another.
@@ -237,7 +249,7 @@ func (r *Runner) claim(ctx context.Context) (*trial, error) {
 		return nil, err
 	}
 	got := res.Msg.GetSuggestion()
-	if got.GetPrediction() != nil && suggested(got) == t.Configuration && !got.GetStop() {
+	if got.GetPrediction() != nil && suggested(got) == t.Configuration && !r.concluded(got) {
 		r.revisions = 0
 		return t, r.refresh(ctx)
 	}
