@@ -96,9 +96,14 @@ func (r *Runner) importLog(ctx context.Context, t *trial, logs []*karasuv1.Execu
 func markStopped(log *model.Execution, end wrapper.Ending) {
 	log.Outcome = model.Timeout
 	log.InputBytes = 0 // it has read only a part, and its time must not be scaled up to the whole
-	stopped := end.Start.Add(time.Duration(end.WallSeconds * float64(time.Second)))
-	if stopped.After(log.Start) && stopped.Before(log.End) { // the rest is Spark's shutdown
-		log.End = stopped
+	stopped := end.Start.Add(time.Duration(end.WallSeconds * float64(time.Second))).Truncate(time.Millisecond) // as in logs
+	if !stopped.After(log.Start) || !stopped.Before(log.End) {
+		return
+	}
+	log.End = stopped // the rest is Spark's shutdown
+	for i := range log.Executors {
+		x := &log.Executors[i]
+		x.AddedSeconds, x.RemovedSeconds = min(x.AddedSeconds, log.RuntimeSeconds()), min(x.RemovedSeconds, log.RuntimeSeconds())
 	}
 }
 
@@ -122,15 +127,24 @@ func (r *Runner) reportRun(ctx context.Context, t *trial, logs []*karasuv1.Execu
 
 // runtimeSeconds returns the runtime of a trial's job, from the best source that it has.
 func (r *Runner) runtimeSeconds(t *trial, logs []*karasuv1.Execution) float64 {
-	logged := 0.0
+	seconds := t.ending.WallSeconds
+	switch {
+	case t.ending.StatedSeconds > 0:
+		seconds = t.ending.StatedSeconds
+	case t.ending.Kind == wrapper.Stopped && r.overheadSeconds() < seconds: // it must remain a lower bound
+		seconds -= r.overheadSeconds()
+	case t.ending.Kind != wrapper.Stopped:
+		seconds = cmp.Or(loggedSeconds(logs), seconds)
+	}
+	return max(seconds, model.MinRuntime.Seconds())
+}
+
+// loggedSeconds returns the total runtime of some Spark contexts.
+func loggedSeconds(logs []*karasuv1.Execution) (sum float64) {
 	for _, m := range logs {
 		if log, err := wire.ToExecution(m); err == nil {
-			logged += log.RuntimeSeconds()
+			sum += log.RuntimeSeconds()
 		}
 	}
-	wall := t.ending.WallSeconds
-	if overhead := r.overheadSeconds(); t.ending.Kind == wrapper.Stopped && overhead < wall { // it must remain a lower bound
-		wall -= overhead
-	}
-	return max(cmp.Or(t.ending.StatedSeconds, logged, wall), model.MinRuntime.Seconds())
+	return sum
 }
