@@ -6,12 +6,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httputil"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +21,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/proto"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // replayingLauncher looks its configuration up in a table, and logs each run that it completes.
@@ -159,16 +163,53 @@ func syntheticRows() (rows []row) {
 	return rows
 }
 
-// saboteur stands between a command and its daemon, and calls a function around each request.
+// saboteur stands between a command and its daemon. It signals the command at the first point that it
+// has not disturbed in that way before. A point is the start or the end of a request, given the one before.
 type saboteur struct {
-	mu     sync.Mutex
-	atStep func()
+	mu                sync.Mutex
+	victim            *os.Process
+	previous, request string
+	disturbed         map[string]bool
 }
 
-func (s *saboteur) step() {
+func (s *saboteur) before(r *http.Request) {
+	body, _ := io.ReadAll(r.Body) // it fails if the command has been killed
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	name, report := path.Base(r.URL.Path), new(karasuv1.ReportRunRequest)
+	if name == "ReportRun" && proto.Unmarshal(body, report) == nil && report.GetAbandon() {
+		name = "Abandon"
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.atStep()
+	s.previous, s.request = s.request, name
+	s.disturb("before", syscall.SIGKILL)
+	s.disturb("before", syscall.SIGTERM)
+}
+
+func (s *saboteur) after() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.disturb("after", syscall.SIGKILL)
+}
+
+func (s *saboteur) disturb(side string, signal syscall.Signal) {
+	point := fmt.Sprintf("%s %s %s, following %s", signal, side, s.request, s.previous)
+	if s.victim != nil && !s.disturbed[point] {
+		_ = s.victim.Signal(signal)
+		s.victim, s.disturbed[point] = nil, true
+	}
+}
+
+// run runs a command under sabotage.
+func (s *saboteur) run(cmd *exec.Cmd) error {
+	s.mu.Lock()
+	err := cmd.Start()
+	s.victim, s.request = cmd.Process, "the start"
+	s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	return cmd.Wait()
 }
 
 // serve returns a home whose socket leads to the organisation's daemon.
@@ -181,12 +222,12 @@ func (s *saboteur) serve(o *organisation) (home string) {
 	server := &http.Server{Handler: &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.URL.Host = "http", r.In.Host
-			s.step()
+			s.before(r.Out)
 		},
 		Transport: &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
 			return net.Dial("unix", filepath.Join(o.home, "karasu.sock"))
 		}},
-		ModifyResponse: func(*http.Response) error { s.step(); return nil },
+		ModifyResponse: func(*http.Response) error { s.after(); return nil },
 		ErrorHandler:   func(http.ResponseWriter, *http.Request, error) {}, // the command has been killed
 	}}
 	go func() { _ = server.Serve(listener) }()
@@ -194,37 +235,23 @@ func (s *saboteur) serve(o *organisation) (home string) {
 	return home
 }
 
-// TestSearchRunLosesAndRepeatsNoRun kills or interrupts the command before and after requests that a
-// seed chooses, until the search has ended. It must make the trials of an undisturbed search.
+// TestSearchRunLosesAndRepeatsNoRun kills or interrupts the command around each kind of request,
+// until the search has ended. It must make the trials of an undisturbed search.
 func TestSearchRunLosesAndRepeatsNoRun(t *testing.T) {
 	o := startLocal(t)
-	limits := []string{"--max-runs", "5", "--exclude", "c4.xlarge"}
+	limits := []string{"--min-runs", "6", "--max-runs", "6", "--exclude", "c4.xlarge"}
 	calm, disturbed := newStandIn(t, syntheticRows()), newStandIn(t, syntheticRows())
 	o.must(calm.searchRun("calm", limits...)...)
 
-	var proxy saboteur
+	proxy := saboteur{disturbed: map[string]bool{}}
 	home := proxy.serve(o)
-	random := rand.New(rand.NewPCG(1, 2))
 	const maxAttempts = 200
 	attempts := 0
 	for ; attempts < maxAttempts; attempts++ {
 		var output bytes.Buffer
 		cmd := exec.CommandContext(t.Context(), binary, append([]string{"--home", home}, disturbed.searchRun("disturbed", limits...)...)...)
 		cmd.Stdout, cmd.Stderr = &output, &output
-		signal := []syscall.Signal{syscall.SIGKILL, syscall.SIGKILL, syscall.SIGTERM}[random.IntN(3)]
-		steps := 3 + random.IntN(12+attempts)
-		proxy.mu.Lock()
-		proxy.atStep = func() {
-			if steps--; steps == 0 {
-				_ = cmd.Process.Signal(signal)
-			}
-		}
-		err := cmd.Start()
-		proxy.mu.Unlock()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if cmd.Wait() == nil {
+		if proxy.run(cmd) == nil {
 			break
 		}
 		code := cmd.ProcessState.ExitCode()
@@ -238,10 +265,15 @@ func TestSearchRunLosesAndRepeatsNoRun(t *testing.T) {
 			t.Fatalf("an interrupt left %d claims:\n%s", claims, &output)
 		}
 	}
-	t.Logf("the search was disturbed %d times", attempts)
+	points := strings.Join(slices.Sorted(maps.Keys(proxy.disturbed)), "\n")
+	for _, critical := range []string{"killed after NextConfiguration", "killed after ReportRun", "killed after Abandon", "terminated before NextConfiguration"} {
+		if !strings.Contains(points, critical) {
+			t.Errorf("the command was never %s, only:\n%s", critical, points)
+		}
+	}
 	want, _ := o.searched("calm")
 	got, claims := o.searched("disturbed")
-	if d := cmp.Diff(want, got); d != "" || claims > 0 || attempts < 3 || attempts == maxAttempts {
+	if d := cmp.Diff(want, got); d != "" || claims > 0 || attempts == maxAttempts {
 		t.Errorf("%d claims after %d attempts (-calm +disturbed):\n%s", claims, attempts, d)
 	}
 	if d := cmp.Diff(calm.completed(t), disturbed.completed(t)); d != "" {

@@ -95,7 +95,7 @@ func (r *Runner) importLog(ctx context.Context, t *trial, logs []*karasuv1.Execu
 // markStopped makes the runtime in the log of a stopped trial a lower bound.
 func markStopped(log *model.Execution, end wrapper.Ending) {
 	log.Outcome = model.Timeout
-	log.InputBytes = 0 // it has read only a part, and its time must not be scaled up to the whole
+	log.InputBytes = 0                                                                                         // it has read only a part, and its time must not be scaled up to the whole
 	stopped := end.Start.Add(time.Duration(end.WallSeconds * float64(time.Second))).Truncate(time.Millisecond) // as in logs
 	if !stopped.After(log.Start) || !stopped.Before(log.End) {
 		return
