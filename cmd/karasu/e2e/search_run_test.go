@@ -363,7 +363,7 @@ func TestSearchRunEndsAndResumesRunningTrials(t *testing.T) {
 
 	t.Log("a trial that costs more than the best run is stopped, with its processes")
 	const firstIsFast = `mkdir "$2/first" 2>/dev/null && exec echo 0.05 >"$KARASU_RUNTIME_FILE"; ` + endless
-	o.searchScript("--job stopped --stoppable --max-runs 2 --nodes 4,6,8", firstIsFast, t.TempDir()).end(0)
+	o.searchScript("--job stopped --stoppable --min-runs 2 --max-runs 2 --nodes 4,6,8", firstIsFast, t.TempDir()).end(0)
 	expect("stopped", "OK", "TIMEOUT")
 
 	t.Log("a trial outlives a killed command, and the next command waits for it")
