@@ -90,10 +90,13 @@ func (a *Advisor) similarAlgorithms(ctx context.Context, w model.Workload) ([]st
 	for i := range own {
 		names = append(names, own[i].Workload.Algorithm)
 	}
-	for _, e := range a.Commons.Usable(func(t model.Topic) bool { return t.Framework == w.Framework }) {
-		names = append(names, e.Topic.Algorithm)
+	programs, unread := a.peers()
+	for _, p := range programs {
+		if p.label.framework == w.Framework {
+			names = append(names, p.label.algorithm)
+		}
 	}
-	if err != nil || slices.Contains(names, w.Algorithm) {
+	if err = cmp.Or(err, unread); err != nil || slices.Contains(names, w.Algorithm) {
 		return nil, err
 	}
 	slices.Sort(names)

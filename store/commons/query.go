@@ -130,7 +130,12 @@ func (d *DB) all(matchTopic func(model.Topic) bool, matchRecord func(*meta) bool
 	defer unlock()
 	var out []*Record
 	err := d.kv.View(func(t *kv.Txn) error {
-		metas := slices.DeleteFunc(d.current(matchTopic, d.usable), func(m *meta) bool { return !matchRecord(m) })
+		metas := d.current(matchTopic, func(held []*meta) []*meta {
+			if records := d.usable(held); slices.ContainsFunc(records, matchRecord) { // a slot has at most one usable record
+				return records
+			}
+			return nil
+		})
 		unlock()
 		out = make([]*Record, 0, len(metas))
 		for _, m := range metas {
