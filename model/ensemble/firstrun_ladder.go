@@ -18,12 +18,14 @@ func bytesAt(rung int) float64 { return math.Exp2(float64(rung) / rungsPerDoubli
 // fewer vCPUs or less memory.
 //
 // The choice is free at the pool's median input, where most is known. From there, it follows the ladder, and
-// on each rung takes the best candidate that does not step back from the previous rung's.
+// on each rung takes the best candidate that does not step back from the previous rung's. It starts no
+// higher than the reference input, so that jobs with an overstated input cannot force all others onto the
+// smallest candidate.
 func (q *question) choose(inputBytes float64, excess []float64) int {
 	if inputBytes == 0 {
 		return floats.MinIdx(excess)
 	}
-	start, goal := rungOf(q.pool.frame.inputBytes), rungOf(inputBytes)
+	start, goal := rungOf(min(q.pool.frame.inputBytes, referenceInputBytes)), rungOf(inputBytes)
 	direction := cmp.Compare(goal, start)
 	allowed := make([]int, len(q.sites))
 	for i := range allowed {

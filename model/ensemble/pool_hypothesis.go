@@ -19,6 +19,8 @@ type Pooled struct {
 	LogRuntime []float64
 	// Credence, from 0 to 1, grows with the pool's organisations and with their agreement.
 	Credence float64
+	// Class is [PoolOptions.Class].
+	Class bool
 	// Origin lists the traces that are credited for the hypothesis, as indices into Config.Supports.
 	Origin []int
 }
@@ -28,13 +30,13 @@ type Pooled struct {
 func (p *Pool) Hypothesis(inputBytes float64, clusters []Cluster) *Pooled {
 	q := p.newQuestion(&NewJob{Candidates: clusters, LogRates: make([]float64, len(clusters))})
 	o := q.outlookAt(inputBytes)
-	if o.related == 0 {
+	if o.related < minRelevance {
 		return nil
 	}
 	o.draws = o.draws[o.unrelatedDraws:]
 	mean, _, _ := o.moments(len(clusters))
 	floats.Scale(1/o.related, mean)
-	return &Pooled{LogRuntime: mean, Credence: o.related * p.inputs.total / (p.inputs.total + priorVotes)}
+	return &Pooled{LogRuntime: mean, Credence: o.related * p.inputs.total / (p.inputs.total + priorVotes), Class: p.options.Class}
 }
 
 func (p *Pooled) validate(points, traces int) error {
@@ -50,7 +52,7 @@ func (p *Pooled) validate(points, traces int) error {
 }
 
 // addPooled adds hypotheses that follow the pool's curve, at each kernel scale. p may be nil. It returns the
-// factor by which the total prior mass has grown.
+// factor by which the total prior mass has grown if the pool may be of other programs, and else 1.
 func (e *Ensemble) addPooled(p *Pooled) (dilution float64) {
 	if p == nil || p.Credence == 0 {
 		return 1
@@ -58,5 +60,8 @@ func (e *Ensemble) addPooled(p *Pooled) (dilution float64) {
 	mean, odds := slices.Clone(p.LogRuntime), pooledOdds*p.Credence
 	centre(mean, e.s.n)
 	e.addPrior(mean, odds*floats.Sum(e.prior), p.Origin)
+	if !p.Class {
+		return 1
+	}
 	return 1 + odds
 }

@@ -41,8 +41,8 @@ func (v *inputVotes) aligned(inputBytes float64) float64 {
 	return inputBytes * math.Pow(math.Exp2(float64(bucket))/inputBytes, v.rounded[bucket]/v.total)
 }
 
-// relevance is 1 if the pool has jobs with a similar input size, and falls to 0 if all differ by a
-// factor of about a thousand. Unknown sizes count as similar.
+// relevance is 1 if the pool has jobs with a similar input size, and falls to a few percent if all
+// differ by a factor of a thousand. Unknown sizes count as similar.
 func (v *inputVotes) relevance(inputBytes float64) float64 {
 	if v.total == 0 {
 		return 0
@@ -55,9 +55,7 @@ func (v *inputVotes) relevance(inputBytes float64) float64 {
 		distance := (math.Log2(inputBytes) - float64(bucket)) / inputScale
 		near += votes * math.Exp(-distance*distance)
 	}
-	if near /= min(v.total, 1); near < minRelevance {
-		return 0
-	}
+	near /= min(v.total, 1)
 	return min(1, (1+distantVotes)*near/(near+distantVotes))
 }
 

@@ -100,9 +100,9 @@ func (p *Params) StartupOdds(logRuntime float64) float64 {
 //   - Start-up time dominates, and runtimes are erratic. This is likely if the job is short.
 //   - Coordination between nodes dominates. This can happen to any job.
 //
-// level is the prior expectation of the target's mean log runtime. The pool and the learned prior may be
-// based on other programs, so they must not weaken the hypothesis that would contradict them. dilution is
-// the factor by which the pool has grown the total mass.
+// level is the prior expectation of the target's mean log runtime. The learned prior and the pool of a
+// class are based on other programs, so they must not weaken the hypothesis that would contradict them.
+// dilution is the factor by which such a pool has grown the total mass.
 func (e *Ensemble) addOverhead(ev *evaluator, level, dilution float64) {
 	p, trend := &e.params, make([]float64, len(e.s.x))
 	for i, x := range e.s.x {

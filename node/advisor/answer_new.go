@@ -51,8 +51,11 @@ func (ev *evaluation) firstRunCaveats(q question, ranked ranking) []string {
 		caveats = append(caveats, ev.foresight.extents().extrapolations(ev.foresight.workload, nodes, nodes)...)
 	case p.InputBytes == 0:
 		caveats = append(caveats, "the input size is unknown, so the size is a rough guess; pass --input")
-	case ev.lacksEvidence() && slices.ContainsFunc(p.Supports, func(s search.Support) bool { return informs(p, &s) }):
-		caveats = append(caveats, "the known jobs of this algorithm are not used, because their input differs by a factor of about a thousand or more")
+	default:
+		caveats = append(caveats, ev.distanceCaveats()...)
+	}
+	if ev.accelerated && len(ev.history) == 0 && q.baseline == nil {
+		caveats = append(caveats, "the candidates have GPUs, because most known jobs of this algorithm ran on them; for other machines, pass --machine-types")
 	}
 	if others := otherPrograms(p); ev.lacksEvidence() && len(others) > 0 {
 		caveats = append(caveats, fmt.Sprintf("only jobs with the same framework and algorithm are used, and peers' known jobs are labelled %s; see karasu topics", strings.Join(others, ", ")))
@@ -69,7 +72,8 @@ func (ev *evaluation) sizeCaveats(q question) []string {
 		return []string{fmt.Sprintf("no candidate is likely to have enough memory: the job needs about %s GiB, and the largest has %s GiB; to consider larger ones, pass --nodes %s",
 			humanize.Commaf(roughly(needed)), humanize.Commaf(math.Round(memory(largest))), nodesFrom(needed/largest.Resources.MemoryGiB))}
 	}
-	if mayBeTooSmall := p.InputBytes >= largeInputBytes || isLargest(p, ev.result.Next); mayBeTooSmall && !q.listsSizes() {
+	isLargeGuess := p.InputBytes >= largeInputBytes && ev.pooledShare() < likelierThanNot
+	if mayBeTooSmall := isLargeGuess || isLargest(p, ev.result.Next); mayBeTooSmall && !q.listsSizes() {
 		widest := slices.MaxFunc(p.Candidates, func(a, b search.Candidate) int { return a.Configuration.ScaleOut - b.Configuration.ScaleOut })
 		return []string{"even the largest default candidates may be too small or have too little memory for this job; to consider more nodes, pass --nodes " +
 			nodesFrom(float64(widest.Configuration.ScaleOut))}
@@ -87,7 +91,7 @@ func roughly(x float64) float64 {
 func nodesFrom(nodes float64) string {
 	var sizes []string
 	for _, factor := range [...]float64{1, 1.5, 2, 3, 4} {
-		sizes = append(sizes, fmt.Sprintf("%.0f", min(roughly(factor*nodes), model.MaxScaleOut)))
+		sizes = append(sizes, fmt.Sprintf("%.0f", min(math.Ceil(factor*roughly(nodes)), model.MaxScaleOut)))
 	}
 	return strings.Join(slices.Compact(sizes), ",")
 }
@@ -118,11 +122,6 @@ func otherPrograms(p *search.Problem) []string {
 
 // largeInputBytes gives each vCPU of the largest default candidates 2 GB.
 const largeInputBytes = 512e9
-
-// informs reports whether a support would inform a first answer at a similar input.
-func informs(p *search.Problem, s *search.Support) bool {
-	return s.SameLabel(p.Topic) && len(s.Summary.Points) > 1 && s.Summary.InputBytes() > 0
-}
 
 // uncheckedLimits says that nothing shows yet whether a job can meet its limits.
 func uncheckedLimits(p *search.Problem) string {

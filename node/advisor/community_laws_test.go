@@ -95,16 +95,16 @@ func TestOtherProgramsNeverOutweighContraryRuns(t *testing.T) {
 			theirs.Algorithm = fmt.Sprint("program", i)
 			c.publish(fmt.Sprint("org", i), randomProgram(c.random).sweep(c.random, theirs, 12))
 		}
-		speedup := func(f fixture) float64 {
+		slowdown := func(f fixture) float64 {
 			s := w.ask()
 			s.TargetSeconds, s.MachineTypes, s.ScaleOuts = 0, nil, nil
-			s.Configurations = []*karasuv1.Configuration{{MachineType: "m5.xlarge", ScaleOut: 4}, {MachineType: "m5.xlarge", ScaleOut: 8}, {MachineType: "m5.xlarge", ScaleOut: 32}}
+			s.Configurations = []*karasuv1.Configuration{{MachineType: "m5.xlarge", ScaleOut: 4}, {MachineType: "m5.xlarge", ScaleOut: 24}, {MachineType: "m5.xlarge", ScaleOut: 32}}
 			succeeded(f.Start(t.Context(), s))
-			succeeded(f.Report(t.Context(), report("job", "m5.xlarge", 4, 1000, ok)))
-			return 1000 / succeeded(f.Report(t.Context(), report("job", "m5.xlarge", 8, 1000, ok))).GetNext().GetPrediction().GetRuntimeSeconds()
+			succeeded(f.Report(t.Context(), report("job", "m5.xlarge", 24, 1000, ok)))
+			return succeeded(f.Report(t.Context(), report("job", "m5.xlarge", 32, 1000, ok))).GetNext().GetPrediction().GetRuntimeSeconds() / 1000
 		}
-		if joined, alone := speedup(c.open(t)), speedup(newFixture(t)); joined > 1.05*alone {
-			t.Errorf("after two equally fast runs, 32 nodes are expected to be %.2f times as fast, and %.2f times alone", joined, alone)
+		if joined, alone := slowdown(c.open(t)), slowdown(newFixture(t)); joined > 1.05*alone {
+			t.Errorf("after two equally fast runs, 4 nodes are expected to be %.2f times as slow, and %.2f times alone", joined, alone)
 		}
 	})
 }

@@ -106,12 +106,11 @@ func partialMeasurements(organisations int, algorithm string) *community {
 }
 
 func TestPartialMeasurementsJoinIntoOneCurve(t *testing.T) {
-	for _, algorithm := range []string{"kmeans", "sql"} {
-		_, alone := hungryAnswer(t, newFixture(t), algorithm)
-		r, joined := hungryAnswer(t, partialMeasurements(100, algorithm).open(t), algorithm)
-		if alone < 1 || joined > 0.1 {
-			t.Errorf("%s: %s is %.0f%% above the optimum, and the answer alone %.0f%%", algorithm, nameOf(firstOf(r)), 100*joined, 100*alone)
-		}
+	_, alone := hungryAnswer(t, newFixture(t), "kmeans")
+	_, asProgram := hungryAnswer(t, partialMeasurements(100, "kmeans").open(t), "kmeans")
+	_, asClass := hungryAnswer(t, partialMeasurements(100, "sql").open(t), "sql")
+	if alone < 1 || asProgram > 0.1 || alone-asClass < 0.75*(alone-asProgram) {
+		t.Errorf("the excess is %.2f alone, %.2f under the program's label and %.2f as sql", alone, asProgram, asClass)
 	}
 }
 
@@ -261,7 +260,7 @@ func TestSourcesCountEveryJobWithTheLabel(t *testing.T) {
 	for _, o := range sources.GetOmitted() {
 		omitted[o.GetReason()] = o.GetJobs()
 	}
-	if got := fmt.Sprint(sources.GetOrganisations(), sources.GetJobs(), omitted); got != "201 216 map[one-configuration:1 other-machines:1 over-limit:4]" {
+	if got := fmt.Sprint(sources.GetOrganisations(), sources.GetJobs(), omitted); got != "201 216 map[one-configuration:1 other-machines:1 over-organisation-limit:4]" {
 		t.Errorf("organisations, jobs and omissions: %s", got)
 	}
 	for _, w := range r.GetWeights() {
@@ -273,5 +272,54 @@ func TestSourcesCountEveryJobWithTheLabel(t *testing.T) {
 	byAgreement := func(a, b *karasuv1.Sources_Contributor) int { return cmp.Compare(a.GetAgreement(), b.GetAgreement()) }
 	if !slices.IsSortedFunc(sources.GetContributors(), byAgreement) || sources.GetAgreeingJobs() < 200 {
 		t.Errorf("%d jobs agree; contributors: %v", sources.GetAgreeingJobs(), sources.GetContributors())
+	}
+}
+
+// hungryPeers lets organisations publish the same job, on both sides of its cliff.
+func hungryPeers(organisations int) *community {
+	c := newCommunity()
+	for i := range organisations {
+		c.publish(fmt.Sprint("org", i), slices.Concat(c.measure(0, 350, 1, "m7i.2xlarge", 4, 8, 16, 24), c.measure(0, 350, 1, "c7i.xlarge", 16)))
+	}
+	return c
+}
+
+func TestAnInputInTheWrongUnitIsLeftOut(t *testing.T) {
+	want, _, _ := hungryPeers(1).open(t).firstAnswer(t, newJob("kmeans", communityInput, 0))
+	for _, factor := range []float64{1e-3, 1e3} {
+		c := hungryPeers(1)
+		runs := c.measure(0, 350, 1, "m7i.2xlarge", 4, 8, 16, 24)
+		for i := range runs {
+			runs[i].Workload.InputBytes = math.Round(factor * communityInput)
+		}
+		c.publish("careless", runs)
+		got, _, _ := c.open(t).firstAnswer(t, newJob("kmeans", communityInput, 0))
+		if nameOf(firstOf(got)) != nameOf(firstOf(want)) || !strings.Contains(fmt.Sprint(got.GetCaveats()), "hundred times") {
+			t.Errorf("factor %g: %s with the caveats %q, want %s", factor, nameOf(firstOf(got)), got.GetCaveats(), nameOf(firstOf(want)))
+		}
+		c.records = c.records[1:]
+		_, _, alone := newFixture(t).firstAnswer(t, newJob("kmeans", communityInput, 0))
+		if r, _, memory := c.open(t).firstAnswer(t, newJob("kmeans", communityInput, 0)); memory < alone/2 || !strings.Contains(fmt.Sprint(r.GetCaveats()), "extrapolated") {
+			t.Errorf("factor %g as the only peer: %g GiB with the caveats %q, and %g GiB alone", factor, memory, r.GetCaveats(), alone)
+		}
+	}
+}
+
+func TestASearchStaysNearACliffThatManyHaveShown(t *testing.T) {
+	f := hungryPeers(15).open(t)
+	first := succeeded(f.Start(t.Context(), newJob("kmeans", communityInput, 0))).GetNext().GetPrediction().GetConfiguration()
+	seconds := hungrySeconds(model.Configuration{MachineType: first.GetMachineType(), ScaleOut: int(first.GetScaleOut())}, 350)
+	next := succeeded(f.Report(t.Context(), report("new", first.GetMachineType(), first.GetScaleOut(), seconds, ok))).GetNext().GetPrediction()
+	c := next.GetConfiguration()
+	if memory := float64(c.GetScaleOut()) * succeeded(f.Catalog.Lookup("aws-ec2", c.GetMachineType())).MemoryGiB; memory < 256 {
+		t.Errorf("the second trial is %s, with %g GiB", nameOf(next), memory)
+	}
+}
+
+func TestTwoOrganisationsThatDisagreeAreNamed(t *testing.T) {
+	c := hungryPeers(1)
+	c.publish("other", (&table{job: "flat", inputBytes: communityInput}).ok("4xm7i.2xlarge", 600).ok("8xm7i.2xlarge", 610).ok("16xm7i.2xlarge", 640).ok("24xm7i.2xlarge", 680).runs)
+	if text := c.open(t).recommend(t, newJob("kmeans", communityInput, 0)).GetPeers().GetText(); !strings.Contains(text, "They disagree") {
+		t.Error(text)
 	}
 }

@@ -175,7 +175,7 @@ func TestFirstAnswerStatesItsLimits(t *testing.T) {
 		want      string
 	}{
 		{cachingPeer(t), "kmeans", 2e12, "pass --nodes"},
-		{cachingPeer(t), "kmeans", 500e12, "jobs of this algorithm are not used"},
+		{cachingPeer(t), "kmeans", 500e12, "30,000 times less input"},
 		{withModel, "grep", 1e12, "extrapolat"},
 	} {
 		s := newJob(c.algorithm, c.input, 0)

@@ -3,24 +3,30 @@ package advisor
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// minCompared is the number of jobs from which an answer says how many agree. Of two jobs that differ,
-// neither is the exception.
-const minCompared = 3
-
-// omissionReasons has, for each reason, its name in the API and the rest of a sentence about some jobs.
-var omissionReasons = [...]struct{ name, text string }{
-	search.OneConfiguration: {"one-configuration", "ran on only one configuration"},
-	search.OtherMachines:    {"other-machines", "ran on the other kind of machine, with or without GPUs"},
-	search.OverLimit: {"over-limit", fmt.Sprintf("exceeded the limit of %d jobs per organisation or %d in all",
-		search.MaxPooledJobsPerOwner, search.MaxPooledJobs)},
+// describeOmission returns a reason's name in the API, and the rest of a sentence about some jobs.
+func describeOmission(reason search.Omission, p *search.Problem) (name, text string) {
+	switch reason {
+	case search.OneConfiguration:
+		return "one-configuration", "ran on only one configuration"
+	case search.OtherMachines:
+		return "other-machines", "ran on machines " + withOrWithout(!p.MostlyAccelerated())
+	case search.DistantInput:
+		return "distant-input", "had over a hundred times more or less input than the others"
+	case search.OverOwnerLimit:
+		return "over-organisation-limit", fmt.Sprintf("exceeded the limit of %d per organisation", search.MaxPooledJobsPerOwner)
+	default:
+		return "over-limit", fmt.Sprintf("exceeded the limit of %d in all", search.MaxPooledJobs)
+	}
 }
 
 // sources describes the pool behind a first answer; nil if no job has the label, or the pool was not used.
@@ -47,9 +53,10 @@ func (ev *evaluation) sources() *karasuv1.Sources {
 	slices.SortFunc(out.GetContributors(), func(a, b *karasuv1.Sources_Contributor) int {
 		return cmp.Or(cmp.Compare(a.GetAgreement(), b.GetAgreement()), cmp.Compare(a.GetOrganisationId(), b.GetOrganisationId()))
 	})
-	for reason, words := range omissionReasons {
-		if n := pool.Omitted[reason]; n > 0 {
-			out.Omitted = append(out.Omitted, &karasuv1.Sources_Omission{Reason: words.name, Jobs: uint32(n), Text: words.text})
+	for reason, jobs := range pool.Omitted {
+		if jobs > 0 {
+			name, text := describeOmission(search.Omission(reason), ev.problem)
+			out.Omitted = append(out.Omitted, &karasuv1.Sources_Omission{Reason: name, Jobs: uint32(jobs), Text: text})
 		}
 	}
 	if out.GetJobs() == 0 && len(out.GetOmitted()) == 0 {
@@ -80,7 +87,10 @@ func (ev *evaluation) firstPeerEffect(s *karasuv1.Sources, ranked ranking, alone
 			names, peerJobs = append(names, c.GetOrganisation()), peerJobs+int(c.GetJobs())
 		}
 	}
-	if peerJobs == 0 || ev.pooledShare() < smallWeight || alone == nil || len(ranked.options) == 0 {
+	if peerJobs == 0 || alone == nil || len(ranked.options) == 0 {
+		return nil
+	}
+	if isNegligible := ev.pooledShare() < smallWeight && alone.Configuration == ranked.options[0].Configuration; isNegligible {
 		return nil
 	}
 	effect := &karasuv1.PeerEffect{
@@ -103,18 +113,53 @@ func (ev *evaluation) firstPeerEffect(s *karasuv1.Sources, ranked ranking, alone
 	return effect
 }
 
-// describeAgreement returns a sentence with its leading space, or "".
+// describeAgreement returns a sentence with its leading space, or "". It counts organisations, because
+// each has one vote, and jobs only if all are of one organisation.
 func describeAgreement(s *karasuv1.Sources) string {
-	switch agreeing, all := s.GetAgreeingJobs(), s.GetJobs(); {
-	case all < minCompared:
+	agreeing, all, noun := s.GetAgreeingJobs(), s.GetJobs(), "jobs"
+	if s.GetOrganisations() > 1 {
+		agreeing, all, noun = 0, s.GetOrganisations(), "organisations"
+		for _, c := range s.GetContributors() {
+			if c.GetAgreement() >= likelierThanNot {
+				agreeing++
+			}
+		}
+	}
+	switch {
+	case all < 2:
 		return ""
 	case agreeing == all:
-		return " All scale similarly."
+		return " They agree."
 	case agreeing < 2:
-		return " They scale differently, so they count for little."
+		return " They disagree, so the answer is uncertain; see --explain."
 	default:
-		return fmt.Sprintf(" %d of %d jobs scale similarly, and the others count for little.", agreeing, all)
+		return fmt.Sprintf(" %d of %d %s agree, and the others count for little.", agreeing, all, noun)
 	}
+}
+
+// distanceCaveats say that the answer is extrapolated far from every known input size.
+func (ev *evaluation) distanceCaveats() []string {
+	const farRatio = 30
+	if ev.result.Sources == nil || ev.problem.InputBytes == 0 {
+		return nil
+	}
+	nearest := math.Inf(1)
+	for _, j := range ev.result.Sources.Jobs {
+		if j.InputBytes == 0 {
+			return nil
+		}
+		if logRatio := math.Log(j.InputBytes / ev.problem.InputBytes); math.Abs(logRatio) < math.Abs(nearest) {
+			nearest = logRatio
+		}
+	}
+	ratio, direction := math.Exp(math.Abs(nearest)), "more"
+	if math.IsInf(ratio, 1) || ratio < farRatio {
+		return nil
+	}
+	if nearest < 0 {
+		direction = "less"
+	}
+	return []string{fmt.Sprintf("the nearest known job has about %s times %s input, so the size is extrapolated; check --input", humanize.Commaf(roughly(ratio)), direction)}
 }
 
 // pooledShare is the total weight of other workloads' summaries in the evaluation.

@@ -25,7 +25,10 @@ const (
 	OneConfiguration Omission = iota
 	// OtherMachines jobs ran with accelerators while the pool is for machines without, or the reverse.
 	OtherMachines
-	// OverLimit jobs exceed [MaxPooledJobs] or [MaxPooledJobsPerOwner].
+	// DistantInput jobs are separated from most others by a wide gap in input size.
+	DistantInput
+	// OverOwnerLimit jobs exceed [MaxPooledJobsPerOwner], and OverLimit jobs [MaxPooledJobs].
+	OverOwnerLimit
 	OverLimit
 	omissions
 )
@@ -34,6 +37,8 @@ const (
 type PooledJob struct {
 	// Organisation is a display name, and Owner the organisation's identity; "" is one's own.
 	Organisation, Owner string
+	// InputBytes is 0 if it is unknown.
+	InputBytes float64
 	// Agreement is the probability that the job follows the same program as the others.
 	Agreement float64
 }
@@ -70,14 +75,15 @@ func newPool(params *ensemble.FirstRunParams, isClass bool, supports []Support, 
 	p, taken := &Pool{}, map[string]int{}
 	var related []ensemble.RelatedJob
 	var names []string
-	for _, s := range Representative(supports) {
+	usable := p.sources.usable(Representative(supports), accelerated)
+	usual := usualInputs(usable)
+	for _, s := range usable {
 		switch {
-		case s.Summary.Validate() != nil:
-		case len(s.Summary.Points) < 2:
-			p.sources.Omitted[OneConfiguration]++
-		case countOfKind(s.Summary.Points, accelerated) < 2:
-			p.sources.Omitted[OtherMachines]++
-		case len(related) == MaxPooledJobs || taken[s.owner()] == MaxPooledJobsPerOwner:
+		case !usual.admits(s.Summary.InputBytes()):
+			p.sources.Omitted[DistantInput]++
+		case taken[s.owner()] == MaxPooledJobsPerOwner:
+			p.sources.Omitted[OverOwnerLimit]++
+		case len(related) == MaxPooledJobs:
 			p.sources.Omitted[OverLimit]++
 		default:
 			taken[s.owner()]++
@@ -90,9 +96,25 @@ func newPool(params *ensemble.FirstRunParams, isClass bool, supports []Support, 
 		return nil, err
 	}
 	for _, c := range p.model.Contributors() {
-		p.sources.Jobs = append(p.sources.Jobs, PooledJob{names[c.Related], related[c.Related].Owner, c.Agreement})
+		p.sources.Jobs = append(p.sources.Jobs, PooledJob{names[c.Related], related[c.Related].Owner, related[c.Related].Summary.InputBytes(), c.Agreement})
 	}
 	return p, nil
+}
+
+// usable returns the valid supports that compare configurations of one kind, and counts the others.
+func (sources *Sources) usable(supports []Support, accelerated bool) (kept []Support) {
+	for _, s := range supports {
+		switch {
+		case s.Summary.Validate() != nil:
+		case len(s.Summary.Points) < 2:
+			sources.Omitted[OneConfiguration]++
+		case countOfKind(s.Summary.Points, accelerated) < 2:
+			sources.Omitted[OtherMachines]++
+		default:
+			kept = append(kept, s)
+		}
+	}
+	return kept
 }
 
 func countOfKind(points []model.Point, accelerated bool) (n int) {

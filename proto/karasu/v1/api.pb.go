@@ -4199,7 +4199,7 @@ func (x *Sources_Contributor) GetAgreement() float64 {
 
 type Sources_Omission struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "one-configuration", "other-machines" or "over-limit".
+	// "one-configuration", "other-machines", "distant-input", "over-organisation-limit" or "over-limit".
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	Jobs   uint32 `protobuf:"varint,2,opt,name=jobs,proto3" json:"jobs,omitempty"`
 	// Completes the sentence "These jobs".
