@@ -197,7 +197,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 	models.Near = a.near
 	a.advisor, err = advisor.New(advisor.Options{
 		Organisation: config.Organisation, Self: a.signer.Writer, Runs: jobs.Share(a.private), Commons: a.commons, RuntimeModels: models,
-		Catalog: a.catalog, Lookup: lookup, Pseudonyms: a.publisher.Pseudonyms, Join: a.join, Now: time.Now,
+		Catalog: a.catalog, Lookup: lookup, Pseudonyms: a.publisher.Pseudonyms, Join: a.join, Now: time.Now, FitInBackground: true,
 	})
 	if err != nil {
 		return nil, err

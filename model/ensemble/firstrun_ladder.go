@@ -10,6 +10,10 @@ import (
 // Input sizes are rounded to the rungs of a ladder. Three rungs fit into each power of two that peers publish.
 const rungsPerDoubling = 3
 
+// maxStartBytes is the largest input from which the ladder is followed downwards. A larger one may be
+// gigabytes typed as terabytes, and would force all ordinary inputs onto the smallest candidate.
+const maxStartBytes = 10e12
+
 func rungOf(inputBytes float64) int { return int(math.Round(rungsPerDoubling * math.Log2(inputBytes))) }
 
 func bytesAt(rung int) float64 { return math.Exp2(float64(rung) / rungsPerDoubling) }
@@ -18,14 +22,15 @@ func bytesAt(rung int) float64 { return math.Exp2(float64(rung) / rungsPerDoubli
 // fewer vCPUs or less memory.
 //
 // The choice is free at the pool's median input, where most is known. From there, it follows the ladder, and
-// on each rung takes the best candidate that does not step back from the previous rung's. It starts no
-// higher than the reference input, so that jobs with an overstated input cannot force all others onto the
-// smallest candidate.
+// on each rung takes the best candidate that does not step back from the previous rung's.
 func (q *question) choose(inputBytes float64, excess []float64) int {
 	if inputBytes == 0 {
 		return floats.MinIdx(excess)
 	}
-	start, goal := rungOf(min(q.pool.frame.inputBytes, referenceInputBytes)), rungOf(inputBytes)
+	start, goal := rungOf(q.pool.frame.inputBytes), rungOf(inputBytes)
+	if q.pool.frame.inputBytes > maxStartBytes {
+		start = rungOf(referenceInputBytes)
+	}
 	direction := cmp.Compare(goal, start)
 	allowed := make([]int, len(q.sites))
 	for i := range allowed {

@@ -177,7 +177,7 @@ func (s *profiles) cliff(variant int) *profile {
 	kind, _ := variantAt(variant)
 	cliff, logs, risks := min(s.need(variant), s.highestCliff), make([]float64, len(s.sites)), make([]float64, len(s.sites))
 	for i := range s.sites {
-		short := shortage(cliff, &s.sites[i])
+		short := kind.shortage(cliff, &s.sites[i])
 		logs[i], risks[i] = kind.slowdown*short, s.outcomes[i].risk(backgroundRisk+kind.risk*short)
 	}
 	s.cliffs[variant] = s.newProfile(logs)

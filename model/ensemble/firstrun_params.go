@@ -34,6 +34,8 @@ const (
 	referenceInputBytes = 100e9
 	// cliffWidth is the range of log memory over which a memory cliff's effect sets in.
 	cliffWidth = 0.35
+	// sharpWidth replaces it for a steep cliff, such as that of a cache that no longer fits.
+	sharpWidth = 0.2
 	// backgroundRisk is the probability that a run fails although it has enough memory.
 	backgroundRisk = 0.02
 	// timeWeight adds a slight preference for speed, so that the faster of two equally cheap clusters

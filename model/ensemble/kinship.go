@@ -40,8 +40,9 @@ var (
 	relativeShift = byKinship{twin: 0.4, sibling: 1, cousin: 1}
 	// otherCliff is the probability that a job's cliff is unrelated to its program's.
 	otherCliff = byKinship{twin: oddCliff, sibling: oddCliff, cousin: 1}
-	// ownEffect is the size of a job's own effect, relative to the prior of its program's.
-	ownEffect = byKinship{twin: 0.2, sibling: 0.35, cousin: 0.35, stranger: 2}
+	// ownEffect is the size of a job's own effect, relative to the prior of its program's. A stranger's is no
+	// larger than that prior, or an irregular job would be called a stranger although no other contradicts it.
+	ownEffect = byKinship{twin: 0.2, sibling: 0.35, cousin: 0.35, stranger: 1}
 )
 
 // inheritance is the distribution of a related job's scenario, given its program's. Its knee and its

@@ -15,7 +15,7 @@ const (
 	// freeLevelVariance is the prior variance of a job's mean log runtime, which is not published.
 	freeLevelVariance = 100
 	// residualTail is the degrees of freedom of the Student's t distribution of a job's residuals.
-	residualTail = 3
+	residualTail = 4
 )
 
 // pooledJob is one job while a [Pool] is fitted.
@@ -132,7 +132,7 @@ type comparison struct {
 	// likelihood is in units of e^logScale. misfit is the squared Mahalanobis distance.
 	likelihood, misfit scenarios
 	logScale           float64
-	// scalings has each knee's log runtimes on the job's completed clusters, and shortages each cliff's
+	// scalings has each knee's log runtimes on the job's completed clusters, and shortages each variant's
 	// shortage on all its clusters.
 	scalings, shortages [][]float64
 }
@@ -150,14 +150,14 @@ func (j *pooledJob) compare(k kinship, mean, covariance []float64) (*comparison,
 	if err != nil {
 		return nil, err
 	}
-	c := &comparison{likelihood: newScenarios(), misfit: newScenarios(), scalings: newRows(kneeCount, n), shortages: newRows(cliffCount, len(j.sites))}
-	whitened := newRows(cliffCount, n)
-	for location, row := range c.shortages {
+	c := &comparison{likelihood: newScenarios(), misfit: newScenarios(), scalings: newRows(kneeCount, n), shortages: newRows(variantCount, len(j.sites))}
+	slowdowns := newRows(variantCount, n) // whitened, like left below
+	for variant, row := range c.shortages {
+		kind, location := variantAt(variant)
 		for i := range row {
-			row[i] = shortage(origin.cliff+cliffAt(location), &j.sites[i])
+			row[i] = kind.shortage(origin.cliff+cliffAt(location), &j.sites[i])
 		}
-		copy(whitened[location], row)
-		forward(factor, n, whitened[location])
+		forward(factor, n, floats.ScaleTo(slowdowns[variant], kind.slowdown, row[:n]))
 	}
 	left := make([]float64, n)
 	for knee, row := range c.scalings {
@@ -165,19 +165,17 @@ func (j *pooledJob) compare(k kinship, mean, covariance []float64) (*comparison,
 			row[i] = scaling(origin.knee+kneeAt(knee), &j.sites[i])
 		}
 		forward(factor, n, floats.SubTo(left, residual, row))
-		for variant := range variantCount {
-			kind, location := variantAt(variant)
-			c.misfit.variants(knee)[variant] = squaredDistance(left, kind.slowdown, whitened[location])
+		for variant, slowdown := range slowdowns {
+			c.misfit.variants(knee)[variant] = squaredDistance(left, slowdown)
 		}
 	}
 	c.rate(j, logDiagonal)
 	return c, nil
 }
 
-// squaredDistance returns |a - scale*b|^2.
-func squaredDistance(a []float64, scale float64, b []float64) (sum float64) {
+func squaredDistance(a, b []float64) (sum float64) {
 	for i, x := range a {
-		d := x - scale*b[i]
+		d := x - b[i]
 		sum += d * d
 	}
 	return sum
@@ -187,9 +185,9 @@ func squaredDistance(a []float64, scale float64, b []float64) (sum float64) {
 func (c *comparison) rate(j *pooledJob, logDiagonal float64) {
 	outcomes := make([]float64, variantCount)
 	for variant := range outcomes {
-		kind, location := variantAt(variant)
+		kind, _ := variantAt(variant)
 		outcomes[variant] = 1
-		for i, short := range c.shortages[location] {
+		for i, short := range c.shortages[variant] {
 			if risk := backgroundRisk + kind.risk*short; i < len(j.logRuntimes) {
 				outcomes[variant] *= 1 - risk
 			} else {
@@ -228,8 +226,8 @@ func (j *pooledJob) contribute(k kinship, c *comparison, posterior scenarios, we
 		floats.Add(variants, posterior.variants(knee))
 	}
 	for variant, probability := range variants {
-		kind, location := variantAt(variant)
-		floats.AddScaled(residual, -probability*kind.slowdown, c.shortages[location][:n])
+		kind, _ := variantAt(variant)
+		floats.AddScaled(residual, -probability*kind.slowdown, c.shortages[variant][:n])
 	}
 	factor := j.ownCovariance(k)
 	if _, err := factorize(factor, n); err != nil {

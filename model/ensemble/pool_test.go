@@ -115,3 +115,16 @@ func TestExtremeRecordsGiveAFiniteForecast(t *testing.T) {
 		}
 	}
 }
+
+// A job that fits no scenario well is still the only evidence there is.
+func TestTheSharpCliffOfASinglePeerIsKept(t *testing.T) {
+	s := model.Summary{InputSizeLog2: 34}
+	for c, seconds := range map[Cluster]float64{poolCluster(16, 4): 4800, poolCluster(16, 6): 3470, poolCluster(16, 8): 700, poolCluster(16, 16): 450, poolCluster(32, 4): 1190} {
+		s.Points = append(s.Points, model.Point{Configuration: c.Configuration, Resources: c.Resources, OK: 1, LogRuntime: math.Log(seconds / 1500)})
+	}
+	job := poolQuestion(20e9)
+	f := firstRun(t, job, []RelatedJob{{"acme", s}})
+	if _, memory := job.Candidates[f.Choice].totals(); memory < 128 || f.NeededGiB < 64 {
+		t.Errorf("the answer has %g GiB, and the need is %.0f GiB", memory, f.NeededGiB)
+	}
+}

@@ -31,9 +31,15 @@ type cliffKind struct {
 	share float64
 	// slowdown is added to the log runtime, and risk to the probability of failure.
 	slowdown, risk float64
+	// width is the range of log memory over which both set in.
+	width float64
 }
 
-var cliffKinds = [...]cliffKind{{share: 0.35, slowdown: 0.6}, {share: 0.35, slowdown: 1.4}, {share: 0.3, slowdown: 0.3, risk: 0.9}}
+var cliffKinds = [...]cliffKind{
+	{share: 0.35, slowdown: 0.6, width: cliffWidth},
+	{share: 0.35, slowdown: 1.4, width: sharpWidth},
+	{share: 0.3, slowdown: 0.3, risk: 0.9, width: cliffWidth},
+}
 
 func kneeAt(index int) float64 { return lowestKnee + kneeStep*float64(index) }
 
@@ -42,7 +48,7 @@ func cliffAt(index int) float64 { return lowestCliff + cliffStep*float64(index) 
 // variantAt returns the kind and the location index of a variant. The kind of variant 0 has no effect.
 func variantAt(variant int) (kind cliffKind, location int) {
 	if variant == 0 {
-		return cliffKind{}, 0
+		return cliffKind{width: cliffWidth}, 0
 	}
 	return cliffKinds[(variant-1)/cliffCount], (variant - 1) % cliffCount
 }
@@ -72,8 +78,8 @@ func (p *FirstRunParams) grown(n needs, size float64) needs {
 func scaling(knee float64, x *site) float64 { return math.Log1p(math.Exp(knee-x.cores)) + x.slowness }
 
 // shortage rises from 0 to 1 as a cluster's memory falls below a cliff.
-func shortage(cliff float64, x *site) float64 {
-	return 1 / (1 + math.Exp(2*(x.memory-cliff)/cliffWidth))
+func (k cliffKind) shortage(cliff float64, x *site) float64 {
+	return 1 / (1 + math.Exp(2*(x.memory-cliff)/k.width))
 }
 
 // scenarios has one number for each scenario, at the index knee*variantCount + variant.

@@ -51,7 +51,7 @@ type Commons interface {
 	Get(id commons.ID) (*commons.Record, error)
 }
 
-// Options of an [Advisor]. All fields but Join, Analyze and Methods are needed.
+// Options of an [Advisor]. All fields but Join, Analyze, Methods and FitInBackground are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
@@ -71,6 +71,9 @@ type Options struct {
 	Analyze func(context.Context, *karasuv1.AnalyzeJobRequest) (*karasuv1.JobAnalysis, error)
 	// Methods are search methods besides those of [search.Names].
 	Methods []search.Method
+	// FitInBackground fits pooled models when records arrive, until the advisor is closed. Otherwise the
+	// first request that needs one fits it.
+	FitInBackground bool
 }
 
 // Advisor is safe for concurrent use.

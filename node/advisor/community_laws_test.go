@@ -139,7 +139,9 @@ func openSharedStore(t *testing.T) *sharedStore {
 
 func (s *sharedStore) advisor(t *testing.T) fixture {
 	t.Helper()
-	return newFixture(t, func(o *advisor.Options) { o.Commons = s.DB })
+	f := newFixture(t, func(o *advisor.Options) { o.Commons, o.FitInBackground = s.DB, true })
+	t.Cleanup(f.Close)
+	return f
 }
 
 func TestAnAnswerDependsOnlyOnTheStoredRecords(t *testing.T) {

@@ -95,31 +95,32 @@ func configurationCount(w *private.WorkloadCount) float64 { return float64(w.Con
 
 func isSameWorkload(a, b model.Workload) bool { return a.Job == b.Job && a.Identity() == b.Identity() }
 
-// watch keeps the index and the large programs' pools current until the advisor is closed. It returns a
-// function that stops it and waits.
+// watch subscribes the index to the commons and, with FitInBackground, keeps the large programs' pools
+// current. It returns a function that ends both and waits.
 func (a *Advisor) watch(c watchedCommons) (stop func()) {
-	var endIndex func()
-	a.index.changed, endIndex = c.Subscribe()
-	records, endRecords := c.Subscribe()
+	var unsubscribe func()
+	a.index.changed, unsubscribe = c.Subscribe()
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() {
-		for rest(ctx, minBackgroundPause) {
-			a.fitLargePools(ctx)
-			select {
-			case _, isOpen := <-records:
-				if !isOpen {
-					return
-				}
-			case <-ctx.Done():
-			}
-		}
-	})
+	if a.FitInBackground {
+		running.Go(func() { a.fitOnChange(ctx, c) })
+	}
 	return func() {
 		cancel()
 		running.Wait()
-		endRecords()
-		endIndex()
+		unsubscribe()
+	}
+}
+
+func (a *Advisor) fitOnChange(ctx context.Context, c watchedCommons) {
+	changed, unsubscribe := c.Subscribe()
+	defer unsubscribe()
+	for rest(ctx, minBackgroundPause) {
+		a.fitLargePools(ctx)
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
 	}
 }
 
