@@ -206,7 +206,11 @@ func (m *Model) Adjusted(inputBytes float64) []model.Run {
 			targets[r.Configuration] = target
 		}
 		x := m.design.row(r.Configuration, r.Workload.InputBytes, r.Workload.Arguments)
-		shift := (target - m.fit.mean(&x)) + (m.levels[len(m.levels)-1] - m.levelAt(r.Start))
+		shift := target - m.fit.mean(&x)
+		// Unless a configuration has been repeated, a drift cannot be told from the effects of the sizes.
+		if hasRepeats := m.Runs() > len(m.tried); hasRepeats {
+			shift += m.levels[len(m.levels)-1] - m.levelAt(r.Start)
+		}
 		r.RuntimeSeconds = min(max(r.RuntimeSeconds*math.Exp(shift), model.MinRuntime.Seconds()), model.MaxRuntime.Seconds())
 	}
 	return out
