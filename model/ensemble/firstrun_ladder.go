@@ -3,6 +3,7 @@ package ensemble
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"gonum.org/v1/gonum/floats"
 )
@@ -18,8 +19,8 @@ func rungOf(inputBytes float64) int { return int(math.Round(rungsPerDoubling * m
 
 func bytesAt(rung int) float64 { return math.Exp2(float64(rung) / rungsPerDoubling) }
 
-// choose returns the candidate for an input size, given the excesses at that size. More input never gets
-// fewer vCPUs or less memory.
+// choose returns the candidate for an input size, given the excesses at that size. The choice for more
+// input always [question.covers] that for less.
 //
 // The choice is free at the pool's median input, where most is known. From there, it follows the ladder, and
 // on each rung takes the best candidate that does not step back from the previous rung's.
@@ -36,9 +37,19 @@ func (q *question) choose(inputBytes float64, excess []float64) int {
 	for i := range allowed {
 		allowed[i] = i
 	}
+	previous := -1
 	for rung := start; rung != goal && len(allowed) > 1; rung += direction {
 		choice := bestOf(allowed, q.expectedExcess(q.outlookAt(bytesAt(rung))))
-		allowed = q.beyond(allowed, choice, float64(direction))
+		if choice == previous {
+			continue
+		}
+		previous = choice
+		allowed = slices.DeleteFunc(allowed, func(i int) bool {
+			if direction > 0 {
+				return !q.covers(i, choice)
+			}
+			return !q.covers(choice, i)
+		})
 	}
 	return bestOf(allowed, excess)
 }
@@ -53,15 +64,19 @@ func bestOf(candidates []int, excess []float64) int {
 	return best
 }
 
-// beyond returns the candidates that have at least the vCPUs and the memory of one of them, or at most if
-// the direction is negative.
-func (q *question) beyond(candidates []int, from int, direction float64) (out []int) {
+// covers reports whether a candidate may be chosen for more input than another was. It needs at least the
+// other's memory and vCPUs. If no candidate with its memory has that many vCPUs, the most that there are
+// suffice, because too little memory does more harm.
+func (q *question) covers(larger, smaller int) bool {
 	const tolerance = 1e-9
-	for _, i := range candidates {
-		cores, memory := q.sites[i].cores-q.sites[from].cores, q.sites[i].memory-q.sites[from].memory
-		if direction*cores >= -tolerance && direction*memory >= -tolerance {
-			out = append(out, i)
+	x, other, mostCores := &q.sites[larger], &q.sites[smaller], math.Inf(-1)
+	if x.memory < other.memory-tolerance {
+		return false
+	}
+	for i := range q.sites {
+		if q.sites[i].memory >= x.memory-tolerance {
+			mostCores = max(mostCores, q.sites[i].cores)
 		}
 	}
-	return out
+	return x.cores >= min(other.cores, mostCores)-tolerance
 }

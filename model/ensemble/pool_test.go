@@ -117,14 +117,31 @@ func TestExtremeRecordsGiveAFiniteForecast(t *testing.T) {
 }
 
 // A job that fits no scenario well is still the only evidence there is.
-func TestTheSharpCliffOfASinglePeerIsKept(t *testing.T) {
+func TestASingleIrregularJobIsNoStranger(t *testing.T) {
 	s := model.Summary{InputSizeLog2: 34}
 	for c, seconds := range map[Cluster]float64{poolCluster(16, 4): 4800, poolCluster(16, 6): 3470, poolCluster(16, 8): 700, poolCluster(16, 16): 450, poolCluster(32, 4): 1190} {
 		s.Points = append(s.Points, model.Point{Configuration: c.Configuration, Resources: c.Resources, OK: 1, LogRuntime: math.Log(seconds / 1500)})
 	}
-	job := poolQuestion(20e9)
-	f := firstRun(t, job, []RelatedJob{{"acme", s}})
-	if _, memory := job.Candidates[f.Choice].totals(); memory < 128 || f.NeededGiB < 64 {
-		t.Errorf("the answer has %g GiB, and the need is %.0f GiB", memory, f.NeededGiB)
+	pool, err := NewPool(*Default().FirstRun, PoolOptions{Processor: anyProcessor}, []RelatedJob{{"acme", s}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if agreement := pool.Contributors()[0].Agreement; agreement < 0.85 {
+		t.Errorf("the only job agrees with a probability of %.2f", agreement)
+	}
+}
+
+func TestMemoryComesFirstIfCandidatesTradeItForVCPUs(t *testing.T) {
+	job := NewJob{Candidates: []Cluster{poolCluster(8, 32), poolCluster(32, 16)}, LogRates: []float64{math.Log(32 * 48), math.Log(16 * 72)}, Processor: anyProcessor}
+	related := partialJobs(30, rand.New(rand.NewPCG(1, 2)))
+	for i := range related {
+		related[i].Summary.InputSizeLog2 = 33
+	}
+	job.LogRates[1] += 0.7 // so that the candidate with more vCPUs is the cheaper one while its memory suffices
+	for inputBytes, want := range map[float64]int{1 << 33 / 2: 0, 1 << 33: 1} {
+		job.InputBytes = inputBytes
+		if got := firstRun(t, job, related).Choice; got != want {
+			t.Errorf("%g bytes get candidate %d, want %d", inputBytes, got, want)
+		}
 	}
 }

@@ -21,6 +21,9 @@ const (
 	namedFamilies = 3
 )
 
+// commonSlopeSD lets jobs share effects of vCPUs and memory, so that those are not taken for a family's speed.
+const commonSlopeSD = 0.1
+
 // FamilySpeed is how fast workloads ran on a machine family, compared with the other
 // families that they ran on, and adjusted for vCPUs and memory.
 type FamilySpeed struct {
@@ -52,6 +55,7 @@ func FamilySpeeds(supports []Support) ([]FamilySpeed, error) {
 		}
 	}
 	params, enc := ensemble.Default(), newEncoder(nil)
+	params.PopulationSlopeSD = commonSlopeSD
 	var traces []ensemble.Trace
 	for _, s := range SelectSupports(&Problem{}, comparing, nil, maxSpeedSupports) {
 		if t, ok := supportTrace(&s, model.Topic{}, params.NoiseSD, enc); ok {
