@@ -86,7 +86,7 @@ type Advisor struct {
 	known  knowledge
 	index  peerIndex
 	models ownModels
-	// stopWatching ends the background work on peers' records.
+	// stopWatching ends the index's subscription to the commons.
 	stopWatching func()
 }
 
@@ -97,10 +97,13 @@ func New(o Options) (*Advisor, error) {
 		return nil, err
 	}
 	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all, stopWatching: func() {}}
-	if c, ok := o.Commons.(watchedCommons); ok {
-		a.stopWatching = a.watch(c)
-	}
 	a.models.open(o.Runs)
+	if c, ok := o.Commons.(watchedCommons); ok {
+		a.index.changed, a.stopWatching = c.Subscribe()
+		if o.FitInBackground {
+			a.models.background.Go(func() { a.fitOnChange(c) })
+		}
+	}
 	return a, nil
 }
 

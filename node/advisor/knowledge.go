@@ -2,6 +2,7 @@ package advisor
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
@@ -30,7 +31,7 @@ func (a *Advisor) supports(ctx context.Context, p *search.Problem, target model.
 	if err != nil {
 		return nil, err
 	}
-	all := append(own, peers.sample(labelOf(target.Topic()))...)
+	all := slices.Concat(own, peers.sample(labelOf(target.Topic())))
 	return search.SelectSupports(p, kindsOf(p.Candidates).supports(all), observed, maxSupports), nil
 }
 

@@ -95,24 +95,9 @@ func configurationCount(w *private.WorkloadCount) float64 { return float64(w.Con
 
 func isSameWorkload(a, b model.Workload) bool { return a.Job == b.Job && a.Identity() == b.Identity() }
 
-// watch subscribes the index to the commons and, with FitInBackground, keeps the large programs' pools
-// current. It returns a function that ends both and waits.
-func (a *Advisor) watch(c watchedCommons) (stop func()) {
-	var unsubscribe func()
-	a.index.changed, unsubscribe = c.Subscribe()
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	if a.FitInBackground {
-		running.Go(func() { a.fitOnChange(ctx, c) })
-	}
-	return func() {
-		cancel()
-		running.Wait()
-		unsubscribe()
-	}
-}
-
-func (a *Advisor) fitOnChange(ctx context.Context, c watchedCommons) {
+// fitOnChange keeps the large programs' pools current until the advisor is closed.
+func (a *Advisor) fitOnChange(c watchedCommons) {
+	ctx := a.models.running
 	changed, unsubscribe := c.Subscribe()
 	defer unsubscribe()
 	for rest(ctx, minBackgroundPause) {
