@@ -24,6 +24,8 @@ type site struct {
 	// family and series are interned, because sites are compared and hashed in the inner loops.
 	family, series unique.Handle[string]
 	accelerated    bool
+	// hidden is true if only the resources of the machine type are known, not its name.
+	hidden bool
 }
 
 func (f *Forecaster) site(c Cluster) site {
@@ -58,6 +60,7 @@ func newSite(c, own Cluster, processor processorLookup) site {
 		return s
 	}
 	family, series, score := processor(name)
+	s.hidden = family == ""
 	s.family, s.series = unique.Make(cmp.Or(family, name)), unique.Make(cmp.Or(series, name))
 	s.slowness = scoreSlope*(cmp.Or(score, typicalScore)-typicalScore) + reservedVCPUs/max(vcpus, 2) + contention*min(vcpus, 32)
 	return s

@@ -67,11 +67,15 @@ type feature struct {
 // appendFeatures describes a cluster. at is the job's needs, to which its vCPUs and memory are relative.
 func appendFeatures(out []feature, x *site, at needs) []feature {
 	cores, memory, shape := x.cores-at.knee, x.memory-at.cliff, shapeOf(x)
+	named := 1.0
+	if x.hidden { // what it shows must go to its shape, which candidates can share
+		named = 0
+	}
 	out = append(out,
 		feature{column{kind: slopeFeature}, effectSlopeSD * cores},
 		feature{column{kind: nodeFeature}, effectNodeSD * x.node},
-		feature{column{kind: seriesFeature, name: x.series}, effectSeriesSD},
-		feature{column{kind: familyFeature, name: x.family}, effectFamilySD},
+		feature{column{kind: seriesFeature, name: x.series}, named * effectSeriesSD},
+		feature{column{kind: familyFeature, name: x.family}, named * effectFamilySD},
 		feature{column{kind: shapeFeature, shape: shape}, effectShapeSD},
 		feature{column{kind: roughFeature, shape: shape, knot: int(math.Round(cores / roughSpacing))}, effectRoughSD},
 	)

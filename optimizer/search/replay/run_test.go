@@ -186,7 +186,7 @@ func TestEvidenceReachesItsTargets(t *testing.T) {
 	}
 	c := Config{Baseline: methods()[3], Methods: methods()[:1], Seed: 1}
 	c.Runs, c.Candidates = scout(t)
-	bounds := map[string]float64{"solo": .42, "A3": .24, "hard1": .45, "mis100": .49}
+	bounds := map[string]float64{"solo": .42, "A3": .24, "hard1": .40, "mis100": .49}
 	for _, name := range []string{"solo", "A3", "hard1", "mis100"} {
 		s, err := ScenarioByName(name)
 		if err != nil {
@@ -203,7 +203,7 @@ func TestEvidenceReachesItsTargets(t *testing.T) {
 			t.Errorf("%s: AUC %.3f, want at most %.2f", row.Scenario, row.AUC, bounds[row.Scenario])
 		}
 	}
-	if a3 := r.Row("evidence", "A3"); !(a3.StopRuns <= 5.7 && a3.StopRatio <= 1.09) {
-		t.Errorf("A3 stops after %.1f runs at %.3f, want at most 5.7 at 1.09", a3.StopRuns, a3.StopRatio)
+	if a3 := r.Row("evidence", "A3"); !(a3.StopRuns <= 5.9 && a3.StopRatio <= 1.07) {
+		t.Errorf("A3 stops after %.1f runs at %.3f, want at most 5.9 at 1.07", a3.StopRuns, a3.StopRatio)
 	}
 }
