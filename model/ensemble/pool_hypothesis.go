@@ -44,8 +44,9 @@ func (p *Pooled) validate(points, traces int) error {
 		return nil
 	}
 	sum, isOutside := floats.Sum(p.LogRuntime), func(i int) bool { return i < 0 || i >= traces }
-	isFinite := !math.IsNaN(sum) && !math.IsInf(sum, 0)
-	if len(p.LogRuntime) != points || !isFinite || !(p.Credence >= 0 && p.Credence <= 1) || slices.ContainsFunc(p.Origin, isOutside) {
+	hasCurve := len(p.LogRuntime) == points && !math.IsNaN(sum) && !math.IsInf(sum, 0)
+	hasCredence := p.Credence >= 0 && p.Credence <= 1
+	if !hasCurve || !hasCredence || slices.ContainsFunc(p.Origin, isOutside) {
 		return fmt.Errorf("%w: a pooled hypothesis needs %d finite log runtimes, a credence from 0 to 1 and known traces", ErrInvalid, points)
 	}
 	return nil

@@ -86,6 +86,8 @@ type Advisor struct {
 	known  knowledge
 	index  peerIndex
 	models ownModels
+	// ownPools has the pools without any peer's job.
+	ownPools poolCache
 	// stopWatching ends the index's subscription to the commons.
 	stopWatching func()
 }

@@ -95,7 +95,10 @@ func (x *peerIndex) isOutdated(self commons.Writer, now time.Time) bool {
 	default:
 	}
 	hasExpired := func(p *peerProgram) bool { return !now.Before(p.expires) }
-	return !x.isCurrent || x.changed == nil || self != x.self || now.Before(x.built) || slices.ContainsFunc(x.programs, hasExpired)
+	mayHaveNewRecords := !x.isCurrent || x.changed == nil
+	// A clock that was set back can make an expired record usable again.
+	expiryHasChanged := now.Before(x.built) || slices.ContainsFunc(x.programs, hasExpired)
+	return mayHaveNewRecords || self != x.self || expiryHasChanged
 }
 
 // peers returns what peers have published, including every record that was stored before the call.

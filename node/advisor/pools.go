@@ -25,8 +25,9 @@ const (
 	minBackgroundPause = time.Second
 )
 
-// poolKey tells the pools of one [peerProgram] apart.
+// poolKey tells the pools in one [poolCache] apart.
 type poolKey struct {
+	label       label
 	ownJobs     [sha256.Size]byte
 	accelerated bool
 }
@@ -37,7 +38,7 @@ type cachedPool struct {
 	fit func() (*search.Pool, error)
 }
 
-// poolCache holds the most recently used pools of a program. The zero value is empty.
+// poolCache holds the most recently used pools. The zero value is empty.
 type poolCache struct {
 	mu      sync.Mutex
 	entries []cachedPool
@@ -67,7 +68,11 @@ func (a *Advisor) pool(ctx context.Context, target model.Workload, accelerated b
 		return nil, err
 	}
 	program := programs.of(labelOf(target.Topic()))
-	return program.pools.get(poolKey{search.Digest(own), accelerated}, func() (*search.Pool, error) {
+	cache := &program.pools
+	if len(program.jobs) == 0 { // the index keeps no program for a label that no peer uses
+		cache = &a.ownPools
+	}
+	return cache.get(poolKey{program.label, search.Digest(own), accelerated}, func() (*search.Pool, error) {
 		return search.NewPool(target.Topic(), slices.Concat(own, program.jobs), accelerated)
 	})
 }

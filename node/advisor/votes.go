@@ -12,17 +12,14 @@ import (
 func votesOf(jobs []search.Support) []float64 {
 	counts := map[string]float64{}
 	for i := range jobs {
-		counts[ownerOf(&jobs[i])]++
+		counts[jobs[i].OwnerID()]++
 	}
 	votes := make([]float64, len(jobs))
 	for i := range jobs {
-		votes[i] = 1 / counts[ownerOf(&jobs[i])]
+		votes[i] = 1 / counts[jobs[i].OwnerID()]
 	}
 	return votes
 }
-
-// ownerOf identifies a job's organisation; "" is the node's own.
-func ownerOf(s *search.Support) string { return cmp.Or(s.Owner, s.Author) }
 
 // voteTolerance absorbs the rounding of sums of votes.
 const voteTolerance = 1e-9

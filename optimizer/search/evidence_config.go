@@ -113,7 +113,7 @@ func supportTrace(support *Support, target model.Topic, noiseSD float64, enc *en
 		return ensemble.Trace{}, false
 	}
 	t := ensemble.Trace{Class: classOf(support, target), Workload: support.Author + "/" + s.Pseudonym, Centred: !s.Absolute}
-	t.InputBytes, t.Owner = s.InputBytes(), support.owner()
+	t.InputBytes, t.Owner = s.InputBytes(), support.OwnerID()
 	points := model.Runtimes(s.Points)
 	measured, limit := len(points), maxOtherPoints
 	if t.Class == ensemble.Same {
@@ -148,5 +148,5 @@ func measuredConfigurations(s *model.Summary) int {
 	return n
 }
 
-// owner identifies the organisation behind a support; "" is one's own.
-func (s *Support) owner() string { return cmp.Or(s.Owner, s.Author) }
+// OwnerID identifies the organisation behind a support; "" is one's own.
+func (s *Support) OwnerID() string { return cmp.Or(s.Owner, s.Author) }

@@ -122,7 +122,7 @@ func (p *Problem) borrowFailures(modes []failureMode, prior []float64, supports 
 	for _, i := range supports {
 		if s := &p.Supports[i]; s.SameProgram(p.Topic) && s.Author != PredictionAuthor {
 			siblings = append(siblings, s)
-			owned[s.owner()]++
+			owned[s.OwnerID()]++
 		}
 	}
 	if len(siblings) == 0 {
@@ -137,6 +137,6 @@ func (p *Problem) borrowFailures(modes []failureMode, prior []float64, supports 
 				updateFailures(modes, weights, tally{-1, memoryOf(q.Configuration, q.Resources), q.Failed, q.Failed + q.OK + q.Timeout})
 			}
 		}
-		floats.AddScaled(prior, siblingFailureShare/float64(len(owned)*owned[s.owner()]), weights)
+		floats.AddScaled(prior, siblingFailureShare/float64(len(owned)*owned[s.OwnerID()]), weights)
 	}
 }

@@ -81,14 +81,14 @@ func newPool(params *ensemble.FirstRunParams, isClass bool, supports []Support, 
 		switch {
 		case !usual.admits(s.Summary.InputBytes()):
 			p.sources.Omitted[DistantInput]++
-		case taken[s.owner()] == MaxPooledJobsPerOwner:
+		case taken[s.OwnerID()] == MaxPooledJobsPerOwner:
 			p.sources.Omitted[OverOwnerLimit]++
 		case len(related) == MaxPooledJobs:
 			p.sources.Omitted[OverLimit]++
 		default:
-			taken[s.owner()]++
+			taken[s.OwnerID()]++
 			p.offered, names = append(p.offered, s.id()), append(names, s.Organisation)
-			related = append(related, ensemble.RelatedJob{Owner: s.owner(), Summary: s.Summary})
+			related = append(related, ensemble.RelatedJob{Owner: s.OwnerID(), Summary: s.Summary})
 		}
 	}
 	p.model, err = ensemble.NewPool(*params, ensemble.PoolOptions{Class: isClass, Accelerated: accelerated, Processor: Processor}, related)

@@ -40,7 +40,7 @@ func usualInputs(supports []Support) (best inputGroup) {
 	owners := map[float64][]string{}
 	for i := range supports {
 		if size := supports[i].Summary.InputBytes(); size > 0 {
-			owners[size] = append(owners[size], supports[i].owner())
+			owners[size] = append(owners[size], supports[i].OwnerID())
 		}
 	}
 	var groups []inputGroup

@@ -31,8 +31,8 @@ func Representative(all []Support) []Support {
 	slices.SortFunc(entries, inOrder)
 	turns := map[string]int{}
 	for i := range entries {
-		entries[i].turn = turns[entries[i].owner()]
-		turns[entries[i].owner()]++
+		entries[i].turn = turns[entries[i].OwnerID()]
+		turns[entries[i].OwnerID()]++
 	}
 	slices.SortFunc(entries, inOrder)
 	out := make([]Support, len(entries))

@@ -62,7 +62,7 @@ func SelectSupports(p *Problem, all []Support, observed []Observation, limit int
 	}
 	turns := map[lane]int{}
 	for i := range entries {
-		l := lane{entries[i].class, all[entries[i].index].owner()}
+		l := lane{entries[i].class, all[entries[i].index].OwnerID()}
 		entries[i].turn = turns[l]
 		turns[l]++
 	}

@@ -96,8 +96,9 @@ func (c benchPeersCmd) Run(a *cmdutil.App) (err error) {
 
 func (c benchPeersCmd) validate() error {
 	ascending := slices.IsSorted(c.PeerJobs) && len(slices.Compact(slices.Clone(c.PeerJobs))) == len(c.PeerJobs)
+	inRange := len(c.PeerJobs) > 0 && slices.Min(c.PeerJobs) >= 0 && slices.Max(c.PeerJobs) <= maxPeerJobs
 	switch {
-	case len(c.PeerJobs) == 0 || !ascending || c.PeerJobs[0] < 0 || slices.Max(c.PeerJobs) > maxPeerJobs:
+	case !ascending || !inRange:
 		return cmdutil.Usagef("--peer-jobs must ascend from 0 or more to at most %d: %v", maxPeerJobs, c.PeerJobs)
 	case c.Rounds < 1:
 		return cmdutil.Usagef("--rounds must be 1 or more: %d", c.Rounds)

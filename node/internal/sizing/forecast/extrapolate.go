@@ -21,7 +21,7 @@ func (f *Forecaster) newEnsemble() (*ensemble.Forecaster, []search.Support) {
 	j := f.job
 	supports := f.supports()
 	related := seq.Map(supports, func(s search.Support) ensemble.RelatedJob {
-		return ensemble.RelatedJob{Owner: ownerOf(s), Summary: s.Summary}
+		return ensemble.RelatedJob{Owner: s.OwnerID(), Summary: s.Summary}
 	})
 	target := ensemble.Job{
 		Own: f.cluster(j.Own()), Measurements: f.measurements(), InputBytes: j.Input(),
@@ -34,8 +34,6 @@ func (f *Forecaster) newEnsemble() (*ensemble.Forecaster, []search.Support) {
 	}
 	return e, supports
 }
-
-func ownerOf(s search.Support) string { return cmp.Or(s.Owner, s.Author) }
 
 // supports returns the related jobs without the job itself. A runtime model stands in with the
 // runtimes that it predicts for the job.

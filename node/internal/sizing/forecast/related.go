@@ -77,7 +77,7 @@ func CountPeers(credits []Credit) int {
 	owners := map[string]bool{}
 	for _, c := range credits {
 		if c.Author != "" {
-			owners[ownerOf(c.Support)] = true
+			owners[c.OwnerID()] = true
 		}
 	}
 	return len(owners)
