@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -68,6 +69,9 @@ func (ev *evaluation) sizeCaveats(q question) []string {
 	p := ev.problem
 	memory := func(c search.Candidate) float64 { return float64(c.Configuration.ScaleOut) * c.Resources.MemoryGiB }
 	largest := slices.MaxFunc(p.Candidates, func(a, b search.Candidate) int { return cmp.Compare(memory(a), memory(b)) })
+	if ev.workload.Infrastructure == catalog.Local { // it has one process, so more nodes are no remedy
+		return nil
+	}
 	if needed := ev.result.NeededGiB; needed > memory(largest) {
 		return []string{fmt.Sprintf("no candidate is likely to have enough memory: the job needs about %s GiB, and the largest has %s GiB; to consider larger ones, pass --nodes %s",
 			humanize.Commaf(roughly(needed)), humanize.Commaf(math.Round(memory(largest))), nodesFrom(needed/largest.Resources.MemoryGiB))}

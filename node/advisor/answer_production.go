@@ -57,7 +57,7 @@ func (a *Advisor) answerProduction(ctx context.Context, q question, ev *evaluati
 	}
 	return &answer{
 		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options),
-		alone: alone, peers: peers, concluded: concluded, review: reviewed,
+		alone: alone, peers: peers, concluded: concluded, review: reviewed, caveats: ev.ownLogCaveats(),
 	}, nil
 }
 

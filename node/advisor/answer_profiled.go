@@ -29,7 +29,7 @@ func (a *Advisor) answerProfiled(ctx context.Context, q question, ev *evaluation
 	}
 	return &answer{
 		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options),
-		alone: alone, peers: ev.peerEffect(ranked, alone), concluded: concluded, keepsSize: keepsSize,
+		alone: alone, peers: ev.peerEffect(ranked, alone), concluded: concluded, keepsSize: keepsSize, caveats: ev.ownLogCaveats(),
 	}, nil
 }
 

@@ -10,8 +10,10 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
+	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -117,4 +119,13 @@ func (t *task) backtestNote(c model.Configuration) []string {
 		return []string{"backtest: " + strings.TrimSuffix(b.GetText(), ".")}
 	}
 	return nil
+}
+
+// ownLogCaveats says that the peers who run a job's program do not refine its scaling.
+func (ev *evaluation) ownLogCaveats() []string {
+	isPeer := func(s search.Support) bool { return s.Author != "" && s.SameLabel(ev.problem.Topic) }
+	if ev.job.Runs() == 0 || ev.job.Basis() != forecast.FromStages || !slices.ContainsFunc(ev.problem.Supports, isPeer) {
+		return nil
+	}
+	return []string{"the job's scaling is predicted from its own event log; peers' jobs can only add memory cliffs and the speed of other machine types"}
 }

@@ -63,7 +63,7 @@ func withoutGone(gone []string) string {
 // searchNotes says what else is to be known of a search.
 func (a *Advisor) searchNotes(ev *evaluation) []string {
 	t, p, e := ev.task, ev.problem, ev.result
-	out := append(t.notes(), t.caveats()...)
+	out := slices.Concat(t.notes(), t.caveats(), ev.ownLogCaveats())
 	if text := withoutGone(a.gone(t)); text != "" {
 		out = append(out, text)
 	}

@@ -213,7 +213,8 @@ func (a *Advisor) asked(ctx context.Context, target *karasuv1.PredictionTarget, 
 	if len(out) > 0 {
 		return w, out, nil
 	}
-	known, accelerated, err := a.knownTypes(ctx, &task{workload: w, settings: &karasuv1.SearchSettings{Solo: target.GetSolo()}})
+	t := &task{workload: w, settings: &karasuv1.SearchSettings{Solo: target.GetSolo()}}
+	known, _, accelerated, err := a.knownJobs(ctx, t)
 	if err != nil {
 		return w, nil, err
 	}
@@ -225,7 +226,7 @@ func (a *Advisor) asked(ctx context.Context, target *karasuv1.PredictionTarget, 
 		out = append(out, m)
 	}
 	if len(out) == 0 {
-		out, err = a.Catalog.DefaultMachineTypes(w.Infrastructure, catalog.Need{Accelerators: accelerated})
+		out, err = a.Catalog.DefaultMachineTypes(w.Infrastructure, a.need(t, accelerated))
 	}
 	return w, out, err
 }

@@ -131,7 +131,7 @@ func (a *Advisor) unsortedSpace(t *task) ([]catalog.Choice, error) {
 		return a.Catalog.Choices(infrastructure, listed)
 	}
 	known, accelerated := a.followed(t)
-	need := catalog.Need{Accelerators: accelerated}
+	need := a.need(t, accelerated)
 	if len(machines) == 0 && len(scaleOuts) == 0 {
 		return a.defaultSpace(t, need, known)
 	}
@@ -144,7 +144,11 @@ func (a *Advisor) unsortedSpace(t *task) ([]catalog.Choice, error) {
 			machines = append(machines, m.Name)
 		}
 	}
-	if len(scaleOuts) == 0 {
+	switch {
+	case len(scaleOuts) > 0:
+	case need.Executors && infrastructure == catalog.Local:
+		scaleOuts = []int{1}
+	default:
 		scaleOuts = catalog.DefaultScaleOuts()
 	}
 	return a.Catalog.Space(infrastructure, machines, scaleOuts)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/private"
@@ -34,7 +35,7 @@ func (a *Advisor) defaultSpace(t *task, need catalog.Need, known []string) ([]ca
 	}
 	for _, name := range known {
 		m, err := a.Catalog.Lookup(infrastructure, name)
-		if err != nil || in[m.Name] || m.Executor() {
+		if err != nil || in[m.Name] {
 			continue
 		}
 		in[m.Name] = true
@@ -42,7 +43,29 @@ func (a *Advisor) defaultSpace(t *task, need catalog.Need, known []string) ([]ca
 			out = append(out, catalog.Choice{Configuration: model.Configuration{MachineType: m.Name, ScaleOut: n}, Machine: m})
 		}
 	}
-	return a.withOwnSizes(t, out, need.Accelerators), nil
+	return a.withOwnSizes(t, t.peerRange.covering(out), need.Accelerators), nil
+}
+
+// need returns what the machine types of a task's default space must have. A job that has run on
+// machines, or is compared with some, stays on machines.
+func (a *Advisor) need(t *task, accelerated bool) catalog.Need {
+	isMachine := func(c model.Configuration) bool {
+		_, isShape := model.ParseExecutorShape(c.MachineType)
+		return c.MachineType != "" && !isShape
+	}
+	ranOnMachine := func(r model.Run) bool { return isMachine(r.Configuration) }
+	onMachines := isMachine(t.compared) || slices.ContainsFunc(t.history, ranOnMachine) || slices.ContainsFunc(t.runs, ranOnMachine)
+	executors := !onMachines && a.Catalog.SizedInExecutors(t.workload.Infrastructure, t.workload.Framework)
+	return catalog.Need{Accelerators: accelerated, Executors: executors}
+}
+
+// admits reports whether a machine type on which others ran can join a default space.
+func (a *Advisor) admits(t *task, need catalog.Need, name string) bool {
+	if shape, isShape := model.ParseExecutorShape(name); isShape {
+		return need.Executors && sizing.OffersExecutors(t.workload.Infrastructure, shape)
+	}
+	m, err := a.Catalog.Lookup(t.workload.Infrastructure, name)
+	return err == nil && !need.Executors && m.Accelerated == need.Accelerators
 }
 
 // followed returns the machine types that a default space takes beside the catalog's, and
@@ -83,14 +106,24 @@ func (a *Advisor) mostlyOn(runs []model.Run) (accelerated, known bool) {
 // that is also done where scale-outs are given.
 func (a *Advisor) freeze(ctx context.Context, t *task) error {
 	s := t.settings
-	if len(s.GetConfigurations())+len(s.GetMachineTypes()) > 0 {
+	listsTypes, listsSizes := len(s.GetMachineTypes()) > 0, len(s.GetScaleOuts()) > 0
+	if len(s.GetConfigurations()) > 0 || listsTypes && listsSizes {
 		return nil
 	}
-	var err error
-	t.knownTypes, t.accelerated, err = a.knownTypes(ctx, t)
-	extendsDefaults := len(s.GetScaleOuts()) == 0 && len(t.knownTypes)+len(t.history) > 0
-	if err != nil || !t.accelerated && !extendsDefaults {
+	types, peers, accelerated, err := a.knownJobs(ctx, t)
+	if err != nil {
 		return err
+	}
+	if listsTypes {
+		return a.freezeSizes(t, peers)
+	}
+	t.knownTypes, t.accelerated = types, accelerated
+	if a.Catalog.Private(t.workload.Infrastructure) {
+		t.peerRange = completedRange(peers, accelerated)
+	}
+	extendsDefaults := !listsSizes && (len(types)+len(t.history) > 0 || t.peerRange != coreRange{})
+	if !accelerated && !extendsDefaults {
+		return nil
 	}
 	choices, err := a.space(t)
 	if err != nil {
@@ -103,44 +136,60 @@ func (a *Advisor) freeze(ctx context.Context, t *task) error {
 	return nil
 }
 
-// knownTypes lists the machine types on which the own organisation or, unless the search is solo, peers
-// completed the same framework and algorithm; those with the most votes first. It says whether they have
-// accelerators, which all or none do.
-func (a *Advisor) knownTypes(ctx context.Context, t *task) (types []string, accelerated bool, err error) {
-	own, err := a.ownWithLabel(ctx, t.workload)
-	if err != nil {
-		return nil, false, err
+// freezeSizes extends the default sizes of the machine types that the user listed to the range that
+// peers measured. That is done only on a private cluster, since few would rent such sizes to try them.
+func (a *Advisor) freezeSizes(t *task, peers []search.Support) error {
+	if len(peers) == 0 || !a.Catalog.Private(t.workload.Infrastructure) {
+		return nil
 	}
-	var peers []search.Support
+	choices, err := a.space(t)
+	if err != nil {
+		return err
+	}
+	var sizes []uint32
+	for _, c := range completedRange(peers, choices[0].Machine.Accelerated).covering(choices) {
+		sizes = append(sizes, uint32(c.Configuration.ScaleOut))
+	}
+	slices.Sort(sizes)
+	t.settings.ScaleOuts = slices.Compact(sizes)
+	return nil
+}
+
+// knownJobs returns the machine types on which the job, and unless the search is solo other jobs of its
+// program, have completed; those with the most votes first. It also returns a sample of the peers' jobs,
+// and whether the types have accelerators, which all or none do.
+func (a *Advisor) knownJobs(ctx context.Context, t *task) (types []string, peers []search.Support, accelerated bool, err error) {
+	own, err := a.ownWithLabel(ctx, t.workload, t.settings.GetSolo())
+	if err != nil {
+		return nil, nil, false, err
+	}
 	if !t.settings.GetSolo() {
 		programs, err := a.peers()
 		if err != nil {
-			return nil, false, err
+			return nil, nil, false, err
 		}
 		peers = programs.of(labelOf(t.workload.Topic())).sample(sampledJobs)
 	}
 	if accelerated, err = a.accelerates(ctx, t, own, peers); err != nil {
-		return nil, false, err
+		return nil, nil, false, err
 	}
-	votes := typeVotes(slices.Concat(own, peers))
-	maps.DeleteFunc(votes, func(name string, _ float64) bool {
-		m, err := a.Catalog.Lookup(t.workload.Infrastructure, name)
-		return err != nil || m.Accelerated != accelerated
-	})
+	votes, need := typeVotes(slices.Concat(own, peers)), a.need(t, accelerated)
+	maps.DeleteFunc(votes, func(name string, _ float64) bool { return !a.admits(t, need, name) })
 	rounded := func(name string) float64 { return math.Round(votes[name] / voteTolerance) }
 	names := slices.SortedFunc(maps.Keys(votes), func(x, y string) int {
 		return cmp.Or(cmp.Compare(rounded(y), rounded(x)), cmp.Compare(x, y))
 	})
-	return names[:min(len(names), maxKnownTypes)], accelerated, nil
+	return names[:min(len(names), maxKnownTypes)], peers, accelerated && !need.Executors, nil
 }
 
 // ownWithLabel returns the own workloads with a target's framework and algorithm, including the target.
-func (a *Advisor) ownWithLabel(ctx context.Context, target model.Workload) (out []search.Support, err error) {
+// With solo, it returns only those of the target's job.
+func (a *Advisor) ownWithLabel(ctx context.Context, target model.Workload, solo bool) (out []search.Support, err error) {
 	a.known.mu.Lock()
 	defer a.known.mu.Unlock()
 	nearest, err := a.ownSupports(ctx, target)
 	for _, o := range nearest {
-		if o.support.SameLabel(target.Topic()) {
+		if o.support.SameLabel(target.Topic()) && (!solo || o.workload.Job == target.Job) {
 			out = append(out, o.support)
 		}
 	}

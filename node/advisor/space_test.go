@@ -1,133 +1,121 @@
 package advisor_test
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/internal/sizing"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// moved are runs of a job that went from machines without GPUs to machines with GPUs.
-func moved(job string) []model.Run {
-	var runs []model.Run
-	for i, r := range []struct {
-		machine string
-		nodes   int
-		seconds float64
-	}{{"m5.4xlarge", 2, 4000}, {"m5.4xlarge", 4, 2200}, {"m5.4xlarge", 8, 1300}, {"g4dn.4xlarge", 2, 900}, {"g4dn.4xlarge", 4, 500}} {
-		runs = append(runs, model.Run{
-			Workload:       model.Workload{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "als", Job: job},
-			Configuration:  model.Configuration{MachineType: r.machine, ScaleOut: r.nodes},
-			RuntimeSeconds: r.seconds, Outcome: model.OK, Start: time.Date(2026, 1, 1+i, 0, 0, 0, 0, time.UTC),
-		})
+// candidatesOf starts a search, and returns the configurations that its settings list.
+func (f fixture) candidatesOf(t *testing.T, s *karasuv1.SearchSettings) (out []model.Configuration) {
+	t.Helper()
+	stored := succeeded(f.Start(t.Context(), s)).GetSettings()
+	if err := f.Delete(t.Context(), s.GetWorkload().GetJob()); err != nil {
+		t.Fatal(err)
 	}
-	return runs
+	for _, c := range stored.GetConfigurations() {
+		out = append(out, model.Configuration{MachineType: c.GetMachineType(), ScaleOut: int(c.GetScaleOut())})
+	}
+	for _, name := range stored.GetMachineTypes() {
+		for _, n := range stored.GetScaleOuts() {
+			out = append(out, model.Configuration{MachineType: name, ScaleOut: int(n)})
+		}
+	}
+	return out
 }
 
-func unnamed(framework, algorithm, job string) *karasuv1.SearchSettings {
-	return &karasuv1.SearchSettings{
-		Workload:      &karasuv1.Workload{Infrastructure: "aws-ec2", Framework: framework, Algorithm: algorithm, Job: job},
-		TargetSeconds: 3600,
+func TestCandidatesAreWhatThePlatformOffers(t *testing.T) {
+	c := newCommunity()
+	for i, machineType := range []string{"exec-4c-1g", "exec-3c-12g", "exec-8c-32g", "exec-1c-0.5g", "m5.xlarge"} {
+		c.publish(machineType, c.measure(i, 0, 1, machineType, 2, 4, 8))
 	}
-}
-
-// TestKindOfDefaultCandidates: the current configuration decides whether default candidates
-// have GPUs, then the job's newest run, however many older ones there are.
-func TestKindOfDefaultCandidates(t *testing.T) {
-	f := newFixture(t)
-	f.add(t, moved("nightly"))
-	for _, c := range []struct {
-		name, job, current string
-		want               bool
-	}{
-		{"newest run", "nightly", "", true},
-		{"current with GPUs", "nightly", "p3.2xlarge", true},
-		{"current without", "nightly", "m5.4xlarge", false},
-		{"no history, current with GPUs", "", "p3.2xlarge", true},
+	f := c.open(t)
+	defaults := []string{"exec-4c-16g", "exec-4c-32g", "exec-4c-8g"}
+	all := slices.Concat(defaults, []string{"exec-3c-12g", "exec-4c-1g", "exec-8c-32g"})
+	for infrastructure, want := range map[string][]string{
+		"kubernetes": all, "on-premises": all, "aws-emr-eks": all,
+		"aws-emr-serverless":      {"exec-4c-16g", "exec-4c-30g", "exec-4c-8g", "exec-8c-32g"},
+		"gcp-dataproc-serverless": {"exec-4c-16g", "exec-4c-29g", "exec-4c-8g", "exec-8c-32g"},
+		"aws-glue":                nil, "databricks": nil, // nothing joins the defaults, so they are not stored
 	} {
-		s := unnamed("spark", "als", c.job)
-		var current *karasuv1.Configuration
-		if c.current != "" {
-			current = &karasuv1.Configuration{MachineType: c.current, ScaleOut: 2}
-		}
-		got, err := f.Recommend(t.Context(), s, current)
-		if err != nil {
-			t.Errorf("%s: %v", c.name, err)
-			continue
-		}
-		for _, p := range got.GetPredictions() {
-			if accelerated(t, "aws-ec2", p.GetConfiguration()) != c.want {
-				t.Errorf("%s: %v is recommended", c.name, p.GetConfiguration())
+		s := newJob("kmeans", 80e9, 0)
+		s.Workload.Infrastructure = infrastructure
+		var got []string
+		for _, c := range f.candidatesOf(t, s) {
+			got = append(got, c.MachineType)
+			if shape, _ := model.ParseExecutorShape(c.MachineType); !sizing.OffersExecutors(infrastructure, shape) {
+				t.Errorf("%s does not offer %s", infrastructure, c)
 			}
 		}
-		if (current != nil) != (got.GetCurrent() != nil) {
-			t.Errorf("%s: compared with %v", c.name, got.GetCurrent())
+		slices.Sort(got)
+		if got, want = slices.Compact(got), slices.Sorted(slices.Values(want)); !slices.Equal(got, want) {
+			t.Errorf("%s: shapes %v, want %v", infrastructure, got, want)
+		}
+		if first := nameOf(firstOf(f.recommend(t, s))); !strings.Contains(first, "xexec-") {
+			t.Errorf("%s: the first answer is %s", infrastructure, first)
+		}
+	}
+	for _, c := range f.candidatesOf(t, newJob("kmeans", 80e9, 0)) {
+		if _, isShape := model.ParseExecutorShape(c.MachineType); isShape {
+			t.Fatalf("aws-ec2 offers %s", c)
 		}
 	}
 }
 
-// TestDefaultCandidatesFollowRuns: a search of which nothing was known goes over to machines
-// with GPUs once its runs are on them, and these runs are answers.
-func TestDefaultCandidatesFollowRuns(t *testing.T) {
-	f := newFixture(t)
-	if _, err := f.Start(t.Context(), unnamed("pytorch", "vit", "new")); err != nil {
+func TestAPrivateClusterCoversThePeersRange(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "machines.csv")
+	if err := os.WriteFile(file, []byte(catalog.TemplateHeader+"\nlab,standard,64,256,\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	state, err := f.Report(t.Context(), report("new", "p3.2xlarge", 2, 3000, ok))
-	if err != nil {
-		t.Fatal(err)
+	c := newCommunity()
+	c.publish("north", c.measure(1, 0, 1, "c5.9xlarge", 1, 16, 256, 2048)) // 36 vCPUs each
+	f := newFixture(t, func(o *advisor.Options) {
+		o.Commons, o.Catalog = c.records, succeeded(catalog.Load(catalog.Builtin(), file))
+	})
+	for _, listed := range [][]string{nil, {"standard"}} {
+		s := newJob("kmeans", 0, 0)
+		s.Workload.Infrastructure, s.MachineTypes = "lab", listed
+		var nodes []int
+		for _, c := range f.candidatesOf(t, s) {
+			if nodes = append(nodes, c.ScaleOut); c.MachineType != "standard" {
+				t.Errorf("the cluster has no %s", c.MachineType)
+			}
+		}
+		if len(nodes) == 0 || slices.Min(nodes) != 1 || slices.Max(nodes) != 1536 {
+			t.Errorf("with machine types %v, the nodes are %v, want 1 to 1536", listed, nodes)
+		}
+		s.Solo = true
+		if alone := f.candidatesOf(t, s); len(alone) > 0 {
+			t.Errorf("a search alone has the candidates %v, want the defaults", alone)
+		}
 	}
-	if next := state.GetNext(); !next.GetLevelKnown() || !accelerated(t, "aws-ec2", next.GetPrediction().GetConfiguration()) || len(next.GetNotes()) > 0 {
-		t.Errorf("next is %v", next)
-	}
-	if got := state.GetIncumbent().GetConfiguration(); got.GetMachineType() != "p3.2xlarge" {
-		t.Errorf("the best so far is %v (%s)", got, state.GetHint())
+	for _, c := range f.candidatesOf(t, newJob("kmeans", 0, 0)) {
+		if c.ScaleOut > 32 {
+			t.Fatalf("a cloud offers %s", c)
+		}
 	}
 }
 
-// TestRunsThatDoNotCount: where candidates were named, runs on the other kind of machines
-// change nothing, and the search says so and what to do.
-func TestRunsThatDoNotCount(t *testing.T) {
+func TestASearchAloneTakesNoMachineTypesFromOwnOtherJobs(t *testing.T) {
 	f := newFixture(t)
-	if _, err := f.Start(t.Context(), settings("named")); err != nil {
+	other := (&table{job: "other"}).ok("2xm5.xlarge", 900).ok("4xm5.xlarge", 500)
+	if _, _, err := f.runs.AddRuns(t.Context(), other.runs); err != nil {
 		t.Fatal(err)
 	}
-	state, err := f.Report(t.Context(), report("named", "p3.2xlarge", 2, 600, ok))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if notes := strings.Join(state.GetNext().GetNotes(), "\n"); !strings.Contains(notes, "ignoring 1 run on machines with GPUs") || !strings.Contains(notes, "search delete --job named") {
-		t.Errorf("notes %q", notes)
-	}
-}
-
-// TestOwnMachinesWithoutGPUs: on an infrastructure of one's own that has both, who ran without
-// GPUs is not sent to machines with GPUs.
-func TestOwnMachinesWithoutGPUs(t *testing.T) {
-	f := withCatalog(t, catalogOf(t, `cloud,machine_type,vcpus,memory_gib,gpus,usd_per_hour
-lab,cpu,16,64,,0.5
-lab,gpu,32,128,4,4
-`))
-	s := labSearch("")
-	s.ScaleOuts, s.Workload.InputBytes = nil, 20e9
-	runs := grepRuns("grep", 10)
-	for i := range runs {
-		w := &runs[i].Workload
-		w.Infrastructure, w.Algorithm, w.Arguments = "lab", "pagerank", nil
-		runs[i].Configuration.MachineType = "cpu"
-	}
-	f.add(t, runs)
-	got, err := f.Recommend(t.Context(), s, nil)
-	if err != nil || len(got.GetPredictions()) == 0 {
-		t.Fatalf("%v (%v)", got, err)
-	}
-	if slices.ContainsFunc(got.GetPredictions(), func(p *karasuv1.Prediction) bool { return p.GetConfiguration().GetMachineType() == "gpu" }) {
-		t.Errorf("recommended are %v", got.GetPredictions())
-	}
-	if strings.Contains(got.GetBasis(), "No general runtime model") {
-		t.Errorf("basis %q", got.GetBasis())
+	isOthers := func(c model.Configuration) bool { return c.MachineType == "m5.xlarge" }
+	for _, solo := range []bool{false, true} {
+		s := newJob("kmeans", 80e9, 0)
+		s.Solo = solo
+		if got := slices.ContainsFunc(f.candidatesOf(t, s), isOthers); got == solo {
+			t.Errorf("solo %t: the other job's machine type is a candidate: %t", solo, got)
+		}
 	}
 }

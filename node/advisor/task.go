@@ -70,6 +70,8 @@ type task struct {
 	// where accelerated is set.
 	knownTypes  []string
 	accelerated bool
+	// peerRange is what a default space on a private cluster must cover while it is being frozen.
+	peerRange coreRange
 	// measured says that a run counts that has a runtime; apart is how many stored runs of
 	// the job do not count, as they were on machines of another kind.
 	measured bool

@@ -16,8 +16,8 @@ import (
 
 type object = map[string]any
 
-// Format returns the plan as spark-conf, env, emr, databricks, dataproc or spark-operator,
-// without a final newline. The last four are JSON to merge into the user's own definition;
+// Format returns the plan as spark-conf, env, emr, databricks, dataproc, spark-operator, emr-serverless or glue,
+// without a final newline. All but the first two are JSON to merge into the user's own definition;
 // scripts/formats checks them against the platforms' schemas.
 func (p *Plan) Format(name string) (string, error) {
 	switch name {
@@ -26,7 +26,9 @@ func (p *Plan) Format(name string) (string, error) {
 	case "env":
 		return p.env(), nil
 	}
-	build := map[string]func() (object, error){"emr": p.emr, "databricks": p.databricks, "dataproc": p.dataproc, "spark-operator": p.operator}[name]
+	build := map[string]func() (object, error){
+		"emr": p.emr, "databricks": p.databricks, "dataproc": p.dataproc, "spark-operator": p.operator, "emr-serverless": p.emrServerless, "glue": p.glue,
+	}[name]
 	if build == nil {
 		return "", fmt.Errorf("unknown format %q", name)
 	}
@@ -89,8 +91,12 @@ func (p *Plan) databricks() (object, error) {
 	return out, err
 }
 
-// dataproc returns part of a Cluster resource.
+// dataproc returns part of a Cluster resource, or of a Batch on Dataproc Serverless.
 func (p *Plan) dataproc() (object, error) {
+	if serviceOf(p.Infrastructure) == dataprocServerless && !p.onNodes {
+		properties, err := p.properties()
+		return object{"runtimeConfig": object{"properties": properties}}, err
+	}
 	properties, err := p.clusterProperties("gcp-dataproc")
 	if err != nil {
 		return nil, err

@@ -29,6 +29,9 @@ func TestFormats(t *testing.T) {
 		{"single", "n2-standard-8", 1, nil, nil},
 		{"dynamic", "m5.2xlarge", 6, &model.Cluster{DynamicAllocation: true}, nil},
 		{"executors", "exec-4c-16g", 6, nil, nil},
+		{"aws-glue", "exec-8c-32g", 6, nil, nil},
+		{"aws-emr-serverless", "exec-4c-30g", 2, nil, nil},
+		{"gcp-dataproc-serverless", "exec-4c-29g", 6, nil, nil},
 		{"memory", "exec-4c-16g", 6, &model.Cluster{Manager: "standalone", ExecutorCores: 4},
 			[]*karasuv1.SizingSetting{{Key: KeyMemory, Value: "14g"}, {Key: KeyOverhead, Value: "2g"}}},
 	} {
@@ -43,7 +46,8 @@ func TestFormats(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, format := range []string{"spark-conf", "env", "emr", "databricks", "dataproc", "spark-operator"} {
+		p.Infrastructure = c.name
+		for _, format := range []string{"spark-conf", "env", "emr", "databricks", "dataproc", "spark-operator", "emr-serverless", "glue"} {
 			text, err := p.Format(format)
 			if err != nil {
 				text = "error: " + err.Error()

@@ -21,6 +21,8 @@ const usableMemory = 0.75
 type Plan struct {
 	// Notes lists the assumptions that [Plan.Format] made.
 	Notes []string
+	// Infrastructure is the job's, if it is known. Some services accept only their own settings.
+	Infrastructure string
 
 	configuration *karasuv1.Configuration
 	machines      *catalog.Catalog
@@ -31,6 +33,8 @@ type Plan struct {
 	// keepsLimits is true if the job autoscales and its size is not to change. The configuration
 	// is then the peak of its runs, which must not become its maximum.
 	keepsLimits bool
+	// keepsShape is true if the job already runs on the configuration's executors, with its own settings.
+	keepsShape bool
 }
 
 // NewPlan takes the first configuration of a recommendation.
@@ -44,6 +48,7 @@ func NewPlan(r *karasuv1.RecommendResponse, machines *catalog.Catalog) (*Plan, e
 	if to := r.GetAnalysis().GetAdvice().GetProposed(); to.GetMachineType() == c.GetMachineType() && to.GetScaleOut() == c.GetScaleOut() {
 		p.analysis = r.GetAnalysis()
 	}
+	p.keepsShape = r.GetLatest().GetConfiguration().GetMachineType() == c.GetMachineType() && !r.GetSearchResult()
 	p.keepsLimits = p.analysis.GetDynamicAllocation() && !ResizesJob(p.analysis)
 	if p.keepsLimits {
 		p.Notes = append(p.Notes, "the job autoscales, and its limits stay as they are")
@@ -96,25 +101,19 @@ func (p *Plan) advised() map[string]string {
 
 // properties returns the advised properties, or else derives them from the configuration.
 func (p *Plan) properties() (map[string]string, error) {
-	out, n := p.advised(), int(p.configuration.GetScaleOut())
-	if len(out) > 0 || p.keepsLimits {
+	if out := p.advised(); len(out) > 0 || p.keepsLimits {
 		return out, nil
+	}
+	if shape, isShape := model.ParseExecutorShape(p.configuration.GetMachineType()); isShape {
+		return p.executorProperties(shape)
 	}
 	m, err := p.machine(p.machines.Clouds()...)
 	if err != nil {
 		return nil, err
 	}
-	cores := int(m.VCPUs)
-	if p.onNodes {
-		const overheadFactor, mibPerGiB = 1.1, 1024
-		cores = max(cores-1, 1)
-		out[KeyMemory] = fmt.Sprintf("%.0fm", m.MemoryGiB*mibPerGiB*usableMemory/overheadFactor)
-		p.Notes = append(p.Notes, fmt.Sprintf("assuming one executor per %s node, with all cores but one and %.0f%% of its memory", m.Name, 100*usableMemory))
-	} else {
-		p.Notes = append(p.Notes, fmt.Sprintf("executor memory is not set; the prediction assumes %g GiB including overhead", m.MemoryGiB))
-	}
-	out[KeyInstances], out[KeyCores], out[KeyTotalCores] = strconv.Itoa(n), strconv.Itoa(cores), strconv.Itoa(n*cores)
-	out[KeyMaxExecutors] = out[KeyInstances] // the job may use dynamic allocation
+	out := countProperties(int(p.configuration.GetScaleOut()), max(int(m.VCPUs)-1, 1))
+	out[KeyMemory] = mebibytes(m.MemoryGiB * mibPerGiB * usableMemory / overheadFactor)
+	p.Notes = append(p.Notes, fmt.Sprintf("assuming one executor per %s node, with all cores but one and %.0f%% of its memory", m.Name, 100*usableMemory))
 	return out, nil
 }
 

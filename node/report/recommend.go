@@ -104,7 +104,7 @@ func printFirstRun(w *bytes.Buffer, settings *karasuv1.SearchSettings, first *ka
 	}
 	fmt.Fprintf(w, "Next: run the job once on %s, store that run with karasu import, and ask karasu recommend --job %s.\n",
 		Configuration(first.GetConfiguration()), job)
-	fmt.Fprintln(w, "Or give the same flags to karasu search start, which takes each runtime on the command line.")
+	fmt.Fprintln(w, "Or give the same flags and the job's command to karasu search run, which runs the trials itself.")
 }
 
 // KeepsCurrent reports whether a recommendation is to leave the job as it is.

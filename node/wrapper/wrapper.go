@@ -52,6 +52,8 @@ type Job struct {
 	Detached *bool
 	// Rerun repeats a run that failed on a tuned configuration, once.
 	Rerun bool
+	// FirstAnswer, if set, sizes a job that has never completed. That size remains its baseline.
+	FirstAnswer FirstAnswer
 	// Daemon is nil if there is no way to reach one. Timeout bounds the wait for its answer;
 	// 0 is [DefaultTimeout], or 20 seconds once it has accepted the connection.
 	Daemon  Daemon
@@ -76,6 +78,7 @@ type attempt struct {
 
 // DryRun returns the environment variables and the command of the next run. It stores nothing.
 func (j *Job) DryRun(ctx context.Context) (env, argv []string, err error) {
+	j.adoptFirstSize(ctx)
 	a, err := j.prepare(ctx, &karasuv1.BeginRunRequest{DryRun: true})
 	if err != nil {
 		return nil, nil, err
@@ -87,6 +90,10 @@ func (j *Job) DryRun(ctx context.Context) (env, argv []string, err error) {
 // Run runs the command and returns its exit code, as a shell would. It takes over the
 // process's signal handling to forward signals. An error means that nothing was run.
 func (j *Job) Run(ctx context.Context) (int, error) {
+	j.adoptFirstSize(ctx)
+	if err := j.Spool.setFirstSize(j.Request); err != nil {
+		j.Note("the first size will be unknown if the daemon is unreachable: %v", err)
+	}
 	a, err := j.prepare(ctx, &karasuv1.BeginRunRequest{RunId: rand.Text()})
 	if err != nil {
 		return 0, err

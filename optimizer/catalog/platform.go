@@ -49,6 +49,8 @@ type platform struct {
 	// serverless platforms bill the driver's own request instead of a node.
 	serverless     bool
 	minimumSeconds float64
+	// shapes are the default executors of a platform that offers no machines.
+	shapes []string
 }
 
 // fee is what a platform charges per node-hour, in USD. Its parts add up.
@@ -68,14 +70,18 @@ func platformOf(infrastructure string) platform {
 	switch {
 	case has("emr") && has("serverless"):
 		p.vcpuHour, p.gibHour, p.driver, p.serverless = 0.052624, 0.0057785, DriverWorker, true
+		p.shapes = []string{"exec-4c-8g", "exec-4c-16g", "exec-4c-30g"}
 	case has("emr") && has("eks"):
+		p.shapes = defaultShapes
 		p.name, p.fee = "EMR on EKS", fee{perVCPU: 0.007084, perGiB: 0.000777875}
 	case has("emr"):
 		p.name, p.fee, p.driver = "EMR", fee{percent: 25, limit: 0.27}, "m5.xlarge"
 	case has("glue"): // 0.44 USD per DPU of 4 vCPUs
 		p.vcpuHour, p.gibHour, p.driver = 0.11, 0, DriverWorker
+		p.shapes = []string{"exec-4c-16g", "exec-8c-32g", "exec-16c-64g"} // G.1X, G.2X and G.4X
 	case has("dataproc") && has("serverless"): // 0.06 USD per DCU; a vCPU is 0.6 DCU, a GiB 0.1
 		p.vcpuHour, p.gibHour, p.doubleAbove, p.driver, p.serverless = 0.036, 0.006, 8, DriverWorker, true
+		p.shapes = []string{"exec-4c-8g", "exec-4c-16g", "exec-4c-29g"}
 	case has("dataproc"):
 		p.name, p.fee, p.driver = "Dataproc", fee{perVCPU: 0.01}, "n2-standard-4"
 	case has("databricks") && has("azure"): // Jobs Compute, Premium tier
@@ -84,6 +90,7 @@ func platformOf(infrastructure string) platform {
 		p.name, p.fee, p.driver = "Databricks", fee{perDBU: 0.15}, DriverWorker
 	case has("local"):
 		p.driver, p.minimumSeconds = DriverNone, 0
+		p.shapes = []string{"exec-2c-4g", "exec-4c-8g", "exec-4c-16g", "exec-8c-16g", "exec-8c-32g", "exec-16c-64g"}
 	default:
 		p.minimumSeconds = 0
 	}

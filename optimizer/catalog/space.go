@@ -24,12 +24,19 @@ func DefaultScaleOuts() []int { return []int{2, 3, 4, 6, 8, 10, 12, 16, 20, 24, 
 
 // ScaleOuts returns those of [DefaultScaleOuts] at which a machine type makes no cluster
 // above 256 vCPUs. With accelerators it is none above 64 of them instead, and a single node
-// is one, too: it may have eight.
+// is one, too: it may have eight. Executors continue up to 64, and Spark's local mode has only one.
 func (m MachineType) ScaleOuts() []int {
 	if m.Accelerated {
 		return slices.DeleteFunc(append([]int{1}, DefaultScaleOuts()...), func(n int) bool { return n > 1 && n*m.GPUs > maxDefaultGPUs })
 	}
-	return slices.DeleteFunc(DefaultScaleOuts(), func(n int) bool { return float64(n)*m.VCPUs > maxDefaultVCPUs })
+	scaleOuts := DefaultScaleOuts()
+	if m.Executor() {
+		if m.Cloud == Local {
+			return []int{1}
+		}
+		scaleOuts = append(scaleOuts, executorScaleOuts...)
+	}
+	return slices.DeleteFunc(scaleOuts, func(n int) bool { return float64(n)*m.VCPUs > maxDefaultVCPUs })
 }
 
 // Need says what the machine types of a default space must have.
@@ -38,6 +45,8 @@ type Need struct {
 	Watts bool
 	// Accelerators, GPUs or others; none has them where this is false.
 	Accelerators bool
+	// Executors asks for executor shapes instead of machines: see [Catalog.SizedInExecutors].
+	Executors bool
 }
 
 // Choice is a configuration with what the catalog knows of its machine type.
@@ -110,9 +119,12 @@ func space(machines []MachineType, scaleOuts []int) ([]Choice, error) {
 // has machine types of the other kind only returns those.
 func (c *Catalog) DefaultMachineTypes(infrastructure string, need Need) ([]MachineType, error) {
 	c = c.current()
+	if need.Executors {
+		return c.executorTypes(infrastructure), nil
+	}
 	clouds := c.cloudsOf(infrastructure)
 	if len(clouds) == 0 {
-		return nil, c.unknownInfrastructure(infrastructure)
+		return nil, c.noDefaults(infrastructure)
 	}
 	var names []string
 	switch own := clouds[0]; {
@@ -193,6 +205,9 @@ func (c *Catalog) DefaultSpace(infrastructure string, need Need) ([]Choice, erro
 		return nil, err
 	}
 	scaleOuts := DefaultScaleOuts()
+	if need.Executors {
+		scaleOuts = append(scaleOuts, executorScaleOuts...)
+	}
 	for {
 		var out []Choice
 		for _, m := range machines {

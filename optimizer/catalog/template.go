@@ -2,7 +2,10 @@ package catalog
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
+
+	"github.com/karasu-project/karasu/model"
 )
 
 // TemplateHeader is the header of a CSV catalog file with rows from [Catalog.TemplateRow].
@@ -13,4 +16,12 @@ const TemplateHeader = fieldCloud + "," + fieldName + "," + fieldVCPUs + "," + f
 func (c *Catalog) TemplateRow(infrastructure, machineType string) string {
 	cloud := cmp.Or(c.current().providerOf(infrastructure), infrastructure)
 	return strings.Join([]string{cloud, machineType, "VCPUS", "GIB", ""}, ",")
+}
+
+// noDefaults says what an infrastructure without machine types needs for a default space.
+func (c *Catalog) noDefaults(infrastructure string) error {
+	return fmt.Errorf("%w %q (known: %s); for your own cluster, fill in the lines %q and %q, save them as machines.csv beside config.toml, "+
+		"set file = \"machines.csv\" under [catalog] there, and restart the daemon; for Spark, you can instead pass a shape such as --machine-types %s",
+		ErrUnknownInfrastructure, model.Clip(infrastructure), strings.Join(c.clouds, ", "),
+		TemplateHeader, c.TemplateRow(model.Clip(infrastructure), "NAME"), defaultShapes[1])
 }

@@ -19,18 +19,30 @@ from typing import Any
 OUTPUTS = Path(__file__).resolve().parents[2] / "node/platform/testdata/formats.txt"
 
 
+def aws_request(service: str, operation: str, request: Any) -> bool:
+    """Validates a request with the service's own description."""
+    description = import_module("botocore.loaders").Loader().load_service_model(service, "service-2")
+    model = import_module("botocore.model").ServiceModel(description)
+    shape = model.operation_model(operation).input_shape
+    report = import_module("botocore.validate").ParamValidator().validate(request, shape)
+    return not report.has_errors()
+
+
 def emr(fragment: Any) -> bool:
     """Validates the fragment as part of a RunJobFlow request."""
-    description = import_module("botocore.loaders").Loader().load_service_model("emr", "service-2")
-    service = import_module("botocore.model").ServiceModel(description)
-    request = {"Name": "job", "Instances": {}} | fragment
-    shape = service.operation_model("RunJobFlow").input_shape
-    return (
-        not import_module("botocore.validate")
-        .ParamValidator()
-        .validate(request, shape)
-        .has_errors()
-    )
+    return aws_request("emr", "RunJobFlow", {"Name": "job", "Instances": {}} | fragment)
+
+
+def emr_serverless(fragment: Any) -> bool:
+    """Validates the fragment as part of a StartJobRun request."""
+    role = "arn:aws:iam::000000000000:role/job"
+    request = {"applicationId": "job", "clientToken": "job", "executionRoleArn": role}
+    return aws_request("emr-serverless", "StartJobRun", request | fragment)
+
+
+def glue(fragment: Any) -> bool:
+    """Validates the fragment as part of a StartJobRun request."""
+    return aws_request("glue", "StartJobRun", {"JobName": "job"} | fragment)
 
 
 def databricks(fragment: Any) -> bool:
@@ -42,9 +54,11 @@ def databricks(fragment: Any) -> bool:
 
 
 def dataproc(fragment: Any) -> bool:
-    """Parses the fragment as a Cluster, which rejects unknown fields."""
+    """Parses the fragment as a Batch or a Cluster, which reject unknown fields."""
+    types = import_module("google.cloud.dataproc_v1.types")
+    resource = types.Batch if "runtimeConfig" in fragment else types.Cluster
     try:
-        import_module("google.cloud.dataproc_v1.types").Cluster.from_json(json.dumps(fragment))
+        resource.from_json(json.dumps(fragment))
     except import_module("google.protobuf.json_format").ParseError:
         return False
     return True
@@ -67,6 +81,8 @@ def main() -> None:
     operator = import_module("jsonschema").Draft7Validator(as_patch(schema)).is_valid
     checks: dict[str, Callable[[Any], bool]] = {
         "emr": emr,
+        "emr-serverless": emr_serverless,
+        "glue": glue,
         "databricks": databricks,
         "dataproc": dataproc,
         "spark-operator": operator,

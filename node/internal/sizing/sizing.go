@@ -134,3 +134,8 @@ func (a *Assessment) Compare() map[*history.Run]savings.Comparison {
 func MinWorkers(infrastructure string, c model.Configuration) int {
 	return cluster.PlatformOf(infrastructure).MinWorkers(c)
 }
+
+// OffersExecutors reports whether a job on an infrastructure can ask for executors of a shape.
+func OffersExecutors(infrastructure string, s model.ExecutorShape) bool {
+	return cluster.PlatformOf(infrastructure).Offers(s)
+}

@@ -49,6 +49,11 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 	case !(usd >= 0 && runs >= 0 && usd+runs <= maxBudget), usd > 0 && runs > 0:
 		return w, invalid("budget", "must be a positive number, either of USD or of runs")
 	}
+	if size := r.GetFirstSize(); size != nil {
+		if _, err := wire.ToConfiguration(size); err != nil {
+			return w, err
+		}
+	}
 	_, err := wire.ToTime("scheduled time", r.GetScheduledUnixMillis())
 	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkLimit(r.GetLimitSeconds()), pricing.Validate(r.GetPricing()))
 }
@@ -77,7 +82,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	answer := func(c *karasuv1.Configuration, state, reason string) *karasuv1.BeginRunResponse {
 		return &karasuv1.BeginRunResponse{
 			Configuration: c, State: state, Reason: reason, LastGood: cmp.Or(t.GetPin(), t.GetLastGood()), Baseline: t.GetBaseline(), TargetSeconds: t.GetTargetSeconds(),
-			LimitSeconds: l.state.GetSettings().GetLimitSeconds(),
+			LimitSeconds: l.state.GetSettings().GetLimitSeconds(), FirstSize: l.state.GetSettings().GetFirstSize(),
 		}
 	}
 	if e := l.find(r.GetRunId()); e != nil {

@@ -135,7 +135,9 @@ type BeginRunRequest struct {
 	// request omits this.
 	ObserveOnly bool `protobuf:"varint,21,opt,name=observe_only,json=observeOnly,proto3" json:"observe_only,omitempty"`
 	// As in ResizeDefinitionResponse, for the baseline. Absent clears the job's.
-	Pricing       *Pricing `protobuf:"bytes,22,opt,name=pricing,proto3" json:"pricing,omitempty"`
+	Pricing *Pricing `protobuf:"bytes,22,opt,name=pricing,proto3" json:"pricing,omitempty"`
+	// The recommendation that a new job took as its baseline. It is stored, and returned to later runs.
+	FirstSize     *Configuration `protobuf:"bytes,23,opt,name=first_size,json=firstSize,proto3" json:"first_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -324,6 +326,13 @@ func (x *BeginRunRequest) GetPricing() *Pricing {
 	return nil
 }
 
+func (x *BeginRunRequest) GetFirstSize() *Configuration {
+	if x != nil {
+		return x.FirstSize
+	}
+	return nil
+}
+
 type BeginRunResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Absent while the baseline is unknown: run the job unchanged.
@@ -345,7 +354,9 @@ type BeginRunResponse struct {
 	// The limit in effect: the request's, or a shorter one that recent runs reported. 0 is none.
 	LimitSeconds float64 `protobuf:"fixed64,10,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	// Absent unless peers' records changed the configuration.
-	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
+	Peers *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
+	// The latest BeginRunRequest.first_size of the job, if any.
+	FirstSize     *Configuration `protobuf:"bytes,91,opt,name=first_size,json=firstSize,proto3" json:"first_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -453,6 +464,13 @@ func (x *BeginRunResponse) GetLimitSeconds() float64 {
 func (x *BeginRunResponse) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
+	}
+	return nil
+}
+
+func (x *BeginRunResponse) GetFirstSize() *Configuration {
+	if x != nil {
+		return x.FirstSize
 	}
 	return nil
 }
@@ -1810,7 +1828,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xb8\x06\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xf1\x06\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -1838,8 +1856,10 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"tuneMemory\x88\x01\x01\x12#\n" +
 	"\rlimit_seconds\x18\x14 \x01(\x01R\flimitSeconds\x12!\n" +
 	"\fobserve_only\x18\x15 \x01(\bR\vobserveOnly\x12,\n" +
-	"\apricing\x18\x16 \x01(\v2\x12.karasu.v1.PricingR\apricingB\x0e\n" +
-	"\f_tune_memory\"\xbc\x04\n" +
+	"\apricing\x18\x16 \x01(\v2\x12.karasu.v1.PricingR\apricing\x127\n" +
+	"\n" +
+	"first_size\x18\x17 \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSizeB\x0e\n" +
+	"\f_tune_memory\"\xf5\x04\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -1852,7 +1872,9 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x06memory\x18\t \x03(\v2'.karasu.v1.BeginRunResponse.MemoryEntryR\x06memory\x12#\n" +
 	"\rlimit_seconds\x18\n" +
 	" \x01(\x01R\flimitSeconds\x12+\n" +
-	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
+	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x127\n" +
+	"\n" +
+	"first_size\x18[ \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSize\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xda\x04\n" +
@@ -2056,58 +2078,60 @@ var file_karasu_v1_tune_proto_goTypes = []any{
 var file_karasu_v1_tune_proto_depIdxs = []int32{
 	17, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
 	18, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
-	17, // 2: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	17, // 3: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	17, // 4: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	19, // 5: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	15, // 6: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	20, // 7: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
-	1,  // 8: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	17, // 9: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,  // 10: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	21, // 11: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	21, // 12: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	12, // 13: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
-	13, // 14: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	12, // 15: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	22, // 16: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	12, // 17: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	17, // 18: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	11, // 19: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	12, // 20: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	17, // 21: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	17, // 22: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	17, // 23: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	17, // 24: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	11, // 25: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	22, // 26: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	13, // 27: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	17, // 28: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	19, // 29: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	23, // 30: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	20, // 31: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	24, // 32: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	17, // 33: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 34: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	16, // 35: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	18, // 36: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	14, // 37: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	20, // 38: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	1,  // 39: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	3,  // 40: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	5,  // 41: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	7,  // 42: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	9,  // 43: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	2,  // 44: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	4,  // 45: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	6,  // 46: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	8,  // 47: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	10, // 48: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	44, // [44:49] is the sub-list for method output_type
-	39, // [39:44] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	17, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
+	17, // 3: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	17, // 4: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	17, // 5: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	19, // 6: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	15, // 7: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	20, // 8: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	17, // 9: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
+	1,  // 10: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
+	17, // 11: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,  // 12: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
+	21, // 13: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	21, // 14: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	12, // 15: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
+	13, // 16: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
+	12, // 17: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	22, // 18: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	12, // 19: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	17, // 20: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	11, // 21: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	12, // 22: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	17, // 23: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	17, // 24: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	17, // 25: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	17, // 26: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	11, // 27: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	22, // 28: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	13, // 29: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	17, // 30: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	19, // 31: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	23, // 32: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	20, // 33: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	24, // 34: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	17, // 35: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 36: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	16, // 37: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	18, // 38: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	14, // 39: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	20, // 40: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	1,  // 41: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	3,  // 42: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	5,  // 43: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	7,  // 44: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	9,  // 45: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	2,  // 46: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	4,  // 47: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	6,  // 48: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	8,  // 49: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	10, // 50: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	46, // [46:51] is the sub-list for method output_type
+	41, // [41:46] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }

@@ -23,7 +23,8 @@ func (c catalogSpaceCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	space, err := all.DefaultSpace(c.Infrastructure, catalog.Need{Watts: c.Energy, Accelerators: c.GPUs})
+	executors := !c.Energy && !c.GPUs && all.SizedInExecutors(c.Infrastructure, "spark")
+	space, err := all.DefaultSpace(c.Infrastructure, catalog.Need{Watts: c.Energy, Accelerators: c.GPUs, Executors: executors})
 	if err != nil {
 		return err
 	}

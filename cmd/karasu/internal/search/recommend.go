@@ -2,22 +2,13 @@ package search
 
 import (
 	"bytes"
-	"errors"
-	"maps"
-	"slices"
-	"strings"
-
-	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/chart"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
-
-var errNoInfrastructure = errors.New("--infrastructure is missing and cannot be inferred; give one such as aws-ec2")
 
 // RecommendCmd is the command karasu recommend.
 type RecommendCmd struct {
@@ -53,17 +44,14 @@ Examples:
 
 // Run asks for a recommendation.
 func (c RecommendCmd) Run(a *cmdutil.App) error {
-	if c.Job == "" && (c.Framework == "" || c.Algorithm == "") {
-		return cmdutil.Usagef("name a stored job with --job, or describe a new one with --framework and --algorithm")
+	if c.Job == "" && c.Algorithm == "" {
+		return cmdutil.Usagef("name a stored job with --job, or describe a new one with --algorithm")
 	}
 	if c.Format != "text" && (c.JSON || c.Explain) {
 		return cmdutil.Usagef("--format cannot be combined with --json or --explain")
 	}
 	if c.Definition != "" && (c.Format == "text" || c.Format == "env") {
 		return cmdutil.Usagef("--definition needs its platform, such as --format emr")
-	}
-	if c.Definition == "" && (c.Format == "emr-serverless" || c.Format == "glue") {
-		return cmdutil.Usagef("--format %s needs --definition", c.Format)
 	}
 	if err := c.checkSVG(); err != nil {
 		return err
@@ -76,11 +64,9 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	w := c.WorkloadFlags.Message(c.Job)
-	if w.GetInfrastructure() == "" && c.Framework != "" && c.Algorithm != "" {
-		if w.Infrastructure, err = c.inferInfrastructure(a, client); err != nil {
-			return err
-		}
+	w, err := c.workload(a)
+	if err != nil {
+		return err
 	}
 	settings, err := c.SettingsFlags.Message(a, w)
 	if err != nil {
@@ -104,6 +90,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	}
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
 		report.PrintRecommendation(w, settings, res.Msg)
+		printExecutorSettings(w, settings.GetWorkload(), res.Msg)
 		chart.PrintTradeOff(w, res.Msg)
 		if c.Explain {
 			if res.Msg.GetBacktest() != nil {
@@ -133,47 +120,16 @@ func (c RecommendCmd) current() *karasuv1.Configuration {
 	return c.Baseline.Message()
 }
 
-// inferInfrastructure returns "" for a stored job, whose infrastructure the daemon fills in.
-func (c RecommendCmd) inferInfrastructure(a *cmdutil.App, client karasuv1connect.KarasuServiceClient) (string, error) {
+// workload returns the job's description. The daemon fills in the labels of a stored job.
+func (c RecommendCmd) workload(a *cmdutil.App) (*karasuv1.Workload, error) {
+	w := c.WorkloadFlags.Message(c.Job)
+	if c.Algorithm == "" || c.Framework != "" && c.Infrastructure != "" {
+		return w, nil
+	}
 	if c.Job != "" {
-		res, err := client.ListRuns(a.Ctx, connect.NewRequest(&karasuv1.ListRunsRequest{Job: c.Job, Limit: 1}))
-		if err != nil || len(res.Msg.GetRuns()) > 0 {
-			return "", err
+		if latest, err := newjob.LatestRun(a, c.Job); err != nil || latest != nil {
+			return w, err
 		}
 	}
-	name, err := knownInfrastructure(a, client, c.Framework, c.Algorithm)
-	if err == nil {
-		a.Note("assuming --infrastructure %s", report.Clean(name))
-	}
-	return name, err
-}
-
-// knownInfrastructure returns the only infrastructure on which the daemon knows
-// the algorithm, or else the framework.
-func knownInfrastructure(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, framework, algorithm string) (string, error) {
-	res, err := client.ListTopics(a.Ctx, connect.NewRequest(&karasuv1.ListTopicsRequest{}))
-	if err != nil {
-		return "", err
-	}
-	same, alike := map[string]bool{}, map[string]bool{}
-	for _, m := range res.Msg.GetTopics() {
-		t, err := model.ParseTopic(m.GetName())
-		if err != nil || !strings.EqualFold(t.Framework, framework) {
-			continue
-		}
-		alike[t.Infrastructure] = true
-		if strings.EqualFold(t.Algorithm, algorithm) {
-			same[t.Infrastructure] = true
-		}
-	}
-	for _, found := range []map[string]bool{same, alike} {
-		switch names := slices.Sorted(maps.Keys(found)); len(names) {
-		case 0:
-		case 1:
-			return names[0], nil
-		default:
-			return "", cmdutil.Usagef("--infrastructure is missing, and several are known: %s", strings.Join(names, ", "))
-		}
-	}
-	return "", &cmdutil.UsageError{Err: errNoInfrastructure}
+	return w, newjob.Label(a, w, nil)
 }

@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -73,6 +77,9 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if err != nil {
 		return err
 	}
+	if plan.Infrastructure, err = infrastructureOf(a, settings.GetWorkload()); err != nil {
+		return err
+	}
 	text, err := plan.Format(c.Format)
 	if err != nil {
 		return err
@@ -87,4 +94,35 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	}
 	_, err = fmt.Fprintln(a.Stdout, text)
 	return err
+}
+
+// infrastructureOf returns the one that a request names, or else that of its stored job.
+func infrastructureOf(a *cmdutil.App, w *karasuv1.Workload) (string, error) {
+	if w.GetInfrastructure() != "" || w.GetJob() == "" {
+		return w.GetInfrastructure(), nil
+	}
+	latest, err := newjob.LatestRun(a, w.GetJob())
+	return latest.GetWorkload().GetInfrastructure(), err
+}
+
+// printExecutorSettings translates the first answer for a new job from an executor shape, which no
+// platform accepts by name, into that platform's settings.
+func printExecutorSettings(w *bytes.Buffer, workload *karasuv1.Workload, r *karasuv1.RecommendResponse) {
+	plan, err := platform.NewPlan(r, catalog.Builtin())
+	if err != nil || r.GetJobModel() != nil || !strings.Contains(workload.GetFramework(), "spark") {
+		return
+	}
+	first := r.GetPredictions()[0].GetConfiguration()
+	if _, isShape := model.ParseExecutorShape(first.GetMachineType()); !isShape {
+		return
+	}
+	plan.Infrastructure = workload.GetInfrastructure()
+	text, err := plan.Format(platform.NativeFormat(plan.Infrastructure))
+	if err != nil {
+		text = err.Error()
+	}
+	fmt.Fprintf(w, "Settings for %s: %s\n", report.Configuration(first), strings.Join(strings.Fields(text), " "))
+	for _, note := range plan.Notes {
+		fmt.Fprintf(w, "Note: %s\n", note)
+	}
 }

@@ -55,8 +55,8 @@ Examples:
 
   karasu search run --job segments --algorithm kmeans --input 80GB --target 30m -- \
       spark-submit segments.py
-  karasu search run --job md --infrastructure lab --framework mpi --algorithm gromacs \
-      --machine-types standard --max-runs 6 -- sbatch --wait --nodes {nodes} md.sh`
+  karasu search run --job md --framework mpi --algorithm gromacs --max-runs 6 -- \
+      sbatch --wait --nodes {nodes} md.sh`
 }
 
 // Run runs the trials of a search, which it starts if necessary.

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/terminal"
@@ -32,7 +33,7 @@ func (c searchRunCmd) openSearch(a *cmdutil.App, launcher *wrapper.Launcher, jou
 	if connect.CodeOf(err) != connect.CodeNotFound {
 		return nil, err
 	}
-	if err := completeSettings(a, asked, launcher); err != nil {
+	if err := newjob.Complete(a, asked, launcher); err != nil {
 		return nil, err
 	}
 	if err := checkCandidates(asked, launcher); err != nil {
@@ -138,63 +139,4 @@ func checkCandidates(s *karasuv1.SearchSettings, launcher *wrapper.Launcher) err
 		return errors.New("the command has no {nodes}, so give the number that it runs on with --nodes")
 	}
 	return nil
-}
-
-// completeSettings fills in what the flags omit, from the command and from the job's latest run.
-func completeSettings(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
-	w := s.GetWorkload()
-	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: w.GetJob(), Limit: 1})
-	if err != nil {
-		return err
-	}
-	ownType := launcher.Own.MachineType
-	isNew := len(res.GetRuns()) == 0
-	if !isNew && !launcher.SetsMachineType {
-		ownType = res.GetRuns()[0].GetConfiguration().GetMachineType()
-	}
-	if named, _ := dimensions(s); len(named) == 0 && ownType != "" {
-		s.MachineTypes = []string{ownType}
-	}
-	if !isNew { // the daemon takes the labels from the job's runs
-		return nil
-	}
-	return labelNewJob(a, w, launcher)
-}
-
-func labelNewJob(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) error {
-	if launcher.Spark {
-		w.Framework = cmp.Or(w.GetFramework(), "spark")
-	}
-	switch {
-	case w.GetAlgorithm() == "":
-		return cmdutil.Usagef("the job is new, so name its program with --algorithm, such as kmeans or sql")
-	case w.GetFramework() == "":
-		return cmdutil.Usagef("the job is new, so name its framework with --framework, such as spark or mpi")
-	case w.GetInfrastructure() != "":
-		return nil
-	}
-	name, err := assumedInfrastructure(a, w, launcher)
-	if err != nil {
-		return err
-	}
-	a.Note("assuming --infrastructure %s", report.Clean(name))
-	w.Infrastructure = name
-	return nil
-}
-
-// assumedInfrastructure returns the one that the daemon knows for the algorithm. For spark-submit,
-// it may also be the label that an import would assign to the job's log.
-func assumedInfrastructure(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) (string, error) {
-	if launcher.Manager == "kubernetes" {
-		return launcher.Manager, nil
-	}
-	client, err := a.Client()
-	if err != nil {
-		return "", err
-	}
-	name, err := knownInfrastructure(a, client, w.GetFramework(), w.GetAlgorithm())
-	if launcher.Spark && errors.Is(err, errNoInfrastructure) {
-		return "on-premises", nil
-	}
-	return name, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/terminal"
@@ -25,7 +26,8 @@ type RunCmd struct {
 	Command         []string            `arg:"" help:"The job's command, after --."`
 	Job             string              `help:"Name of the job." placeholder:"NAME" required:""`
 	Target          *targetFlag         `help:"Deadline, such as 30m; 0 clears it. Default: the last one given, or 1.5 times the baseline's runtime." placeholder:"TIME" aliases:"deadline"`
-	Baseline        *cmdutil.ConfigFlag `help:"Configuration without tuning, such as 8xm5.xlarge. Default: that of spark-submit or of the job's latest run." placeholder:"CONFIG"`
+	Baseline        *cmdutil.ConfigFlag `help:"Configuration without tuning, such as 8xm5.xlarge. Default: that of spark-submit or of the job's latest run." placeholder:"CONFIG" xor:"baseline"`
+	FirstSize       bool                `help:"Start a new job at the size that karasu recommend gives it, and keep that as its baseline. Needs --algorithm." xor:"baseline"`
 	Input           cmdutil.ByteSize    `help:"Input size of this run, such as 200GB. Default: read from the event log afterwards." placeholder:"SIZE"`
 	Scheduled       string              `help:"When this run was due to start, for backfills and replays, such as 2026-12-06T02:00Z. Default: now." placeholder:"TIME" env:"KARASU_SCHEDULED"`
 	BudgetRuns      *float64            `help:"Limit the net extra cost of trials to this many baseline runs. Default: 1.5." placeholder:"N" xor:"budget"`
@@ -54,12 +56,13 @@ func (t *targetFlag) UnmarshalText(text []byte) error {
 
 // Help implements kong's interface for examples.
 func (RunCmd) Help() string {
-	return `The first run uses your own settings. Later runs try cheaper sizes, or larger ones if
-the deadline is at risk. After a lost or late run the job returns to your settings;
-after 3 in 60 runs, tuning is suspended for a while. spark-submit gets executor
-options. Any other command must apply {nodes} and {machine_type} in its arguments, or
-KARASU_NODES and KARASU_MACHINE_TYPE in its environment. Streams, signals and the exit
-code pass through. The job also runs while the daemon is down.
+	return `The first run uses your own settings, or with --first-size the recommended size.
+Later runs try cheaper sizes, or larger ones if the deadline is at risk. After a lost
+or late run the job returns to your settings; after 3 in 60 runs, tuning is suspended
+for a while. spark-submit gets executor options. Any other command must apply {nodes}
+and {machine_type} in its arguments, or KARASU_NODES and KARASU_MACHINE_TYPE in its
+environment. Streams, signals and the exit code pass through. The job also runs while
+the daemon is down.
 
 Examples:
 
@@ -126,6 +129,9 @@ func (c RunCmd) job(a *cmdutil.App) *wrapper.Job {
 	}
 	if c.Baseline != nil {
 		job.Request.Baseline = c.Baseline.Message()
+	}
+	if c.FirstSize {
+		job.FirstAnswer = newjob.FirstAnswer(a)
 	}
 	if daemon, err := cmdutil.Service(a, karasuv1connect.NewTuneServiceClient); err != nil {
 		job.Note("%v", err)

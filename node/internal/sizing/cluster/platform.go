@@ -22,6 +22,8 @@ type Platform struct {
 	IdleTimeout string
 
 	minNodes, minExecutors int
+	// If maxCores is set, an executor's cores must be a power of two between these.
+	minCores, maxCores int
 	// MinGiBPerCore and MaxGiBPerCore bound an executor's memory; 0 does not.
 	MinGiBPerCore, MaxGiBPerCore float64
 	// An executor's default disk is DiskGiB plus DiskGiBPerCore per core; DiskSetting enlarges it.
@@ -35,10 +37,10 @@ type Platform struct {
 
 // platforms is searched in order. Its sources are listed in docs/reference/platforms.md.
 var platforms = []Platform{
-	{Name: "emr-serverless", MinGiBPerCore: 2, MaxGiBPerCore: 7.5, DiskGiB: 20, DiskSetting: "spark.emr-serverless.executor.disk"},
+	{Name: "emr-serverless", minCores: 1, maxCores: 16, MinGiBPerCore: 2, MaxGiBPerCore: 7.5, DiskGiB: 20, DiskSetting: "spark.emr-serverless.executor.disk"},
 	{Name: "emr-eks"},
 	{Name: "emr", ShuffleService: true},
-	{Name: "dataproc-serverless", KeepsShuffleFiles: true, minExecutors: 2, MinGiBPerCore: 1, MaxGiBPerCore: 7.25, DiskGiBPerCore: 100, DiskSetting: "spark.dataproc.executor.disk.size"},
+	{Name: "dataproc-serverless", KeepsShuffleFiles: true, minExecutors: 2, minCores: 4, maxCores: 16, MinGiBPerCore: 1, MaxGiBPerCore: 7.25, DiskGiBPerCore: 100, DiskSetting: "spark.dataproc.executor.disk.size"},
 	{Name: "dataproc", minNodes: 2, ShuffleService: true},
 	{
 		Name: "glue", Workers: "the job's NumberOfWorkers", Maximum: "the job's NumberOfWorkers", DriverWorkers: 1,
@@ -76,3 +78,13 @@ func (p Platform) FixesMemory() bool { return p.MoreMemory != "" }
 
 // KnowsDisk reports whether the size of an executor's disk is known.
 func (p Platform) KnowsDisk() bool { return p.DiskSetting != "" }
+
+// Offers reports whether a job can ask for executors of a shape. If the worker type fixes the memory, it cannot.
+func (p Platform) Offers(s model.ExecutorShape) bool {
+	const minGiB = 1 // Spark's smallest heap with its overhead
+	perCore := s.MemoryGiB / float64(s.Cores)
+	isPowerOfTwo := s.Cores&(s.Cores-1) == 0
+	hasCores := p.maxCores == 0 || isPowerOfTwo && s.Cores >= p.minCores && s.Cores <= p.maxCores
+	hasMemory := s.MemoryGiB >= minGiB && perCore >= p.MinGiBPerCore && (p.MaxGiBPerCore == 0 || perCore <= p.MaxGiBPerCore)
+	return hasCores && hasMemory && !p.FixesMemory()
+}

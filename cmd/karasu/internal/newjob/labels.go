@@ -1,0 +1,145 @@
+// Package newjob completes the description of a job that has no runs, from the user's command, the
+// catalog and the topics that the daemon knows. It states every assumption on standard error.
+package newjob
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const spark = "spark"
+
+var errNoInfrastructure = errors.New("--infrastructure is missing and cannot be inferred; give one such as aws-ec2 or kubernetes")
+
+// Label fills in the framework and the infrastructure of a new job. launcher is nil if there is no command.
+func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) error {
+	if launcher != nil && launcher.Spark && w.GetFramework() == "" {
+		w.Framework = spark
+	}
+	if w.GetAlgorithm() == "" {
+		return cmdutil.Usagef("the job is new, so name its program with --algorithm, such as kmeans or sql")
+	}
+	if w.GetFramework() != "" && w.GetInfrastructure() != "" {
+		return nil
+	}
+	topics, err := knownTopics(a)
+	if err != nil {
+		return err
+	}
+	if w.GetFramework() == "" {
+		if w.Framework, err = framework(topics, w.GetAlgorithm(), launcher); err != nil {
+			return err
+		}
+		a.Note("assuming --framework %s", report.Clean(w.GetFramework()))
+	}
+	if w.GetInfrastructure() == "" {
+		if w.Infrastructure, err = infrastructure(a, topics, w, launcher); err != nil {
+			return err
+		}
+		a.Note("assuming --infrastructure %s", report.Clean(w.GetInfrastructure()))
+	}
+	return nil
+}
+
+func knownTopics(a *cmdutil.App) ([]model.Topic, error) {
+	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	var topics []model.Topic
+	for _, m := range res.GetTopics() {
+		if t, err := model.ParseTopic(m.GetName()); err == nil {
+			topics = append(topics, t)
+		}
+	}
+	return topics, nil
+}
+
+// framework returns the only one under which the algorithm is known. If there is none, it is Spark,
+// unless the job has a command that is not spark-submit.
+func framework(topics []model.Topic, algorithm string, launcher *wrapper.Launcher) (string, error) {
+	found := map[string]bool{}
+	for _, t := range topics {
+		if strings.EqualFold(t.Algorithm, algorithm) {
+			found[t.Framework] = true
+		}
+	}
+	switch names := slices.Sorted(maps.Keys(found)); {
+	case len(names) == 1:
+		return names[0], nil
+	case len(names) > 1:
+		return "", cmdutil.Usagef("--framework is missing, and several are known: %s", strings.Join(names, ", "))
+	case launcher == nil:
+		return spark, nil
+	}
+	return "", cmdutil.Usagef("the job is new, so name its framework with --framework, such as spark or mpi")
+}
+
+// infrastructure returns the only one on which the job can be sized and its program is known, or else
+// the user's only cluster. For spark-submit, it may also be the label that an import would assign to its log.
+func infrastructure(a *cmdutil.App, topics []model.Topic, w *karasuv1.Workload, launcher *wrapper.Launcher) (string, error) {
+	isSpark := launcher != nil && launcher.Spark
+	if isSpark && launcher.Manager == "kubernetes" {
+		return launcher.Manager, nil
+	}
+	var clusters []string
+	if machines := localCatalog(a); machines != nil {
+		clusters = machines.OwnClusters()
+		isForeign := func(t model.Topic) bool { // another organisation's cluster
+			return len(machines.MachineTypes(t.Infrastructure)) == 0 && !machines.SizedInExecutors(t.Infrastructure, t.Framework)
+		}
+		topics = slices.DeleteFunc(slices.Clone(topics), isForeign)
+	}
+	names := infrastructuresOf(topics, w)
+	if len(names) == 0 {
+		names = clusters
+	}
+	switch {
+	case len(names) == 1:
+		return names[0], nil
+	case len(names) > 1:
+		return "", cmdutil.Usagef("--infrastructure is missing, and several are known: %s", strings.Join(names, ", "))
+	case isSpark:
+		return "on-premises", nil
+	}
+	return "", &cmdutil.UsageError{Err: errNoInfrastructure}
+}
+
+// infrastructuresOf returns those of the topics with a workload's algorithm, or else with its framework.
+func infrastructuresOf(topics []model.Topic, w *karasuv1.Workload) []string {
+	same, alike := map[string]bool{}, map[string]bool{}
+	for _, t := range topics {
+		if !strings.EqualFold(t.Framework, w.GetFramework()) {
+			continue
+		}
+		alike[t.Infrastructure] = true
+		if strings.EqualFold(t.Algorithm, w.GetAlgorithm()) {
+			same[t.Infrastructure] = true
+		}
+	}
+	if len(same) == 0 {
+		same = alike
+	}
+	return slices.Sorted(maps.Keys(same))
+}
+
+// localCatalog returns the daemon's catalog, or nil if the daemon is remote or the catalog cannot be read.
+func localCatalog(a *cmdutil.App) *catalog.Catalog {
+	if a.API != "" {
+		return nil
+	}
+	machines, err := a.Catalog("")
+	if err != nil { // the daemon keeps its previous catalog
+		return nil
+	}
+	return machines
+}

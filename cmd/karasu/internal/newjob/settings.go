@@ -1,0 +1,62 @@
+package newjob
+
+import (
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// LatestRun returns a job's latest run, or nil if the job is new.
+func LatestRun(a *cmdutil.App, job string) (*karasuv1.Run, error) {
+	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: 1})
+	if err != nil || len(res.GetRuns()) == 0 {
+		return nil, err
+	}
+	return res.GetRuns()[0], nil
+}
+
+// Complete fills in what the settings of a command's job omit: the labels of a new job, and the
+// machine type if the command states one or cannot change it.
+func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
+	w := s.GetWorkload()
+	latest, err := LatestRun(a, w.GetJob())
+	if err != nil {
+		return err
+	}
+	if latest == nil { // the daemon takes any other job's labels from its runs
+		if err := Label(a, w, launcher); err != nil {
+			return err
+		}
+	}
+	if len(s.GetMachineTypes())+len(s.GetConfigurations()) > 0 {
+		return nil
+	}
+	ownType := launcher.Own.MachineType
+	switch {
+	case launcher.SetsMachineType:
+	case latest != nil:
+		ownType = latest.GetConfiguration().GetMachineType()
+	default:
+		ownType = onlyMachineType(a, w.GetInfrastructure())
+	}
+	if ownType != "" {
+		s.MachineTypes = []string{ownType}
+	}
+	return nil
+}
+
+// onlyMachineType returns the machine type of a cluster that has only one, or "".
+func onlyMachineType(a *cmdutil.App, infrastructure string) string {
+	machines := localCatalog(a)
+	if machines == nil {
+		return ""
+	}
+	types, err := machines.DefaultMachineTypes(infrastructure, catalog.Need{})
+	if err != nil || len(types) != 1 {
+		return ""
+	}
+	a.Note("assuming --machine-types %s", report.Clean(types[0].Name))
+	return types[0].Name
+}
