@@ -33,12 +33,12 @@ func ListedFollowUps(j *karasuv1.JobAnalysis) []*karasuv1.FollowUp {
 	return all[max(0, len(all)-listedFollowUps):]
 }
 
-// UndoResizes reports whether the advice to undo a job's latest change of settings restores a size
+// UndoResizes reports whether the advice to undo the change of settings in effect restores a size
 // that the proposal states.
 func UndoResizes(j *karasuv1.JobAnalysis) bool {
 	proposed := strconv.Itoa(int(j.GetAdvice().GetProposed().GetScaleOut()))
-	for _, f := range slices.Backward(j.GetFollowUps()) {
-		if f.GetCause() == string(followup.Settings) {
+	for _, f := range j.GetFollowUps() {
+		if f.GetCause() == string(followup.Settings) && f.GetEnd() == "" {
 			return slices.ContainsFunc(f.GetSettings(), func(s *karasuv1.SettingChange) bool {
 				return s.GetKey() == history.KeyMachineType || s.GetKey() == history.KeyWorkers && s.GetBefore() == proposed
 			})

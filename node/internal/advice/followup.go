@@ -95,6 +95,9 @@ func outcome(c *followup.Change) (out []string) {
 	add(c.Verdict == followup.Unclear, "These runs do not confirm a difference in cost.")
 	add(compared && c.After.Seconds > scaling.MaxSlowdown*c.Before.Seconds, fmt.Sprintf("The job takes %.1f times as long.", c.After.Seconds/c.Before.Seconds))
 	add(c.Verdict == followup.Costlier && c.Cured, "Fewer runs fail or run out of memory.")
+	if wait := c.WaitSeconds; wait != nil && compared {
+		out = append(out, "The runs waited unequally for executors, so all figures assume a wait of "+wholeSeconds(*wait)+".")
+	}
 	add(c.Undone, "The change was undone.")
 	return out
 }
@@ -131,13 +134,14 @@ func describePart(c *followup.Change) string {
 	if p.Before == 0 && c.Cause == followup.Stage {
 		return fmt.Sprintf("%s was short or absent, and now takes %s%s.", subject, report.Seconds(p.After), unit)
 	}
-	duration := func(seconds float64) string {
-		if seconds < 1 {
-			return "0s"
-		}
-		return report.Seconds(seconds)
+	return fmt.Sprintf("%s went from %s to %s%s.", subject, wholeSeconds(p.Before), wholeSeconds(p.After), unit)
+}
+
+func wholeSeconds(seconds float64) string {
+	if seconds < 1 {
+		return "0s"
 	}
-	return fmt.Sprintf("%s went from %s to %s%s.", subject, duration(p.Before), duration(p.After), unit)
+	return report.Seconds(seconds)
 }
 
 // describeChange names the size and the settings that differ between two setups.

@@ -69,6 +69,8 @@ type Change struct {
 	Undone bool
 	// SavedUSD is what the runs cost less than before, or nil if no difference is confirmed.
 	SavedUSD *float64
+	// WaitSeconds is set if the runs waited unequally for executors. All figures then assume this wait.
+	WaitSeconds *float64
 
 	// Drift is set if the job model found the change.
 	Drift *job.Change

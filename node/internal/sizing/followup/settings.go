@@ -13,8 +13,11 @@ import (
 
 // step is the move from one spell to the next, which has a setup that was not in effect underneath.
 type step struct {
-	// to is the index of the later spell.
-	to     int
+	// first is the index of the later spell. The step resumes whenever a further change is undone,
+	// and last is the index of the latest spell in which it did, or else first.
+	first, last int
+	// Spell has the runs of all those spells.
+	history.Spell
 	undone bool
 }
 
@@ -22,9 +25,9 @@ type step struct {
 func steps(spells []history.Spell) (out []*step) {
 	var open []*step
 	for i := 1; i < len(spells); i++ {
-		back := slices.IndexFunc(open, func(s *step) bool { return spells[s.to-1].Setup.Equal(spells[i].Setup) })
+		back := slices.IndexFunc(open, func(s *step) bool { return spells[s.first-1].Setup.Equal(spells[i].Setup) })
 		if back < 0 {
-			s := &step{to: i}
+			s := &step{first: i, last: i, Spell: spells[i]}
 			open, out = append(open, s), append(out, s)
 			continue
 		}
@@ -32,25 +35,30 @@ func steps(spells []history.Spell) (out []*step) {
 			s.undone = true
 		}
 		open = open[:back]
+		if len(open) > 0 {
+			resumed := open[len(open)-1]
+			resumed.last, resumed.Runs = i, slices.Concat(resumed.Runs, spells[i].Runs)
+		}
 	}
 	return out
 }
 
 func (r *Record) followSettings(j *facts.Job) {
 	spells := j.Spells()
-	for _, s := range steps(spells) {
-		c := r.judge(j, reference(spells[:s.to]), spells[s.to])
+	all := steps(spells)
+	for _, s := range all {
+		c := r.judge(j, reference(spells[:s.first]), s.Spell)
 		if c == nil {
 			continue
 		}
-		if c.Undone = s.undone; s.to+1 < len(spells) {
-			c.End = spells[s.to+1].Runs[0].Start
+		if c.Undone = s.undone; s.last+1 < len(spells) {
+			c.End = spells[s.last+1].Runs[0].Start
 		}
 		if c.Harmful() {
 			r.Harmful = append(r.Harmful, c)
 		}
 		passedUnnoticed := c.Undone && (c.Verdict == Unclear || c.Verdict == Incomparable)
-		if c.Verdict == Failed || !passedUnnoticed && !routine(spells, s.to) {
+		if c.Verdict == Failed || !passedUnnoticed && !s.routine(all) {
 			r.Changes = append(r.Changes, c)
 		}
 	}
@@ -72,14 +80,14 @@ func reference(earlier []history.Spell) (out history.Spell) {
 	return out
 }
 
-// routine reports whether a spell is one of several on a setup that the user returns to, as at month
+// routine reports whether a step is one of several to a setup that the user returns to, as at month
 // ends. If the last of them is clearly the longest, the setup was tried and then adopted.
-func routine(spells []history.Spell, i int) bool {
-	for n, other := range spells {
-		if n == i || !other.Setup.Equal(spells[i].Setup) {
+func (s *step) routine(all []*step) bool {
+	for _, other := range all {
+		if other == s || !other.Setup.Equal(s.Setup) {
 			continue
 		}
-		if n > i || len(spells[i].Runs) < len(other.Runs)+params.ConfirmingStreak {
+		if other.first > s.first || len(s.Runs) < len(other.Runs)+params.ConfirmingStreak {
 			return true
 		}
 	}
@@ -106,6 +114,9 @@ func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
 		return c
 	}
 	before, after := r.between(slices.Concat(worked, seq.Filter(to.Runs, succeeded)), c.Start)
+	if c.WaitSeconds = commonWait(before, after); c.WaitSeconds != nil {
+		before, after = withWait(before, *c.WaitSeconds), withWait(after, *c.WaitSeconds)
+	}
 	m := compare(j, before, after)
 	c.Verdict, c.Before, c.After = m.verdict, m.before, m.after
 	// The total must bear the verdict out: failures or heavy runs can consume what a typical run saves.
