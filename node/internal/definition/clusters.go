@@ -127,6 +127,7 @@ func (l *layout) dataproc(root value) {
 	if c.get("autoscalingConfig", "policyUri").exists() || len(c.find("instanceFlexibilityPolicy")) > 0 {
 		l.unreadable("an autoscaling or instance flexibility policy chooses the workers")
 	}
+	l.dataprocParameters(root)
 	primary, secondary := c.get("workerConfig"), c.get("secondaryWorkerConfig")
 	minimum := max(sizing.MinWorkers(l.infrastructure, model.Configuration{}), l.replication(c), l.number(primary.get("minNumInstances")))
 	if !primary.get("numInstances").exists() {
@@ -139,4 +140,22 @@ func (l *layout) dataproc(root value) {
 		l.machine(v)
 	}
 	l.dataprocPricing(c)
+}
+
+// parameterName matches the names of template parameters. Any other text is not quoted, since it may be a secret.
+var parameterName = regexp.MustCompile(`^[A-Z_][A-Z0-9_]{0,39}$`)
+
+// dataprocParameters finds a workflow template's parameter that replaces a number of workers.
+func (l *layout) dataprocParameters(template value) {
+	countsWorkers := func(field value) bool { return strings.HasSuffix(canonical(field.text), "workerconfig.numinstances") }
+	for _, p := range template.get("parameters").children {
+		if !slices.ContainsFunc(p.get("fields").children, countsWorkers) {
+			continue
+		}
+		subject := "a parameter"
+		if name := p.get("name").text; parameterName.MatchString(name) {
+			subject = "the parameter " + name
+		}
+		l.unreadable(subject + " replaces the number of workers when the template is instantiated, so pass the size there")
+	}
 }

@@ -51,6 +51,10 @@ var cases = []struct{ name, format, present, to, reason, text string }{
 		"workerConfig": {"numInstances": 4, "machineTypeUri": "zones/a/machineTypes/n2-<standard|highmem>-4"}}}`},
 	{"two primary workers", "dataproc", "4 n2-standard-4", "1", "allow 2", `{"worker_config": {"num_instances": <4|2>, "machine_type_uri": "n2-standard-4"}}`},
 	{"autoscaling policy", "dataproc", "0", "2", "policy", `{"autoscalingConfig": {"policyUri": "p"}, "workerConfig": {"numInstances": 4, "machineTypeUri": "n2-standard-4"}}`},
+	{"template parameter", "dataproc", "0", "6", "the parameter WORKERS replaces", workflowTemplate("2", "WORKERS", "workerConfig.numInstances")},
+	{"secondary workers' parameter", "dataproc", "0", "6", "the parameter SPOT replaces", workflowTemplate("2", "SPOT", "secondary_worker_config.num_instances")},
+	{"invalid parameter name", "dataproc", "0", "6", "a parameter replaces", workflowTemplate("2", "a secret", "workerConfig.numInstances")},
+	{"other parameter", "dataproc", "2 n2-standard-4", "6", "", workflowTemplate("<2|6>", "MASTERS", "masterConfig.numInstances")},
 	{"driver", "glue", "9 exec-8c-32g", "4", "", `{"WorkerType": "G.2X", "NumberOfWorkers": <10|5>}`},
 	{"streaming", "glue", "0", "4", "batch jobs", `{"Command": {"Name": "gluestreaming"}, "WorkerType": "G.2X", "NumberOfWorkers": 10}`},
 	{"initial executors", "emr-serverless", "20 exec-2c-16g", "2", "allow 3", `{"jobDriver": {"sparkSubmit":
@@ -120,6 +124,11 @@ func executors(instances string) string {
 
 func emrStep(workers, arguments string) string {
 	return `{` + strings.Replace(coreGroup, "4", workers, 1) + `, "Steps": [{"HadoopJarStep": {"Args": ["spark-submit", ` + arguments + `]}}]}`
+}
+
+func workflowTemplate(workers, parameter, field string) string {
+	return fmt.Sprintf(`{"placement": {"managedCluster": {"config": {"workerConfig": {"numInstances": %s, "machineTypeUri": "n2-standard-4"}}}},
+		"parameters": [{"name": %q, "fields": ["placement.managedCluster.config.%s"]}]}`, workers, parameter, field)
 }
 
 func databricksWith(machineType, setting string) string {
