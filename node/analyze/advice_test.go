@@ -160,6 +160,10 @@ func TestAdvice(t *testing.T) {
 	check("off-heap", "add-memory container-oom must-fit memory.offHeap.size=4g",
 		oversized(fails, func(e *model.Execution) { e.OOM.OffHeap, e.Cluster.ExecutorMemory.OffHeapBytes = 1, 2*gib }))
 	check("-Xms", "keep no-saving", busy(peak(2), func(e *model.Execution) { e.InitialHeapBytes = 16 * gib }))
+	check("before Spark 2.3", "add-memory container-oom must-fit yarn.executor.memoryOverhead=8192",
+		busy(func(e *model.Execution) { e.OOM.Container, e.Version = 2, "2.2.1" }))
+	check("Spark 2.3", "add-memory container-oom must-fit executor.memoryOverhead=8g",
+		busy(func(e *model.Execution) { e.OOM.Container, e.Version = 2, "2.3.0" }))
 	check("overhead factor", "add-memory heap-oom must-fit executor.memory=32g executor.memoryOverhead=8g",
 		oversized(heapOOM, fails, conf("spark.executor.memoryOverheadFactor", "0.25")))
 	check("SQL server", "shrink cheapest interactive executor.instances=4", oversized(conf(naming.PropertyJob, "orders"), func(e *model.Execution) { e.Name = "Thrift JDBC/ODBC Server" }))

@@ -101,7 +101,12 @@ func memorySettings(v *sparklog.Log, next model.MemoryRequest) (out []*karasuv1.
 	}
 	// The default overhead follows the heap, but the memory used outside the heap does not.
 	if next.OverheadBytes != now.OverheadBytes || next.OverheadBytes > 0 && next.HeapBytes < now.HeapBytes {
-		set("spark.executor.memoryOverhead", next.OverheadBytes)
+		// Before Spark 2.3, the property was specific to YARN. A plain number is in MiB.
+		if v.Cluster.Manager == "yarn" && v.Version < 2.03 {
+			out = append(out, &karasuv1.SizingSetting{Key: "spark.yarn.executor.memoryOverhead", Value: fmt.Sprintf("%.0f", math.Floor(next.OverheadBytes/mib))})
+		} else {
+			set("spark.executor.memoryOverhead", next.OverheadBytes)
+		}
 	}
 	if next.OffHeapBytes != now.OffHeapBytes {
 		set("spark.memory.offHeap.size", next.OffHeapBytes)
