@@ -82,17 +82,17 @@ func (f WorkloadFlags) Message(job string) *karasuv1.Workload {
 
 // SettingsFlags are what a search and a recommendation have in common.
 type SettingsFlags struct {
-	Target       *Duration `help:"Maximum runtime: 15m, 900s or 900. Default: none." placeholder:"TIME"`
-	Budget       USD       `help:"Maximum cost per run in USD." placeholder:"USD"`
-	Confidence   Share     `help:"Required probability of meeting target and budget: 0.95 or 95%. Default: 90% when recommending for a recurring job, else 80% if the input varies; otherwise a typical run must meet them." placeholder:"SHARE"`
-	Objective    Goals     `help:"Quantity to minimise: cost (USD per run), runtime, energy (Wh), carbon (g CO2e) or core-hours; two or three of them, such as cost,runtime, for their Pareto front. Default: cost, or core-hours if no candidate has a price." words:"cost,runtime,energy,carbon,core-hours" default:"cost"`
-	Region       string    `help:"Region for carbon intensity, such as eu-west-1. Default: by infrastructure, us-east-1 for AWS." placeholder:"NAME"`
-	Method       string    `help:"evidence: own and others' runs, weighted by how well they explain the job's (the default). karasu: the published ensemble, weighted by ranking; karasu-trees: the same with trees that use utilisation metrics. cherrypick, arrow: both with the job's own runs only. random: a baseline." words:"evidence,karasu,karasu-trees,cherrypick,arrow,random" placeholder:"NAME"`
-	Solo         bool      `help:"Ignore all other jobs, both peers' and your own."`
-	Seed         uint64    `help:"Random seed." placeholder:"N"`
-	MachineTypes []string  `help:"Candidate machine types, such as m4.large,m4.xlarge. Default: the job's and common ones." placeholder:"NAMES"`
-	Nodes        []uint32  `help:"Numbers of nodes, such as 4,8,16. Default: 2 to 32, and sizes around the job's." placeholder:"NODES"`
-	Configs      string    `help:"Exactly these candidates: a list such as 4xm4.large,8xm4.large, or a file with one per line (- is standard input)." placeholder:"LIST|FILE"`
+	Target       *Duration  `help:"Maximum runtime: 15m, 900s or 900. Default: none." placeholder:"TIME"`
+	Budget       USD        `help:"Maximum cost per run in USD." placeholder:"USD"`
+	Confidence   Share      `help:"Required probability of meeting target and budget: 0.95 or 95%. Default: 90% when recommending for a recurring job, else 80% if the input varies; otherwise a typical run must meet them." placeholder:"SHARE"`
+	Objective    Goals      `help:"Quantity to minimise: cost (USD per run), runtime, energy (Wh), carbon (g CO2e) or core-hours; two or three of them, such as cost,runtime, for their Pareto front. Default: cost, or core-hours if no candidate has a price." words:"cost,runtime,energy,carbon,core-hours" default:"cost"`
+	Region       string     `help:"Region for carbon intensity, such as eu-west-1. Default: by infrastructure, us-east-1 for AWS." placeholder:"NAME"`
+	Method       string     `help:"evidence: own and others' runs, weighted by how well they explain the job's (the default). karasu: the published ensemble, weighted by ranking; karasu-trees: the same with trees that use utilisation metrics. cherrypick, arrow: both with the job's own runs only. random: a baseline." words:"evidence,karasu,karasu-trees,cherrypick,arrow,random" placeholder:"NAME"`
+	Solo         bool       `help:"Ignore all other jobs, both peers' and your own."`
+	Seed         uint64     `help:"Random seed." placeholder:"N"`
+	MachineTypes []string   `help:"Candidate machine types, such as m4.large,m4.xlarge. Default: the job's and common ones." placeholder:"NAMES"`
+	Nodes        NodeCounts `help:"Numbers of nodes, such as 4,8,16 or 2-20. Default: 2 to 32, and sizes around the job's." placeholder:"NODES"`
+	Configs      string     `help:"Exactly these candidates: a list such as 4xm4.large,8xm4.large, or a file with one per line (- is standard input)." placeholder:"LIST|FILE"`
 }
 
 // Message returns the search settings that the flags describe.
@@ -101,11 +101,6 @@ func (f SettingsFlags) Message(a *App, w *karasuv1.Workload) (*karasuv1.SearchSe
 		Workload: w, TargetSeconds: f.Target.Seconds(), Objective: string(f.Objective), Method: f.Method,
 		BudgetUsd: float64(f.Budget), Confidence: float64(f.Confidence), Region: f.Region,
 		Solo: f.Solo, Seed: f.Seed, MachineTypes: f.MachineTypes, ScaleOuts: f.Nodes,
-	}
-	for _, n := range f.Nodes {
-		if n < 1 || n > model.MaxScaleOut {
-			return nil, Usagef("--nodes: must be between 1 and %d nodes: %d", model.MaxScaleOut, n)
-		}
 	}
 	if f.Configs == "" {
 		return s, nil

@@ -3,55 +3,21 @@ package predict
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/chart"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// nodeRange is a list of numbers of nodes: 2-20, or 2,4,8, or both.
-type nodeRange []uint32
-
-// maxNodeRange bounds how many numbers a range may stand for.
-const maxNodeRange = 1000
-
-// UnmarshalText implements [encoding.TextUnmarshaler].
-func (r *nodeRange) UnmarshalText(text []byte) error {
-	*r = nil
-	for part := range strings.SplitSeq(string(text), ",") {
-		first, last, isRange := strings.Cut(strings.TrimSpace(part), "-")
-		if !isRange {
-			last = first
-		}
-		low, errLow := strconv.Atoi(first)
-		high, errHigh := strconv.Atoi(last)
-		if errLow != nil || errHigh != nil || low < 1 || high < low || high > model.MaxScaleOut {
-			return fmt.Errorf("must be node counts between 1 and %d, such as 2-20 or 2,4,8: %q", model.MaxScaleOut, text)
-		}
-		if len(*r)+high-low+1 > maxNodeRange {
-			return fmt.Errorf("lists more than %d node counts: %q", maxNodeRange, text)
-		}
-		for n := low; n <= high; n++ {
-			*r = append(*r, uint32(n))
-		}
-	}
-	slices.Sort(*r)
-	*r = slices.Compact(*r)
-	return nil
-}
-
 type predictSweepCmd struct {
 	predictionFlags
-	MachineTypes []string          `help:"Machine types, such as m4.2xlarge,r4.2xlarge. Default: those that the job or algorithm ran on." placeholder:"NAMES"`
-	Nodes        nodeRange         `help:"Numbers of nodes: 2-20 or 2,4,8. Default: a quarter to four times the job's size, else 2 to 32." placeholder:"NODES"`
-	Deadline     *cmdutil.Duration `help:"Find the cheapest configuration that finishes within this time: 15m, 900s or 900." placeholder:"TIME"`
-	Confidence   cmdutil.Share     `help:"Required probability of meeting the target: 0.95 or 95%. Default: 0.95." placeholder:"SHARE"`
-	SVG          string            `name:"svg" help:"Plot runtime and cost to this file." placeholder:"FILE" type:"path"`
+	MachineTypes []string           `help:"Machine types, such as m4.2xlarge,r4.2xlarge. Default: those that the job or algorithm ran on." placeholder:"NAMES"`
+	Nodes        cmdutil.NodeCounts `help:"Numbers of nodes: 2-20 or 2,4,8. Default: a quarter to four times the job's size, else 2 to 32." placeholder:"NODES"`
+	Deadline     *cmdutil.Duration  `help:"Find the cheapest configuration that finishes within this time: 15m, 900s or 900." placeholder:"TIME"`
+	Confidence   cmdutil.Share      `help:"Required probability of meeting the target: 0.95 or 95%. Default: 0.95." placeholder:"SHARE"`
+	SVG          string             `name:"svg" help:"Plot runtime and cost to this file." placeholder:"FILE" type:"path"`
 	cmdutil.JSONFlag
 }
 
