@@ -77,6 +77,9 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 		return err
 	}
 	c.noteEdits(a, out)
+	if keepsSize(settings, r) && statesOtherSize(read, ranOn(r)) {
+		a.Note("the definition states %s, but the size to keep is %d; check which of them you intend", report.Counted(read.GetPresent().GetScaleOut(), "worker"), ranOn(r))
+	}
 	_, err = fmt.Fprint(a.Stdout, out.GetDefinition())
 	return err
 }
@@ -84,16 +87,34 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 // notAdvised returns why writing the recommended size into a definition would not follow the
 // advice, or "". That size is relative to the job's runs, which may differ from the definition.
 func notAdvised(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, read *karasuv1.ResizeDefinitionResponse) string {
-	j := r.GetAnalysis()
-	if report.KeepsCurrent(settings, r) || j != nil && !platform.ResizesJob(j) {
+	if keepsSize(settings, r) {
 		return "no other size is advised"
 	}
-	ran := cmp.Or(j.GetScaleOut(), cmp.Or(r.GetCurrent(), r.GetLatest()).GetConfiguration().GetScaleOut())
+	ran := ranOn(r)
 	to := r.GetPredictions()[0].GetConfiguration().GetScaleOut()
 	if grows := ran > 0 && to >= ran; grows && read.GetSizeIsCeiling() && to <= read.GetPresent().GetScaleOut() {
 		return "its maximum already allows the advised size"
 	}
 	return ""
+}
+
+func keepsSize(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) bool {
+	j := r.GetAnalysis()
+	return report.KeepsCurrent(settings, r) || j != nil && !platform.ResizesJob(j)
+}
+
+// ranOn returns the job's present number of workers; 0 is unknown.
+func ranOn(r *karasuv1.RecommendResponse) uint32 {
+	return cmp.Or(r.GetAnalysis().GetScaleOut(), cmp.Or(r.GetCurrent(), r.GetLatest()).GetConfiguration().GetScaleOut())
+}
+
+// statesOtherSize reports whether a definition would not give a job a number of workers. A maximum only has to allow it.
+func statesOtherSize(read *karasuv1.ResizeDefinitionResponse, workers uint32) bool {
+	stated := read.GetPresent().GetScaleOut()
+	if stated == 0 || workers == 0 {
+		return false
+	}
+	return stated < workers || stated > workers && !read.GetSizeIsCeiling()
 }
 
 func (c RecommendCmd) noteEdits(a *cmdutil.App, out *karasuv1.ResizeDefinitionResponse) {
