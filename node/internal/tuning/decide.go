@@ -122,7 +122,17 @@ func (l *ledger) publish(v *view) {
 	}
 }
 
-// publishPeaks adds what ordinary runs get. BeginRun leaves this to the report of its run.
+// publishAfterBegin writes the status of the run after one that has just been entered. That run has no
+// result yet, so only the guard changes, and the view's forecasts still hold.
+func (l *ledger) publishAfterBegin(v *view) {
+	v.guard.Standing, _ = l.judge(v)
+	v.guard.Rerun = false
+	v.decision = l.decide(v.job, v.guard)
+	l.publish(v)
+	l.publishPeaks(v)
+}
+
+// publishPeaks adds what ordinary runs get.
 func (l *ledger) publishPeaks(v *view) {
 	l.status.Peaks, l.status.OffPeak = v.calendar.Peaks(), nil
 	if l.status.GetPeaks() != "" && l.status.GetBaseline() != nil {

@@ -118,6 +118,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		l.assign(e, out.GetConfiguration(), out.GetState())
 		v.expect(e, j, due, d.Configuration)
 		e.Memory = out.GetMemory()
+		l.publishAfterBegin(v)
 		if err := l.save(ctx); err != nil {
 			return nil, err
 		}
