@@ -26,10 +26,11 @@ func AddSavings(a, b *karasuv1.RealisedSavings) *karasuv1.RealisedSavings {
 		DeadlineMisses: a.GetDeadlineMisses() + b.GetDeadlineMisses(), UnpricedRuns: a.GetUnpricedRuns() + b.GetUnpricedRuns(),
 		CostUsd: a.GetCostUsd() + b.GetCostUsd(), BaselineCostUsd: a.GetBaselineCostUsd() + b.GetBaselineCostUsd(), SavedUsd: a.GetSavedUsd() + b.GetSavedUsd(),
 		MarginUsd: a.GetMarginUsd() + b.GetMarginUsd(), WithheldReason: cmp.Or(b.GetWithheldReason(), a.GetWithheldReason()),
+		WallTimeRuns: a.GetWallTimeRuns() + b.GetWallTimeRuns(),
 	}
 }
 
-// SavingsHeadline states realised savings in one sentence.
+// SavingsHeadline states realised savings and what they assume, in one line.
 func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 	amount := "saved nothing"
 	if usd := s.GetSavedUsd(); usd > 0 {
@@ -49,6 +50,9 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 		if text += fmt.Sprintf(". The 90%% range is %s to %s", savedDollars(usd-margin), savedDollars(usd+margin)); math.Abs(usd) < margin {
 			text += ", so this is within noise"
 		}
+	}
+	if n := s.GetWallTimeRuns(); n > 0 && s.GetSavedUsd() != 0 {
+		text += fmt.Sprintf(". Wall time was priced for %s, including any wait in a queue", Counted(n, "run"))
 	}
 	return text + "."
 }

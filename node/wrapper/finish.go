@@ -97,6 +97,9 @@ func summary(res *karasuv1.FinishRunResponse) string {
 		return fmt.Sprintf("not measured: %s. The run counts once its log is imported; --no-detached uses the command's time and exit code", run.GetNote())
 	}
 	text := fmt.Sprintf("run %s after %s", report.RunResult(run), report.Seconds(run.GetRuntimeSeconds()+run.GetOverheadSeconds()))
+	if run.GetBilled() {
+		text += ", of which " + report.Seconds(run.GetRuntimeSeconds()) + " was billed"
+	}
 	if note := run.GetNote(); note != "" {
 		text += " (" + note + ")"
 	}

@@ -22,6 +22,7 @@ import (
 //	pending/TIME-ID/lock     held by the process that runs or reports the run
 //	pending/TIME-ID/report   a PendingRun
 //	pending/TIME-ID/events/  the event log, if the wrapper enabled it
+//	pending/TIME-ID/runtime  the billed time, if the command stated it
 //	rejected/TIME-ID/        what the daemon refused, for inspection
 //	last-good/HASH           a BeginRunResponse for each job and baseline, and for an operator's decision
 //	searches/HASH/           the [Journal] of a job's search

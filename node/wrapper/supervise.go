@@ -3,23 +3,15 @@ package wrapper
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/units"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
-
-// runtimeVariable names the file to which a trial's command may write its job's runtime.
-const runtimeVariable = "KARASU_RUNTIME_FILE"
 
 const (
 	// exitUnavailable is EX_UNAVAILABLE of sysexits(3), and exitTimedOut is the code of timeout(1).
@@ -145,7 +137,7 @@ func (s *supervisor) ownEnding() Ending {
 	end := s.endingNow(kindOf(exit))
 	end.Note = exit.note
 	var err error
-	if end.StatedSeconds, err = s.statedSeconds(); err != nil {
+	if end.StatedSeconds, err = statedSeconds(s.trial.path(runtimeFile)); err != nil {
 		end.Kind, end.Note = Unmeasured, err.Error()
 	}
 	switch {
@@ -175,23 +167,6 @@ func kindOf(exit ending) EndingKind {
 	return Failed
 }
 
-// statedSeconds returns the runtime that the command has written, or 0.
-func (s *supervisor) statedSeconds() (float64, error) {
-	data, err := os.ReadFile(s.trial.path(runtimeFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
-	}
-	if err != nil {
-		return 0, err
-	}
-	text := strings.TrimSpace(string(data))
-	seconds, err := units.ParseSeconds(text)
-	if err != nil || model.ValidateSeconds("runtime", seconds) != nil {
-		return 0, fmt.Errorf("$%s must hold a time such as 800 or 13m20s, but holds %q", runtimeVariable, model.Clip(text))
-	}
-	return seconds, nil
-}
-
 // groupOutlastsCommand reports whether the command left work in the background. A daemon that it
 // started, such as a shared SSH connection, has a process group of its own and does not count.
 func (s *supervisor) groupOutlastsCommand() bool {
@@ -211,7 +186,7 @@ func (s *supervisor) cutShort(kind EndingKind, signal syscall.Signal) Ending {
 		return end
 	}
 	// An exit code of 0 alone proves nothing, because many commands return it after a signal.
-	stated, _ := s.statedSeconds()
+	stated, _ := statedSeconds(s.trial.path(runtimeFile))
 	if stated > 0 && s.process.ending(false).result == karasuv1.RunResult_RUN_RESULT_SUCCEEDED {
 		end.Kind, end.StatedSeconds = Completed, stated
 	}

@@ -280,10 +280,14 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) int 
 		j.Note("the result will be lost if the daemon is unreachable: %v", err)
 	}
 	r, start := a.report, time.Now()
-	end := j.launch(ctx, argv, a.environment(), signals)
+	env := append(a.environment(), runtimeVariable+"="+e.runtimePath())
+	end := j.launch(ctx, argv, env, signals)
 	r.Result, r.Note = end.result, end.note
 	if end.started {
 		r.RuntimeSeconds = max(time.Since(start), time.Millisecond).Seconds()
+	}
+	if r.BilledSeconds, err = e.billedSeconds(); err != nil {
+		j.Note("the wall time is priced instead: %v", err)
 	}
 	detached, certain := a.command.detaches()
 	if j.Detached != nil {

@@ -77,7 +77,7 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 		e.BaselineCostUsd = e.CostUsd
 	case verdict == harm.Lost: // it has to be repeated, so it replaced nothing
 		e.BaselineCostUsd = new(float64)
-	case stated.GetUnbilledQueue() && !b.baselineBilled:
+	case (stated.GetUnbilledQueue() || e.GetBilled()) && !b.baselineBilled:
 		e.UnpricedReason = unbilledBaselineReason
 	case m.Seconds > 0:
 		baseline := cost(b.job.History.Baseline.MachineType, m.Workers, m.Seconds)

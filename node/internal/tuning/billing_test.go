@@ -16,6 +16,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/definition"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -166,6 +167,44 @@ func TestBilledTimeIsNotComparedWithTimeInAQueue(t *testing.T) {
 	job.tune(d, 3)
 	if got := d.get().GetSavings(); got.GetSavedUsd() != 0 {
 		t.Errorf("reported %v\n%s", got, table(d.get()))
+	}
+}
+
+func TestStartingToReportBilledTimeIsNoSaving(t *testing.T) {
+	d := newDaily(t)
+	d.request.TargetSeconds = 2000
+	queued := func(reportsBilled bool) *karasuv1.TunedRun {
+		r := d.begin("")
+		if reportsBilled {
+			r.BilledSeconds = r.GetRuntimeSeconds()
+		}
+		r.RuntimeSeconds += 600
+		return d.finish(r).GetRun()
+	}
+	for range 12 {
+		queued(false)
+	}
+	if got := queued(true); got.GetOnBaseline() || got.BaselineCostUsd != nil || got.GetUnpricedReason() != unbilledBaselineReason {
+		t.Error(got)
+	}
+}
+
+func TestASavingSaysWhenItPricedWallTime(t *testing.T) {
+	for billed, want := range map[bool]uint32{false: 12, true: 0} {
+		d := newDaily(t)
+		for range 12 {
+			r := d.begin("")
+			if billed {
+				r.BilledSeconds = r.GetRuntimeSeconds()
+			}
+			d.finish(r)
+		}
+		got := d.get().GetSavings()
+		headline := report.SavingsHeadline(got)
+		says := strings.HasSuffix(headline, ". Wall time was priced for 12 runs, including any wait in a queue.")
+		if got.GetSavedUsd() <= 0 || got.GetWallTimeRuns() != want || says == billed {
+			t.Errorf("billed is %t: %s\n%v", billed, headline, got)
+		}
 	}
 }
 

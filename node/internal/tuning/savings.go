@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/node/internal/advice"
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -81,5 +82,6 @@ func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
 		out.CostUsd, out.BaselineCostUsd, out.SavedUsd, out.MarginUsd = e.GetCostUsd(), e.GetBaselineCostUsd(), e.GetBaselineCostUsd()-e.GetCostUsd(), e.GetMarginUsd()
 	}
 	out.UnpricedRuns = one(out.GetWithheldReason() != "")
+	out.WallTimeRuns = one(out.GetCostUsd() > 0 && !jobs.ExcludesOverhead(e))
 	return out
 }

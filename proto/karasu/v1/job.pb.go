@@ -193,8 +193,10 @@ type RealisedSavings struct {
 	MarginUsd float64 `protobuf:"fixed64,9,opt,name=margin_usd,json=marginUsd,proto3" json:"margin_usd,omitempty"`
 	// Why the latest of unpriced_runs is left out.
 	WithheldReason string `protobuf:"bytes,10,opt,name=withheld_reason,json=withheldReason,proto3" json:"withheld_reason,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Runs without a log or a billed time. Their cost is that of their wall time, including any wait in a queue.
+	WallTimeRuns  uint32 `protobuf:"varint,11,opt,name=wall_time_runs,json=wallTimeRuns,proto3" json:"wall_time_runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RealisedSavings) Reset() {
@@ -295,6 +297,13 @@ func (x *RealisedSavings) GetWithheldReason() string {
 		return x.WithheldReason
 	}
 	return ""
+}
+
+func (x *RealisedSavings) GetWallTimeRuns() uint32 {
+	if x != nil {
+		return x.WallTimeRuns
+	}
+	return 0
 }
 
 // Backtest replays a job's stored runs of up to 100 days on another configuration.
@@ -742,7 +751,7 @@ const file_karasu_v1_job_proto_rawDesc = "" +
 	"\tJobChange\x12*\n" +
 	"\x11start_unix_millis\x18\x01 \x01(\x01R\x0fstartUnixMillis\x12\x16\n" +
 	"\x06factor\x18\x02 \x01(\x01R\x06factor\x12\x12\n" +
-	"\x04runs\x18\x03 \x01(\rR\x04runs\"\xd3\x02\n" +
+	"\x04runs\x18\x03 \x01(\rR\x04runs\"\xf9\x02\n" +
 	"\x0fRealisedSavings\x12\x12\n" +
 	"\x04runs\x18\x01 \x01(\rR\x04runs\x12\x16\n" +
 	"\x06trials\x18\x02 \x01(\rR\x06trials\x12\x1a\n" +
@@ -755,7 +764,8 @@ const file_karasu_v1_job_proto_rawDesc = "" +
 	"\n" +
 	"margin_usd\x18\t \x01(\x01R\tmarginUsd\x12'\n" +
 	"\x0fwithheld_reason\x18\n" +
-	" \x01(\tR\x0ewithheldReason\"\xa7\x03\n" +
+	" \x01(\tR\x0ewithheldReason\x12$\n" +
+	"\x0ewall_time_runs\x18\v \x01(\rR\fwallTimeRuns\"\xa7\x03\n" +
 	"\bBacktest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\rR\x04days\x12\x12\n" +
