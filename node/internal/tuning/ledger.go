@@ -60,7 +60,10 @@ func (s *Service) open(ctx context.Context, job string) (*ledger, error) {
 		return nil, err
 	}
 	l.upgrade()
-	return l, l.dropDeleted(ctx)
+	if err := l.dropDeleted(ctx); err != nil {
+		return nil, err
+	}
+	return l, l.upgradeSlowdowns(ctx)
 }
 
 // observed returns the size of a stored run. Under dynamic allocation that is the recent peak of

@@ -2,9 +2,13 @@ package tuning
 
 import (
 	"cmp"
+	"context"
+	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -59,4 +63,44 @@ func (l *ledger) upgradeUnjudged(e *karasuv1.TunedRun) {
 	if e.GetGeneration() == l.state.GetGeneration() {
 		e.CostUsd = nil
 	}
+}
+
+// upgradeSlowdowns estimates the slowdowns that releases up to 0.3.0 did not store. Without them, the calendar
+// cannot compare runtimes on different sizes, and forgets a peak that has a size of its own.
+func (l *ledger) upgradeSlowdowns(ctx context.Context) error {
+	if l.state.GetHasSlowdowns() {
+		return nil
+	}
+	l.state.HasSlowdowns = true
+	entries := slices.DeleteFunc(l.current(), func(e *karasuv1.TunedRun) bool {
+		return e.GetExpected() != nil || e.GetOnBaseline() || e.GetConfiguration() == nil
+	})
+	if len(entries) == 0 {
+		return nil
+	}
+	// The first estimates reveal the calendar. It also covers the peaks from before the earlier release
+	// had recognised them, which would make their sizes look slow.
+	for range 2 {
+		v, err := l.viewOf(ctx, l.comparableRuns())
+		if err != nil {
+			return err
+		}
+		ordinary := v.assess(v.atOrdinaryTimes(), 0)
+		for _, e := range entries {
+			c := jobs.Configuration(e.GetConfiguration())
+			e.Expected = &karasuv1.RunExpectation{Slowdown: v.slowdown(ordinary.Expect(c), c)}
+		}
+	}
+	return nil
+}
+
+// atOrdinaryTimes returns the history without the runs that were due at a peak or a quiet time. Unlike the
+// class of ordinary runs, it does not depend on how heavy each run seems.
+func (v *view) atOrdinaryTimes() history.History {
+	h := v.all
+	h.Partial = true
+	h.Runs = slices.DeleteFunc(slices.Clone(h.Runs), func(r *history.Run) bool {
+		return r.Class != history.Ordinary || v.calendar.Expect(r.When()) != history.Ordinary
+	})
+	return h
 }

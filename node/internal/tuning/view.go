@@ -134,14 +134,20 @@ func (v *view) expect(e *karasuv1.TunedRun, j *sizing.Assessment, due time.Time,
 	if j.InputBytes == 0 {
 		x = v.class(history.Ordinary).Expect(c)
 	}
-	if x.BaselineSeconds == 0 {
-		return
+	e.Expected.Slowdown = v.slowdown(x, c)
+}
+
+// slowdown returns [history.Expectation.Slowdown] from the forecast for an ordinary run; 0 is unknown.
+func (v *view) slowdown(ordinary history.Expectation, c model.Configuration) float64 {
+	if ordinary.BaselineSeconds == 0 {
+		return 0
 	}
-	e.Expected.Slowdown = x.Seconds / x.BaselineSeconds
+	factor := ordinary.Seconds / ordinary.BaselineSeconds
 	// More workers only seem slower if a peak on them was taken for an ordinary run. Believing that would hide the next peak too.
 	if cluster.Smaller(v.all.Baseline, c) {
-		e.Expected.Slowdown = min(1, e.Expected.Slowdown)
+		return min(1, factor)
 	}
+	return factor
 }
 
 // comparisons returns how the history's completed runs compare with baseline runs of their class.

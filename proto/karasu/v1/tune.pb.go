@@ -1393,7 +1393,8 @@ type TunedRun struct {
 	LimitSeconds float64 `protobuf:"fixed64,39,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	// The run fell on a time at which the job is regularly quiet.
 	Quiet bool `protobuf:"varint,40,opt,name=quiet,proto3" json:"quiet,omitempty"`
-	// Absent if the baseline had not been measured when the run began.
+	// Absent if the baseline had not been measured when the run began. For a run of a release up to
+	// 0.3.0, it has at most a slowdown, which was estimated during the upgrade.
 	Expected *RunExpectation `protobuf:"bytes,41,opt,name=expected,proto3" json:"expected,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`

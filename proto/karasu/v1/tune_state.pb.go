@@ -46,8 +46,10 @@ type StoredTuning struct {
 	ReviewUnixMillis float64 `protobuf:"fixed64,9,opt,name=review_unix_millis,json=reviewUnixMillis,proto3" json:"review_unix_millis,omitempty"`
 	// Set once the history has been checked for a suspension by such a release.
 	SuspensionsExpire bool `protobuf:"varint,10,opt,name=suspensions_expire,json=suspensionsExpire,proto3" json:"suspensions_expire,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Set once the runs of such a release have been given a RunExpectation.slowdown.
+	HasSlowdowns  bool `protobuf:"varint,11,opt,name=has_slowdowns,json=hasSlowdowns,proto3" json:"has_slowdowns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredTuning) Reset() {
@@ -150,6 +152,13 @@ func (x *StoredTuning) GetSuspensionsExpire() bool {
 	return false
 }
 
+func (x *StoredTuning) GetHasSlowdowns() bool {
+	if x != nil {
+		return x.HasSlowdowns
+	}
+	return false
+}
+
 // PendingRun is the wrapper's record of a run that the daemon has not acknowledged.
 type PendingRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -217,7 +226,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xb4\x03\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xd9\x03\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -233,7 +242,8 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"suspension\x12,\n" +
 	"\x12review_unix_millis\x18\t \x01(\x01R\x10reviewUnixMillis\x12-\n" +
 	"\x12suspensions_expire\x18\n" +
-	" \x01(\bR\x11suspensionsExpire\"\x8c\x01\n" +
+	" \x01(\bR\x11suspensionsExpire\x12#\n" +
+	"\rhas_slowdowns\x18\v \x01(\bR\fhasSlowdowns\"\x8c\x01\n" +
 	"\n" +
 	"PendingRun\x123\n" +
 	"\x06report\x18\x01 \x01(\v2\x1b.karasu.v1.FinishRunRequestR\x06report\x12\x17\n" +
