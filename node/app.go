@@ -23,6 +23,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/evidence"
 	"github.com/karasu-project/karasu/node/internal/importer"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/internal/sharing"
 	"github.com/karasu-project/karasu/node/internal/tokens"
 	"github.com/karasu-project/karasu/node/internal/tuning"
@@ -67,6 +68,7 @@ type App struct {
 	options Options
 	logger  *slog.Logger
 	catalog *catalog.Catalog
+	labels  labels.Rule
 
 	private   *private.DB
 	commons   *commons.DB
@@ -122,6 +124,9 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 			err = errors.Join(err, a.close())
 		}
 	}()
+	if a.labels, err = config.Labels.Rule(); err != nil {
+		return nil, err
+	}
 	key, err := home.Identity()
 	if err != nil {
 		return nil, err

@@ -41,6 +41,7 @@ type Config struct {
 	Elastic      ElasticConfig   `toml:"elastic"`
 	Log          LogConfig       `toml:"log"`
 	Retention    RetentionConfig `toml:"retention"`
+	Labels       LabelsConfig    `toml:"labels"`
 	// Cost overrides how runs are billed, by infrastructure or "default".
 	Cost map[string]catalog.CostSettings `toml:"cost"`
 	// Naming says what happens to executions that no rule matches.
@@ -277,6 +278,9 @@ func (c Config) Validate() error {
 		return err
 	}
 	if err := c.Elastic.validate(); err != nil {
+		return err
+	}
+	if _, err := c.Labels.Rule(); err != nil {
 		return err
 	}
 	if _, err := c.rules(); err != nil {

@@ -121,6 +121,10 @@ automatic = true             # name jobs that no rule matches; karasu share appr
 # job = "nightly-${1}"       # private
 # machine_type = "m5.xlarge"
 
+# [labels]                   # common spellings of one program already count as that program
+# aliases = { "slurm/md" = "mpi/gromacs" }  # further labels that count as a program
+# separate = ["mpi/gromacs-4"]              # labels that count as no other
+
 [catalog]
 # file = "machines.toml"     # overrides and extends the built-in machine types
 

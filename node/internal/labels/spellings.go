@@ -1,0 +1,124 @@
+package labels
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+const (
+	separators = "-."
+	mpi        = "mpi"
+)
+
+// The vocabulary, written without separators. A number after one of these names is a version. After any
+// other name it may tell programs apart, as in resnet-50, llama-3.1 and mobilenet-v2.
+var (
+	// frameworks maps each name of a framework to the usual one.
+	frameworks = map[string]string{
+		"spark": "spark", "pyspark": "spark", "apachespark": "spark",
+		"flink": "flink", "pyflink": "flink", "apacheflink": "flink",
+		"hadoop": "hadoop", "apachehadoop": "hadoop", "mapreduce": "hadoop", "hadoopmapreduce": "hadoop",
+		"pytorch": "pytorch", "torch": "pytorch", "tensorflow": "tensorflow", "tf": "tensorflow",
+		"dask": "dask", "ray": "ray", "jax": "jax", "hive": "hive", "trino": "trino",
+		mpi: mpi, "openmpi": mpi, "mpich": mpi, "craympich": mpi, "mvapich": mpi, "intelmpi": mpi,
+	}
+	// schedulers start any kind of program, so they stand for MPI only with one of mpiPrograms.
+	schedulers  = setOf("slurm pbs pbspro openpbs torque lsf sge")
+	mpiPrograms = setOf(`abinit amber castep cesm cp2k cpmd gromacs hpcg hpl lammps namd nek5000 nekrs nwchem
+		openfoam opensbli quantumespresso siesta su2 vasp wrf`)
+	libraries = setOf("catboost lightgbm xgboost")
+
+	shortVersion = regexp.MustCompile(`^v?\d[\d.-]*$`)
+	// fullVersion has three parts, which no model or query has in its name.
+	fullVersion = regexp.MustCompile(`-v?\d+\.\d+\.\d+$`)
+)
+
+func setOf(names string) map[string]bool {
+	set := map[string]bool{}
+	for name := range strings.FieldsSeq(names) {
+		set[name] = true
+	}
+	return set
+}
+
+// normalise returns one label for all built-in spellings of a program. It is idempotent.
+func normalise(l Label) Label {
+	framework := normalFramework(l.Framework)
+	algorithm := normalAlgorithm(l.Algorithm, framework)
+	if schedulers[framework] && mpiPrograms[algorithm] {
+		framework = mpi
+	}
+	return Label{framework, algorithm}
+}
+
+func normalFramework(spelled string) string {
+	name := withoutVersion(withoutSeparators(spelled), func(name string) bool { return frameworks[name] != "" || schedulers[name] })
+	if usual, known := frameworks[name]; known {
+		return usual
+	}
+	return name
+}
+
+func normalAlgorithm(spelled, framework string) string {
+	name, previous := spelled, ""
+	for name != previous { // each step only shortens the name
+		previous = name
+		name = withoutFramework(name, framework)
+		name = withoutFullVersion(name)
+		name = withoutSeparators(name)
+		name = withoutVersion(name, func(name string) bool { return mpiPrograms[name] || libraries[name] })
+	}
+	// The models trust a class less than a program, so no spelling may turn one into the other.
+	if model.IsFallbackAlgorithm(spelled) || model.IsFallbackAlgorithm(name) {
+		return spelled
+	}
+	return name
+}
+
+// withoutFramework removes a first word that repeats the framework, as in spark-kmeans.
+func withoutFramework(algorithm, framework string) string {
+	first, rest, _ := strings.Cut(algorithm, "-")
+	if startsWithLetter := rest != "" && rest[0] >= 'a'; startsWithLetter && normalFramework(first) == framework {
+		return rest
+	}
+	return algorithm
+}
+
+func withoutFullVersion(algorithm string) string {
+	if at := fullVersion.FindStringIndex(algorithm); at != nil && at[0] > 0 {
+		return algorithm[:at[0]]
+	}
+	return algorithm
+}
+
+// withoutSeparators keeps a separator only between digits, where it tells q1-1 from q11.
+func withoutSeparators(name string) string {
+	if strings.Trim(name, separators) == "" {
+		return name
+	}
+	var out []byte
+	for i := range len(name) {
+		isSeparator := strings.IndexByte(separators, name[i]) >= 0
+		followsDigit := len(out) > 0 && startsWithDigit(string(out[len(out)-1:]))
+		if !isSeparator || followsDigit && startsWithDigit(strings.TrimLeft(name[i:], separators)) {
+			out = append(out, name[i])
+		}
+	}
+	return string(out)
+}
+
+func startsWithDigit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
+
+// withoutVersion removes a version that follows a known name.
+func withoutVersion(name string, isKnown func(string) bool) string {
+	for end := 1; end < len(name); end++ {
+		stem, rest := name[:end], name[end:]
+		splitsNumber := startsWithDigit(stem[end-1:]) && startsWithDigit(rest)
+		if isKnown(stem) && !splitsNumber && shortVersion.MatchString(strings.TrimLeft(rest, separators)) {
+			return stem
+		}
+	}
+	return name
+}
