@@ -202,7 +202,7 @@ func New(ctx context.Context, home Home, config Config, o Options) (app *App, er
 	models.Near = a.near
 	a.advisor, err = advisor.New(advisor.Options{
 		Organisation: config.Organisation, Self: a.signer.Writer, Runs: jobs.Share(a.private), Commons: a.commons, RuntimeModels: models,
-		Catalog: a.catalog, Lookup: lookup, Pseudonyms: a.publisher.Pseudonyms, Join: a.join, Now: time.Now, FitInBackground: true,
+		Catalog: a.catalog, Lookup: lookup, Pseudonyms: a.publisher.Pseudonyms, Labels: a.labels, Join: a.join, Now: time.Now, FitInBackground: true,
 	})
 	if err != nil {
 		return nil, err
@@ -393,6 +393,10 @@ func (a *App) join(ctx context.Context, t model.Topic) {
 	defer cancel()
 	// Peers that do not answer are no reason to refuse an answer.
 	_ = a.exchange.SyncNow(ctx)
+	// The session has also fetched the announcements, which show the program's other topics.
+	if allowed && a.joinSpellings(ctx, t) {
+		_ = a.exchange.SyncNow(ctx)
+	}
 }
 
 // awaitFirstPeer gives a node that has just started a moment to reach its bootstrap peers, so that

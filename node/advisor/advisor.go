@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -51,7 +52,7 @@ type Commons interface {
 	Get(id commons.ID) (*commons.Record, error)
 }
 
-// Options of an [Advisor]. All fields but Join, Analyze, Methods and FitInBackground are needed.
+// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods and FitInBackground are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
@@ -63,6 +64,8 @@ type Options struct {
 	Catalog       *catalog.Catalog
 	Lookup        share.MachineLookup
 	Pseudonyms    share.Pseudonymizer
+	// Labels says which labels name one program.
+	Labels labels.Rule
 	// Join makes the node interested in a topic and fetches what peers know of it.
 	// It returns within a few seconds, with or without an answer.
 	Join func(ctx context.Context, t model.Topic)
@@ -82,10 +85,11 @@ type Advisor struct {
 	methods methods
 	jobs    *jobs.Loader
 	// mu serialises changes of searches.
-	mu     sync.Mutex
-	known  knowledge
-	index  peerIndex
-	models ownModels
+	mu        sync.Mutex
+	known     knowledge
+	index     peerIndex
+	models    ownModels
+	ownLabels ownLabels
 	// ownPools has the pools without any peer's job.
 	ownPools poolCache
 	// stopWatching ends the index's subscription to the commons.
@@ -100,6 +104,7 @@ func New(o Options) (*Advisor, error) {
 	}
 	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all, stopWatching: func() {}}
 	a.models.open(o.Runs)
+	a.ownLabels.changed, a.ownLabels.unsubscribe = o.Runs.Subscribe()
 	if c, ok := o.Commons.(watchedCommons); ok {
 		a.index.changed, a.stopWatching = c.Subscribe()
 		if o.FitInBackground {
@@ -113,6 +118,7 @@ func New(o Options) (*Advisor, error) {
 // the background.
 func (a *Advisor) Close() {
 	a.stopWatching()
+	a.ownLabels.unsubscribe()
 	a.models.close()
 }
 

@@ -46,6 +46,9 @@ func (a *Advisor) fitJob(ctx context.Context, t *task) error {
 			return err
 		}
 	}
+	if t.labelNotes, err = a.labelNotes(ctx, w, s.GetSolo()); err != nil {
+		return err
+	}
 	t.job = sizing.Assess(request)
 	t.kind = t.classify()
 	return nil

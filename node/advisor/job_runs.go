@@ -92,11 +92,16 @@ func (a *Advisor) similarAlgorithms(ctx context.Context, w model.Workload) ([]st
 	}
 	programs, unread := a.peers()
 	for _, p := range programs {
-		if p.label.framework == w.Framework {
-			names = append(names, p.label.algorithm)
+		for _, l := range p.spellings {
+			if l.Framework == w.Framework {
+				names = append(names, l.Algorithm)
+			}
 		}
 	}
-	if err = cmp.Or(err, unread); err != nil || slices.Contains(names, w.Algorithm) {
+	program := a.programOf(w)
+	ownPrograms, unlisted := a.ownPrograms(ctx)
+	isKnown := len(programs.of(program).records)+len(ownPrograms[program]) > 0
+	if err = cmp.Or(err, unread, unlisted); err != nil || isKnown {
 		return nil, err
 	}
 	slices.Sort(names)

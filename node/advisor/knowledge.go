@@ -31,7 +31,11 @@ func (a *Advisor) supports(ctx context.Context, p *search.Problem, target model.
 	if err != nil {
 		return nil, err
 	}
-	all := slices.Concat(own, peers.sample(labelOf(target.Topic())))
+	all := slices.Concat(own, peers.sample(a.programOf(target)))
+	match := a.matcher(target)
+	for i := range all {
+		all[i].Match = match(all[i].Summary.Topic)
+	}
 	return search.SelectSupports(p, kindsOf(p.Candidates).supports(all), observed, maxSupports), nil
 }
 

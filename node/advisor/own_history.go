@@ -23,8 +23,8 @@ const (
 // historyRuns returns the runs that the general model of an algorithm is fitted to: all of
 // them, or of a large history the newest runs of a fixed sample of workloads.
 func (a *Advisor) historyRuns(ctx context.Context, of algorithm) ([]model.Run, error) {
-	f := private.Filter{Framework: of.framework, Algorithm: of.name}
-	workloads, err := a.workloads(ctx, f)
+	anyJob := model.Workload{Framework: of.framework, Algorithm: of.name}
+	workloads, err := a.workloadsOfProgram(ctx, anyJob)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func (a *Advisor) historyRuns(ctx context.Context, of algorithm) ([]model.Run, e
 		total += workloads[i].Runs()
 	}
 	if total <= maxHistoryRuns {
-		return a.selectRuns(ctx, f)
+		return a.runsOfProgram(ctx, anyJob)
 	}
 	limit := maxHistoryWorkloads
 	if of.without != "" {

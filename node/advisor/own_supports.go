@@ -93,21 +93,22 @@ func (a *Advisor) plainLookup(infrastructure, name string) (r model.Resources, p
 
 // nearestWorkloads selects up to limit own workloads by their stored statistics alone.
 func (a *Advisor) nearestWorkloads(ctx context.Context, target model.Workload, limit int) ([]private.WorkloadCount, error) {
-	all, err := a.workloads(ctx, private.Filter{Framework: target.Framework, Algorithm: target.Algorithm})
+	all, err := a.workloadsOfProgram(ctx, target)
 	if err == nil && len(all) < limit {
 		all, err = a.workloads(ctx, private.Filter{})
 	}
 	if err != nil {
 		return nil, err
 	}
-	return topWorkloads(all, limit, func(w *private.WorkloadCount) float64 { return relevance(w, &target) }), nil
+	match := a.matcher(target)
+	return topWorkloads(all, limit, func(w *private.WorkloadCount) float64 { return relevance(w, &target, match(w.Workload.Topic())) }), nil
 }
 
 // relevance ranks a workload as a support for a target. Each criterion outweighs all later
 // ones. Of another algorithm, a single configuration says nothing about the target.
-func relevance(w *private.WorkloadCount, target *model.Workload) float64 {
-	framework := w.Workload.Framework == target.Framework
-	algorithm := framework && w.Workload.Algorithm == target.Algorithm && (w.Workload.Job == target.Job || !model.IsFallbackAlgorithm(target.Algorithm))
+func relevance(w *private.WorkloadCount, target *model.Workload, match *search.LabelMatch) float64 {
+	framework := match.Framework
+	algorithm := framework && match.Algorithm && (w.Workload.Job == target.Job || !model.IsFallbackAlgorithm(target.Algorithm))
 	score := 0.0
 	for _, met := range [...]bool{
 		algorithm && w.Workload.Job == target.Job, algorithm, w.Configurations > 1, framework, w.Workload.Infrastructure == target.Infrastructure,

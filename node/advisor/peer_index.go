@@ -1,7 +1,6 @@
 package advisor
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"maps"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -18,15 +18,13 @@ import (
 // all other programs. Only a program's pool uses more.
 const sampledJobs = 512
 
-// label identifies a program, or a class of programs, on any infrastructure.
-type label struct{ framework, algorithm string }
-
-func labelOf(t model.Topic) label { return label{t.Framework, t.Algorithm} }
-
-// peerProgram is what peers have published under one label. Only its pools change after it is built.
+// peerProgram is what peers have published of one program, or one class of programs, under any of its
+// labels and on any infrastructure. Only its pools change after it is built.
 type peerProgram struct {
-	label   label
+	program labels.Program
 	records map[commons.ID]decoded
+	// spellings are the labels of its jobs and runtime models, and modelSpellings those of the latter.
+	spellings, modelSpellings []labels.Label
 	// expires is when the first of the records expires.
 	expires time.Time
 	// jobs are in [search.Representative] order.
@@ -40,26 +38,22 @@ func (p *peerProgram) sample(limit int) []search.Support {
 	return p.jobs[:n:n]
 }
 
-// peerPrograms is an immutable view of peers' records, sorted by label.
+// peerPrograms is an immutable view of peers' records, sorted by program.
 type peerPrograms []*peerProgram
 
-func compareLabels(a, b label) int {
-	return cmp.Or(cmp.Compare(a.framework, b.framework), cmp.Compare(a.algorithm, b.algorithm))
-}
-
-// of returns an empty program for a label that no peer uses.
-func (all peerPrograms) of(l label) *peerProgram {
-	if i, found := slices.BinarySearchFunc(all, l, func(p *peerProgram, l label) int { return compareLabels(p.label, l) }); found {
+// of returns an empty result for a program that no peer has published.
+func (all peerPrograms) of(program labels.Program) *peerProgram {
+	if i, found := slices.BinarySearchFunc(all, program, func(p *peerProgram, wanted labels.Program) int { return p.program.Compare(wanted) }); found {
 		return all[i]
 	}
-	return &peerProgram{label: l}
+	return &peerProgram{program: program}
 }
 
 // sample returns jobs that represent one program, followed by an equal number of each other program.
-func (all peerPrograms) sample(l label) []search.Support {
-	out := all.of(l).sample(sampledJobs)
+func (all peerPrograms) sample(program labels.Program) []search.Support {
+	out := all.of(program).sample(sampledJobs)
 	for _, p := range all {
-		if p.label != l {
+		if p.program != program {
 			out = append(out, p.sample(max(sampledJobs/len(all), 1))...)
 		}
 	}
@@ -117,15 +111,10 @@ func (a *Advisor) peers() (peerPrograms, error) {
 		x.programs = nil
 	}
 	x.isCurrent = false
-	ids := map[label][]commons.ID{}
-	for _, e := range a.peerEntries() {
-		if e.Topic != commons.ControlTopic() {
-			ids[labelOf(e.Topic)] = append(ids[labelOf(e.Topic)], e.ID)
-		}
-	}
+	ids := a.peerRecordsByProgram()
 	var programs peerPrograms
-	for _, l := range slices.SortedFunc(maps.Keys(ids), compareLabels) {
-		p, err := a.updated(x.programs.of(l), ids[l])
+	for _, program := range slices.SortedFunc(maps.Keys(ids), labels.Program.Compare) {
+		p, err := a.updated(x.programs.of(program), ids[program])
 		if err != nil {
 			return nil, err
 		}
@@ -133,6 +122,21 @@ func (a *Advisor) peers() (peerPrograms, error) {
 	}
 	x.programs, x.isCurrent, x.self, x.built = programs, true, self, now
 	return programs, nil
+}
+
+func (a *Advisor) peerRecordsByProgram() map[labels.Program][]commons.ID {
+	byLabel := map[labels.Label][]commons.ID{}
+	for _, e := range a.peerEntries() {
+		if l := labels.Of(e.Topic); e.Topic != commons.ControlTopic() {
+			byLabel[l] = append(byLabel[l], e.ID)
+		}
+	}
+	byProgram := map[labels.Program][]commons.ID{}
+	for l, ids := range byLabel {
+		program := a.Labels.Program(l)
+		byProgram[program] = append(byProgram[program], ids...)
+	}
+	return byProgram
 }
 
 // updated returns a program with the given records. It is the old one if they have not changed.
@@ -144,7 +148,7 @@ func (a *Advisor) updated(old *peerProgram, ids []commons.ID) (*peerProgram, err
 	if len(ids) == len(old.records) && !slices.ContainsFunc(ids, isNew) {
 		return old, nil
 	}
-	p := &peerProgram{label: old.label, records: make(map[commons.ID]decoded, len(ids))}
+	p := &peerProgram{program: old.program, records: make(map[commons.ID]decoded, len(ids))}
 	for _, id := range ids {
 		d := old.records[id]
 		if isNew(id) {
@@ -156,7 +160,7 @@ func (a *Advisor) updated(old *peerProgram, ids []commons.ID) (*peerProgram, err
 				return nil, err
 			}
 			d = a.decode(r)
-			d.expires = r.NotAfter
+			d.label, d.owner, d.expires = labels.Of(r.Topic), r.By().Organisation, r.NotAfter
 		}
 		p.records[id] = d
 		if p.expires.IsZero() || d.expires.Before(p.expires) {
@@ -164,6 +168,8 @@ func (a *Advisor) updated(old *peerProgram, ids []commons.ID) (*peerProgram, err
 		}
 	}
 	p.jobs = search.Representative(supportsOf(p.records))
+	p.spellings = spellingsOf(p.records, func(d decoded) bool { return d.summary != nil || d.isRuntimeModel })
+	p.modelSpellings = spellingsOf(p.records, func(d decoded) bool { return d.isRuntimeModel })
 	return p, nil
 }
 

@@ -4,8 +4,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/gp"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -18,8 +21,11 @@ type decoded struct {
 	summary *search.Support
 	model   *gp.Weights
 	// trimmed is true if a summary has points that are no evidence. Its model was trained on them too.
-	trimmed bool
-	expires time.Time
+	trimmed        bool
+	isRuntimeModel bool
+	label          labels.Label
+	owner          peer.ID
+	expires        time.Time
 }
 
 // supportsOf returns one support for each workload, in no order: its summary, paired with its model, or
@@ -79,6 +85,8 @@ func (a *Advisor) decode(r *commons.Record) decoded {
 		return &search.Support{Organisation: r.Organisation, Author: r.Author.String(), Owner: r.By().Organisation.String(), Summary: s}
 	}
 	switch r.Kind {
+	case karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL:
+		return decoded{isRuntimeModel: true}
 	case karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL:
 		if m, err := commons.DecodeModel(r); err == nil {
 			return decoded{summary: support(model.Summary{Topic: m.Topic, Pseudonym: m.Pseudonym, InputSizeLog2: m.InputSizeLog2, ExactInputBytes: m.ExactInputBytes}), model: m.Weights}

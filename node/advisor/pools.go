@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -27,7 +28,7 @@ const (
 
 // poolKey tells the pools in one [poolCache] apart.
 type poolKey struct {
-	label       label
+	program     labels.Program
 	ownJobs     [sha256.Size]byte
 	accelerated bool
 }
@@ -56,7 +57,7 @@ func (c *poolCache) get(key poolKey, fit func() (*search.Pool, error)) (*search.
 	return entry.fit()
 }
 
-// pool returns the pooled model of all jobs with a target's label, the peers' and the organisation's,
+// pool returns the pooled model of all jobs of a target's program, the peers' and the organisation's,
 // except the target itself. It waits if the model is not fitted yet.
 func (a *Advisor) pool(ctx context.Context, target model.Workload, accelerated bool) (*search.Pool, error) {
 	programs, err := a.peers()
@@ -67,20 +68,20 @@ func (a *Advisor) pool(ctx context.Context, target model.Workload, accelerated b
 	if err != nil {
 		return nil, err
 	}
-	program := programs.of(labelOf(target.Topic()))
+	program := programs.of(a.programOf(target))
 	cache := &program.pools
 	if len(program.jobs) == 0 { // the index keeps no program for a label that no peer uses
 		cache = &a.ownPools
 	}
-	return cache.get(poolKey{program.label, search.Digest(own), accelerated}, func() (*search.Pool, error) {
+	return cache.get(poolKey{program.program, search.Digest(own), accelerated}, func() (*search.Pool, error) {
 		return search.NewPool(target.Topic(), slices.Concat(own, program.jobs), accelerated)
 	})
 }
 
-// ownPooled returns the own workloads with a target's label that ran on the most configurations, except
+// ownPooled returns the own workloads of a target's program that ran on the most configurations, except
 // the target. The choice is otherwise the same for all targets, so that they share a pool.
 func (a *Advisor) ownPooled(ctx context.Context, target model.Workload) (out []search.Support, err error) {
-	workloads, err := a.workloads(ctx, private.Filter{Framework: target.Framework, Algorithm: target.Algorithm})
+	workloads, err := a.workloadsOfProgram(ctx, target)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func (a *Advisor) fitLargePools(ctx context.Context) {
 		if len(p.jobs) < backgroundJobs {
 			continue
 		}
-		anyJob := model.Workload{Framework: p.label.framework, Algorithm: p.label.algorithm}
+		anyJob := model.Workload{Framework: p.spellings[0].Framework, Algorithm: p.spellings[0].Algorithm}
 		accelerated, _ := acceleratedByVote(p.sample(sampledJobs))
 		if !step(func() { _, _ = a.pool(ctx, anyJob, accelerated) }) {
 			return

@@ -97,6 +97,13 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 	if err != nil {
 		return nil, err
 	}
+	if hasLabelNotes := t != nil && !method.bellamy; !hasLabelNotes {
+		notes, err := a.labelNotes(ctx, w, target.GetSolo())
+		if err != nil {
+			return nil, err
+		}
+		f.basis.Notes = append(f.basis.Notes, notes...)
+	}
 	w.InputBytes = cmp.Or(f.basis.GetJobModel().GetInputBytes(), w.InputBytes)
 	f.target, f.basis.CostBasis = fromTarget(w, target.GetSolo()), a.costBasis(t, w.Infrastructure, machines[0].Name)
 	f.target.Method, f.target.Variant = method.names()

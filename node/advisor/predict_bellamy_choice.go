@@ -64,7 +64,7 @@ func (a *Advisor) pretrainedNetworks(ctx context.Context, q bellamyQuestion, oth
 // peerNetworks returns the peers' networks of the algorithm. Those of other infrastructures are
 // left out if the question's own has a usable one.
 func (a *Advisor) peerNetworks(q bellamyQuestion) ([]*pretrained, error) {
-	usable, skipped, err := a.RuntimeModels.For(q.workload.Topic(), a.Self(), func(w *predict.Weights) error {
+	usable, skipped, err := a.peersRuntimeModels(q.workload.Topic(), func(w *predict.Weights) error {
 		return cmp.Or(suitsBellamy(w), lackingFor(q.workload, w))
 	})
 	if err != nil {

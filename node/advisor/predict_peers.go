@@ -34,7 +34,7 @@ type peerModel struct {
 // does not carry over.
 func (a *Advisor) runtimeModels(w model.Workload) (models []*peerModel, elsewhere []string, err error) {
 	topic := w.Topic()
-	usable, skipped, err := a.RuntimeModels.For(topic, a.Self(), func(m *predict.Weights) error {
+	usable, skipped, err := a.peersRuntimeModels(topic, func(m *predict.Weights) error {
 		return cmp.Or(suitsDefaultMethod(m), lackingFor(w, m))
 	})
 	if err != nil {
@@ -59,7 +59,7 @@ func (a *Advisor) runtimeModels(w model.Workload) (models []*peerModel, elsewher
 // withRuntimeModels adds to the related jobs of a topic the runtime model of each organisation
 // that has none among them.
 func (a *Advisor) withRuntimeModels(related []search.Support, topic model.Topic) ([]search.Support, error) {
-	usable, _, err := a.RuntimeModels.For(topic, a.Self(), suitsDefaultMethod)
+	usable, _, err := a.peersRuntimeModels(topic, suitsDefaultMethod)
 	represented := map[string]bool{}
 	for i := range related {
 		represented[related[i].Owner] = true

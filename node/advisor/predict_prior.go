@@ -67,7 +67,7 @@ func (a *Advisor) otherJobsFit(ctx context.Context, w model.Workload, j *facts.J
 		return &ownFit{algorithm: of}, nil
 	}
 	if j.Runs() > 0 {
-		others, err := a.workloads(ctx, private.Filter{Framework: of.framework, Algorithm: of.name})
+		others, err := a.workloadsOfProgram(ctx, w)
 		others = slices.DeleteFunc(others, func(other private.WorkloadCount) bool {
 			return other.Workload.Job == w.Job && other.Workload.Identity() == of.without
 		})

@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -41,7 +40,8 @@ func (a *Advisor) predictionTarget(ctx context.Context, m *karasuv1.PredictionTa
 // infrastructureOf returns the only infrastructure on which the organisation ran an
 // algorithm or, if it never did, peers.
 func (a *Advisor) infrastructureOf(ctx context.Context, framework, name string) (string, error) {
-	workloads, err := a.workloads(ctx, private.Filter{Framework: framework, Algorithm: name})
+	target := model.Workload{Framework: framework, Algorithm: name}
+	workloads, err := a.workloadsOfProgram(ctx, target)
 	if err != nil {
 		return "", err
 	}
@@ -49,7 +49,8 @@ func (a *Advisor) infrastructureOf(ctx context.Context, framework, name string) 
 	for _, w := range workloads {
 		own = append(own, w.Workload.Infrastructure)
 	}
-	for _, e := range a.Commons.Usable(func(t model.Topic) bool { return t.Framework == framework && t.Algorithm == name }) {
+	match := a.matcher(target)
+	for _, e := range a.Commons.Usable(func(t model.Topic) bool { return match(t).Framework && match(t).Algorithm }) {
 		peers = append(peers, e.Topic.Infrastructure)
 	}
 	for _, found := range [][]string{own, peers} {

@@ -17,8 +17,8 @@ import (
 // maxOwnRelated bounds the organisation's own jobs among the related ones.
 const maxOwnRelated = 16
 
-// Related returns the jobs of a topic's framework and algorithm, on any infrastructure, that ran on
-// several configurations. Own jobs have their name as pseudonym, and count only if the algorithm
+// Related returns the jobs of a topic's program, under any label and on any infrastructure, that ran
+// on several configurations. Own jobs have their name as pseudonym, and count only if the algorithm
 // is more than a coarse class, as do peers' runtime models. Of a large community, it returns a
 // representative sample. It does not use the network.
 func (a *Advisor) Related(ctx context.Context, topic model.Topic) ([]search.Support, error) {
@@ -35,7 +35,7 @@ func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]searc
 	if err != nil {
 		return nil, err
 	}
-	out := slices.Clone(programs.of(labelOf(topic)).sample(sampledJobs))
+	out := slices.Clone(programs.of(a.programOf(target)).sample(sampledJobs))
 	out = slices.DeleteFunc(out, func(s search.Support) bool { return len(s.Summary.Points) < 2 })
 	if model.IsFallbackAlgorithm(topic.Algorithm) {
 		return out, nil
@@ -43,7 +43,7 @@ func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]searc
 	if out, err = a.withRuntimeModels(out, topic); err != nil {
 		return nil, err
 	}
-	workloads, err := a.workloads(ctx, private.Filter{Framework: topic.Framework, Algorithm: topic.Algorithm})
+	workloads, err := a.workloadsOfProgram(ctx, target)
 	if err != nil {
 		return nil, err
 	}

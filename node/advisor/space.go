@@ -117,7 +117,7 @@ func (a *Advisor) knownTypes(ctx context.Context, t *task) (types []string, acce
 		if err != nil {
 			return nil, false, err
 		}
-		peers = programs.of(labelOf(t.workload.Topic())).sample(sampledJobs)
+		peers = programs.of(a.programOf(t.workload)).sample(sampledJobs)
 	}
 	if accelerated, err = a.accelerates(ctx, t, own, peers); err != nil {
 		return nil, false, err
@@ -140,7 +140,7 @@ func (a *Advisor) ownWithLabel(ctx context.Context, target model.Workload) (out 
 	defer a.known.mu.Unlock()
 	nearest, err := a.ownSupports(ctx, target)
 	for _, o := range nearest {
-		if o.support.SameLabel(target.Topic()) {
+		if a.programOf(o.workload) == a.programOf(target) {
 			out = append(out, o.support)
 		}
 	}

@@ -47,6 +47,8 @@ type task struct {
 	models *jobModels
 	// remarks are notes on the request itself.
 	remarks []string
+	// labelNotes say which other labels count as the job's program, and which do not.
+	labelNotes []string
 	// objectives are those of the settings, one to three.
 	objectives []search.Objective
 	// costReplaced is true if this request asked for cost, and gets core hours for lack of prices.

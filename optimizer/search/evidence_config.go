@@ -83,6 +83,19 @@ func (m *Evidence) withoutBroken(c *ensembleConfig) *ensembleConfig {
 	return out
 }
 
+// LabelMatch says whether a support has a target's framework, and whether it has its algorithm.
+type LabelMatch struct {
+	Target               model.Topic
+	Framework, Algorithm bool
+}
+
+func (s *Support) match(t model.Topic) LabelMatch {
+	if s.Match != nil && s.Match.Target == t {
+		return *s.Match
+	}
+	return LabelMatch{t, s.Summary.Topic.Framework == t.Framework, s.Summary.Topic.Algorithm == t.Algorithm}
+}
+
 // SameProgram reports whether the support is known to run the program of a topic: it is of the
 // same job, or has the same framework and algorithm. A fallback label names no algorithm.
 func (s *Support) SameProgram(t model.Topic) bool { return classOf(s, t) == ensemble.Same }
@@ -90,8 +103,9 @@ func (s *Support) SameProgram(t model.Topic) bool { return classOf(s, t) == ense
 // classOf says how alike a support and a topic are. Infrastructure does not count: what a
 // configuration is made of is in its features.
 func classOf(s *Support, t model.Topic) ensemble.Class {
-	framework := s.Summary.Topic.Framework == t.Framework
-	algorithm := s.Summary.Topic.Algorithm == t.Algorithm && (s.SameJob || !model.IsFallbackAlgorithm(t.Algorithm))
+	match := s.match(t)
+	framework := match.Framework
+	algorithm := match.Algorithm && (s.SameJob || !model.IsFallbackAlgorithm(t.Algorithm))
 	switch {
 	case framework && algorithm:
 		return ensemble.Same

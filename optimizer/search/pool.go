@@ -65,8 +65,8 @@ type supportID struct {
 
 func (s *Support) id() supportID { return supportID{s.Author, s.Summary.Pseudonym, s.Summary.Topic} }
 
-// NewPool fits a pool with the default constants. The supports must have the topic's framework and
-// algorithm, and their order has no effect. Invalid ones are ignored.
+// NewPool fits a pool with the default constants. The supports must be of the topic's program, and
+// their order has no effect. Invalid ones are ignored.
 func NewPool(topic model.Topic, supports []Support, accelerated bool) (*Pool, error) {
 	return newPool(ensemble.Default().FirstRun, model.IsFallbackAlgorithm(topic.Algorithm), supports, accelerated)
 }
@@ -153,7 +153,8 @@ func (p *Pool) weights(credits []ensemble.Credit, supports []Support) (out []Wei
 
 // SameLabel reports whether the support has a topic's framework and algorithm, even if that is only a class.
 func (s *Support) SameLabel(t model.Topic) bool {
-	return s.Summary.Topic.Framework == t.Framework && s.Summary.Topic.Algorithm == t.Algorithm
+	match := s.match(t)
+	return match.Framework && match.Algorithm
 }
 
 // MostlyAccelerated reports which kind of machine a problem's pool is for.

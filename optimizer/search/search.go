@@ -79,6 +79,9 @@ type Support struct {
 	Summary model.Summary
 	// SameJob marks the target's own job on other data or infrastructure.
 	SameJob bool
+	// Match says which labels the support shares with one target, if the caller knows other spellings of
+	// them. If it is nil, or for any other target, only equal labels match.
+	Match *LabelMatch
 	// Model is the shared surrogate for the ranking-weighted ensemble; nil where
 	// only a summary is known, and then one is fitted from the summary.
 	Model *gp.Weights

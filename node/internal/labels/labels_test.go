@@ -169,3 +169,20 @@ func FuzzNormalise(f *testing.F) {
 		}
 	})
 }
+
+func TestResemblingPrograms(t *testing.T) {
+	r, err := New(nil, []string{"mpi/wave", "mpi/wave-2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for pair, want := range map[string]bool{
+		"spark/kmeans dask/k-means": true, "mpi/solver mpi/solver-2024": true, "mpi/solver-v2 mpi/solver": true,
+		"spark/kmeans pyspark/kmeans": false, "spark/tpcds-q5 spark/tpcds-q6": false, "spark/tpcds-q5 spark/tpcds-q50": false,
+		"spark/sql flink/sql": false, "mpi/wave mpi/wave-2": false, "mpi/wave slurm/wave": false,
+	} {
+		a, b, _ := strings.Cut(pair, " ")
+		if got := r.Program(label(t, a)).Resembles(r.Program(label(t, b))); got != want {
+			t.Errorf("%s resembles %s: %t", a, b, got)
+		}
+	}
+}

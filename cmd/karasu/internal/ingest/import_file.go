@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -85,7 +87,9 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, machines *machineC
 	}
 	tally := newWorkloadTally(c.JSON || c.DryRun || len(c.Files) > 1)
 	jobs := &comparedJobs{names: map[string]bool{}}
+	topics := map[model.Topic]bool{}
 	staged, err := stageTable(a, table, func(row model.Run) {
+		topics[row.Workload.Topic()] = true
 		tally.add(row)
 		jobs.add(row)
 	})
@@ -101,7 +105,7 @@ func (c importTable) file(a *cmdutil.App, o runtable.Options, machines *machineC
 	}
 	r := importResult{
 		Runs: staged.Runs, Repeated: staged.Repeated, Bad: staged.Bad, DryRun: c.DryRun,
-		Workloads: tally.groups, workloads: len(tally.index), IgnoredColumns: table.Ignored(), Notes: table.Notes(),
+		Workloads: tally.groups, workloads: len(tally.index), topics: slices.Collect(maps.Keys(topics)), IgnoredColumns: table.Ignored(), Notes: table.Notes(),
 	}
 	for _, s := range table.Skipped() {
 		r.Skipped += s.Rows

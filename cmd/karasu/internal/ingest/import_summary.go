@@ -95,6 +95,16 @@ func (im *executionImport) regroup() {
 	}
 }
 
+// topics returns those of the applications that are runs.
+func (im *executionImport) topics() (topics []model.Topic) {
+	for _, e := range im.done {
+		if t, err := model.ParseTopic(e.Topic); err == nil {
+			topics = append(topics, t)
+		}
+	}
+	return topics
+}
+
 // summary prints what became of it all. Where nothing could be read that is an error.
 func (im *executionImport) summary(what formats.Format, files int) error {
 	im.regroup()
@@ -121,6 +131,7 @@ func (im *executionImport) summary(what formats.Format, files int) error {
 	if more := len(im.skipped) - maxShownProblems; more > 0 && !im.flags.JSON {
 		im.a.Note("and %s with errors", report.Counted(more, "more file"))
 	}
+	suggestLabels(im.a, im.topics())
 	var err error
 	if im.flags.JSON {
 		err = cmdutil.WriteJSON(im.a.Stdout, r)

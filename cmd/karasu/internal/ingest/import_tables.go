@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 )
 
@@ -37,6 +38,7 @@ type importResult struct {
 	Notes          []string `json:"notes,omitempty"`
 	// workloads is set even if Workloads is not listed.
 	workloads int
+	topics    []model.Topic
 }
 
 // run imports the files one by one. A file with a mistake is left out whole.
@@ -69,6 +71,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		if err != nil {
 			return err
 		}
+		suggestLabels(a, r.topics)
 		return c.print(a, r, nil)
 	}
 	all := importResult{DryRun: c.DryRun}
@@ -93,11 +96,13 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		all.Files = append(all.Files, r)
 		all.Runs, all.Bad, all.Repeated = all.Runs+r.Runs, all.Bad+r.Bad, all.Repeated+r.Repeated
 		all.Skipped += r.Skipped
+		all.topics = append(all.topics, r.topics...)
 		all.Conflicts += r.Conflicts
 		all.Imported, all.Unchanged = all.Imported+r.Imported, all.Unchanged+r.Unchanged
 	}
 	all.Workloads = sumGroups(all.Files)
 	all.workloads = len(all.Workloads)
+	suggestLabels(a, all.topics)
 	if err := c.print(a, all, all.Files); err != nil {
 		return err
 	}

@@ -1,0 +1,149 @@
+package advisor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/labels"
+	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/private"
+)
+
+func (a *Advisor) programOf(w model.Workload) labels.Program {
+	return a.Labels.Program(labels.Of(w.Topic()))
+}
+
+// spellingsOf returns the labels of the records that match, those of the most organisations first.
+func spellingsOf(records map[commons.ID]decoded, match func(decoded) bool) []labels.Label {
+	votes := labels.Votes{}
+	type ballot struct {
+		label labels.Label
+		owner peer.ID
+	}
+	counted := map[ballot]bool{}
+	for _, d := range records {
+		if b := (ballot{d.label, d.owner}); match(d) && !counted[b] {
+			counted[b] = true
+			votes[d.label]++
+		}
+	}
+	return votes.Ranked()
+}
+
+// ownLabels keeps the labels of the own workloads, so that a request need not list all workloads.
+type ownLabels struct {
+	mu sync.Mutex
+	// changed signals that byProgram is outdated.
+	changed     <-chan struct{}
+	unsubscribe func()
+	byProgram   map[labels.Program][]labels.Label
+}
+
+// ownPrograms returns the sorted labels of the own workloads, by program. The result must not be modified.
+func (a *Advisor) ownPrograms(ctx context.Context) (map[labels.Program][]labels.Label, error) {
+	own := &a.ownLabels
+	own.mu.Lock()
+	defer own.mu.Unlock()
+	select {
+	case <-own.changed:
+		own.byProgram = nil
+	default:
+	}
+	if own.byProgram != nil {
+		return own.byProgram, nil
+	}
+	workloads, err := a.workloads(ctx, private.Filter{})
+	if err != nil {
+		return nil, err
+	}
+	used := map[labels.Label]bool{}
+	for i := range workloads {
+		used[labels.Of(workloads[i].Workload.Topic())] = true
+	}
+	own.byProgram = map[labels.Program][]labels.Label{}
+	for _, l := range slices.SortedFunc(maps.Keys(used), labels.Label.Compare) {
+		p := a.Labels.Program(l)
+		own.byProgram[p] = append(own.byProgram[p], l)
+	}
+	return own.byProgram, nil
+}
+
+// workloadsOfProgram lists the own workloads of a target's program, under any of its labels.
+func (a *Advisor) workloadsOfProgram(ctx context.Context, target model.Workload) ([]private.WorkloadCount, error) {
+	return selectProgram(ctx, a, target, a.workloads)
+}
+
+// runsOfProgram returns the runs of those workloads, label by label.
+func (a *Advisor) runsOfProgram(ctx context.Context, target model.Workload) ([]model.Run, error) {
+	return selectProgram(ctx, a, target, a.selectRuns)
+}
+
+func selectProgram[T any](ctx context.Context, a *Advisor, target model.Workload, query func(context.Context, private.Filter) ([]T, error)) (all []T, err error) {
+	programs, err := a.ownPrograms(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range programs[a.programOf(target)] {
+		found, err := query(ctx, private.Filter{Framework: l.Framework, Algorithm: l.Algorithm})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+// matcher returns a function that compares labels with a target's. It is not safe for concurrent use.
+func (a *Advisor) matcher(target model.Workload) func(model.Topic) *search.LabelMatch {
+	ours, known := a.programOf(target), map[labels.Label]*search.LabelMatch{}
+	return func(t model.Topic) *search.LabelMatch {
+		l := labels.Of(t)
+		if known[l] == nil {
+			theirs := a.Labels.Program(l)
+			known[l] = &search.LabelMatch{Target: target.Topic(), Framework: theirs.Framework == ours.Framework, Algorithm: theirs.Algorithm == ours.Algorithm}
+		}
+		return known[l]
+	}
+}
+
+// labelNotes name the other labels that count as a target's program, and peers' similar labels that do not.
+func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bool) (notes []string, err error) {
+	own, err := a.ownPrograms(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var peers peerPrograms
+	if !solo {
+		if peers, err = a.peers(); err != nil {
+			return nil, err
+		}
+	}
+	ours, program := labels.Of(target.Topic()), a.programOf(target)
+	var same, similar []labels.Label
+	named := map[labels.Label]bool{ours: true}
+	for _, l := range slices.Concat(peers.of(program).spellings, own[program]) {
+		if !named[l] {
+			same, named[l] = append(same, l), true
+		}
+	}
+	for _, p := range peers {
+		if len(p.jobs) > 0 && p.program.Resembles(program) {
+			similar = append(similar, p.spellings[0])
+		}
+	}
+	if len(same) > 0 {
+		notes = append(notes, fmt.Sprintf("jobs labelled %s count as %s; to reject a label, add it to labels.separate in config.toml", labels.List(same), ours))
+	}
+	if len(similar) > 0 {
+		notes = append(notes, fmt.Sprintf("peers' jobs labelled %s do not count as %s, because they may run another program; to accept a label, add it to labels.aliases in config.toml",
+			labels.List(similar), ours))
+	}
+	return notes, nil
+}

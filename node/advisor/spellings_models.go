@@ -1,0 +1,58 @@
+package advisor
+
+import (
+	"slices"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/model"
+	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/node/internal/labels"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// modelSpellings returns the labels under which peers' runtime models of a topic's program are sought,
+// beginning with the topic's own.
+func (a *Advisor) modelSpellings(topic model.Topic) ([]labels.Label, error) {
+	programs, err := a.peers()
+	if err != nil {
+		return nil, err
+	}
+	ours := labels.Of(topic)
+	others := slices.DeleteFunc(slices.Clone(programs.of(a.Labels.Program(ours)).modelSpellings), func(l labels.Label) bool { return l == ours })
+	return append([]labels.Label{ours}, others[:min(len(others), labels.MaxFollowed)]...), nil
+}
+
+// peersRuntimeModels is [RuntimeModels.For] for all labels of a topic's program. An organisation still has
+// only one usable model, and one of the topic's infrastructure is preferred.
+func (a *Advisor) peersRuntimeModels(topic model.Topic, fits func(*predict.Weights) error) (usable, skipped []commons.RuntimeModel, err error) {
+	spellings, err := a.modelSpellings(topic)
+	if err != nil {
+		return nil, nil, err
+	}
+	var here, elsewhere []commons.RuntimeModel
+	for _, l := range spellings {
+		found, unfit, err := a.RuntimeModels.For(l.On(topic.Infrastructure), a.Self(), fits)
+		if err != nil {
+			return nil, nil, err
+		}
+		skipped = append(skipped, unfit...)
+		if len(spellings) == 1 { // For has already chosen and ordered them
+			return found, skipped, nil
+		}
+		for _, m := range found {
+			if m.Topic.Infrastructure == topic.Infrastructure {
+				here = append(here, m)
+			} else {
+				elsewhere = append(elsewhere, m)
+			}
+		}
+	}
+	represented := map[peer.ID]bool{}
+	for _, m := range slices.Concat(here, elsewhere) {
+		if !represented[m.Author] && len(usable) < commons.MaxRuntimeModels {
+			usable, represented[m.Author] = append(usable, m), true
+		}
+	}
+	return usable, skipped, nil
+}

@@ -1,0 +1,47 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/labels"
+)
+
+// joinSpellings joins the announced topics that differ from a topic only in the spelling of its program,
+// and reports whether any is new. It matters if network.subscribe does not cover them.
+func (a *App) joinSpellings(ctx context.Context, t model.Topic) (joined bool) {
+	for _, other := range spellingsToJoin(a.labels, t, a.exchange.Known(), a.exchange.Topics()) {
+		allowed, err := a.sharing.MayJoin(ctx, other)
+		if allowed {
+			err = a.exchange.Join(other)
+		}
+		a.complain(ctx, "join topic", err)
+		joined = joined || allowed && err == nil
+	}
+	return joined
+}
+
+// spellingsToJoin prefers the topics that the most nodes announce. Those that are joined already count
+// towards the limit, so that a peer cannot use up the node's topics by announcing ever new spellings.
+func spellingsToJoin(rule labels.Rule, t model.Topic, known []exchange.KnownTopic, joined []model.Topic) (topics []model.Topic) {
+	program := rule.Program(labels.Of(t))
+	isSpelling := func(other model.Topic) bool {
+		return other != t && other.Infrastructure == t.Infrastructure && rule.Program(labels.Of(other)) == program
+	}
+	capacity := labels.MaxFollowed
+	for _, other := range joined {
+		if isSpelling(other) {
+			capacity--
+		}
+	}
+	slices.SortStableFunc(known, func(x, y exchange.KnownTopic) int { return cmp.Compare(y.Nodes, x.Nodes) })
+	for _, k := range known {
+		if len(topics) < capacity && !k.Joined && isSpelling(k.Topic) {
+			topics = append(topics, k.Topic)
+		}
+	}
+	return topics
+}
