@@ -168,7 +168,7 @@ func (a *Advisor) knownJobs(ctx context.Context, t *task) (types []string, peers
 		if err != nil {
 			return nil, nil, false, err
 		}
-		peers = programs.of(labelOf(t.workload.Topic())).sample(sampledJobs)
+		peers = programs.of(a.programOf(t.workload)).sample(sampledJobs)
 	}
 	if accelerated, err = a.accelerates(ctx, t, own, peers); err != nil {
 		return nil, nil, false, err
@@ -189,7 +189,7 @@ func (a *Advisor) ownWithLabel(ctx context.Context, target model.Workload, solo 
 	defer a.known.mu.Unlock()
 	nearest, err := a.ownSupports(ctx, target)
 	for _, o := range nearest {
-		if o.support.SameLabel(target.Topic()) && (!solo || o.workload.Job == target.Job) {
+		if a.programOf(o.workload) == a.programOf(target) && (!solo || o.workload.Job == target.Job) {
 			out = append(out, o.support)
 		}
 	}
