@@ -63,6 +63,8 @@ type Daemon struct {
 	Exchange      *exchange.Exchange
 	// Appointments lead to the circle's membership list.
 	Appointments []membership.Appointment
+	// Stored are the topics of which the node has records.
+	Stored []commons.TopicCount
 	// OverQuota counts the records that the quota keeps from being published.
 	OverQuota int
 }
@@ -86,6 +88,7 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 		c.fail("clone", "once the copy has stopped, restart this daemon to clear the report", "%s", warning)
 	}
 	diagnosis := d.Network.Diagnose(ctx)
+	dropUnpublished(diagnosis.TopicPeers, d.Stored, d.Exchange.Known())
 	c.network(diagnosis, d.Config)
 	c.scores(diagnosis.Peers)
 	c.greylist(d.Exchange)
