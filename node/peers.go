@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -106,7 +107,7 @@ func (a *App) Topics(_ context.Context, all bool) ([]*karasuv1.Topic, error) {
 	for _, k := range a.exchange.Known() {
 		known[k.Topic] = k
 	}
-	joined := a.exchange.Topics()
+	joined, programOf := a.exchange.Topics(), a.browser().ProgramNames()
 	describe := func(t commons.TopicCount) *karasuv1.Topic {
 		k := known[t.Topic]
 		return &karasuv1.Topic{
@@ -114,7 +115,7 @@ func (a *App) Topics(_ context.Context, all bool) ([]*karasuv1.Topic, error) {
 			OwnRecords: uint32(t.Own), ReceivedRecords: uint32(t.Received), Organisations: uint32(t.Authors),
 			Policy:     string(a.publisher.Policy.ModeFor(t.Topic)),
 			Announcers: uint32(k.Nodes), AnnouncedRecords: uint32(k.Records), AnnouncedBy: k.Organisations,
-			Joined: slices.Contains(joined, t.Topic),
+			Joined: slices.Contains(joined, t.Topic), Program: programOf(labels.Of(t.Topic)),
 		}
 	}
 	var out []*karasuv1.Topic

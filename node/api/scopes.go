@@ -72,6 +72,7 @@ var procedureScopes = map[string][]Scope{
 	rpc.KarasuServiceListRecordsProcedure:         {ScopeRead},
 	rpc.KarasuServiceGetRecordProcedure:           {ScopeRead},
 	rpc.CommonsServiceDescribeTopicProcedure:      {ScopeRead},
+	rpc.ProgramServiceListProgramsProcedure:       {ScopeRead},
 	rpc.EvidenceServiceListIgnoredProcedure:       {ScopeRead},
 	rpc.AnalyzeServiceAnalyzeFleetProcedure:       {ScopeRead},
 	rpc.AnalyzeServiceAnalyzeJobProcedure:         {ScopeRead},

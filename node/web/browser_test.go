@@ -106,7 +106,7 @@ func (d *daemon) testJob(t *testing.T, b *browser) {
 	b.open(d.LoginURL())
 	b.follow("nightly-orders")
 	b.see(".advice", "Use 1 executor")
-	b.see(".charts", "Runtime per run", "Cost per run", "80% interval", "Pareto front", "Proposed")
+	b.see(".charts", "Runtime per run", "Cost per run", "80% interval", "Ideal", "Pareto front", "Proposed")
 	b.activate("Copy")
 	b.await("(await navigator.clipboard.readText()).startsWith('--conf spark.')")
 

@@ -74,8 +74,8 @@ func startBrowser(t *testing.T) *browser {
 
 // result has the fields of protocol results that the tests read.
 type result struct {
-	TargetID, SessionID string
-	Result              struct{ Value any }
+	TargetID, SessionID, Data string
+	Result                    struct{ Value any }
 }
 
 func (b *browser) try(method string, params object) (result, error) {

@@ -140,7 +140,7 @@ func login(t testing.TB, s *web.Server) session {
 	res, err := c.Get(s.LoginURL())
 	must(t, err)
 	must(t, res.Body.Close())
-	return session{c, strings.TrimSuffix(res.Request.URL.String(), "jobs"), "http://" + res.Request.URL.Host}
+	return session{c, res.Request.URL.JoinPath("..").String() + "/", "http://" + res.Request.URL.Host}
 }
 
 // fetch gets a page, or posts a form to it. headers are pairs of name and value.

@@ -127,7 +127,7 @@ func (v *jobView) Workers() string {
 }
 
 func (v *jobView) scalingChart() *chart.Chart {
-	c := &chart.Chart{Title: "Runtime by cluster size", XLabel: v.Workers(), X: chart.Count, Y: chart.Seconds}
+	c := &chart.Chart{Title: "Runtime by cluster size", XLabel: v.Workers(), X: chart.Count, Y: chart.Seconds, Log: true}
 	if v.GetScalingBasis() == report.BasisStreaming {
 		return c
 	}
@@ -147,6 +147,9 @@ func (v *jobView) scalingChart() *chart.Chart {
 		solo = append(solo, position(p))
 	}
 	c.Add("80% interval", chart.Band, chart.Pale, band...)
+	if len(curve) > 1 {
+		c.Add("Ideal", chart.Guide, chart.Ink, idealLine(curve[0], curve)...)
+	}
 	c.Add("Without peers", chart.Line, chart.Muted, solo...)
 	c.Add("Predicted", chart.Line, chart.Primary, curve...)
 	c.Add("Tried", chart.Dots, chart.Primary, tried...)

@@ -11,10 +11,12 @@ import (
 
 // networkView is the daemon's place in the network.
 type networkView struct {
-	Status   *karasuv1.StatusResponse
-	Peers    []*karasuv1.Peer
-	Topics   paged[*karasuv1.Topic]
-	Families []*karasuv1.FamilySpeed
+	Status *karasuv1.StatusResponse
+	// Peers are the first of TotalPeers, those that are connected or have a problem first.
+	Peers      []*karasuv1.Peer
+	TotalPeers uint32
+	Topics     paged[*karasuv1.Topic]
+	Families   []*karasuv1.FamilySpeed
 	// Advised are the first of the Changed jobs whose advice peers changed; Pending are not analyzed yet.
 	// Tuned is empty unless peers changed a tuned run.
 	Advised          []*karasuv1.JobAnalysis
@@ -29,11 +31,11 @@ func (s *site) network(ctx context.Context, r request) (*page, error) {
 	topics, topicsErr := call(ctx, s.main.ListTopics, &karasuv1.ListTopicsRequest{All: true})
 	families, familiesErr := call(ctx, s.families.ListFamilySpeeds, &karasuv1.ListFamilySpeedsRequest{})
 	diagnosis, diagnosisErr := call(ctx, s.main.Diagnose, &karasuv1.DiagnoseRequest{})
-	shown, pageErr := paginate(r.query, topics.GetTopics())
+	shown, pageErr := paginate(r.query, report.ByProgram(topics.GetTopics()))
 	if err := errors.Join(peersErr, topicsErr, familiesErr, diagnosisErr, pageErr); err != nil {
 		return nil, err
 	}
-	v := networkView{Status: r.status, Peers: peers.GetPeers(), Topics: shown, Families: families.GetFamilies()}
+	v := networkView{Status: r.status, Peers: firstPeers(peers.GetPeers()), TotalPeers: uint32(len(peers.GetPeers())), Topics: shown, Families: families.GetFamilies()}
 	if err := s.peerEffects(ctx, &v); err != nil {
 		return nil, err
 	}
@@ -49,6 +51,18 @@ func (s *site) network(ctx context.Context, r request) (*page, error) {
 		}
 	}
 	return &page{Title: "Network", template: "network", view: v}, nil
+}
+
+func firstPeers(all []*karasuv1.Peer) []*karasuv1.Peer {
+	var notable, others []*karasuv1.Peer
+	for _, p := range all {
+		if hasProblem := p.GetGreylistedSeconds() > 0 || p.GetTurnedAway() > 0 || p.GetLastError() != ""; p.GetConnected() || hasProblem {
+			notable = append(notable, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return slices.Concat(notable, others)[:min(len(all), pageSize)]
 }
 
 // peerEffects totals the advice and the tuning decisions that peers' records changed.

@@ -38,3 +38,18 @@ func TestNetworkPageTotalsWhatPeersChanged(t *testing.T) {
 		}
 	}
 }
+
+func TestAskingAboutAnUnpublishedTopicRaisesNoWarning(t *testing.T) {
+	d := newDaemon(t, "acme")
+	user := login(t, d.Server)
+	const warning = "have no connected peer"
+	asked := &karasuv1.Workload{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "kmeans"}
+	call(t, d.api.Recommend, &karasuv1.RecommendRequest{Settings: &karasuv1.SearchSettings{Workload: asked}})
+	if _, body := user.fetch(t, "network", ""); strings.Contains(body, warning) {
+		t.Errorf("a topic without records raised a warning:\n%s", body)
+	}
+	d.join(t, member{name: "north", topic: "aws-ec2/spark/kmeans", nodes: allNodes})
+	if _, body := user.fetch(t, "network", ""); !strings.Contains(body, "1 of 1 "+warning) {
+		t.Errorf("a topic with records and without peers raised no warning:\n%s", body)
+	}
+}

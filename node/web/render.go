@@ -75,7 +75,7 @@ func (p *page) render() ([]byte, error) {
 	frame := map[string]any{
 		"Page": p, "Body": template.HTML(body.String()), "Policy": inlinePolicy(), "File": p.template == "report",
 		"Style": template.CSS(styleSheet), "Controls": template.JS(controlsScript), "Live": template.JS(liveScript),
-		"Sections": []string{"jobs", "training", "network", "sharing"},
+		"Sections": []string{"jobs", "programs", "training", "network", "sharing"},
 	}
 	err := templates().ExecuteTemplate(&out, "layout", frame)
 	return out.Bytes(), err

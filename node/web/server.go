@@ -106,7 +106,7 @@ func (s *Server) guard(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/login" && s.redeem(r.URL.Query().Get("token")):
 		//nolint:gosec // Secure needs HTTPS, and this is loopback
 		http.SetCookie(w, &http.Cookie{Name: sessionCookie, Value: s.session, Path: s.root, HttpOnly: true, SameSite: http.SameSiteLaxMode})
-		http.Redirect(w, r, s.root+"0/jobs", http.StatusSeeOther)
+		http.Redirect(w, r, s.root+"0/", http.StatusSeeOther)
 	case !slices.ContainsFunc(r.CookiesNamed(sessionCookie), func(c *http.Cookie) bool { return equal(c.Value, s.session) }):
 		reject(w, r, http.StatusUnauthorized, "Login required", "Open the link that karasu ui printed. Each start has a new link.")
 	default:

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/client"
@@ -124,5 +125,29 @@ func TestPeersSeeThePreviousRevisionUntilTheNextBatch(t *testing.T) {
 	current, next, _ := strings.Cut(records, `id="next"`)
 	if !strings.Contains(current, "8 × m5") || strings.Contains(current, "4 × m5") || !strings.Contains(next, "4 × m5") {
 		t.Errorf("published: %s\nnext: %s", current, next)
+	}
+}
+
+func TestSharingPageReportsRetractionsUntilAPeerHasThem(t *testing.T) {
+	d := newDaemon(t, "acme")
+	d.store(t, daily("orders", 0, 5, 600))
+	call(t, client.Service(d.conn, karasuv1connect.NewPublicationServiceClient).PublishPending, &karasuv1.PublishPendingRequest{})
+	user := login(t, d.Server)
+	isPending := func(page string) bool {
+		_, body := user.fetch(t, page, "")
+		return strings.Contains(body, "Some retractions are pending")
+	}
+	if isPending("sharing") {
+		t.Error("the notice is shown before any retraction")
+	}
+	user.fetch(t, "shared-job", "name=orders&do=retract", "Origin", user.origin)
+	if !isPending("sharing") || isPending("jobs") {
+		t.Errorf("without a peer, Sharing has the notice: %t, and Jobs: %t", isPending("sharing"), isPending("jobs"))
+	}
+	d.addPeer(t)
+	for deadline := time.Now().Add(patience); isPending("sharing"); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the notice remains although a peer is connected")
+		}
 	}
 }

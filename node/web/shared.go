@@ -109,13 +109,13 @@ func (s *shared) guard(w http.ResponseWriter, r *http.Request) {
 		}
 	case post && name == "logout":
 		s.setCookie(w, "", -time.Second)
-		s.redirect(w, "jobs")
-	case name == "" || name == "login":
-		s.redirect(w, "jobs")
+		s.redirect(w, "")
+	case name == "login", name == "" && !strings.HasSuffix(r.URL.Path, "/"): // relative links need the slash
+		s.redirect(w, "")
 	default:
 		token, next := s.token(r), (&url.URL{Path: name, RawQuery: r.URL.RawQuery}).String()
 		if post {
-			next = "jobs"
+			next = ""
 		}
 		if v := s.authenticate(w, r, token, next); v != nil {
 			r = r.Clone(context.WithValue(onbehalf.Of(r.Context(), token), visitorKey{}, v))

@@ -82,6 +82,7 @@ func TestSharedPageBehindNginx(t *testing.T) {
 	runs := daily("orders", 0, 5, 900)
 	runs[0].AutoNamed = true
 	d.store(t, runs)
+	d.join(t, member{name: "north", topic: "north/mpi/gromacs", nodes: allNodes})
 	call(t, d.tune.BeginRun, &karasuv1.BeginRunRequest{RunId: "1", Job: "orders"})
 	service, tokens := client.Service(d.conn, karasuv1connect.NewTokenServiceClient), map[string]string{"mistyped": "karasu_api_x", "odd": "pass wörd"}
 	for _, scope := range []string{"read", "admin", "report"} {
@@ -95,12 +96,12 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		return call(t, d.tune.GetTuning, &karasuv1.GetTuningRequest{Job: "orders"}).GetTuning().GetPin().GetScaleOut()
 	}
 	changesFail := func(status int) {
-		for form, page := range map[string]string{"do=pin&nodes=3": "job", "do=approve": "shared-job", "do=retract": "shared-job", "names=orders": "approve"} {
+		for form, page := range map[string]string{"do=pin&nodes=3": "job", "do=approve": "shared-job", "do=retract": "shared-job", "names=orders": "approve", "do=ignore&organisation=north": "ignore"} {
 			b.await("(await fetch(%q, {method: 'POST', body: new URLSearchParams(%q)})).status === %d", page, form+"&name=orders", status)
 		}
 	}
 	walk := func() {
-		for _, link := range []string{"Training", "Network", "Sharing", "Audit log", "Sharing", "Review and approve", "Jobs", "orders"} {
+		for _, link := range []string{"Programs", "mpi/gromacs", "Training", "Network", "Sharing", "Audit log", "Sharing", "Review and approve", "Jobs", "orders"} {
 			b.follow(link)
 			b.await("!$('#problem') && $('[action=logout]')")
 		}
@@ -108,7 +109,7 @@ func TestSharedPageBehindNginx(t *testing.T) {
 	saved := public + "job?name=orders"
 
 	b.run("without login", func(*testing.T, *browser) {
-		for _, page := range []string{"", "training", "network", "sharing", "audit", "job?name=orders"} {
+		for _, page := range []string{"", "programs", "training", "network", "sharing", "audit", "job?name=orders"} {
 			b.open(public + page)
 			b.await("$('h1').innerText === 'Login required' && !/acme|orders/.test(document.body.innerText)")
 		}
@@ -129,6 +130,8 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		if b.see("#state", "awaiting approval"); pinned() != 0 {
 			t.Error("a reader pinned the job")
 		}
+		b.follow("Programs", "mpi/gromacs")
+		b.await("!$('[value=ignore]').checkVisibility()")
 	}, 401, 403)
 
 	stop()
@@ -152,6 +155,8 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		}
 		b.follow("What peers see", "Approve", "Retract")
 		b.see("#state", "retracted")
+		b.follow("Programs", "mpi/gromacs", "Ignore north", "Undo ignoring north")
+		b.see("#contributors", "north")
 		b.follow("Log out")
 		b.see("main", "Login required")
 	}, 401)

@@ -37,6 +37,8 @@ type site struct {
 	approval      karasuv1connect.ApprovalServiceClient
 	publication   karasuv1connect.PublicationServiceClient
 	commons       karasuv1connect.CommonsServiceClient
+	program       karasuv1connect.ProgramServiceClient
+	evidence      karasuv1connect.EvidenceServiceClient
 }
 
 func newSite(daemons []Daemon, index int) *site {
@@ -50,6 +52,8 @@ func newSite(daemons []Daemon, index int) *site {
 		approval:    client.Service(d.Conn, karasuv1connect.NewApprovalServiceClient),
 		publication: client.Service(d.Conn, karasuv1connect.NewPublicationServiceClient),
 		commons:     client.Service(d.Conn, karasuv1connect.NewCommonsServiceClient),
+		program:     client.Service(d.Conn, karasuv1connect.NewProgramServiceClient),
+		evidence:    client.Service(d.Conn, karasuv1connect.NewEvidenceServiceClient),
 	}
 	for i, other := range daemons {
 		s.organisations = append(s.organisations, choice{other.Name, fmt.Sprintf("../%d/", i), i == index})
@@ -59,13 +63,16 @@ func newSite(daemons []Daemon, index int) *site {
 
 func (s *site) routes() http.Handler {
 	mux := http.NewServeMux()
+	mux.HandleFunc("GET /{$}", s.start)
 	mux.Handle("GET /jobs", s.show("jobs", s.jobs))
 	mux.Handle("GET /job", s.show("jobs", s.job))
 	mux.Handle("POST /job", s.change("jobs", s.updateTuning))
+	mux.Handle("GET /programs", s.show("programs", s.programs))
+	mux.Handle("GET /topic", s.show("programs", s.topic))
+	mux.Handle("POST /ignore", s.change("programs", s.updateIgnored))
 	mux.Handle("GET /training", s.show("training", s.trainingJobs))
 	mux.Handle("GET /training-job", s.show("training", s.trainingJob))
 	mux.Handle("GET /network", s.show("network", s.network))
-	mux.Handle("GET /topic", s.show("network", s.topic))
 	mux.Handle("GET /sharing", s.show("sharing", s.sharing))
 	mux.Handle("GET /shared-job", s.show("sharing", s.sharedJob))
 	mux.Handle("POST /shared-job", s.change("sharing", s.updateSharing))
@@ -123,9 +130,13 @@ func (s *site) change(section string, apply func(context.Context, url.Values) (s
 			p.send(w, r)
 			return
 		}
-		w.Header().Set("Location", back) // relative; http.Redirect would resolve it without the site's prefix
-		w.WriteHeader(http.StatusSeeOther)
+		redirect(w, back)
 	}
+}
+
+func redirect(w http.ResponseWriter, page string) {
+	w.Header().Set("Location", page) // relative; http.Redirect would resolve it without the site's prefix
+	w.WriteHeader(http.StatusSeeOther)
 }
 
 // call makes one API request.

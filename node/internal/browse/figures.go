@@ -63,11 +63,13 @@ func scalingCurves(contributions []*contribution) []*karasuv1.TopicCurve {
 		for _, s := range c.summaries {
 			for _, points := range curvesOf(s) {
 				if len(points) >= 2 {
-					own = append(own, c.describeCurve(s, points))
+					described := describeCurve(s, points)
+					described.OrganisationId, described.Organisation = c.id.String(), c.name
+					own = append(own, described)
 				}
 			}
 		}
-		slices.SortStableFunc(own, func(a, b *karasuv1.TopicCurve) int { return cmp.Compare(len(b.GetPoints()), len(a.GetPoints())) })
+		slices.SortStableFunc(own, longestFirst)
 		for round, described := range own {
 			if round == len(rounds) {
 				rounds = append(rounds, nil)
@@ -78,17 +80,19 @@ func scalingCurves(contributions []*contribution) []*karasuv1.TopicCurve {
 	return slices.Concat(rounds...)
 }
 
+func longestFirst(a, b *karasuv1.TopicCurve) int {
+	return cmp.Compare(len(b.GetPoints()), len(a.GetPoints()))
+}
+
 // describeCurve thins a long curve evenly, keeping both ends.
-func (c *contribution) describeCurve(s model.Summary, points curve) *karasuv1.TopicCurve {
-	out := &karasuv1.TopicCurve{
-		OrganisationId: c.id.String(), Organisation: c.name, Topic: shortName(s.Topic), Workload: s.Pseudonym, MachineType: points[0].Configuration.MachineType,
-	}
+func describeCurve(s model.Summary, points curve) *karasuv1.TopicCurve {
+	out := &karasuv1.TopicCurve{Topic: shortName(s.Topic), Workload: s.Pseudonym, MachineType: points[0].Configuration.MachineType}
 	if s.InputSizeLog2 > 0 {
 		out.InputBytes = math.Exp2(float64(s.InputSizeLog2))
 	}
 	n := min(len(points), maxCurvePoints)
 	for i := range n {
-		p := points[i*(len(points)-1)/(n-1)]
+		p := points[i*(len(points)-1)/max(n-1, 1)]
 		out.Points = append(out.Points, &karasuv1.TopicCurvePoint{
 			Nodes: uint32(p.Configuration.ScaleOut), Vcpus: totalVCPUs(p), RelativeRuntime: math.Exp(p.LogRuntime - points[0].LogRuntime),
 		})

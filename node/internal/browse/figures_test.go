@@ -48,7 +48,7 @@ func TestEveryOrganisationGetsACurve(t *testing.T) {
 	for n := range 100 {
 		sizes = append(sizes, n+1)
 	}
-	got := describe([]*contribution{organisation("loud", 50, sweep("m", 4, 1, sizes...)), organisation("quiet", 1, sweep("m", 4, 1, 2, 4))}, "")
+	got := describe([]*contribution{organisation("loud", 50, sweep("m", 4, 1, sizes...)), organisation("quiet", 1, sweep("m", 4, 1, 2, 4))})
 	if len(got.GetCurves()) != maxCurves || got.GetTotalCurves() != 51 || got.GetCurves()[1].GetOrganisation() != "quiet" {
 		t.Fatalf("%d of %d curves, the second of %s", len(got.GetCurves()), got.GetTotalCurves(), got.GetCurves()[1].GetOrganisation())
 	}

@@ -12,8 +12,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -21,10 +23,12 @@ import (
 // Bounds of a description; commons.proto states them for clients.
 const maxContributors, maxCurves, maxCurvePoints, maxMachineTypes, maxFailures = 50, 24, 32, 30, 20
 
-// Topics implements DescribeTopic of CommonsService.
+// Topics implements DescribeTopic of CommonsService, and ProgramService.
 type Topics struct {
 	Commons *commons.DB
 	Signer  *commons.Signer
+	Advisor *advisor.Advisor
+	Labels  labels.Rule
 }
 
 // contribution is what one organisation has published in some topics.
@@ -32,7 +36,7 @@ type contribution struct {
 	id   peer.ID
 	name string
 	// workloads has true for each with a summary, and false for each with only a model.
-	workloads map[string]bool
+	workloads map[workload]bool
 	summaries []model.Summary
 }
 
@@ -40,56 +44,93 @@ type contribution struct {
 func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1.DescribeTopicRequest]) (*connect.Response[karasuv1.DescribeTopicResponse], error) {
 	pattern, err := parseSelector(req.Msg.GetTopic())
 	if err != nil {
-		return nil, api.Invalid("give a topic such as aws-emr/spark/kmeans, or an algorithm such as kmeans: %v", err)
+		return nil, api.Invalid("give a topic such as aws-emr/spark/kmeans, a program such as spark/kmeans, or an algorithm such as kmeans: %v", err)
 	}
-	contributions, topics, err := t.read(ctx, pattern)
+	records := t.evidence(t.matcher(pattern))
+	contributions, err := t.read(ctx, records)
 	if err != nil {
 		return nil, err
 	}
-	out := describe(contributions, t.Signer.Writer().Organisation)
-	out.Pattern, out.Topics = pattern.String(), topics
+	programs := t.groupByProgram(records)
+	pools, judged, err := t.describePools(ctx, first(programs, maxPrograms))
+	if err != nil {
+		return nil, err
+	}
+	out := describe(contributions)
+	out.Pattern, out.Programs, out.TotalPrograms = pattern.String(), pools, uint32(len(programs))
+	out.Contributors = listContributors(contributions, judged, t.Signer.Writer().Organisation, req.Msg.GetContributor())
+	programOf := make(map[string]string) // by topic
+	for _, p := range programs {
+		for topic := range p.topics {
+			programOf[topic] = p.label.String()
+		}
+	}
+	out.Topics = slices.Sorted(maps.Keys(programOf))
+	for _, c := range out.GetCurves() {
+		c.Program = programOf[c.GetTopic()]
+		c.Verdict = judged[c.GetProgram()][c.GetOrganisationId()]
+	}
+	if out.Infrastructures, err = t.Advisor.Infrastructures(ctx, infrastructuresOf(records)); err != nil {
+		return nil, err
+	}
 	return connect.NewResponse(out), nil
 }
 
-// parseSelector reads a topic, a pattern, or an algorithm on any infrastructure and framework.
+func infrastructuresOf(records []commons.Held) (names []string) {
+	for i := range records {
+		names = append(names, records[i].Topic.Infrastructure)
+	}
+	return slices.Compact(names) // the records are sorted by topic
+}
+
+// parseSelector reads a topic, a pattern, a program on any infrastructure, or an algorithm of any framework.
 func parseSelector(text string) (exchange.Pattern, error) {
 	text = strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), model.TopicPrefix)
-	if !strings.Contains(text, "/") {
-		text = "*/*/" + text
+	omitted := max(2-strings.Count(text, "/"), 0)
+	return exchange.ParsePattern(strings.Repeat(exchange.Wildcard+"/", omitted) + text)
+}
+
+// queryOf returns a pattern's label, with wildcards as [labels.Rule.Selects] takes them.
+func queryOf(p exchange.Pattern) labels.Label {
+	return labels.Label{Framework: strings.TrimPrefix(p.Framework, exchange.Wildcard), Algorithm: strings.TrimPrefix(p.Algorithm, exchange.Wildcard)}
+}
+
+// matcher selects the topics that match a pattern in any spelling of their label.
+func (t Topics) matcher(p exchange.Pattern) func(model.Topic) bool {
+	selected := make(map[labels.Label]bool) // the commons asks once for each record
+	return func(topic model.Topic) bool {
+		l := labels.Of(topic)
+		if _, known := selected[l]; !known {
+			selected[l] = t.Labels.Selects(queryOf(p), l)
+		}
+		return selected[l] && (p.Infrastructure == exchange.Wildcard || p.Infrastructure == topic.Infrastructure)
 	}
-	return exchange.ParsePattern(text)
 }
 
 func shortName(t model.Topic) string { return strings.TrimPrefix(t.String(), model.TopicPrefix) }
 
-// read returns the contributions, those with the most workloads first, and their topics.
-func (t Topics) read(ctx context.Context, pattern exchange.Pattern) ([]*contribution, []string, error) {
-	byAuthor, topics := make(map[peer.ID]*contribution), make(map[string]bool)
-	for _, h := range t.Commons.Held(pattern.Match) {
-		isSummary := h.Kind == karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY
-		if h.State != commons.Counts || !isSummary && h.Kind != karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL {
-			continue
-		}
+// read returns the contributions in some records, those with the most workloads first.
+func (t Topics) read(ctx context.Context, records []commons.Held) ([]*contribution, error) {
+	byAuthor := make(map[peer.ID]*contribution)
+	for i := range records {
+		h := &records[i]
 		c := byAuthor[h.Author]
 		if c == nil {
-			c = &contribution{id: h.Author, name: h.Organisation, workloads: make(map[string]bool)}
+			c = &contribution{id: h.Author, name: h.Organisation, workloads: make(map[workload]bool)}
 			byAuthor[h.Author] = c
 		}
-		pseudonym, _, _ := strings.Cut(h.Key, "/")
-		workload := h.Topic.String() + "/" + pseudonym
-		c.workloads[workload] = c.workloads[workload] || isSummary
-		topics[shortName(h.Topic)] = true
+		w, isSummary := workloadOf(h), h.Kind == karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY
+		c.workloads[w] = c.workloads[w] || isSummary
 		if !isSummary {
 			continue
 		}
 		if err := cmp.Or(ctx.Err(), t.addSummary(c, h.ID)); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	contributions := slices.SortedFunc(maps.Values(byAuthor), func(a, b *contribution) int {
+	return slices.SortedFunc(maps.Values(byAuthor), func(a, b *contribution) int {
 		return cmp.Or(cmp.Compare(len(b.workloads), len(a.workloads)), cmp.Compare(a.name, b.name), cmp.Compare(a.id, b.id))
-	})
-	return contributions, slices.Sorted(maps.Keys(topics)), nil
+	}), nil
 }
 
 func (t Topics) addSummary(c *contribution, id commons.ID) error {
@@ -107,19 +148,35 @@ func (t Topics) addSummary(c *contribution, id commons.ID) error {
 	return err
 }
 
-func describe(contributions []*contribution, self peer.ID) *karasuv1.DescribeTopicResponse {
+func describe(contributions []*contribution) *karasuv1.DescribeTopicResponse {
 	out := &karasuv1.DescribeTopicResponse{Organisations: uint32(len(contributions))}
 	for _, c := range contributions {
 		out.Workloads += uint32(len(c.workloads))
-		if len(out.Contributors) < maxContributors {
-			out.Contributors = append(out.Contributors, c.contributor(self))
-		}
 	}
 	curves, machineTypes, failures := scalingCurves(contributions), compareMachineTypes(contributions), findFailures(contributions)
 	out.Curves, out.TotalCurves = first(curves, maxCurves), uint32(len(curves))
 	out.MachineTypes, out.TotalMachineTypes = first(machineTypes, maxMachineTypes), uint32(len(machineTypes))
 	out.Failures, out.TotalFailures = first(failures, maxFailures), uint32(len(failures))
 	return out
+}
+
+// listContributors returns the first of those whose name or id contains a text. Those that disagree come
+// first, so that a long list does not hide them.
+func listContributors(contributions []*contribution, judged verdicts, self peer.ID, text string) []*karasuv1.TopicContributor {
+	text = strings.ToLower(strings.TrimSpace(text))
+	var disagreeing, others []*karasuv1.TopicContributor
+	for _, c := range contributions {
+		row := c.contributor(self)
+		row.Verdict = judged.worst(row.GetOrganisationId())
+		switch {
+		case !strings.Contains(strings.ToLower(c.name+"\n"+row.GetOrganisationId()), text):
+		case row.GetVerdict() == karasuv1.Verdict_VERDICT_DISAGREES:
+			disagreeing = append(disagreeing, row)
+		default:
+			others = append(others, row)
+		}
+	}
+	return first(slices.Concat(disagreeing, others), maxContributors)
 }
 
 func (c *contribution) contributor(self peer.ID) *karasuv1.TopicContributor {

@@ -3353,7 +3353,9 @@ type Topic struct {
 	// Display names of the organisations of these nodes, at most 16.
 	AnnouncedBy []string `protobuf:"bytes,9,rep,name=announced_by,json=announcedBy,proto3" json:"announced_by,omitempty"`
 	// The node takes part in it: records of it come as they are published.
-	Joined        bool `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"`
+	Joined bool `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"`
+	// The program that its records count as, such as "spark/kmeans".
+	Program       string `protobuf:"bytes,11,opt,name=program,proto3" json:"program,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3456,6 +3458,13 @@ func (x *Topic) GetJoined() bool {
 		return x.Joined
 	}
 	return false
+}
+
+func (x *Topic) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
 }
 
 type ListTopicsResponse struct {
@@ -4595,7 +4604,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05peers\x18\x01 \x03(\v2\x0f.karasu.v1.PeerR\x05peers\x12#\n" +
 	"\rclone_warning\x18\x02 \x01(\tR\fcloneWarning\"%\n" +
 	"\x11ListTopicsRequest\x12\x10\n" +
-	"\x03all\x18\x01 \x01(\bR\x03all\"\xc3\x02\n" +
+	"\x03all\x18\x01 \x01(\bR\x03all\"\xdd\x02\n" +
 	"\x05Topic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05peers\x18\x02 \x01(\rR\x05peers\x12\x1f\n" +
@@ -4610,7 +4619,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x11announced_records\x18\b \x01(\rR\x10announcedRecords\x12!\n" +
 	"\fannounced_by\x18\t \x03(\tR\vannouncedBy\x12\x16\n" +
 	"\x06joined\x18\n" +
-	" \x01(\bR\x06joined\">\n" +
+	" \x01(\bR\x06joined\x12\x18\n" +
+	"\aprogram\x18\v \x01(\tR\aprogram\">\n" +
 	"\x12ListTopicsResponse\x12(\n" +
 	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\x83\x02\n" +
 	"\x13PreviewShareRequest\x12\x16\n" +

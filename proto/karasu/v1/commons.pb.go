@@ -23,17 +23,262 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Verdict says whether an organisation's jobs scale like the others of their program.
+type Verdict int32
+
+const (
+	// The pooled model has none of its jobs, or no other organisation's.
+	Verdict_VERDICT_UNSPECIFIED Verdict = 0
+	Verdict_VERDICT_AGREES      Verdict = 1
+	// No two organisations agree, so none can be identified as wrong.
+	Verdict_VERDICT_DISPUTED Verdict = 2
+	// At least two others agree with each other, and this one does not.
+	Verdict_VERDICT_DISAGREES Verdict = 3
+)
+
+// Enum value maps for Verdict.
+var (
+	Verdict_name = map[int32]string{
+		0: "VERDICT_UNSPECIFIED",
+		1: "VERDICT_AGREES",
+		2: "VERDICT_DISPUTED",
+		3: "VERDICT_DISAGREES",
+	}
+	Verdict_value = map[string]int32{
+		"VERDICT_UNSPECIFIED": 0,
+		"VERDICT_AGREES":      1,
+		"VERDICT_DISPUTED":    2,
+		"VERDICT_DISAGREES":   3,
+	}
+)
+
+func (x Verdict) Enum() *Verdict {
+	p := new(Verdict)
+	*p = x
+	return p
+}
+
+func (x Verdict) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Verdict) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_commons_proto_enumTypes[0].Descriptor()
+}
+
+func (Verdict) Type() protoreflect.EnumType {
+	return &file_karasu_v1_commons_proto_enumTypes[0]
+}
+
+func (x Verdict) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Verdict.Descriptor instead.
+func (Verdict) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{0}
+}
+
+type ListProgramsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Keeps the programs that have this name in any spelling, or this text in one of their topics.
+	Filter        string `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListProgramsRequest) Reset() {
+	*x = ListProgramsRequest{}
+	mi := &file_karasu_v1_commons_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListProgramsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListProgramsRequest) ProtoMessage() {}
+
+func (x *ListProgramsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_commons_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListProgramsRequest.ProtoReflect.Descriptor instead.
+func (*ListProgramsRequest) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ListProgramsRequest) GetFilter() string {
+	if x != nil {
+		return x.Filter
+	}
+	return ""
+}
+
+type ListProgramsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Those with the most organisations first.
+	Programs []*KnownProgram `protobuf:"bytes,1,rep,name=programs,proto3" json:"programs,omitempty"`
+	// The organisations and workloads of these programs together.
+	Organisations uint32 `protobuf:"varint,2,opt,name=organisations,proto3" json:"organisations,omitempty"`
+	Workloads     uint32 `protobuf:"varint,3,opt,name=workloads,proto3" json:"workloads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListProgramsResponse) Reset() {
+	*x = ListProgramsResponse{}
+	mi := &file_karasu_v1_commons_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListProgramsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListProgramsResponse) ProtoMessage() {}
+
+func (x *ListProgramsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_commons_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListProgramsResponse.ProtoReflect.Descriptor instead.
+func (*ListProgramsResponse) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ListProgramsResponse) GetPrograms() []*KnownProgram {
+	if x != nil {
+		return x.Programs
+	}
+	return nil
+}
+
+func (x *ListProgramsResponse) GetOrganisations() uint32 {
+	if x != nil {
+		return x.Organisations
+	}
+	return 0
+}
+
+func (x *ListProgramsResponse) GetWorkloads() uint32 {
+	if x != nil {
+		return x.Workloads
+	}
+	return 0
+}
+
+type KnownProgram struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "spark/kmeans".
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Organisations uint32 `protobuf:"varint,2,opt,name=organisations,proto3" json:"organisations,omitempty"`
+	Workloads     uint32 `protobuf:"varint,3,opt,name=workloads,proto3" json:"workloads,omitempty"`
+	// Those of the workloads that this node's organisation has published.
+	OwnWorkloads uint32 `protobuf:"varint,4,opt,name=own_workloads,json=ownWorkloads,proto3" json:"own_workloads,omitempty"`
+	// Without the prefix "/karasu/1/".
+	Topics        []string `protobuf:"bytes,5,rep,name=topics,proto3" json:"topics,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KnownProgram) Reset() {
+	*x = KnownProgram{}
+	mi := &file_karasu_v1_commons_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KnownProgram) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KnownProgram) ProtoMessage() {}
+
+func (x *KnownProgram) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_commons_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KnownProgram.ProtoReflect.Descriptor instead.
+func (*KnownProgram) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *KnownProgram) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *KnownProgram) GetOrganisations() uint32 {
+	if x != nil {
+		return x.Organisations
+	}
+	return 0
+}
+
+func (x *KnownProgram) GetWorkloads() uint32 {
+	if x != nil {
+		return x.Workloads
+	}
+	return 0
+}
+
+func (x *KnownProgram) GetOwnWorkloads() uint32 {
+	if x != nil {
+		return x.OwnWorkloads
+	}
+	return 0
+}
+
+func (x *KnownProgram) GetTopics() []string {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
 type DescribeTopicRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A topic such as "aws-emr/spark/kmeans", a pattern such as "aws-emr/*/*", or an algorithm.
-	Topic         string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// A topic such as "aws-emr/spark/kmeans", a pattern such as "aws-emr/*/*", a program such as
+	// "spark/kmeans", or an algorithm. It also matches the other spellings of each program.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Lists only the contributors whose name or id contains this text. It changes no figure.
+	Contributor   string `protobuf:"bytes,2,opt,name=contributor,proto3" json:"contributor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DescribeTopicRequest) Reset() {
 	*x = DescribeTopicRequest{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[0]
+	mi := &file_karasu_v1_commons_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +290,7 @@ func (x *DescribeTopicRequest) String() string {
 func (*DescribeTopicRequest) ProtoMessage() {}
 
 func (x *DescribeTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[0]
+	mi := &file_karasu_v1_commons_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,12 +303,19 @@ func (x *DescribeTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTopicRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTopicRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{0}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *DescribeTopicRequest) GetTopic() string {
 	if x != nil {
 		return x.Topic
+	}
+	return ""
+}
+
+func (x *DescribeTopicRequest) GetContributor() string {
+	if x != nil {
+		return x.Contributor
 	}
 	return ""
 }
@@ -76,7 +328,7 @@ type DescribeTopicResponse struct {
 	Topics        []string `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
 	Organisations uint32   `protobuf:"varint,3,opt,name=organisations,proto3" json:"organisations,omitempty"`
 	Workloads     uint32   `protobuf:"varint,4,opt,name=workloads,proto3" json:"workloads,omitempty"`
-	// Up to 50 of the organisations, those with the most workloads first.
+	// Up to 50 of the organisations: first those that disagree, then those with the most workloads.
 	Contributors []*TopicContributor `protobuf:"bytes,5,rep,name=contributors,proto3" json:"contributors,omitempty"`
 	// Up to 24 curves. Every contributor gets its first before any gets a second.
 	Curves      []*TopicCurve `protobuf:"bytes,6,rep,name=curves,proto3" json:"curves,omitempty"`
@@ -87,13 +339,19 @@ type DescribeTopicResponse struct {
 	// Up to 20 configurations, those that failed for the most organisations first.
 	Failures      []*TopicFailure `protobuf:"bytes,10,rep,name=failures,proto3" json:"failures,omitempty"`
 	TotalFailures uint32          `protobuf:"varint,11,opt,name=total_failures,json=totalFailures,proto3" json:"total_failures,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Up to 4 of the topics' programs, those with the most organisations first.
+	Programs      []*PooledProgram `protobuf:"bytes,12,rep,name=programs,proto3" json:"programs,omitempty"`
+	TotalPrograms uint32           `protobuf:"varint,13,opt,name=total_programs,json=totalPrograms,proto3" json:"total_programs,omitempty"`
+	// Where a new job can be sized: up to 20 of the user's own infrastructures, and up to 20 others
+	// that the catalog knows.
+	Infrastructures []*SizingInfrastructure `protobuf:"bytes,14,rep,name=infrastructures,proto3" json:"infrastructures,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DescribeTopicResponse) Reset() {
 	*x = DescribeTopicResponse{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[1]
+	mi := &file_karasu_v1_commons_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -105,7 +363,7 @@ func (x *DescribeTopicResponse) String() string {
 func (*DescribeTopicResponse) ProtoMessage() {}
 
 func (x *DescribeTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[1]
+	mi := &file_karasu_v1_commons_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -118,7 +376,7 @@ func (x *DescribeTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTopicResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTopicResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DescribeTopicResponse) GetPattern() string {
@@ -198,6 +456,304 @@ func (x *DescribeTopicResponse) GetTotalFailures() uint32 {
 	return 0
 }
 
+func (x *DescribeTopicResponse) GetPrograms() []*PooledProgram {
+	if x != nil {
+		return x.Programs
+	}
+	return nil
+}
+
+func (x *DescribeTopicResponse) GetTotalPrograms() uint32 {
+	if x != nil {
+		return x.TotalPrograms
+	}
+	return 0
+}
+
+func (x *DescribeTopicResponse) GetInfrastructures() []*SizingInfrastructure {
+	if x != nil {
+		return x.Infrastructures
+	}
+	return nil
+}
+
+// PooledProgram is the model from which a program's new jobs are sized. It covers all
+// infrastructures, whichever topics were requested.
+type PooledProgram struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "spark/kmeans".
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The label is a class such as sql, whose jobs need not be alike.
+	IsClass bool `protobuf:"varint,2,opt,name=is_class,json=isClass,proto3" json:"is_class,omitempty"`
+	// What the model is based on, including the user's unpublished jobs.
+	Organisations uint32 `protobuf:"varint,3,opt,name=organisations,proto3" json:"organisations,omitempty"`
+	Workloads     uint32 `protobuf:"varint,4,opt,name=workloads,proto3" json:"workloads,omitempty"`
+	// The organisations with VERDICT_DISAGREES.
+	DisagreeingOrganisations uint32 `protobuf:"varint,5,opt,name=disagreeing_organisations,json=disagreeingOrganisations,proto3" json:"disagreeing_organisations,omitempty"`
+	// All organisations have VERDICT_DISPUTED.
+	Disputed bool `protobuf:"varint,6,opt,name=disputed,proto3" json:"disputed,omitempty"`
+	// The curve is for the most common machine type, and the median input size; 0 is unknown.
+	MachineType string  `protobuf:"bytes,7,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	InputBytes  float64 `protobuf:"fixed64,8,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
+	// Up to 24 sizes, smallest first. It is empty if the model has no workloads.
+	Curve []*PooledPoint `protobuf:"bytes,9,rep,name=curve,proto3" json:"curve,omitempty"`
+	// Up to 8 curves of the user's private runs, whose workload is the job's name. One may have a
+	// single point.
+	OwnCurves     []*TopicCurve `protobuf:"bytes,10,rep,name=own_curves,json=ownCurves,proto3" json:"own_curves,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PooledProgram) Reset() {
+	*x = PooledProgram{}
+	mi := &file_karasu_v1_commons_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PooledProgram) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PooledProgram) ProtoMessage() {}
+
+func (x *PooledProgram) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_commons_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PooledProgram.ProtoReflect.Descriptor instead.
+func (*PooledProgram) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PooledProgram) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PooledProgram) GetIsClass() bool {
+	if x != nil {
+		return x.IsClass
+	}
+	return false
+}
+
+func (x *PooledProgram) GetOrganisations() uint32 {
+	if x != nil {
+		return x.Organisations
+	}
+	return 0
+}
+
+func (x *PooledProgram) GetWorkloads() uint32 {
+	if x != nil {
+		return x.Workloads
+	}
+	return 0
+}
+
+func (x *PooledProgram) GetDisagreeingOrganisations() uint32 {
+	if x != nil {
+		return x.DisagreeingOrganisations
+	}
+	return 0
+}
+
+func (x *PooledProgram) GetDisputed() bool {
+	if x != nil {
+		return x.Disputed
+	}
+	return false
+}
+
+func (x *PooledProgram) GetMachineType() string {
+	if x != nil {
+		return x.MachineType
+	}
+	return ""
+}
+
+func (x *PooledProgram) GetInputBytes() float64 {
+	if x != nil {
+		return x.InputBytes
+	}
+	return 0
+}
+
+func (x *PooledProgram) GetCurve() []*PooledPoint {
+	if x != nil {
+		return x.Curve
+	}
+	return nil
+}
+
+func (x *PooledProgram) GetOwnCurves() []*TopicCurve {
+	if x != nil {
+		return x.OwnCurves
+	}
+	return nil
+}
+
+type PooledPoint struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Nodes uint32                 `protobuf:"varint,1,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	// Of all nodes together.
+	Vcpus float64 `protobuf:"fixed64,2,opt,name=vcpus,proto3" json:"vcpus,omitempty"`
+	// The expected runtime divided by that of the curve's first point, and its 80% interval for a
+	// job whose mean log runtime over the curve is known.
+	RelativeRuntime float64 `protobuf:"fixed64,3,opt,name=relative_runtime,json=relativeRuntime,proto3" json:"relative_runtime,omitempty"`
+	Low             float64 `protobuf:"fixed64,4,opt,name=low,proto3" json:"low,omitempty"`
+	High            float64 `protobuf:"fixed64,5,opt,name=high,proto3" json:"high,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *PooledPoint) Reset() {
+	*x = PooledPoint{}
+	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PooledPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PooledPoint) ProtoMessage() {}
+
+func (x *PooledPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PooledPoint.ProtoReflect.Descriptor instead.
+func (*PooledPoint) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *PooledPoint) GetNodes() uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return 0
+}
+
+func (x *PooledPoint) GetVcpus() float64 {
+	if x != nil {
+		return x.Vcpus
+	}
+	return 0
+}
+
+func (x *PooledPoint) GetRelativeRuntime() float64 {
+	if x != nil {
+		return x.RelativeRuntime
+	}
+	return 0
+}
+
+func (x *PooledPoint) GetLow() float64 {
+	if x != nil {
+		return x.Low
+	}
+	return 0
+}
+
+func (x *PooledPoint) GetHigh() float64 {
+	if x != nil {
+		return x.High
+	}
+	return 0
+}
+
+type SizingInfrastructure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The user has runs on it, or defines its machine types in a catalog file.
+	Own bool `protobuf:"varint,2,opt,name=own,proto3" json:"own,omitempty"`
+	// The catalog has machine types for it, so a request need not name one.
+	HasDefaults bool `protobuf:"varint,3,opt,name=has_defaults,json=hasDefaults,proto3" json:"has_defaults,omitempty"`
+	// Up to 30 that the user has run on or defined.
+	MachineTypes  []string `protobuf:"bytes,4,rep,name=machine_types,json=machineTypes,proto3" json:"machine_types,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SizingInfrastructure) Reset() {
+	*x = SizingInfrastructure{}
+	mi := &file_karasu_v1_commons_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SizingInfrastructure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SizingInfrastructure) ProtoMessage() {}
+
+func (x *SizingInfrastructure) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_commons_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SizingInfrastructure.ProtoReflect.Descriptor instead.
+func (*SizingInfrastructure) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *SizingInfrastructure) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SizingInfrastructure) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
+}
+
+func (x *SizingInfrastructure) GetHasDefaults() bool {
+	if x != nil {
+		return x.HasDefaults
+	}
+	return false
+}
+
+func (x *SizingInfrastructure) GetMachineTypes() []string {
+	if x != nil {
+		return x.MachineTypes
+	}
+	return nil
+}
+
 type TopicContributor struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	OrganisationId string                 `protobuf:"bytes,1,opt,name=organisation_id,json=organisationId,proto3" json:"organisation_id,omitempty"`
@@ -209,14 +765,16 @@ type TopicContributor struct {
 	// Workloads of which only a model is published. They have no curves, machine types or runs.
 	ModelOnlyWorkloads uint32 `protobuf:"varint,5,opt,name=model_only_workloads,json=modelOnlyWorkloads,proto3" json:"model_only_workloads,omitempty"`
 	// A lower bound, since published counts are rounded down.
-	Runs          uint32 `protobuf:"varint,6,opt,name=runs,proto3" json:"runs,omitempty"`
+	Runs uint32 `protobuf:"varint,6,opt,name=runs,proto3" json:"runs,omitempty"`
+	// The worst of its verdicts in the response's programs.
+	Verdict       Verdict `protobuf:"varint,7,opt,name=verdict,proto3,enum=karasu.v1.Verdict" json:"verdict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TopicContributor) Reset() {
 	*x = TopicContributor{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[2]
+	mi := &file_karasu_v1_commons_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -228,7 +786,7 @@ func (x *TopicContributor) String() string {
 func (*TopicContributor) ProtoMessage() {}
 
 func (x *TopicContributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[2]
+	mi := &file_karasu_v1_commons_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -241,7 +799,7 @@ func (x *TopicContributor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicContributor.ProtoReflect.Descriptor instead.
 func (*TopicContributor) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TopicContributor) GetOrganisationId() string {
@@ -286,6 +844,13 @@ func (x *TopicContributor) GetRuns() uint32 {
 	return 0
 }
 
+func (x *TopicContributor) GetVerdict() Verdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return Verdict_VERDICT_UNSPECIFIED
+}
+
 // TopicCurve is one workload on one machine type, at two or more sizes.
 type TopicCurve struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -298,14 +863,18 @@ type TopicCurve struct {
 	// Rounded to a power of two; 0 is unknown.
 	InputBytes float64 `protobuf:"fixed64,6,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
 	// Up to 32, smallest first.
-	Points        []*TopicCurvePoint `protobuf:"bytes,7,rep,name=points,proto3" json:"points,omitempty"`
+	Points []*TopicCurvePoint `protobuf:"bytes,7,rep,name=points,proto3" json:"points,omitempty"`
+	// Such as "spark/kmeans".
+	Program string `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`
+	// That of its organisation in its program.
+	Verdict       Verdict `protobuf:"varint,9,opt,name=verdict,proto3,enum=karasu.v1.Verdict" json:"verdict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TopicCurve) Reset() {
 	*x = TopicCurve{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[3]
+	mi := &file_karasu_v1_commons_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +886,7 @@ func (x *TopicCurve) String() string {
 func (*TopicCurve) ProtoMessage() {}
 
 func (x *TopicCurve) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[3]
+	mi := &file_karasu_v1_commons_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +899,7 @@ func (x *TopicCurve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicCurve.ProtoReflect.Descriptor instead.
 func (*TopicCurve) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TopicCurve) GetOrganisationId() string {
@@ -382,6 +951,20 @@ func (x *TopicCurve) GetPoints() []*TopicCurvePoint {
 	return nil
 }
 
+func (x *TopicCurve) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
+}
+
+func (x *TopicCurve) GetVerdict() Verdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return Verdict_VERDICT_UNSPECIFIED
+}
+
 type TopicCurvePoint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Nodes uint32                 `protobuf:"varint,1,opt,name=nodes,proto3" json:"nodes,omitempty"`
@@ -389,13 +972,15 @@ type TopicCurvePoint struct {
 	Vcpus float64 `protobuf:"fixed64,2,opt,name=vcpus,proto3" json:"vcpus,omitempty"`
 	// The runtime divided by that of the curve's first point.
 	RelativeRuntime float64 `protobuf:"fixed64,3,opt,name=relative_runtime,json=relativeRuntime,proto3" json:"relative_runtime,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Known only for the user's private runs.
+	RuntimeSeconds float64 `protobuf:"fixed64,4,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TopicCurvePoint) Reset() {
 	*x = TopicCurvePoint{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[4]
+	mi := &file_karasu_v1_commons_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +992,7 @@ func (x *TopicCurvePoint) String() string {
 func (*TopicCurvePoint) ProtoMessage() {}
 
 func (x *TopicCurvePoint) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[4]
+	mi := &file_karasu_v1_commons_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +1005,7 @@ func (x *TopicCurvePoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicCurvePoint.ProtoReflect.Descriptor instead.
 func (*TopicCurvePoint) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TopicCurvePoint) GetNodes() uint32 {
@@ -444,6 +1029,13 @@ func (x *TopicCurvePoint) GetRelativeRuntime() float64 {
 	return 0
 }
 
+func (x *TopicCurvePoint) GetRuntimeSeconds() float64 {
+	if x != nil {
+		return x.RuntimeSeconds
+	}
+	return 0
+}
+
 // TopicMachineType compares a machine type with the others that the same workloads ran on, at the
 // same total number of vCPUs. Each organisation has one vote.
 type TopicMachineType struct {
@@ -462,7 +1054,7 @@ type TopicMachineType struct {
 
 func (x *TopicMachineType) Reset() {
 	*x = TopicMachineType{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[5]
+	mi := &file_karasu_v1_commons_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +1066,7 @@ func (x *TopicMachineType) String() string {
 func (*TopicMachineType) ProtoMessage() {}
 
 func (x *TopicMachineType) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[5]
+	mi := &file_karasu_v1_commons_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +1079,7 @@ func (x *TopicMachineType) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicMachineType.ProtoReflect.Descriptor instead.
 func (*TopicMachineType) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TopicMachineType) GetMachineType() string {
@@ -551,7 +1143,7 @@ type TopicFailure struct {
 
 func (x *TopicFailure) Reset() {
 	*x = TopicFailure{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	mi := &file_karasu_v1_commons_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +1155,7 @@ func (x *TopicFailure) String() string {
 func (*TopicFailure) ProtoMessage() {}
 
 func (x *TopicFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	mi := &file_karasu_v1_commons_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +1168,7 @@ func (x *TopicFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicFailure.ProtoReflect.Descriptor instead.
 func (*TopicFailure) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TopicFailure) GetMachineType() string {
@@ -636,7 +1228,7 @@ type ExportRecordsRequest struct {
 
 func (x *ExportRecordsRequest) Reset() {
 	*x = ExportRecordsRequest{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[7]
+	mi := &file_karasu_v1_commons_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +1240,7 @@ func (x *ExportRecordsRequest) String() string {
 func (*ExportRecordsRequest) ProtoMessage() {}
 
 func (x *ExportRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[7]
+	mi := &file_karasu_v1_commons_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +1253,7 @@ func (x *ExportRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ExportRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{13}
 }
 
 type ExportRecordsResponse struct {
@@ -678,7 +1270,7 @@ type ExportRecordsResponse struct {
 
 func (x *ExportRecordsResponse) Reset() {
 	*x = ExportRecordsResponse{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[8]
+	mi := &file_karasu_v1_commons_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +1282,7 @@ func (x *ExportRecordsResponse) String() string {
 func (*ExportRecordsResponse) ProtoMessage() {}
 
 func (x *ExportRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[8]
+	mi := &file_karasu_v1_commons_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +1295,7 @@ func (x *ExportRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ExportRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{8}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ExportRecordsResponse) GetEnvelopes() [][]byte {
@@ -737,7 +1329,7 @@ type ImportRecordsRequest struct {
 
 func (x *ImportRecordsRequest) Reset() {
 	*x = ImportRecordsRequest{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[9]
+	mi := &file_karasu_v1_commons_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +1341,7 @@ func (x *ImportRecordsRequest) String() string {
 func (*ImportRecordsRequest) ProtoMessage() {}
 
 func (x *ImportRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[9]
+	mi := &file_karasu_v1_commons_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +1354,7 @@ func (x *ImportRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ImportRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{9}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ImportRecordsRequest) GetEnvelopes() [][]byte {
@@ -782,7 +1374,7 @@ type ImportRecordsResponse struct {
 
 func (x *ImportRecordsResponse) Reset() {
 	*x = ImportRecordsResponse{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[10]
+	mi := &file_karasu_v1_commons_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +1386,7 @@ func (x *ImportRecordsResponse) String() string {
 func (*ImportRecordsResponse) ProtoMessage() {}
 
 func (x *ImportRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[10]
+	mi := &file_karasu_v1_commons_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +1399,7 @@ func (x *ImportRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ImportRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{10}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ImportRecordsResponse) GetResults() []*ImportedRecords {
@@ -834,7 +1426,7 @@ type ImportedRecords struct {
 
 func (x *ImportedRecords) Reset() {
 	*x = ImportedRecords{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[11]
+	mi := &file_karasu_v1_commons_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -846,7 +1438,7 @@ func (x *ImportedRecords) String() string {
 func (*ImportedRecords) ProtoMessage() {}
 
 func (x *ImportedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[11]
+	mi := &file_karasu_v1_commons_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -859,7 +1451,7 @@ func (x *ImportedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedRecords.ProtoReflect.Descriptor instead.
 func (*ImportedRecords) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{11}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ImportedRecords) GetOrganisationId() string {
@@ -901,9 +1493,22 @@ var File_karasu_v1_commons_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/commons.proto\x12\tkarasu.v1\",\n" +
+	"\x17karasu/v1/commons.proto\x12\tkarasu.v1\"-\n" +
+	"\x13ListProgramsRequest\x12\x16\n" +
+	"\x06filter\x18\x01 \x01(\tR\x06filter\"\x8f\x01\n" +
+	"\x14ListProgramsResponse\x123\n" +
+	"\bprograms\x18\x01 \x03(\v2\x17.karasu.v1.KnownProgramR\bprograms\x12$\n" +
+	"\rorganisations\x18\x02 \x01(\rR\rorganisations\x12\x1c\n" +
+	"\tworkloads\x18\x03 \x01(\rR\tworkloads\"\xa3\x01\n" +
+	"\fKnownProgram\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12$\n" +
+	"\rorganisations\x18\x02 \x01(\rR\rorganisations\x12\x1c\n" +
+	"\tworkloads\x18\x03 \x01(\rR\tworkloads\x12#\n" +
+	"\rown_workloads\x18\x04 \x01(\rR\fownWorkloads\x12\x16\n" +
+	"\x06topics\x18\x05 \x03(\tR\x06topics\"N\n" +
 	"\x14DescribeTopicRequest\x12\x14\n" +
-	"\x05topic\x18\x01 \x01(\tR\x05topic\"\xee\x03\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12 \n" +
+	"\vcontributor\x18\x02 \x01(\tR\vcontributor\"\x96\x05\n" +
 	"\x15DescribeTopicResponse\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12$\n" +
@@ -916,14 +1521,43 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x13total_machine_types\x18\t \x01(\rR\x11totalMachineTypes\x123\n" +
 	"\bfailures\x18\n" +
 	" \x03(\v2\x17.karasu.v1.TopicFailureR\bfailures\x12%\n" +
-	"\x0etotal_failures\x18\v \x01(\rR\rtotalFailures\"\xd5\x01\n" +
+	"\x0etotal_failures\x18\v \x01(\rR\rtotalFailures\x124\n" +
+	"\bprograms\x18\f \x03(\v2\x18.karasu.v1.PooledProgramR\bprograms\x12%\n" +
+	"\x0etotal_programs\x18\r \x01(\rR\rtotalPrograms\x12I\n" +
+	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\"\x83\x03\n" +
+	"\rPooledProgram\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\bis_class\x18\x02 \x01(\bR\aisClass\x12$\n" +
+	"\rorganisations\x18\x03 \x01(\rR\rorganisations\x12\x1c\n" +
+	"\tworkloads\x18\x04 \x01(\rR\tworkloads\x12;\n" +
+	"\x19disagreeing_organisations\x18\x05 \x01(\rR\x18disagreeingOrganisations\x12\x1a\n" +
+	"\bdisputed\x18\x06 \x01(\bR\bdisputed\x12!\n" +
+	"\fmachine_type\x18\a \x01(\tR\vmachineType\x12\x1f\n" +
+	"\vinput_bytes\x18\b \x01(\x01R\n" +
+	"inputBytes\x12,\n" +
+	"\x05curve\x18\t \x03(\v2\x16.karasu.v1.PooledPointR\x05curve\x124\n" +
+	"\n" +
+	"own_curves\x18\n" +
+	" \x03(\v2\x15.karasu.v1.TopicCurveR\townCurves\"\x8a\x01\n" +
+	"\vPooledPoint\x12\x14\n" +
+	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x14\n" +
+	"\x05vcpus\x18\x02 \x01(\x01R\x05vcpus\x12)\n" +
+	"\x10relative_runtime\x18\x03 \x01(\x01R\x0frelativeRuntime\x12\x10\n" +
+	"\x03low\x18\x04 \x01(\x01R\x03low\x12\x12\n" +
+	"\x04high\x18\x05 \x01(\x01R\x04high\"\x84\x01\n" +
+	"\x14SizingInfrastructure\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03own\x18\x02 \x01(\bR\x03own\x12!\n" +
+	"\fhas_defaults\x18\x03 \x01(\bR\vhasDefaults\x12#\n" +
+	"\rmachine_types\x18\x04 \x03(\tR\fmachineTypes\"\x83\x02\n" +
 	"\x10TopicContributor\x12'\n" +
 	"\x0forganisation_id\x18\x01 \x01(\tR\x0eorganisationId\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x10\n" +
 	"\x03own\x18\x03 \x01(\bR\x03own\x12\x1c\n" +
 	"\tworkloads\x18\x04 \x01(\rR\tworkloads\x120\n" +
 	"\x14model_only_workloads\x18\x05 \x01(\rR\x12modelOnlyWorkloads\x12\x12\n" +
-	"\x04runs\x18\x06 \x01(\rR\x04runs\"\x83\x02\n" +
+	"\x04runs\x18\x06 \x01(\rR\x04runs\x12,\n" +
+	"\averdict\x18\a \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xcb\x02\n" +
 	"\n" +
 	"TopicCurve\x12'\n" +
 	"\x0forganisation_id\x18\x01 \x01(\tR\x0eorganisationId\x12\"\n" +
@@ -933,11 +1567,14 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\fmachine_type\x18\x05 \x01(\tR\vmachineType\x12\x1f\n" +
 	"\vinput_bytes\x18\x06 \x01(\x01R\n" +
 	"inputBytes\x122\n" +
-	"\x06points\x18\a \x03(\v2\x1a.karasu.v1.TopicCurvePointR\x06points\"h\n" +
+	"\x06points\x18\a \x03(\v2\x1a.karasu.v1.TopicCurvePointR\x06points\x12\x18\n" +
+	"\aprogram\x18\b \x01(\tR\aprogram\x12,\n" +
+	"\averdict\x18\t \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\x91\x01\n" +
 	"\x0fTopicCurvePoint\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x14\n" +
 	"\x05vcpus\x18\x02 \x01(\x01R\x05vcpus\x12)\n" +
-	"\x10relative_runtime\x18\x03 \x01(\x01R\x0frelativeRuntime\"\xd9\x01\n" +
+	"\x10relative_runtime\x18\x03 \x01(\x01R\x0frelativeRuntime\x12'\n" +
+	"\x0fruntime_seconds\x18\x04 \x01(\x01R\x0eruntimeSeconds\"\xd9\x01\n" +
 	"\x10TopicMachineType\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x14\n" +
 	"\x05vcpus\x18\x02 \x01(\x01R\x05vcpus\x12\x1d\n" +
@@ -969,11 +1606,18 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +
 	"\x06result\x18\x03 \x01(\tR\x06result\x12\x18\n" +
 	"\arecords\x18\x04 \x01(\rR\arecords\x12\x16\n" +
-	"\x06detail\x18\x05 \x01(\tR\x06detail2\x8c\x02\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detail*c\n" +
+	"\aVerdict\x12\x17\n" +
+	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eVERDICT_AGREES\x10\x01\x12\x14\n" +
+	"\x10VERDICT_DISPUTED\x10\x02\x12\x15\n" +
+	"\x11VERDICT_DISAGREES\x10\x032\x8c\x02\n" +
 	"\x0eCommonsService\x12R\n" +
 	"\rDescribeTopic\x12\x1f.karasu.v1.DescribeTopicRequest\x1a .karasu.v1.DescribeTopicResponse\x12R\n" +
 	"\rExportRecords\x12\x1f.karasu.v1.ExportRecordsRequest\x1a .karasu.v1.ExportRecordsResponse\x12R\n" +
-	"\rImportRecords\x12\x1f.karasu.v1.ImportRecordsRequest\x1a .karasu.v1.ImportRecordsResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\rImportRecords\x12\x1f.karasu.v1.ImportRecordsRequest\x1a .karasu.v1.ImportRecordsResponse2a\n" +
+	"\x0eProgramService\x12O\n" +
+	"\fListPrograms\x12\x1e.karasu.v1.ListProgramsRequest\x1a\x1f.karasu.v1.ListProgramsResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_commons_proto_rawDescOnce sync.Once
@@ -987,39 +1631,56 @@ func file_karasu_v1_commons_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_commons_proto_rawDescData
 }
 
-var file_karasu_v1_commons_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_karasu_v1_commons_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_karasu_v1_commons_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_karasu_v1_commons_proto_goTypes = []any{
-	(*DescribeTopicRequest)(nil),  // 0: karasu.v1.DescribeTopicRequest
-	(*DescribeTopicResponse)(nil), // 1: karasu.v1.DescribeTopicResponse
-	(*TopicContributor)(nil),      // 2: karasu.v1.TopicContributor
-	(*TopicCurve)(nil),            // 3: karasu.v1.TopicCurve
-	(*TopicCurvePoint)(nil),       // 4: karasu.v1.TopicCurvePoint
-	(*TopicMachineType)(nil),      // 5: karasu.v1.TopicMachineType
-	(*TopicFailure)(nil),          // 6: karasu.v1.TopicFailure
-	(*ExportRecordsRequest)(nil),  // 7: karasu.v1.ExportRecordsRequest
-	(*ExportRecordsResponse)(nil), // 8: karasu.v1.ExportRecordsResponse
-	(*ImportRecordsRequest)(nil),  // 9: karasu.v1.ImportRecordsRequest
-	(*ImportRecordsResponse)(nil), // 10: karasu.v1.ImportRecordsResponse
-	(*ImportedRecords)(nil),       // 11: karasu.v1.ImportedRecords
+	(Verdict)(0),                  // 0: karasu.v1.Verdict
+	(*ListProgramsRequest)(nil),   // 1: karasu.v1.ListProgramsRequest
+	(*ListProgramsResponse)(nil),  // 2: karasu.v1.ListProgramsResponse
+	(*KnownProgram)(nil),          // 3: karasu.v1.KnownProgram
+	(*DescribeTopicRequest)(nil),  // 4: karasu.v1.DescribeTopicRequest
+	(*DescribeTopicResponse)(nil), // 5: karasu.v1.DescribeTopicResponse
+	(*PooledProgram)(nil),         // 6: karasu.v1.PooledProgram
+	(*PooledPoint)(nil),           // 7: karasu.v1.PooledPoint
+	(*SizingInfrastructure)(nil),  // 8: karasu.v1.SizingInfrastructure
+	(*TopicContributor)(nil),      // 9: karasu.v1.TopicContributor
+	(*TopicCurve)(nil),            // 10: karasu.v1.TopicCurve
+	(*TopicCurvePoint)(nil),       // 11: karasu.v1.TopicCurvePoint
+	(*TopicMachineType)(nil),      // 12: karasu.v1.TopicMachineType
+	(*TopicFailure)(nil),          // 13: karasu.v1.TopicFailure
+	(*ExportRecordsRequest)(nil),  // 14: karasu.v1.ExportRecordsRequest
+	(*ExportRecordsResponse)(nil), // 15: karasu.v1.ExportRecordsResponse
+	(*ImportRecordsRequest)(nil),  // 16: karasu.v1.ImportRecordsRequest
+	(*ImportRecordsResponse)(nil), // 17: karasu.v1.ImportRecordsResponse
+	(*ImportedRecords)(nil),       // 18: karasu.v1.ImportedRecords
 }
 var file_karasu_v1_commons_proto_depIdxs = []int32{
-	2,  // 0: karasu.v1.DescribeTopicResponse.contributors:type_name -> karasu.v1.TopicContributor
-	3,  // 1: karasu.v1.DescribeTopicResponse.curves:type_name -> karasu.v1.TopicCurve
-	5,  // 2: karasu.v1.DescribeTopicResponse.machine_types:type_name -> karasu.v1.TopicMachineType
-	6,  // 3: karasu.v1.DescribeTopicResponse.failures:type_name -> karasu.v1.TopicFailure
-	4,  // 4: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
-	11, // 5: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
-	0,  // 6: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
-	7,  // 7: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
-	9,  // 8: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
-	1,  // 9: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
-	8,  // 10: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
-	10, // 11: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
-	9,  // [9:12] is the sub-list for method output_type
-	6,  // [6:9] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	3,  // 0: karasu.v1.ListProgramsResponse.programs:type_name -> karasu.v1.KnownProgram
+	9,  // 1: karasu.v1.DescribeTopicResponse.contributors:type_name -> karasu.v1.TopicContributor
+	10, // 2: karasu.v1.DescribeTopicResponse.curves:type_name -> karasu.v1.TopicCurve
+	12, // 3: karasu.v1.DescribeTopicResponse.machine_types:type_name -> karasu.v1.TopicMachineType
+	13, // 4: karasu.v1.DescribeTopicResponse.failures:type_name -> karasu.v1.TopicFailure
+	6,  // 5: karasu.v1.DescribeTopicResponse.programs:type_name -> karasu.v1.PooledProgram
+	8,  // 6: karasu.v1.DescribeTopicResponse.infrastructures:type_name -> karasu.v1.SizingInfrastructure
+	7,  // 7: karasu.v1.PooledProgram.curve:type_name -> karasu.v1.PooledPoint
+	10, // 8: karasu.v1.PooledProgram.own_curves:type_name -> karasu.v1.TopicCurve
+	0,  // 9: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
+	11, // 10: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
+	0,  // 11: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
+	18, // 12: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
+	4,  // 13: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
+	14, // 14: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
+	16, // 15: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
+	1,  // 16: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
+	5,  // 17: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
+	15, // 18: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
+	17, // 19: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
+	2,  // 20: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
+	17, // [17:21] is the sub-list for method output_type
+	13, // [13:17] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_commons_proto_init() }
@@ -1032,13 +1693,14 @@ func file_karasu_v1_commons_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_commons_proto_rawDesc), len(file_karasu_v1_commons_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   12,
+			NumEnums:      1,
+			NumMessages:   18,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_karasu_v1_commons_proto_goTypes,
 		DependencyIndexes: file_karasu_v1_commons_proto_depIdxs,
+		EnumInfos:         file_karasu_v1_commons_proto_enumTypes,
 		MessageInfos:      file_karasu_v1_commons_proto_msgTypes,
 	}.Build()
 	File_karasu_v1_commons_proto = out.File

@@ -22,7 +22,8 @@ type topicsListCmd struct{}
 
 // Help implements kong's interface for examples.
 func (topicsListCmd) Help() string {
-	return `With --all, NODES counts the contributors and hubs that announce a topic, and MAX RECORDS is
+	return `Topics are grouped by program. COUNTS AS names the program of a topic that spells it differently.
+With --all, NODES counts the contributors and hubs that announce a topic, and MAX RECORDS is
 the highest count that one of them claims. Topics matching network.subscribe are fetched
 automatically.
 
@@ -44,20 +45,20 @@ func (topicsListCmd) Run(a *cmdutil.App, c *TopicsCmd) error {
 			c.table(w, res.GetTopics())
 			return
 		}
-		t := report.NewTable("TOPIC", ">PEERS", ">ORGANISATIONS", ">OWN RECORDS", ">RECEIVED", "SHARE POLICY")
-		for _, x := range res.GetTopics() {
+		t := report.NewTable("TOPIC", ">PEERS", ">ORGANISATIONS", ">OWN RECORDS", ">RECEIVED", "SHARE POLICY", "COUNTS AS")
+		for _, x := range report.ByProgram(res.GetTopics()) {
 			t.Add(strings.TrimPrefix(x.GetName(), "/karasu/1/"), report.Number(x.GetPeers()), report.Number(x.GetOrganisations()),
-				report.Number(x.GetOwnRecords()), report.Number(x.GetReceivedRecords()), report.Dash(x.GetPolicy()))
+				report.Number(x.GetOwnRecords()), report.Number(x.GetReceivedRecords()), report.Dash(x.GetPolicy()), countsAs(x))
 		}
-		t.Print(w, "No topics are known yet.")
+		t.HideUnknown("COUNTS AS").Print(w, "No topics are known yet.")
 	})
 }
 
 // table is of what the network knows.
 func (TopicsCmd) table(w *bytes.Buffer, topics []*karasuv1.Topic) {
 	const few = 3 // names a line
-	t := report.NewTable("TOPIC", ">NODES", ">MAX RECORDS", ">STORED", "SUBSCRIBED", "ANNOUNCED BY")
-	for _, x := range topics {
+	t := report.NewTable("TOPIC", ">NODES", ">MAX RECORDS", ">STORED", "SUBSCRIBED", "ANNOUNCED BY", "COUNTS AS")
+	for _, x := range report.ByProgram(topics) {
 		part := "no"
 		if x.GetJoined() {
 			part = "yes"
@@ -68,7 +69,15 @@ func (TopicsCmd) table(w *bytes.Buffer, topics []*karasuv1.Topic) {
 			by = strings.Join(names[:few], ", ") + ", ..."
 		}
 		t.Add(strings.TrimPrefix(x.GetName(), "/karasu/1/"), report.Number(x.GetAnnouncers()), report.Number(x.GetAnnouncedRecords()),
-			report.Number(x.GetOwnRecords()+x.GetReceivedRecords()), part, report.Dash(by))
+			report.Number(x.GetOwnRecords()+x.GetReceivedRecords()), part, report.Dash(by), countsAs(x))
 	}
-	t.Print(w, "No topics are known yet.")
+	t.HideUnknown("COUNTS AS").Print(w, "No topics are known yet.")
+}
+
+// countsAs names a topic's program if the topic spells it differently.
+func countsAs(t *karasuv1.Topic) string {
+	if strings.HasSuffix(t.GetName(), "/"+t.GetProgram()) {
+		return report.Unknown
+	}
+	return report.Dash(t.GetProgram())
 }

@@ -3,6 +3,7 @@ package network
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"connectrpc.com/connect"
 
@@ -13,13 +14,15 @@ import (
 )
 
 type topicsShowCmd struct {
-	Topic string `arg:"" help:"A topic, a pattern such as aws-emr/*/*, or an algorithm."`
+	Topic string `arg:"" help:"A topic, a pattern such as aws-emr/*/*, a program such as spark/kmeans, or an algorithm."`
 }
 
 // Help implements kong's interface for examples.
 func (topicsShowCmd) Help() string {
 	return `Summarises the stored records, including your own, and subscribes to nothing. The figures are
-the organisations' own claims. karasu ui draws the curves on one chart.
+the organisations' own claims. All spellings of a program are included. VERDICT says whether an
+organisation's jobs scale like the others, according to the model from which new jobs are sized.
+karasu ui draws that model and the curves on one chart.
 
 Examples:
 
@@ -46,7 +49,7 @@ func (c topicsShowCmd) Run(a *cmdutil.App, flags *TopicsCmd) error {
 			fmt.Fprintf(w, "No summary or support model of %s is stored. karasu topics --all lists the known topics.\n", m.GetPattern())
 			return
 		}
-		fmt.Fprintf(w, "%s: %s from %s.\n", report.Listed(m.GetTopics()), report.Counted(m.GetWorkloads(), "workload"), report.Counted(m.GetOrganisations(), "organisation"))
+		fmt.Fprintf(w, "%s: %s from %s.\n", report.FirstNames(m.GetTopics()), report.Counted(m.GetWorkloads(), "workload"), report.Counted(m.GetOrganisations(), "organisation"))
 		printContributors(w, m)
 		printCurves(w, m)
 		printMachineTypes(w, m)
@@ -61,16 +64,26 @@ func printOmitted(w *bytes.Buffer, shown int, total uint32) {
 }
 
 func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
-	t := report.NewTable("ORGANISATION", ">WORKLOADS", ">MODEL ONLY", ">RUNS", "ID")
+	t := report.NewTable("ORGANISATION", ">WORKLOADS", ">MODEL ONLY", ">RUNS", "VERDICT", "ID")
 	for _, c := range m.GetContributors() {
 		id := c.GetOrganisationId()
 		if c.GetOwn() {
 			id = "this organisation"
 		}
-		t.Add(report.TableName(report.Dash(c.GetOrganisation())), report.Number(c.GetWorkloads()), report.Number(c.GetModelOnlyWorkloads()), report.Number(c.GetRuns()), id)
+		t.Add(report.TableName(report.Dash(c.GetOrganisation())), report.Number(c.GetWorkloads()), report.Number(c.GetModelOnlyWorkloads()), report.Number(c.GetRuns()),
+			report.Dash(report.ContributorVerdict(c.GetVerdict())), id)
 	}
-	t.Print(w, "")
+	t.HideUnknown("VERDICT").Print(w, "")
 	printOmitted(w, len(m.GetContributors()), m.GetOrganisations())
+	for _, p := range m.GetPrograms() {
+		fmt.Fprintln(w, report.PoolText(p))
+	}
+	if compared := len(m.GetPrograms()); uint32(compared) < m.GetTotalPrograms() {
+		fmt.Fprintf(w, "Contributors are compared in only %d of %s programs; name one to see more.\n", compared, report.Number(m.GetTotalPrograms()))
+	}
+	if slices.ContainsFunc(m.GetPrograms(), func(p *karasuv1.PooledProgram) bool { return p.GetDisagreeingOrganisations() > 0 && !p.GetIsClass() }) {
+		fmt.Fprintln(w, "To keep an organisation out of your answers: karasu peers ignore ID")
+	}
 }
 
 func printCurves(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {

@@ -29,25 +29,33 @@ const (
 // RGBA implements [color.Color], so that a class can pass through gonum's styles.
 func (Colour) RGBA() (r, g, b, a uint32) { return color.Black.RGBA() }
 
+// thin is the line width that selects the style sheet's thin stroke.
+const thin vg.Length = 0.5
+
 // canvas is a [vg.Canvas] that writes SVG elements. gonum's own writes style attributes,
 // which the content security policy forbids.
 type canvas struct {
 	// The recorder absorbs transforms and images, which these charts do not use.
 	recorder.Canvas
-	svg             strings.Builder
-	colour          Colour
-	visible, dashed bool
+	svg       strings.Builder
+	colour    Colour
+	lineWidth vg.Length
+	dashed    bool
 }
 
 func (c *canvas) SetColor(colour color.Color)             { c.colour, _ = colour.(Colour) }
-func (c *canvas) SetLineWidth(w vg.Length)                { c.visible = w > 0 }
+func (c *canvas) SetLineWidth(w vg.Length)                { c.lineWidth = w }
 func (c *canvas) SetLineDash(on []vg.Length, _ vg.Length) { c.dashed = len(on) > 0 }
 func (c *canvas) Fill(p vg.Path)                          { c.path("fill", p) }
 
 func (c *canvas) Stroke(p vg.Path) {
-	if c.visible && c.dashed {
+	switch {
+	case c.lineWidth <= 0:
+	case c.dashed:
 		c.path("stroke dashed", p)
-	} else if c.visible {
+	case c.lineWidth == thin:
+		c.path("stroke thin", p)
+	default:
 		c.path("stroke", p)
 	}
 }

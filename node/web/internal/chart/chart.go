@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html/template"
 	"math"
+	"slices"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
@@ -22,6 +23,8 @@ type Mark string
 // The marks.
 const (
 	Line      Mark = "line"
+	Trace     Mark = "trace" // a thin line with small dots, for many at once
+	Guide     Mark = "guide" // a dashed line, which is cut off where the other series end
 	Steps     Mark = "steps"
 	Dots      Mark = "dots"
 	Rings     Mark = "rings"
@@ -53,7 +56,9 @@ type Series struct {
 type Chart struct {
 	Title, XLabel string
 	X, Y          Unit
-	Series        []Series
+	// Log makes both axes logarithmic, if all values are positive.
+	Log    bool
+	Series []Series
 }
 
 // Add draws a series on top of the others. One without points is ignored.
@@ -61,6 +66,16 @@ func (c *Chart) Add(name string, mark Mark, colour Colour, points ...Point) {
 	if len(points) > 0 {
 		c.Series = append(c.Series, Series{name, mark, colour, points})
 	}
+}
+
+// Legend returns the first series with each name.
+func (c *Chart) Legend() (entries []Series) {
+	for _, s := range c.Series {
+		if s.Name != "" && !slices.ContainsFunc(entries, func(e Series) bool { return e.Name == s.Name }) {
+			entries = append(entries, s)
+		}
+	}
+	return entries
 }
 
 // SVG draws the chart without title and legend. It fails if a value is not finite.
@@ -71,7 +86,12 @@ func (c *Chart) SVG() (template.HTML, error) {
 	if !x.finite() || !y.finite() {
 		return "", fmt.Errorf("chart %q has no finite range", c.Title)
 	}
-	x, y = c.X.pad(x), c.Y.roundUp(c.Y.pad(y))
+	isLog := c.Log && x.low > 0 && y.low > 0
+	if isLog {
+		x, y = x.padLog(), y.padLog()
+	} else {
+		x, y = c.X.pad(x), c.Y.roundUp(c.Y.pad(y))
+	}
 	tall := vg.Length(height)
 	if c.Y != Row {
 		p.Add(&plotter.Grid{Horizontal: draw.LineStyle{Color: grid, Width: 1}})
@@ -84,6 +104,10 @@ func (c *Chart) SVG() (template.HTML, error) {
 	}
 	c.X.configure(&p.X, x, out)
 	c.Y.configure(&p.Y, y, out)
+	if isLog {
+		c.X.makeLog(&p.X)
+		c.Y.makeLog(&p.Y)
+	}
 	area := draw.Crop(draw.NewCanvas(out, width, tall), 0, -8, 0, -4)
 	p.Draw(area)
 
@@ -112,6 +136,7 @@ func (c *Chart) extents() (x, y extent) {
 	for _, s := range c.Series {
 		for _, v := range s.Points {
 			switch s.Mark {
+			case Guide:
 			case Vertical:
 				x = x.with(v.X)
 			case Level:
@@ -145,6 +170,12 @@ func (s Series) plotters(x, y extent) []plot.Plotter {
 	}
 	switch s.Mark {
 	case Line:
+		return []plot.Plotter{&plotter.Line{XYs: points, LineStyle: stroke}}
+	case Trace:
+		stroke.Width = thin
+		return append(scatter(draw.CircleGlyph{}, 1.6), &plotter.Line{XYs: points, LineStyle: stroke})
+	case Guide:
+		stroke.Dashes = []vg.Length{4}
 		return []plot.Plotter{&plotter.Line{XYs: points, LineStyle: stroke}}
 	case Steps:
 		return []plot.Plotter{&plotter.Line{XYs: points, LineStyle: stroke, StepStyle: plotter.PostStep}}

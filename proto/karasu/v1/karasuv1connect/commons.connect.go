@@ -25,6 +25,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// CommonsServiceName is the fully-qualified name of the CommonsService service.
 	CommonsServiceName = "karasu.v1.CommonsService"
+	// ProgramServiceName is the fully-qualified name of the ProgramService service.
+	ProgramServiceName = "karasu.v1.ProgramService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -44,6 +46,9 @@ const (
 	// CommonsServiceImportRecordsProcedure is the fully-qualified name of the CommonsService's
 	// ImportRecords RPC.
 	CommonsServiceImportRecordsProcedure = "/karasu.v1.CommonsService/ImportRecords"
+	// ProgramServiceListProgramsProcedure is the fully-qualified name of the ProgramService's
+	// ListPrograms RPC.
+	ProgramServiceListProgramsProcedure = "/karasu.v1.ProgramService/ListPrograms"
 )
 
 // CommonsServiceClient is a client for the karasu.v1.CommonsService service.
@@ -174,4 +179,76 @@ func (UnimplementedCommonsServiceHandler) ExportRecords(context.Context, *connec
 
 func (UnimplementedCommonsServiceHandler) ImportRecords(context.Context, *connect.Request[v1.ImportRecordsRequest]) (*connect.Response[v1.ImportRecordsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.CommonsService.ImportRecords is not implemented"))
+}
+
+// ProgramServiceClient is a client for the karasu.v1.ProgramService service.
+type ProgramServiceClient interface {
+	// ListPrograms lists the programs of which a summary or a support model is stored.
+	ListPrograms(context.Context, *connect.Request[v1.ListProgramsRequest]) (*connect.Response[v1.ListProgramsResponse], error)
+}
+
+// NewProgramServiceClient constructs a client for the karasu.v1.ProgramService service. By default,
+// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
+// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
+// or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewProgramServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ProgramServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	programServiceMethods := v1.File_karasu_v1_commons_proto.Services().ByName("ProgramService").Methods()
+	return &programServiceClient{
+		listPrograms: connect.NewClient[v1.ListProgramsRequest, v1.ListProgramsResponse](
+			httpClient,
+			baseURL+ProgramServiceListProgramsProcedure,
+			connect.WithSchema(programServiceMethods.ByName("ListPrograms")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// programServiceClient implements ProgramServiceClient.
+type programServiceClient struct {
+	listPrograms *connect.Client[v1.ListProgramsRequest, v1.ListProgramsResponse]
+}
+
+// ListPrograms calls karasu.v1.ProgramService.ListPrograms.
+func (c *programServiceClient) ListPrograms(ctx context.Context, req *connect.Request[v1.ListProgramsRequest]) (*connect.Response[v1.ListProgramsResponse], error) {
+	return c.listPrograms.CallUnary(ctx, req)
+}
+
+// ProgramServiceHandler is an implementation of the karasu.v1.ProgramService service.
+type ProgramServiceHandler interface {
+	// ListPrograms lists the programs of which a summary or a support model is stored.
+	ListPrograms(context.Context, *connect.Request[v1.ListProgramsRequest]) (*connect.Response[v1.ListProgramsResponse], error)
+}
+
+// NewProgramServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewProgramServiceHandler(svc ProgramServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	programServiceMethods := v1.File_karasu_v1_commons_proto.Services().ByName("ProgramService").Methods()
+	programServiceListProgramsHandler := connect.NewUnaryHandler(
+		ProgramServiceListProgramsProcedure,
+		svc.ListPrograms,
+		connect.WithSchema(programServiceMethods.ByName("ListPrograms")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/karasu.v1.ProgramService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case ProgramServiceListProgramsProcedure:
+			programServiceListProgramsHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedProgramServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedProgramServiceHandler struct{}
+
+func (UnimplementedProgramServiceHandler) ListPrograms(context.Context, *connect.Request[v1.ListProgramsRequest]) (*connect.Response[v1.ListProgramsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.ProgramService.ListPrograms is not implemented"))
 }

@@ -1,0 +1,175 @@
+package advisor
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/ensemble"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/private"
+)
+
+// Bounds of a [Program]; commons.proto states them for clients.
+const maxCurveSizes, maxOwnWorkloads = 24, 8
+
+// Program describes the pooled model of one framework and algorithm.
+type Program struct {
+	// Pooled lacks its name and its own curves.
+	Pooled *karasuv1.PooledProgram
+	// Verdicts are by organisation id.
+	Verdicts map[string]karasuv1.Verdict
+	// Own are the private workloads that ran on the most configurations.
+	Own []OwnWorkload
+}
+
+// OwnWorkload is the summary of a job's private runs. It must not be modified.
+type OwnWorkload struct {
+	Job     string
+	Summary model.Summary
+}
+
+// DescribeProgram describes the pool from which a new job of a program is sized. It subscribes to nothing.
+func (a *Advisor) DescribeProgram(ctx context.Context, framework, algorithm string) (*Program, error) {
+	anyJob := model.Workload{Framework: framework, Algorithm: algorithm}
+	programs, err := a.peers()
+	if err != nil {
+		return nil, err
+	}
+	own, err := a.shownWorkloads(ctx, anyJob)
+	if err != nil {
+		return nil, err
+	}
+	out := &Program{Pooled: &karasuv1.PooledProgram{IsClass: model.IsFallbackAlgorithm(algorithm)}}
+	jobs := programs.of(labelOf(anyJob.Topic())).sample(sampledJobs)
+	for _, o := range own {
+		jobs = append(jobs, o.support)
+		out.Own = append(out.Own, OwnWorkload{o.workload.Job, o.support.Summary})
+	}
+	accelerated, _ := acceleratedByVote(jobs)
+	pool, err := a.pool(ctx, anyJob, accelerated)
+	if err != nil {
+		return nil, err
+	}
+	pooled := pool.Sources().Jobs
+	out.Verdicts = verdictsOf(pooled, a.Self().Organisation.String())
+	out.Pooled.Workloads, out.Pooled.Organisations = uint32(len(pooled)), uint32(len(out.Verdicts))
+	for _, v := range out.Verdicts {
+		if v == karasuv1.Verdict_VERDICT_DISAGREES {
+			out.Pooled.DisagreeingOrganisations++
+		}
+		out.Pooled.Disputed = v == karasuv1.Verdict_VERDICT_DISPUTED
+	}
+	if len(pooled) == 0 {
+		return out, nil
+	}
+	// A peer that disagrees must not choose the curve's machine type or stretch its range.
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(s search.Support) bool { return out.Verdicts[s.OwnerID()] == karasuv1.Verdict_VERDICT_DISAGREES })
+	return out, addCurve(out.Pooled, pool, typicalClusters(jobs, accelerated), typicalInput(pooled))
+}
+
+func (a *Advisor) shownWorkloads(ctx context.Context, program model.Workload) ([]ownSupport, error) {
+	workloads, err := a.workloads(ctx, private.Filter{Framework: program.Framework, Algorithm: program.Algorithm})
+	if err != nil {
+		return nil, err
+	}
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	return a.summaries(ctx, topWorkloads(workloads, maxOwnWorkloads, configurationCount))
+}
+
+// verdictsOf judges each organisation by the mean agreement of its jobs. Own jobs count for the id self.
+func verdictsOf(jobs []search.PooledJob, self string) map[string]karasuv1.Verdict {
+	lead := map[string]float64{}
+	for _, j := range jobs {
+		lead[cmp.Or(j.Owner, self)] += j.Agreement - likelierThanNot
+	}
+	agreeing := 0
+	for _, l := range lead {
+		if l >= 0 {
+			agreeing++
+		}
+	}
+	verdicts := make(map[string]karasuv1.Verdict, len(lead))
+	for id, l := range lead {
+		switch {
+		case len(lead) < 2:
+			verdicts[id] = karasuv1.Verdict_VERDICT_UNSPECIFIED
+		case agreeing < 2:
+			verdicts[id] = karasuv1.Verdict_VERDICT_DISPUTED
+		case l >= 0:
+			verdicts[id] = karasuv1.Verdict_VERDICT_AGREES
+		default:
+			verdicts[id] = karasuv1.Verdict_VERDICT_DISAGREES
+		}
+	}
+	return verdicts
+}
+
+// typicalInput returns the median of the known input sizes, or 0 if most jobs have none.
+func typicalInput(jobs []search.PooledJob) float64 {
+	var known []float64
+	for _, j := range jobs {
+		if j.InputBytes > 0 {
+			known = append(known, j.InputBytes)
+		}
+	}
+	if 2*len(known) < len(jobs) {
+		return 0
+	}
+	slices.Sort(known)
+	return known[len(known)/2]
+}
+
+// typicalClusters returns clusters of the machine type with the most votes. They span the total vCPUs on which
+// the jobs completed, in equal ratios. It returns none if no job completed on that kind of machine.
+func typicalClusters(jobs []search.Support, accelerated bool) (clusters []ensemble.Cluster) {
+	resources, fewest, most := map[string]model.Resources{}, math.Inf(1), 0.0
+	for i := range jobs {
+		for _, p := range jobs[i].Summary.Points {
+			if p.Outcome() == model.OK && p.Resources.Accelerated == accelerated {
+				vcpus := p.Resources.VCPUs * float64(p.Configuration.ScaleOut)
+				resources[p.Configuration.MachineType], fewest, most = p.Resources, min(fewest, vcpus), max(most, vcpus)
+			}
+		}
+	}
+	if len(resources) == 0 {
+		return nil
+	}
+	votes := typeVotes(jobs)
+	name := slices.MaxFunc(slices.Sorted(maps.Keys(resources)), func(x, y string) int { return cmp.Compare(votes[x], votes[y]) })
+	node := resources[name]
+	smallest, largest := max(math.Floor(fewest/node.VCPUs), 1), math.Ceil(most/node.VCPUs)
+	for i := range maxCurveSizes {
+		nodes := math.Round(smallest * math.Pow(largest/smallest, float64(i)/(maxCurveSizes-1)))
+		clusters = append(clusters, ensemble.Cluster{Configuration: model.Configuration{MachineType: name, ScaleOut: int(min(nodes, model.MaxScaleOut))}, Resources: node})
+	}
+	return slices.Compact(clusters)
+}
+
+// addCurve adds the pool's forecast on some clusters of one machine type, if there are at least two.
+func addCurve(out *karasuv1.PooledProgram, pool *search.Pool, clusters []ensemble.Cluster, inputBytes float64) error {
+	if len(clusters) < 2 {
+		return nil
+	}
+	forecast, err := pool.Forecast(inputBytes, clusters)
+	if err != nil {
+		return err
+	}
+	out.MachineType, out.InputBytes = clusters[0].Configuration.MachineType, inputBytes
+	z90 := distuv.UnitNormal.Quantile(0.9)
+	for i, c := range clusters {
+		relative, margin := forecast.LogRuntime[i]-forecast.LogRuntime[0], z90*math.Sqrt(forecast.Variance[i])
+		out.Curve = append(out.Curve, &karasuv1.PooledPoint{
+			Nodes: uint32(c.Configuration.ScaleOut), Vcpus: c.Resources.VCPUs * float64(c.Configuration.ScaleOut),
+			RelativeRuntime: math.Exp(relative), Low: math.Exp(relative - margin), High: math.Exp(relative + margin),
+		})
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// ByProgram returns topics with those of each program together.
+func ByProgram(topics []*karasuv1.Topic) []*karasuv1.Topic {
+	return slices.SortedStableFunc(slices.Values(topics), func(a, b *karasuv1.Topic) int { return cmp.Compare(a.GetProgram(), b.GetProgram()) })
+}
+
+// FirstNames lists a few names, and counts the others.
+func FirstNames(names []string) string {
+	const shown = 4
+	if len(names) <= shown+1 {
+		return Listed(names)
+	}
+	return fmt.Sprintf("%s and %s more", strings.Join(names[:shown], ", "), Number(uint32(len(names)-shown)))
+}
+
+// ContributorVerdict returns a verdict as one word, or "" if the contributor was not compared.
+func ContributorVerdict(v karasuv1.Verdict) string {
+	if v == karasuv1.Verdict_VERDICT_UNSPECIFIED {
+		return ""
+	}
+	return strings.ToLower(strings.TrimPrefix(v.String(), "VERDICT_"))
+}
+
+// PoolText says what a program's pooled model is based on, and whether its organisations agree.
+func PoolText(p *karasuv1.PooledProgram) string {
+	if p.GetWorkloads() == 0 {
+		return fmt.Sprintf("No workload of %s has run on two configurations, so there is no pooled model.", Clean(p.GetName()))
+	}
+	text := fmt.Sprintf("The pooled model of %s is based on %s from %s.", Clean(p.GetName()), Counted(p.GetWorkloads(), "workload"), Counted(p.GetOrganisations(), "organisation"))
+	switch disagreeing := p.GetDisagreeingOrganisations(); {
+	case p.GetOrganisations() < 2:
+		return text
+	case p.GetDisputed():
+		text += " They disagree with each other, and the data cannot show which is right."
+	case disagreeing > 0:
+		text += fmt.Sprintf(" %s with the others, and %s little influence.", Plural(disagreeing, "organisation disagrees", "organisations disagree"), hasOrHave(disagreeing))
+	default:
+		return text + " They agree."
+	}
+	if p.GetIsClass() {
+		text += " This label covers many programs, so a difference need not be a mistake."
+	}
+	return text
+}
+
+func hasOrHave(n uint32) string {
+	if n == 1 {
+		return "has"
+	}
+	return "have"
+}
+
+// RecommendationHeadline is the first sentence of a recommendation with one objective and at least one prediction.
+func RecommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) string {
+	return Clean(recommendationHeadline(Answered(settings, r), r))
+}
+
+// WeightOrigin says what kind of knowledge a weight stands for.
+func WeightOrigin(w *karasuv1.Weight) string {
+	return cmp.Or(originLabels[w.GetOrigin()], w.GetOrigin())
+}

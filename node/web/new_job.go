@@ -1,0 +1,137 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// shownWeights bounds the table of an answer's sources.
+const shownWeights = 8
+
+// ProgramMenu returns the programs that a new job can run.
+func (v *topicView) ProgramMenu() (menu []choice) {
+	for _, p := range v.GetPrograms() {
+		menu = append(menu, choice{p.GetName(), p.GetName(), p.GetName() == v.Query.Get("program")})
+	}
+	return menu
+}
+
+// machineMenu is where a new job can run. A value is an infrastructure, optionally with a slash and a machine type.
+type machineMenu struct{ Own, Others []choice }
+
+// MachineMenu returns the infrastructures, and the user's own machine types on each.
+func (v *topicView) MachineMenu() (menu machineMenu) {
+	for _, x := range v.GetInfrastructures() {
+		var values []string
+		if x.GetHasDefaults() {
+			values = append(values, x.GetName())
+		}
+		for _, machineType := range x.GetMachineTypes() {
+			values = append(values, x.GetName()+"/"+machineType)
+		}
+		group := &menu.Others
+		if x.GetOwn() {
+			group = &menu.Own
+		}
+		for _, value := range values {
+			*group = append(*group, choice{report.Clean(strings.Replace(value, "/", ": ", 1)), value, value == v.Query.Get("on")})
+		}
+	}
+	return menu
+}
+
+func hasSelection(menu []choice) bool {
+	return slices.ContainsFunc(menu, func(c choice) bool { return c.Selected })
+}
+
+// newJobSettings reads the form. It accepts only what the menus offer: asking subscribes to the topic, which
+// peers see, and a link from elsewhere must not choose it freely.
+func (v *topicView) newJobSettings() (*karasuv1.SearchSettings, error) {
+	q, machines := v.Query, v.MachineMenu()
+	if !hasSelection(v.ProgramMenu()) || !hasSelection(slices.Concat(machines.Own, machines.Others)) {
+		return nil, invalid("choose a program and its machines from the lists")
+	}
+	framework, algorithm, _ := strings.Cut(q.Get("program"), "/")
+	infrastructure, machineType, hasType := strings.Cut(q.Get("on"), "/")
+	settings := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Infrastructure: infrastructure, Framework: framework, Algorithm: algorithm}}
+	if hasType {
+		settings.MachineTypes = []string{machineType}
+	}
+	for text := range strings.FieldsSeq(strings.ReplaceAll(q.Get("nodes"), ",", " ")) {
+		nodes, err := strconv.ParseUint(text, 10, 32)
+		if err != nil {
+			return nil, invalid("the nodes must be whole numbers such as 8,16,32: %.40q", text)
+		}
+		settings.ScaleOuts = append(settings.ScaleOuts, uint32(nodes))
+	}
+	if text := strings.TrimSpace(q.Get("input")); text != "" {
+		size, err := units.ParseBytes(text)
+		if err != nil {
+			return nil, invalid("the input must be a size such as 200GB: %.40q", text)
+		}
+		settings.Workload.InputBytes = float64(size)
+	}
+	if text := strings.TrimSpace(q.Get("deadline")); text != "" {
+		seconds, err := units.ParseSeconds(text)
+		if err != nil {
+			return nil, invalid("the deadline must be a duration such as 30m: %.40q", text)
+		}
+		settings.TargetSeconds = seconds
+	}
+	return settings, nil
+}
+
+// newJobAnswer is a recommendation with its sources.
+type newJobAnswer struct {
+	*karasuv1.RecommendResponse
+	Headline string
+	// Absolute is false if only the ratios between the predictions are known.
+	Absolute bool
+	// Largest are the largest weights, and Rest the sum of the others.
+	Largest []*karasuv1.Weight
+	Rest    float64
+}
+
+func (s *site) recommendNewJob(ctx context.Context, v *topicView) (*newJobAnswer, error) {
+	settings, err := v.newJobSettings()
+	if err != nil {
+		return nil, err
+	}
+	res, err := call(ctx, s.main.Recommend, &karasuv1.RecommendRequest{Settings: settings})
+	if err != nil {
+		return nil, err
+	}
+	a := &newJobAnswer{RecommendResponse: res, Headline: "No configuration can be recommended.", Absolute: res.GetLevelKnown() && !res.GetNoEvidence()}
+	if len(res.GetPredictions()) > 0 {
+		a.Headline = report.RecommendationHeadline(settings, res)
+	}
+	slices.SortStableFunc(res.GetWeights(), func(x, y *karasuv1.Weight) int { return cmp.Compare(y.GetShare(), x.GetShare()) })
+	for _, w := range res.GetWeights() {
+		isSum := w.GetOrganisation() == "several" && w.GetAuthor() == ""
+		if !isSum && len(a.Largest) < shownWeights && w.GetShare() >= report.SmallShare {
+			a.Largest = append(a.Largest, w)
+		} else {
+			a.Rest += w.GetShare()
+		}
+	}
+	return a, nil
+}
+
+// Value formats a prediction's runtime, cost or core hours, as a ratio to the first one's unless a.Absolute.
+func (a *newJobAnswer) Value(p *karasuv1.Prediction, objective string) string {
+	first, value := report.PredictedValue(a.GetPredictions()[0], objective), report.PredictedValue(p, objective)
+	switch {
+	case value == nil || first == nil || *first == 0:
+		return report.Unknown
+	case a.Absolute:
+		return report.Objective(objective, *value)
+	}
+	return strings.Replace(report.Times(*value / *first), "x", "×", 1)
+}
