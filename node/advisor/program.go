@@ -3,7 +3,6 @@ package advisor
 import (
 	"cmp"
 	"context"
-	"maps"
 	"math"
 	"slices"
 
@@ -57,8 +56,9 @@ func (a *Advisor) DescribeProgram(ctx context.Context, framework, algorithm stri
 	if err != nil {
 		return nil, err
 	}
-	pooled := pool.Sources().Jobs
-	out.Verdicts = verdictsOf(pooled, a.Self().Organisation.String())
+	pooled, self := pool.Sources().Jobs, a.Self().Organisation.String()
+	out.Verdicts = verdictsOf(pooled, self)
+	out.Pooled.OwnVerdict = out.Verdicts[self]
 	out.Pooled.Workloads, out.Pooled.Organisations = uint32(len(pooled)), uint32(len(out.Verdicts))
 	for _, v := range out.Verdicts {
 		if v == karasuv1.Verdict_VERDICT_DISAGREES {
@@ -130,25 +130,35 @@ func typicalInput(jobs []search.PooledJob) float64 {
 // typicalClusters returns clusters of the machine type with the most votes. They span the total vCPUs on which
 // the jobs completed, in equal ratios. It returns none if no job completed on that kind of machine.
 func typicalClusters(jobs []search.Support, accelerated bool) (clusters []ensemble.Cluster) {
-	resources, fewest, most := map[string]model.Resources{}, math.Inf(1), 0.0
-	for i := range jobs {
-		for _, p := range jobs[i].Summary.Points {
-			if p.Outcome() == model.OK && p.Resources.Accelerated == accelerated {
-				vcpus := p.Resources.VCPUs * float64(p.Configuration.ScaleOut)
-				resources[p.Configuration.MachineType], fewest, most = p.Resources, min(fewest, vcpus), max(most, vcpus)
+	// A machine includes its resources, so that one peer cannot misstate those of a common type.
+	type machine struct {
+		name      string
+		resources model.Resources
+	}
+	votes, fewest, most := map[machine]float64{}, math.Inf(1), 0.0
+	var node machine
+	for i, vote := range votesOf(jobs) {
+		points := jobs[i].Summary.Points
+		for _, p := range points {
+			if p.Outcome() != model.OK || p.Resources.Accelerated != accelerated {
+				continue
+			}
+			m, vcpus := machine{p.Configuration.MachineType, p.Resources}, p.Resources.VCPUs*float64(p.Configuration.ScaleOut)
+			fewest, most = min(fewest, vcpus), max(most, vcpus)
+			votes[m] += vote / float64(len(points))
+			if votes[m] > votes[node] {
+				node = m
 			}
 		}
 	}
-	if len(resources) == 0 {
+	if len(votes) == 0 {
 		return nil
 	}
-	votes := typeVotes(jobs)
-	name := slices.MaxFunc(slices.Sorted(maps.Keys(resources)), func(x, y string) int { return cmp.Compare(votes[x], votes[y]) })
-	node := resources[name]
-	smallest, largest := max(math.Floor(fewest/node.VCPUs), 1), math.Ceil(most/node.VCPUs)
+	smallest, largest := max(math.Floor(fewest/node.resources.VCPUs), 1), math.Ceil(most/node.resources.VCPUs)
 	for i := range maxCurveSizes {
 		nodes := math.Round(smallest * math.Pow(largest/smallest, float64(i)/(maxCurveSizes-1)))
-		clusters = append(clusters, ensemble.Cluster{Configuration: model.Configuration{MachineType: name, ScaleOut: int(min(nodes, model.MaxScaleOut))}, Resources: node})
+		configuration := model.Configuration{MachineType: node.name, ScaleOut: int(min(nodes, model.MaxScaleOut))}
+		clusters = append(clusters, ensemble.Cluster{Configuration: configuration, Resources: node.resources})
 	}
 	return slices.Compact(clusters)
 }

@@ -36,28 +36,28 @@ func PoolText(p *karasuv1.PooledProgram) string {
 	if p.GetWorkloads() == 0 {
 		return fmt.Sprintf("No workload of %s has run on two configurations, so there is no pooled model.", Clean(p.GetName()))
 	}
-	text := fmt.Sprintf("The pooled model of %s is based on %s from %s.", Clean(p.GetName()), Counted(p.GetWorkloads(), "workload"), Counted(p.GetOrganisations(), "organisation"))
+	organisations := Counted(p.GetOrganisations(), "organisation")
+	if p.GetOwnVerdict() != karasuv1.Verdict_VERDICT_UNSPECIFIED {
+		organisations += ", including yours"
+	}
+	text := fmt.Sprintf("The pooled model of %s is based on %s from %s.", Clean(p.GetName()), Counted(p.GetWorkloads(), "workload"), organisations)
 	switch disagreeing := p.GetDisagreeingOrganisations(); {
 	case p.GetOrganisations() < 2:
 		return text
 	case p.GetDisputed():
 		text += " They disagree with each other, and the data cannot show which is right."
-	case disagreeing > 0:
-		text += fmt.Sprintf(" %s with the others, and %s little influence.", Plural(disagreeing, "organisation disagrees", "organisations disagree"), hasOrHave(disagreeing))
-	default:
+	case disagreeing == 0:
 		return text + " They agree."
+	default:
+		text += " " + Plural(disagreeing, "organisation disagrees with the others, and has", "organisations disagree with the others, and have") + " little influence."
+	}
+	if p.GetOwnVerdict() == karasuv1.Verdict_VERDICT_DISAGREES {
+		text += " Your own jobs do not scale like the others."
 	}
 	if p.GetIsClass() {
 		text += " This label covers many programs, so a difference need not be a mistake."
 	}
 	return text
-}
-
-func hasOrHave(n uint32) string {
-	if n == 1 {
-		return "has"
-	}
-	return "have"
 }
 
 // RecommendationHeadline is the first sentence of a recommendation with one objective and at least one prediction.

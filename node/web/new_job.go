@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -51,19 +52,34 @@ func hasSelection(menu []choice) bool {
 	return slices.ContainsFunc(menu, func(c choice) bool { return c.Selected })
 }
 
-// newJobSettings reads the form. It accepts only what the menus offer: asking subscribes to the topic, which
-// peers see, and a link from elsewhere must not choose it freely.
-func (v *topicView) newJobSettings() (*karasuv1.SearchSettings, error) {
-	q, machines := v.Query, v.MachineMenu()
-	if !hasSelection(v.ProgramMenu()) || !hasSelection(slices.Concat(machines.Own, machines.Others)) {
+// chosenJob reads the menus. It accepts only what they offer, or a stored topic, as the links of older releases
+// have it: asking subscribes to the topic, which peers see, and a link from elsewhere must not choose it freely.
+func (v *topicView) chosenJob() (*karasuv1.SearchSettings, error) {
+	name, machines := v.Query.Get("program"), v.MachineMenu()
+	infrastructure, machineType, hasType := strings.Cut(v.Query.Get("on"), "/")
+	if hasSelection(v.ProgramMenu()) && hasSelection(slices.Concat(machines.Own, machines.Others)) {
+		name = infrastructure + "/" + name
+	} else if !slices.Contains(v.GetTopics(), name) {
 		return nil, invalid("choose a program and its machines from the lists")
 	}
-	framework, algorithm, _ := strings.Cut(q.Get("program"), "/")
-	infrastructure, machineType, hasType := strings.Cut(q.Get("on"), "/")
-	settings := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Infrastructure: infrastructure, Framework: framework, Algorithm: algorithm}}
+	topic, err := model.ParseTopic(model.TopicPrefix + name)
+	if err != nil {
+		return nil, invalid("%w", err)
+	}
+	settings := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Infrastructure: topic.Infrastructure, Framework: topic.Framework, Algorithm: topic.Algorithm}}
 	if hasType {
 		settings.MachineTypes = []string{machineType}
 	}
+	return settings, nil
+}
+
+// newJobSettings reads the form.
+func (v *topicView) newJobSettings() (*karasuv1.SearchSettings, error) {
+	settings, err := v.chosenJob()
+	if err != nil {
+		return nil, err
+	}
+	q := v.Query
 	for text := range strings.FieldsSeq(strings.ReplaceAll(q.Get("nodes"), ",", " ")) {
 		nodes, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {

@@ -44,6 +44,28 @@ func TestTwoOrganisationsThatDisagreeAreBothDisputed(t *testing.T) {
 	}
 }
 
+func TestUnpublishedJobsThatDisagreeAreNamedAsTheUsersOwn(t *testing.T) {
+	d := newDaemon(t, "acme")
+	d.join(t, member{name: "north", topic: "north/mpi/gromacs", nodes: allNodes[:6]}, member{name: "south", topic: "south/mpi/gromacs", nodes: allNodes[:6]})
+	runs := member{name: "mine", topic: "aws-ec2/mpi/gromacs", nodes: allNodes[:6], wrong: true}.runs(t)
+	for i := range runs {
+		runs[i].AutoNamed, runs[i].Configuration.MachineType = true, "m5.4xlarge"
+	}
+	d.store(t, runs)
+	_, body := login(t, d.Server).fetch(t, "topic?name=gromacs", "")
+	if strings.Count(body, ">agrees<") != 2 || !strings.Contains(body, "Your own jobs do not scale like the others.") {
+		t.Error(body)
+	}
+}
+
+func TestALinkThatNamesATopicStillSizesAJob(t *testing.T) {
+	d := newDaemon(t, "acme")
+	d.join(t, member{name: "north", topic: "aws-ec2/mpi/gromacs", nodes: allNodes[:6]})
+	if _, body := login(t, d.Server).fetch(t, "topic?name=gromacs&program=aws-ec2/mpi/gromacs&input=1GB", ""); !strings.Contains(body, `id="ranking"`) {
+		t.Error(body)
+	}
+}
+
 func TestTopicFormsRejectWhatTheyDoNotOffer(t *testing.T) {
 	d := newDaemon(t, "acme")
 	d.join(t, member{name: "north", topic: "north/mpi/gromacs", nodes: allNodes[:6]})

@@ -499,7 +499,9 @@ type PooledProgram struct {
 	Curve []*PooledPoint `protobuf:"bytes,9,rep,name=curve,proto3" json:"curve,omitempty"`
 	// Up to 8 curves of the user's private runs, whose workload is the job's name. One may have a
 	// single point.
-	OwnCurves     []*TopicCurve `protobuf:"bytes,10,rep,name=own_curves,json=ownCurves,proto3" json:"own_curves,omitempty"`
+	OwnCurves []*TopicCurve `protobuf:"bytes,10,rep,name=own_curves,json=ownCurves,proto3" json:"own_curves,omitempty"`
+	// That of this node's organisation, which need not be a contributor.
+	OwnVerdict    Verdict `protobuf:"varint,11,opt,name=own_verdict,json=ownVerdict,proto3,enum=karasu.v1.Verdict" json:"own_verdict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -602,6 +604,13 @@ func (x *PooledProgram) GetOwnCurves() []*TopicCurve {
 		return x.OwnCurves
 	}
 	return nil
+}
+
+func (x *PooledProgram) GetOwnVerdict() Verdict {
+	if x != nil {
+		return x.OwnVerdict
+	}
+	return Verdict_VERDICT_UNSPECIFIED
 }
 
 type PooledPoint struct {
@@ -1524,7 +1533,7 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x0etotal_failures\x18\v \x01(\rR\rtotalFailures\x124\n" +
 	"\bprograms\x18\f \x03(\v2\x18.karasu.v1.PooledProgramR\bprograms\x12%\n" +
 	"\x0etotal_programs\x18\r \x01(\rR\rtotalPrograms\x12I\n" +
-	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\"\x83\x03\n" +
+	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\"\xb8\x03\n" +
 	"\rPooledProgram\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bis_class\x18\x02 \x01(\bR\aisClass\x12$\n" +
@@ -1538,7 +1547,9 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x05curve\x18\t \x03(\v2\x16.karasu.v1.PooledPointR\x05curve\x124\n" +
 	"\n" +
 	"own_curves\x18\n" +
-	" \x03(\v2\x15.karasu.v1.TopicCurveR\townCurves\"\x8a\x01\n" +
+	" \x03(\v2\x15.karasu.v1.TopicCurveR\townCurves\x123\n" +
+	"\vown_verdict\x18\v \x01(\x0e2\x12.karasu.v1.VerdictR\n" +
+	"ownVerdict\"\x8a\x01\n" +
 	"\vPooledPoint\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x14\n" +
 	"\x05vcpus\x18\x02 \x01(\x01R\x05vcpus\x12)\n" +
@@ -1664,23 +1675,24 @@ var file_karasu_v1_commons_proto_depIdxs = []int32{
 	8,  // 6: karasu.v1.DescribeTopicResponse.infrastructures:type_name -> karasu.v1.SizingInfrastructure
 	7,  // 7: karasu.v1.PooledProgram.curve:type_name -> karasu.v1.PooledPoint
 	10, // 8: karasu.v1.PooledProgram.own_curves:type_name -> karasu.v1.TopicCurve
-	0,  // 9: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
-	11, // 10: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
-	0,  // 11: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
-	18, // 12: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
-	4,  // 13: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
-	14, // 14: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
-	16, // 15: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
-	1,  // 16: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
-	5,  // 17: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
-	15, // 18: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
-	17, // 19: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
-	2,  // 20: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
-	17, // [17:21] is the sub-list for method output_type
-	13, // [13:17] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	0,  // 9: karasu.v1.PooledProgram.own_verdict:type_name -> karasu.v1.Verdict
+	0,  // 10: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
+	11, // 11: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
+	0,  // 12: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
+	18, // 13: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
+	4,  // 14: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
+	14, // 15: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
+	16, // 16: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
+	1,  // 17: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
+	5,  // 18: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
+	15, // 19: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
+	17, // 20: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
+	2,  // 21: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
+	18, // [18:22] is the sub-list for method output_type
+	14, // [14:18] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_commons_proto_init() }

@@ -81,7 +81,10 @@ func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
 	if compared := len(m.GetPrograms()); uint32(compared) < m.GetTotalPrograms() {
 		fmt.Fprintf(w, "Contributors are compared in only %d of %s programs; name one to see more.\n", compared, report.Number(m.GetTotalPrograms()))
 	}
-	if slices.ContainsFunc(m.GetPrograms(), func(p *karasuv1.PooledProgram) bool { return p.GetDisagreeingOrganisations() > 0 && !p.GetIsClass() }) {
+	isDisagreeingPeer := func(c *karasuv1.TopicContributor) bool {
+		return c.GetVerdict() == karasuv1.Verdict_VERDICT_DISAGREES && !c.GetOwn()
+	}
+	if slices.ContainsFunc(m.GetContributors(), isDisagreeingPeer) {
 		fmt.Fprintln(w, "To keep an organisation out of your answers: karasu peers ignore ID")
 	}
 }
