@@ -17,10 +17,6 @@ type commonsService struct {
 	browse.Topics
 }
 
-func (a *App) browser() browse.Topics {
-	return browse.Topics{Commons: a.commons, Signer: a.signer, Advisor: a.advisor, Labels: a.labels}
-}
-
 // mountServices adds the services beside KarasuService to the API, one [api.Server.Mount] each.
 func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewTuneServiceHandler(tuneHandler{a.tuning, a}, a.server.HandlerOptions()))
@@ -30,11 +26,12 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewAdoptionServiceHandler(adoption.New(a.private), a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active}
-	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, a.browser()}, a.server.HandlerOptions()))
+	topics := browse.Topics{Commons: a.commons, Signer: a.signer, Advisor: a.advisor, Labels: a.labels}
+	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, topics}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewEvidenceServiceHandler(a.evidence, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(maintenance{a}, a.server.HandlerOptions()))
-	a.server.Mount(karasuv1connect.NewProgramServiceHandler(a.browser(), a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewProgramServiceHandler(topics, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewPublicationServiceHandler(a.sharing, a.server.HandlerOptions()))
 }

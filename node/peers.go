@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/browse"
 	"github.com/karasu-project/karasu/node/internal/labels"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -107,7 +108,8 @@ func (a *App) Topics(_ context.Context, all bool) ([]*karasuv1.Topic, error) {
 	for _, k := range a.exchange.Known() {
 		known[k.Topic] = k
 	}
-	joined, programOf := a.exchange.Topics(), a.browser().ProgramNames()
+	joined, stored := a.exchange.Topics(), a.commons.Topics()
+	programOf := browse.ProgramNames(a.labels, stored)
 	describe := func(t commons.TopicCount) *karasuv1.Topic {
 		k := known[t.Topic]
 		return &karasuv1.Topic{
@@ -119,7 +121,7 @@ func (a *App) Topics(_ context.Context, all bool) ([]*karasuv1.Topic, error) {
 		}
 	}
 	var out []*karasuv1.Topic
-	for _, t := range a.commons.Topics() {
+	for _, t := range stored {
 		out = append(out, describe(t))
 		delete(known, t.Topic)
 	}

@@ -12,13 +12,12 @@ import (
 	"github.com/karasu-project/karasu/model/ensemble"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/private"
 )
 
 // Bounds of a [Program]; commons.proto states them for clients.
 const maxCurveSizes, maxOwnWorkloads = 24, 8
 
-// Program describes the pooled model of one framework and algorithm.
+// Program describes the pooled model of one program, under any of its labels.
 type Program struct {
 	// Pooled lacks its name and its own curves.
 	Pooled *karasuv1.PooledProgram
@@ -46,7 +45,7 @@ func (a *Advisor) DescribeProgram(ctx context.Context, framework, algorithm stri
 		return nil, err
 	}
 	out := &Program{Pooled: &karasuv1.PooledProgram{IsClass: model.IsFallbackAlgorithm(algorithm)}}
-	jobs := programs.of(labelOf(anyJob.Topic())).sample(sampledJobs)
+	jobs := programs.of(a.programOf(anyJob)).sample(sampledJobs)
 	for _, o := range own {
 		jobs = append(jobs, o.support)
 		out.Own = append(out.Own, OwnWorkload{o.workload.Job, o.support.Summary})
@@ -75,7 +74,7 @@ func (a *Advisor) DescribeProgram(ctx context.Context, framework, algorithm stri
 }
 
 func (a *Advisor) shownWorkloads(ctx context.Context, program model.Workload) ([]ownSupport, error) {
-	workloads, err := a.workloads(ctx, private.Filter{Framework: program.Framework, Algorithm: program.Algorithm})
+	workloads, err := a.workloadsOfProgram(ctx, program)
 	if err != nil {
 		return nil, err
 	}

@@ -24,28 +24,30 @@ const maxPrograms, maxOwnCurves = 4, 8
 
 // program is what is stored about one program, under any of its labels.
 type program struct {
-	// label is the spelling that the most organisations use.
+	// label is the most common spelling, with one vote for each organisation in each topic.
 	label         labels.Label
-	users         map[labels.Label]map[peer.ID]bool
 	organisations map[peer.ID]bool
 	workloads     map[workload]bool
 	topics        map[string]bool
 }
 
-func newProgram() *program {
-	return &program{users: map[labels.Label]map[peer.ID]bool{}, organisations: map[peer.ID]bool{}, workloads: map[workload]bool{}, topics: map[string]bool{}}
-}
-
-func (p *program) add(h *commons.Held) {
-	p.organisations[h.Author], p.workloads[workloadOf(h)], p.topics[shortName(h.Topic)] = true, true, true
-	l := labels.Of(h.Topic)
-	if p.users[l] == nil {
-		p.users[l] = map[peer.ID]bool{}
+func newProgram(records []commons.Held) *program {
+	type ballot struct {
+		topic  model.Topic
+		author peer.ID
 	}
-	p.users[l][h.Author] = true
-	if isMostCommon := cmp.Or(cmp.Compare(len(p.users[l]), len(p.users[p.label])), p.label.Compare(l)) > 0; isMostCommon {
-		p.label = l
+	p := &program{organisations: map[peer.ID]bool{}, workloads: map[workload]bool{}, topics: map[string]bool{}}
+	votes, counted := labels.Votes{}, map[ballot]bool{}
+	for i := range records {
+		h := &records[i]
+		p.organisations[h.Author], p.workloads[workloadOf(h)], p.topics[shortName(h.Topic)] = true, true, true
+		if b := (ballot{h.Topic, h.Author}); !counted[b] {
+			counted[b] = true
+			votes[labels.Of(h.Topic)]++
+		}
 	}
+	p.label = votes.Ranked()[0]
+	return p
 }
 
 // workload identifies the summary and the support model of one workload.
@@ -70,30 +72,38 @@ func (t Topics) evidence(match func(model.Topic) bool) []commons.Held {
 
 // groupByProgram returns the programs of some records, those with the most organisations first.
 func (t Topics) groupByProgram(records []commons.Held) []*program {
-	byKey, byLabel := make(map[labels.Program]*program), make(map[labels.Label]*program)
+	byLabel, byProgram := make(map[labels.Label][]commons.Held), make(map[labels.Program][]commons.Held)
 	for i := range records {
 		l := labels.Of(records[i].Topic)
-		if byLabel[l] == nil {
-			key := t.Labels.Program(l)
-			byKey[key] = cmp.Or(byKey[key], newProgram())
-			byLabel[l] = byKey[key]
-		}
-		byLabel[l].add(&records[i])
+		byLabel[l] = append(byLabel[l], records[i])
 	}
-	return slices.SortedFunc(maps.Values(byKey), func(a, b *program) int {
+	for l, held := range byLabel {
+		key := t.Labels.Program(l)
+		byProgram[key] = append(byProgram[key], held...)
+	}
+	var programs []*program
+	for _, held := range byProgram {
+		programs = append(programs, newProgram(held))
+	}
+	slices.SortFunc(programs, func(a, b *program) int {
 		return cmp.Or(cmp.Compare(len(b.organisations), len(a.organisations)), cmp.Compare(len(b.workloads), len(a.workloads)), a.label.Compare(b.label))
 	})
+	return programs
 }
 
-// ProgramNames returns a function that names a label's program as ListPrograms does. A program without
-// stored evidence takes the first label that the function is given for it.
-func (t Topics) ProgramNames() func(labels.Label) string {
+// ProgramNames returns a function that names a label's program by its most common spelling in some topics.
+// Any other program takes the first label that the function is given for it.
+func ProgramNames(rule labels.Rule, stored []commons.TopicCount) func(labels.Label) string {
+	votes := labels.Votes{}
+	for _, t := range stored {
+		votes[labels.Of(t.Topic)] += t.Authors
+	}
 	names := make(map[labels.Program]string)
-	for _, p := range t.groupByProgram(t.evidence(nil)) {
-		names[t.Labels.Program(p.label)] = p.label.String()
+	for _, l := range slices.Backward(votes.Ranked()) {
+		names[rule.Program(l)] = l.String()
 	}
 	return func(l labels.Label) string {
-		key := t.Labels.Program(l)
+		key := rule.Program(l)
 		names[key] = cmp.Or(names[key], l.String())
 		return names[key]
 	}
