@@ -105,6 +105,7 @@ func (b *browser) photograph(name string) {
 	if folder == "" {
 		return
 	}
+	b.do("Emulation.setScrollbarsHidden", object{"hidden": true})
 	for _, width := range []int{1280, 400} { // the tests continue at the last
 		b.do("Emulation.setDeviceMetricsOverride", object{"width": width, "height": 700, "deviceScaleFactor": 1, "mobile": false})
 		for _, theme := range []string{"dark", "light"} {

@@ -147,7 +147,7 @@ func (a *newJobAnswer) Value(p *karasuv1.Prediction, objective string) string {
 	case value == nil || first == nil || *first == 0:
 		return report.Unknown
 	case a.Absolute:
-		return report.Objective(objective, *value)
+		return strings.TrimSuffix(report.Objective(objective, *value), " core hours") // the heading has the unit
 	}
 	return strings.Replace(report.Times(*value / *first), "x", "×", 1)
 }
