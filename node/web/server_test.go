@@ -92,6 +92,7 @@ func TestBadValuesAndSparseJobs(t *testing.T) {
 		{"job?name=%ff", "", 400, "UTF-8"},
 		{"job?name=orders&input=200", "", 200, "such as 200 GB"},
 		{"job?name=orders&input=5EB", "", 200, "usual advice"},
+		{"job?name=orders&deadline=30m", "", 200, "Ideal"},
 		{"job?name=orders&deadline=-5m", "", 200, "such as 30m"},
 		{"jobs?page=0", "", 400, "number from 1"},
 		{"jobs?page=9", "", 200, "past the end"},

@@ -115,7 +115,8 @@ func (c *Chart) SVG() (template.HTML, error) {
 	toX, toY := p.Transforms(&data)
 	for _, s := range c.Series {
 		for _, v := range s.Points {
-			at := vg.Point{X: toX(v.X), Y: toY(v.Y)}
+			// A line across the chart leaves one coordinate at zero, which a logarithmic axis does not have.
+			at := vg.Point{X: toX(max(v.X, x.low)), Y: toY(max(v.Y, y.low))}
 			box := vg.Rectangle{Min: at.Sub(vg.Point{X: 5, Y: 5}), Max: at.Add(vg.Point{X: 5, Y: 5})}
 			switch s.Mark {
 			case Bars:

@@ -69,6 +69,22 @@ func TestEqualRatiosAreEquallyFarApartOnLogarithmicAxes(t *testing.T) {
 	}
 }
 
+func TestEveryMarkCanBeDrawnOnLogarithmicAxes(t *testing.T) {
+	points := map[Mark]Point{Level: {Y: 2}, Vertical: {X: 2}} // each leaves its other coordinate at zero
+	for _, mark := range []Mark{Line, Trace, Guide, Steps, Dots, Rings, Triangles, Squares, Band} {
+		points[mark] = Point{X: 2, Y: 2, To: 3}
+	}
+	for mark, p := range points {
+		c := Chart{Log: true}
+		c.Add("", Dots, Primary, Point{X: 1, Y: 1, Tip: "a"}, Point{X: 4, Y: 4, Tip: "b"})
+		p.Tip = string(mark)
+		c.Add("", mark, Primary, p)
+		if s := spotsOf(t, &c); s[2].X < 0 || s[2].X > width {
+			t.Errorf("%+v", s[2])
+		}
+	}
+}
+
 type spot struct {
 	X   float64 `xml:"x,attr"`
 	Y   float64 `xml:"y,attr"`
