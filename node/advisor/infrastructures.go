@@ -13,14 +13,16 @@ import (
 // Bounds of [Advisor.Infrastructures]; commons.proto states them for clients.
 const maxInfrastructures, maxOwnTypes = 20, 30
 
-// Infrastructures lists where a new job can be sized. The user's own come first, then those of peers'
+// Infrastructures lists where a new job of a framework can be sized. The user's own come first, then those of peers'
 // infrastructures that the catalog knows, and then the catalog's clouds.
-func (a *Advisor) Infrastructures(ctx context.Context, ofPeers []string) ([]*karasuv1.SizingInfrastructure, error) {
+func (a *Advisor) Infrastructures(ctx context.Context, framework string, ofPeers []string) ([]*karasuv1.SizingInfrastructure, error) {
 	own, err := a.ownMachineTypes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	hasDefaults := func(name string) bool { return len(a.Catalog.MachineTypes(name)) > 0 }
+	hasDefaults := func(name string) bool {
+		return len(a.Catalog.MachineTypes(name)) > 0 || a.Catalog.SizedInExecutors(name, framework)
+	}
 	var out []*karasuv1.SizingInfrastructure
 	for _, name := range slices.Sorted(maps.Keys(own))[:min(len(own), maxInfrastructures)] {
 		types := slices.Compact(slices.Sorted(slices.Values(own[name])))

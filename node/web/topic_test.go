@@ -96,3 +96,11 @@ func TestTopicFormsRejectWhatTheyDoNotOffer(t *testing.T) {
 		t.Errorf("a rejected request ignored %v", ignored)
 	}
 }
+
+func TestTheFormSizesSparkInExecutorsOnPremises(t *testing.T) {
+	d := newDaemon(t, "acme")
+	d.join(t, member{name: "north", topic: "on-premises/spark/kmeans", nodes: allNodes[:6]})
+	if _, body := login(t, d.Server).fetch(t, "topic?name=kmeans&program=spark/kmeans&on=on-premises&input=80GB", ""); !strings.Contains(body, "xexec-4c-") {
+		t.Error(body)
+	}
+}

@@ -57,7 +57,8 @@ func (e *entry) billedSeconds() (float64, error) {
 		return 0, nil
 	}
 	stated, err := statedSeconds(e.runtimePath())
-	if wall := e.GetReport().GetRuntimeSeconds(); stated > wall {
+	const rounding = 1 // scripts count whole seconds
+	if wall := e.GetReport().GetRuntimeSeconds(); stated > wall+rounding {
 		return 0, fmt.Errorf("$%s states %s, but the command ran for only %s", runtimeVariable, report.Seconds(stated), report.Seconds(wall))
 	}
 	return stated, err

@@ -70,7 +70,11 @@ func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1
 		c.Program = programOf[c.GetTopic()]
 		c.Verdict = judged[c.GetProgram()][c.GetOrganisationId()]
 	}
-	if out.Infrastructures, err = t.Advisor.Infrastructures(ctx, infrastructuresOf(records)); err != nil {
+	framework := ""
+	if len(programs) > 0 {
+		framework = programs[0].label.Framework
+	}
+	if out.Infrastructures, err = t.Advisor.Infrastructures(ctx, framework, infrastructuresOf(records)); err != nil {
 		return nil, err
 	}
 	return connect.NewResponse(out), nil

@@ -50,27 +50,47 @@ func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) err
 	return nil
 }
 
-func knownTopics(a *cmdutil.App) ([]model.Topic, error) {
+// knownTopic is a topic with the most common label of its program.
+type knownTopic struct {
+	model.Topic
+	program model.Topic
+}
+
+func (t knownTopic) hasAlgorithm(name string) bool {
+	return strings.EqualFold(t.Algorithm, name) || strings.EqualFold(t.program.Algorithm, name)
+}
+
+func (t knownTopic) hasFramework(name string) bool {
+	return strings.EqualFold(t.Framework, name) || strings.EqualFold(t.program.Framework, name)
+}
+
+func knownTopics(a *cmdutil.App) ([]knownTopic, error) {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{})
 	if err != nil {
 		return nil, err
 	}
-	var topics []model.Topic
+	var topics []knownTopic
 	for _, m := range res.GetTopics() {
-		if t, err := model.ParseTopic(m.GetName()); err == nil {
-			topics = append(topics, t)
+		t, err := model.ParseTopic(m.GetName())
+		if err != nil {
+			continue
 		}
+		known := knownTopic{t, t}
+		if framework, algorithm, named := strings.Cut(m.GetProgram(), "/"); named { // older daemons name none
+			known.program.Framework, known.program.Algorithm = framework, algorithm
+		}
+		topics = append(topics, known)
 	}
 	return topics, nil
 }
 
 // framework returns the only one under which the algorithm is known. If there is none, it is Spark,
 // unless the job has a command that is not spark-submit.
-func framework(topics []model.Topic, algorithm string, launcher *wrapper.Launcher) (string, error) {
+func framework(topics []knownTopic, algorithm string, launcher *wrapper.Launcher) (string, error) {
 	found := map[string]bool{}
 	for _, t := range topics {
-		if strings.EqualFold(t.Algorithm, algorithm) {
-			found[t.Framework] = true
+		if t.hasAlgorithm(algorithm) {
+			found[t.program.Framework] = true
 		}
 	}
 	switch names := slices.Sorted(maps.Keys(found)); {
@@ -86,7 +106,7 @@ func framework(topics []model.Topic, algorithm string, launcher *wrapper.Launche
 
 // infrastructure returns the only one on which the job can be sized and its program is known, or else
 // the user's only cluster. For spark-submit, it may also be the label that an import would assign to its log.
-func infrastructure(a *cmdutil.App, topics []model.Topic, w *karasuv1.Workload, launcher *wrapper.Launcher) (string, error) {
+func infrastructure(a *cmdutil.App, topics []knownTopic, w *karasuv1.Workload, launcher *wrapper.Launcher) (string, error) {
 	isSpark := launcher != nil && launcher.Spark
 	if isSpark && launcher.Manager == "kubernetes" {
 		return launcher.Manager, nil
@@ -94,7 +114,7 @@ func infrastructure(a *cmdutil.App, topics []model.Topic, w *karasuv1.Workload, 
 	var clusters []string
 	if machines := localCatalog(a); machines != nil {
 		clusters = machines.OwnClusters()
-		isForeign := func(t model.Topic) bool { // another organisation's cluster
+		isForeign := func(t knownTopic) bool { // another organisation's cluster
 			return len(machines.MachineTypes(t.Infrastructure)) == 0 && !machines.SizedInExecutors(t.Infrastructure, t.Framework)
 		}
 		topics = slices.DeleteFunc(slices.Clone(topics), isForeign)
@@ -115,14 +135,14 @@ func infrastructure(a *cmdutil.App, topics []model.Topic, w *karasuv1.Workload, 
 }
 
 // infrastructuresOf returns those of the topics with a workload's algorithm, or else with its framework.
-func infrastructuresOf(topics []model.Topic, w *karasuv1.Workload) []string {
+func infrastructuresOf(topics []knownTopic, w *karasuv1.Workload) []string {
 	same, alike := map[string]bool{}, map[string]bool{}
 	for _, t := range topics {
-		if !strings.EqualFold(t.Framework, w.GetFramework()) {
+		if !t.hasFramework(w.GetFramework()) {
 			continue
 		}
 		alike[t.Infrastructure] = true
-		if strings.EqualFold(t.Algorithm, w.GetAlgorithm()) {
+		if t.hasAlgorithm(w.GetAlgorithm()) {
 			same[t.Infrastructure] = true
 		}
 	}
