@@ -69,8 +69,8 @@ func (ev *evaluation) sizeCaveats(q question) []string {
 	p := ev.problem
 	memory := func(c search.Candidate) float64 { return float64(c.Configuration.ScaleOut) * c.Resources.MemoryGiB }
 	largest := slices.MaxFunc(p.Candidates, func(a, b search.Candidate) int { return cmp.Compare(memory(a), memory(b)) })
-	if ev.workload.Infrastructure == catalog.Local { // it has one process, so more nodes are no remedy
-		return nil
+	if ev.workload.Infrastructure == catalog.Local {
+		return localCaveats(q, ev.result.NeededGiB, memory(largest))
 	}
 	if needed := ev.result.NeededGiB; needed > memory(largest) {
 		return []string{fmt.Sprintf("no candidate is likely to have enough memory: the job needs about %s GiB, and the largest has %s GiB; to consider larger ones, pass --nodes %s",
@@ -83,6 +83,17 @@ func (ev *evaluation) sizeCaveats(q question) []string {
 			nodesFrom(float64(widest.Configuration.ScaleOut))}
 	}
 	return nil
+}
+
+// localCaveats replace the advice on nodes for Spark's local mode, which has one process.
+func localCaveats(q question, neededGiB, largestGiB float64) (caveats []string) {
+	if neededGiB > largestGiB {
+		caveats = append(caveats, fmt.Sprintf("the job needs about %s GiB, which is more than any candidate has; consider a cluster", humanize.Commaf(roughly(neededGiB))))
+	}
+	if !q.listsSizes() {
+		caveats = append(caveats, "one process may be too small for the job, and the size of your machine is not known; state it with --machine-types, such as exec-4c-16g")
+	}
+	return caveats
 }
 
 // roughly rounds a positive number up to a whole one with two significant digits.

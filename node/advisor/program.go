@@ -56,6 +56,9 @@ func (a *Advisor) DescribeProgram(ctx context.Context, framework, algorithm stri
 		return nil, err
 	}
 	pooled, self := pool.Sources().Jobs, a.Self().Organisation.String()
+	for _, o := range omissionsOf(pool.Sources(), accelerated) {
+		out.Pooled.Omitted = append(out.Pooled.Omitted, omissionText(o, algorithm))
+	}
 	out.Verdicts = verdictsOf(pooled, self)
 	out.Pooled.OwnVerdict = out.Verdicts[self]
 	out.Pooled.Workloads, out.Pooled.Organisations = uint32(len(pooled)), uint32(len(out.Verdicts))

@@ -14,12 +14,14 @@ import (
 )
 
 // describeOmission returns a reason's name in the API, and the rest of a sentence about some jobs.
-func describeOmission(reason search.Omission, p *search.Problem) (name, text string) {
+func describeOmission(reason search.Omission, accelerated bool) (name, text string) {
 	switch reason {
 	case search.OneConfiguration:
 		return "one-configuration", "ran on only one configuration"
+	case search.NeverCompleted:
+		return "never-completed", "never completed, so the cause of failure is unknown"
 	case search.OtherMachines:
-		return "other-machines", "ran on machines " + withOrWithout(!p.MostlyAccelerated())
+		return "other-machines", "ran on machines " + withOrWithout(!accelerated)
 	case search.DistantInput:
 		return "distant-input", "had over a hundred times more or less input than the others"
 	case search.OverOwnerLimit:
@@ -27,6 +29,22 @@ func describeOmission(reason search.Omission, p *search.Problem) (name, text str
 	default:
 		return "over-limit", fmt.Sprintf("exceeded the limit of %d in all", search.MaxPooledJobs)
 	}
+}
+
+// omissionsOf describes the jobs with a pool's label that are not part of it.
+func omissionsOf(pool *search.Sources, accelerated bool) (out []*karasuv1.Sources_Omission) {
+	for reason, jobs := range pool.Omitted {
+		if jobs > 0 {
+			name, text := describeOmission(search.Omission(reason), accelerated)
+			out = append(out, &karasuv1.Sources_Omission{Reason: name, Jobs: uint32(jobs), Text: text})
+		}
+	}
+	return out
+}
+
+// omissionText is "2 kmeans jobs that ran on only one configuration".
+func omissionText(o *karasuv1.Sources_Omission, algorithm string) string {
+	return english.Plural(int(o.GetJobs()), algorithm+" job", "") + " that " + o.GetText()
 }
 
 // sources describes the pool behind a first answer; nil if no job has the label, or the pool was not used.
@@ -53,12 +71,7 @@ func (ev *evaluation) sources() *karasuv1.Sources {
 	slices.SortFunc(out.GetContributors(), func(a, b *karasuv1.Sources_Contributor) int {
 		return cmp.Or(cmp.Compare(a.GetAgreement(), b.GetAgreement()), cmp.Compare(a.GetOrganisationId(), b.GetOrganisationId()))
 	})
-	for reason, jobs := range pool.Omitted {
-		if jobs > 0 {
-			name, text := describeOmission(search.Omission(reason), ev.problem)
-			out.Omitted = append(out.Omitted, &karasuv1.Sources_Omission{Reason: name, Jobs: uint32(jobs), Text: text})
-		}
-	}
+	out.Omitted = omissionsOf(pool, ev.problem.MostlyAccelerated())
 	if out.GetJobs() == 0 && len(out.GetOmitted()) == 0 {
 		return nil
 	}
@@ -69,7 +82,7 @@ func (ev *evaluation) sources() *karasuv1.Sources {
 func omissionCaveats(s *karasuv1.Sources, algorithm string) []string {
 	var parts []string
 	for _, o := range s.GetOmitted() {
-		parts = append(parts, english.Plural(int(o.GetJobs()), algorithm+" job", "")+" that "+o.GetText())
+		parts = append(parts, omissionText(o, algorithm))
 	}
 	if len(parts) == 0 {
 		return nil

@@ -54,6 +54,18 @@ func NativeFormat(infrastructure string) string {
 	}
 }
 
+// checkFormat rejects the format of another platform for a first size in workers or in one process.
+func (p *Plan) checkFormat(name string) error {
+	service, native := serviceOf(p.Infrastructure), NativeFormat(p.Infrastructure)
+	hasOneFormat := p.analysis == nil && !p.onNodes && (service == glue || service == localMode)
+	if hasOneFormat && name != native && name != "env" {
+		return fmt.Errorf("%s cannot be sized with --format %s; use --format %s", p.Infrastructure, name, native)
+	}
+	return nil
+}
+
+const keyMaster = "spark.master"
+
 // Spark adds a tenth of the heap as overhead, and at least 384 MiB.
 const (
 	mibPerGiB      = 1024
@@ -69,7 +81,7 @@ func (p *Plan) executorProperties(shape model.ExecutorShape) (map[string]string,
 	case glue:
 		return nil, fmt.Errorf("%s is sized in workers, not by Spark's properties; use --format glue", p.Infrastructure)
 	case localMode:
-		return map[string]string{"spark.master": fmt.Sprintf("local[%d]", shape.Cores), "spark.driver.memory": mebibytes(totalMiB)}, nil
+		return map[string]string{keyMaster: fmt.Sprintf("local[%d]", shape.Cores), "spark.driver.memory": mebibytes(totalMiB)}, nil
 	case emrServerless: // it starts three executors by default, which may exceed the maximum
 		out[KeyInitialExecutors] = out[KeyInstances]
 		delete(out, KeyTotalCores)

@@ -20,6 +20,9 @@ type object = map[string]any
 // without a final newline. All but the first two are JSON to merge into the user's own definition;
 // scripts/formats checks them against the platforms' schemas.
 func (p *Plan) Format(name string) (string, error) {
+	if err := p.checkFormat(name); err != nil {
+		return "", err
+	}
 	switch name {
 	case "spark-conf":
 		return p.sparkConf()
@@ -44,7 +47,11 @@ func (p *Plan) sparkConf() (string, error) {
 	properties, err := p.properties()
 	var words []string
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
-		words = append(words, "--conf", key+"="+terminal.ShellWord(properties[key]))
+		value := properties[key]
+		if key != keyMaster { // quotes around local[4] would reach Spark from a command substitution
+			value = terminal.ShellWord(value)
+		}
+		words = append(words, "--conf", key+"="+value)
 	}
 	return strings.Join(words, " "), err
 }

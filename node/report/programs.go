@@ -31,11 +31,18 @@ func ContributorVerdict(v karasuv1.Verdict) string {
 	return strings.ToLower(strings.TrimPrefix(v.String(), "VERDICT_"))
 }
 
-// PoolText says what a program's pooled model is based on, and whether its organisations agree.
+// PoolText says what a program's pooled model is based on, whether its organisations agree, and which jobs it omits.
 func PoolText(p *karasuv1.PooledProgram) string {
 	if p.GetWorkloads() == 0 {
-		return fmt.Sprintf("No workload of %s has run on two configurations, so there is no pooled model.", Clean(p.GetName()))
+		return fmt.Sprintf("No workload of %s has run on two configurations and completed, so there is no pooled model.", Clean(p.GetName()))
 	}
+	if len(p.GetOmitted()) == 0 {
+		return describePool(p)
+	}
+	return fmt.Sprintf("%s It omits %s.", describePool(p), Clean(Listed(p.GetOmitted())))
+}
+
+func describePool(p *karasuv1.PooledProgram) string {
 	organisations := Counted(p.GetOrganisations(), "organisation")
 	if p.GetOwnVerdict() != karasuv1.Verdict_VERDICT_UNSPECIFIED {
 		organisations += ", including yours"

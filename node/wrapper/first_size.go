@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -81,11 +82,30 @@ func (j *Job) askFirstSize(ctx context.Context, launcher *Launcher) (*karasuv1.C
 	if err != nil {
 		return nil, err
 	}
-	if size != nil {
+	if j.neverCompleted = size != nil; j.neverCompleted {
 		j.Note("the job has never completed, so it starts at the first answer, %s", report.TunedConfiguration(size))
 	}
 	answer := &karasuv1.BeginRunResponse{Configuration: cmp.Or(size, begun.GetFirstSize())}
 	return answer.GetConfiguration(), checkAnswer(answer)
+}
+
+// excuseRefusal keeps a failure from enlarging the next first answer, if the job did not even start.
+func (j *Job) excuseRefusal(ctx context.Context, e *entry, end ending) {
+	r := e.GetReport()
+	if !j.neverCompleted || end.result != karasuv1.RunResult_RUN_RESULT_FAILED {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	trusted := j.Detached != nil && !*j.Detached || r.GetBilledSeconds() > 0
+	switch kind := kindOf(end); {
+	case kind == NotStarted, kind == Unavailable:
+	case e.GetLogDir() != "" && !RanJob(findLogs(ctx, e.PendingRun)):
+	case !trusted && FailedAtOnce(r.GetRuntimeSeconds(), model.ShortestJobSeconds(0, r.GetRun().GetTargetSeconds())):
+	default:
+		return
+	}
+	r.Result, r.Note = karasuv1.RunResult_RUN_RESULT_EXCUSED, end.note+" before the job had started"
 }
 
 func (s Spool) firstSizeFile(job string) string {

@@ -65,6 +65,9 @@ type Job struct {
 	Getenv         func(string) string
 	// Note receives the wrapper's own messages.
 	Note func(format string, args ...any)
+
+	// neverCompleted is true if the job runs at its first answer.
+	neverCompleted bool
 }
 
 // attempt is one run of a job, before it starts.
@@ -303,6 +306,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) int 
 	if r.MayBeDetached = !certain; detached && end.result == karasuv1.RunResult_RUN_RESULT_SUCCEEDED {
 		r.Result, r.Note = karasuv1.RunResult_RUN_RESULT_UNKNOWN, "the command does not return the job's result"
 	}
+	j.excuseRefusal(ctx, e, end)
 	j.finish(ctx, a, e, signals)
 	return end.code
 }

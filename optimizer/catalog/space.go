@@ -196,7 +196,7 @@ func (c *Catalog) onlyOverrides(own, cloud string) bool {
 
 // DefaultSpace returns a sensible set of candidates for an infrastructure:
 // [Catalog.DefaultMachineTypes] at their [MachineType.ScaleOuts], or the smallest
-// where a machine type has none; at most [MaxDefaultSpace].
+// where a machine type has none; at most [MaxDefaultSpace]. The user's own cluster has all [DefaultScaleOuts].
 // For AWS and GCP that is 9 machine types and 90 configurations without accelerators. An infrastructure
 // with more machine types than fit is an error that asks for a choice.
 func (c *Catalog) DefaultSpace(infrastructure string, need Need) ([]Choice, error) {
@@ -211,7 +211,11 @@ func (c *Catalog) DefaultSpace(infrastructure string, need Need) ([]Choice, erro
 	for {
 		var out []Choice
 		for _, m := range machines {
-			fit := slices.DeleteFunc(m.ScaleOuts(), func(n int) bool { return n > 1 && !slices.Contains(scaleOuts, n) })
+			sizes := m.ScaleOuts()
+			if isOwnMachine := !m.Executor() && !m.Accelerated && c.Private(infrastructure); isOwnMachine {
+				sizes = DefaultScaleOuts() // the limit on vCPUs is for rented machines
+			}
+			fit := slices.DeleteFunc(sizes, func(n int) bool { return n > 1 && !slices.Contains(scaleOuts, n) })
 			if len(fit) == 0 {
 				fit = scaleOuts[:1]
 			}

@@ -30,6 +30,8 @@ const (
 	// OverOwnerLimit jobs exceed [MaxPooledJobsPerOwner], and OverLimit jobs [MaxPooledJobs].
 	OverOwnerLimit
 	OverLimit
+	// NeverCompleted jobs may have a bug, so their failures say nothing about sizes.
+	NeverCompleted
 	omissions
 )
 
@@ -108,6 +110,8 @@ func (sources *Sources) usable(supports []Support, accelerated bool) (kept []Sup
 		case s.Summary.Validate() != nil:
 		case len(s.Summary.Points) < 2:
 			sources.Omitted[OneConfiguration]++
+		case !slices.ContainsFunc(s.Summary.Points, func(p model.Point) bool { return p.OK > 0 }):
+			sources.Omitted[NeverCompleted]++
 		case countOfKind(s.Summary.Points, accelerated) < 2:
 			sources.Omitted[OtherMachines]++
 		default:

@@ -67,6 +67,8 @@ type Daemon struct {
 	Stored []commons.TopicCount
 	// OverQuota counts the records that the quota keeps from being published.
 	OverQuota int
+	// PendingRetractions counts those that no peer has confirmed.
+	PendingRetractions int
 }
 
 // Diagnose checks a running daemon.
@@ -80,6 +82,9 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	}
 	if len(d.HeldByUpgrade) > 0 {
 		c.warn("upgrade", "review them with: karasu share approve", "added runs or labels to jobs that are now withheld: %s", some(d.HeldByUpgrade))
+	}
+	if d.PendingRetractions > 0 {
+		c.warn("retractions", "keep the daemon running until a peer connects", "no peer has confirmed %s", english.Plural(d.PendingRetractions, "retraction", ""))
 	}
 	c.watches(d.Watched)
 	c.credentials(d.Credentials)

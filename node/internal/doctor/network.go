@@ -182,6 +182,7 @@ func (c *checks) peers(d p2p.Diagnosis, cfg config.Config) {
 
 func (c *checks) topics(d p2p.Diagnosis) {
 	const name = "topics"
+	advice := topicAdvice(d)
 	delete(d.TopicPeers, commons.ControlTopic().String())
 	var alone []string
 	for t, n := range d.TopicPeers {
@@ -194,7 +195,7 @@ func (c *checks) topics(d p2p.Diagnosis) {
 	case len(d.TopicPeers) == 0:
 		c.skip(name, "none subscribed yet: there are no records")
 	case len(alone) > 0:
-		c.warn(name, topicAdvice(d), "%d of %d have no connected peer: %s", len(alone), len(d.TopicPeers), some(alone))
+		c.warn(name, advice, "%d of %d have no connected peer: %s", len(alone), len(d.TopicPeers), some(alone))
 	default:
 		c.ok(name, "%s, each with %s or more", english.Plural(len(d.TopicPeers), "topic", "topics"),
 			english.Plural(slices.Min(slices.Collect(maps.Values(d.TopicPeers))), "peer", "peers"))
@@ -203,9 +204,12 @@ func (c *checks) topics(d p2p.Diagnosis) {
 
 func topicAdvice(d p2p.Diagnosis) string {
 	const cause = "connected peers do not subscribe to them (network.subscribe); "
+	controlPeers, joined := d.TopicPeers[commons.ControlTopic().String()]
 	switch {
 	case count(d.Peers, connected) == 0:
 		return ""
+	case joined && controlPeers == 0: // every node subscribes to it
+		return "connected peers send no gossip at all; if a copy of this home runs elsewhere, stop it and restart this daemon"
 	case d.DHTPeers == 0 && d.Role != p2p.Hub:
 		return cause + "to find other peers, set network.dht = true here and on the hub"
 	case d.Reachability != network.ReachabilityPublic && !slices.ContainsFunc(d.Relays, reserved):

@@ -45,6 +45,9 @@ func (v Votes) Ranked() []Label {
 	return slices.SortedFunc(maps.Keys(v), func(a, b Label) int { return cmp.Or(cmp.Compare(v[b], v[a]), a.Compare(b)) })
 }
 
+// isEstablished reports whether a label is more than one organisation's own spelling.
+func (v Votes) isEstablished(l Label) bool { return v[l] > 1 || l == normalise(l) }
+
 // Resembles reports whether two different programs may be one, which only the user can know. They have
 // the same algorithm in another framework, or one algorithm is the other with a number.
 func (p Program) Resembles(other Program) bool {
@@ -87,8 +90,8 @@ func (r Rule) Suggestions(imported []model.Topic, community map[model.Topic]int)
 		same := slices.Index(programs, p)
 		similar := slices.IndexFunc(programs, func(q Program) bool { return p.Resembles(q) && !areDifferentFrameworks(p.Framework, q.Framework) })
 		switch {
-		case same >= 0 && votes[ranked[same]] > votes[l]:
-			sentences = append(sentences, fmt.Sprintf("peers mostly write %s for %s; your answers use both, but some peers' may not, so prefer their label", ranked[same], l))
+		case same >= 0 && votes[ranked[same]] > votes[l] && votes.isEstablished(ranked[same]):
+			sentences = append(sentences, fmt.Sprintf("peers write %s for %s; your answers use both, but some peers' may not, so prefer their label", ranked[same], l))
 		case same < 0 && similar >= 0:
 			sentences = append(sentences, fmt.Sprintf("no peer uses the label %s, but some use %s; if that is the same program, use their label, or add it to labels.aliases in config.toml", l, ranked[similar]))
 		}

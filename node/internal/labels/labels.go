@@ -134,5 +134,11 @@ func (r Rule) Selects(query, l Label) bool {
 	}
 	// An alias may have changed the field that the query leaves open.
 	p := r.Program(l)
+	for from, to := range r.aliases {
+		namesAlias := query.Framework == "" && query.Algorithm != "" && normalise(Label{from.Framework, query.Algorithm}) == from
+		if namesAlias && Program(to) == p {
+			return true
+		}
+	}
 	return r.Program(Label{cmp.Or(query.Framework, p.Framework), cmp.Or(query.Algorithm, p.Algorithm)}) == p
 }

@@ -186,3 +186,12 @@ func TestResemblingPrograms(t *testing.T) {
 		}
 	}
 }
+
+func TestOneOrganisationsOwnSpellingIsNotSuggested(t *testing.T) {
+	ours, theirs := Label{"mpi", "gromacs"}.On("lab"), Label{"openmpi", "gromacs"}.On("other-lab")
+	for organisations, want := range map[int]int{1: 0, 2: 1} {
+		if got := (Rule{}).Suggestions([]model.Topic{ours}, map[model.Topic]int{theirs: organisations}); len(got) != want {
+			t.Errorf("%d organisations: %q", organisations, got)
+		}
+	}
+}

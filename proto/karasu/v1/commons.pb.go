@@ -501,7 +501,9 @@ type PooledProgram struct {
 	// single point.
 	OwnCurves []*TopicCurve `protobuf:"bytes,10,rep,name=own_curves,json=ownCurves,proto3" json:"own_curves,omitempty"`
 	// That of this node's organisation, which need not be a contributor.
-	OwnVerdict    Verdict `protobuf:"varint,11,opt,name=own_verdict,json=ownVerdict,proto3,enum=karasu.v1.Verdict" json:"own_verdict,omitempty"`
+	OwnVerdict Verdict `protobuf:"varint,11,opt,name=own_verdict,json=ownVerdict,proto3,enum=karasu.v1.Verdict" json:"own_verdict,omitempty"`
+	// The jobs that the model is not based on, such as "2 jobs that ran on only one configuration".
+	Omitted       []string `protobuf:"bytes,12,rep,name=omitted,proto3" json:"omitted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -611,6 +613,13 @@ func (x *PooledProgram) GetOwnVerdict() Verdict {
 		return x.OwnVerdict
 	}
 	return Verdict_VERDICT_UNSPECIFIED
+}
+
+func (x *PooledProgram) GetOmitted() []string {
+	if x != nil {
+		return x.Omitted
+	}
+	return nil
 }
 
 type PooledPoint struct {
@@ -1533,7 +1542,7 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x0etotal_failures\x18\v \x01(\rR\rtotalFailures\x124\n" +
 	"\bprograms\x18\f \x03(\v2\x18.karasu.v1.PooledProgramR\bprograms\x12%\n" +
 	"\x0etotal_programs\x18\r \x01(\rR\rtotalPrograms\x12I\n" +
-	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\"\xb8\x03\n" +
+	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\"\xd2\x03\n" +
 	"\rPooledProgram\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bis_class\x18\x02 \x01(\bR\aisClass\x12$\n" +
@@ -1549,7 +1558,8 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"own_curves\x18\n" +
 	" \x03(\v2\x15.karasu.v1.TopicCurveR\townCurves\x123\n" +
 	"\vown_verdict\x18\v \x01(\x0e2\x12.karasu.v1.VerdictR\n" +
-	"ownVerdict\"\x8a\x01\n" +
+	"ownVerdict\x12\x18\n" +
+	"\aomitted\x18\f \x03(\tR\aomitted\"\x8a\x01\n" +
 	"\vPooledPoint\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x14\n" +
 	"\x05vcpus\x18\x02 \x01(\x01R\x05vcpus\x12)\n" +

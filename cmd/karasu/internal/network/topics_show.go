@@ -46,7 +46,7 @@ func (c topicsShowCmd) Run(a *cmdutil.App, flags *TopicsCmd) error {
 	m := res.Msg
 	return flags.JSONFlag.Show(a, m, func(w *bytes.Buffer) {
 		if m.GetOrganisations() == 0 {
-			fmt.Fprintf(w, "No summary or support model of %s is stored. karasu topics --all lists the known topics.\n", m.GetPattern())
+			fmt.Fprintf(w, "No summary or support model of %s is stored, apart from any that you ignore. karasu topics --all lists the known topics.\n", m.GetPattern())
 			return
 		}
 		fmt.Fprintf(w, "%s: %s from %s.\n", report.FirstNames(m.GetTopics()), report.Counted(m.GetWorkloads(), "workload"), report.Counted(m.GetOrganisations(), "organisation"))

@@ -13,8 +13,12 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// recentRuns is the number of runs among which a job that is not new has a completed one.
-const recentRuns = 100
+const (
+	// recentRuns is the number of runs among which a job that is not new has a completed one.
+	recentRuns = 100
+	// maxFailures is the number of failures after which a job's first size stops growing, since it may have a bug.
+	maxFailures = 3
+)
 
 // FirstAnswer returns the function that sizes the first run of karasu run.
 func FirstAnswer(app *cmdutil.App) wrapper.FirstAnswer {
@@ -30,6 +34,11 @@ func firstAnswer(a *cmdutil.App, r *karasuv1.BeginRunRequest, launcher *wrapper.
 	completed := func(run *karasuv1.Run) bool { return run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK }
 	if err != nil || slices.ContainsFunc(runs.GetRuns(), completed) {
 		return nil, err
+	}
+	if failures := runs.GetRuns(); len(failures) >= maxFailures {
+		a.Note("the job has failed %d times, so its size grows no further; if it needs more, set the size yourself", len(failures))
+		latest, err := LatestRun(a, r.GetJob())
+		return latest.GetConfiguration(), err
 	}
 	w := &karasuv1.Workload{
 		Job: r.GetJob(), Infrastructure: r.GetInfrastructure(), Framework: r.GetFramework(), Algorithm: r.GetAlgorithm(), InputBytes: r.GetInputBytes(),

@@ -18,7 +18,7 @@ import (
 
 const spark = "spark"
 
-var errNoInfrastructure = errors.New("--infrastructure is missing and cannot be inferred; give one such as aws-ec2 or kubernetes")
+var errNoInfrastructure = errors.New("--infrastructure is missing and cannot be inferred; give one such as aws-ec2 or kubernetes, or a name for your own cluster")
 
 // Label fills in the framework and the infrastructure of a new job. launcher is nil if there is no command.
 func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) error {

@@ -2,6 +2,7 @@ package newjob
 
 import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -39,7 +40,9 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	case latest != nil:
 		ownType = latest.GetConfiguration().GetMachineType()
 	default:
-		ownType = onlyMachineType(a, w.GetInfrastructure())
+		if ownType, err = onlyMachineType(a, w); err != nil {
+			return err
+		}
 	}
 	if ownType != "" {
 		s.MachineTypes = []string{ownType}
@@ -47,16 +50,20 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	return nil
 }
 
-// onlyMachineType returns the machine type of a cluster that has only one, or "".
-func onlyMachineType(a *cmdutil.App, infrastructure string) string {
-	machines := localCatalog(a)
-	if machines == nil {
-		return ""
+// onlyMachineType returns the machine type of a cluster that has only one, or "". It is an error if the
+// catalog lacks the cluster.
+func onlyMachineType(a *cmdutil.App, w *karasuv1.Workload) (string, error) {
+	machines, infrastructure := localCatalog(a), model.NormalizeName(w.GetInfrastructure())
+	if machines == nil || machines.SizedInExecutors(infrastructure, w.GetFramework()) {
+		return "", nil
 	}
 	types, err := machines.DefaultMachineTypes(infrastructure, catalog.Need{})
-	if err != nil || len(types) != 1 {
-		return ""
+	if err != nil {
+		return "", &cmdutil.UsageError{Err: err}
+	}
+	if len(types) != 1 {
+		return "", nil
 	}
 	a.Note("assuming --machine-types %s", report.Clean(types[0].Name))
-	return types[0].Name
+	return types[0].Name, nil
 }

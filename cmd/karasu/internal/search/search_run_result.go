@@ -71,6 +71,9 @@ func (c searchRunCmd) conclude(a *cmdutil.App, launcher *wrapper.Launcher, r tri
 	if err != nil || r.Best != nil {
 		return err
 	}
+	if r.End == trials.CostLimit || r.End == trials.RunLimit {
+		return fmt.Errorf("the search has no answer: it reached --%s before a trial met the job's limits", r.End)
+	}
 	return errors.New("the search has no answer: " + cmp.Or(r.State.GetHint(), "no run on an available machine type is known"))
 }
 
@@ -154,6 +157,8 @@ func (c searchRunCmd) describeEnd(r trials.Result) string {
 		return fmt.Sprintf("Stop: the limit of %s is reached. To continue, repeat the command with a higher --max-runs.", report.Counted(c.MaxRuns, "trial"))
 	case trials.CostLimit:
 		return fmt.Sprintf("Stop: another trial would exceed the limit of %s. To continue, repeat the command with a higher --max-cost.", report.Dollars(c.maxCostUSD()))
+	case trials.Refused:
+		return "Stop: several trials in a row did not start. If the cluster is too small for them, limit the next search with --nodes."
 	case trials.Blocked:
 		return "Stop: the remaining candidates are unavailable, or claimed by somebody else."
 	}
@@ -178,7 +183,7 @@ func describeTrials(s trials.Spending) string {
 func describePayoff(out conclusion, amount func(float64) string) string {
 	b := out.Baseline
 	if b.Configuration == out.Best {
-		return fmt.Sprintf("It confirmed %s, so there is no saving to pay for it. To compare with another size, pass --baseline.", out.Best)
+		return fmt.Sprintf("No trial was better than %s, so there is no saving to pay for it. To compare with another size, pass --baseline.", out.Best)
 	}
 	against := fmt.Sprintf("Against %s at %s", b.Configuration, amount(b.Cost))
 	if !b.Measured {

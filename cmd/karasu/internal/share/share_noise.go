@@ -45,7 +45,7 @@ func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv
 	if budget == nil { // an older daemon has no budget
 		return
 	}
-	fmt.Fprintf(w, "Privacy budget: a median spends epsilon again when it changes clearly, up to %g in total. The most spent so far is %.4g.\n",
+	fmt.Fprintf(w, "Privacy budget: a median spends epsilon again when it changes clearly, up to %g in total. The most spent so far, including at earlier values of epsilon, is %.4g.\n",
 		budget.GetLimit(), budget.GetSpent())
 	if n := budget.GetExhausted(); n > 0 {
 		fmt.Fprintf(w, "%s used up the budget and will not be updated. Changing epsilon starts a new budget.\n", report.Plural(int(n), "median has", "medians have"))

@@ -131,7 +131,9 @@ func (r *Runner) remainingUSD(except *trial) float64 {
 
 func (r *Runner) affordable(e estimate) bool {
 	remaining := r.remainingUSD(nil)
-	return remaining > 0 && e.Cost <= remaining
+	// Trials of unknown cost run one at a time, so that only one of them can exceed the limit.
+	mustWait := Priced(r.state) && e.Cost == 0 && len(r.running) > 0
+	return remaining > 0 && e.Cost <= remaining && !mustWait
 }
 
 // stopAfter returns the time in seconds after which a trial's command is ended; 0 is never.

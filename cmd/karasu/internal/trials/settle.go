@@ -13,12 +13,8 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-const (
-	// maxRefusalSeconds is the time within which a launcher rejects a job, as for a wrong option or a quota.
-	maxRefusalSeconds = 10
-	// maxRefusals is the number of trials in a row that may fail to start. More point at the command.
-	maxRefusals = 3
-)
+// maxRefusals is the number of trials in a row that may fail to start.
+const maxRefusals = 3
 
 // settle records the result of a trial that has ended, and releases its claim. After an error
 // of the daemon, the trial stays in the journal as it is, for the next command.
@@ -59,9 +55,9 @@ func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (
 	shortest := model.ShortestJobSeconds(fastestSeconds(r.state), r.state.GetSettings().GetTargetSeconds())
 	failed, completed := end.Kind == wrapper.Failed, end.Kind == wrapper.Completed
 	switch {
-	case failed && logExpected && !slices.ContainsFunc(logs, ranJob):
+	case failed && logExpected && !wrapper.RanJob(logs):
 		return wrapper.NotStarted, end.Note + " before Spark ran a job"
-	case failed && !trusted && end.WallSeconds < min(shortest, maxRefusalSeconds):
+	case failed && !trusted && wrapper.FailedAtOnce(end.WallSeconds, shortest):
 		return wrapper.NotStarted, fmt.Sprintf("%s after only %s; with --no-detached, such a failure counts as the job's", end.Note, report.Seconds(end.WallSeconds))
 	case completed && end.LeftRunning:
 		return wrapper.Unmeasured, "the command left processes running in the background; make it wait for its job"
@@ -69,10 +65,6 @@ func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (
 		return tooFast, ""
 	}
 	return end.Kind, end.Note
-}
-
-func ranJob(log *karasuv1.Execution) bool {
-	return log.GetJobs()+log.GetFailedJobs() > 0 || log.GetTasks().GetCount() > 0
 }
 
 // confirms reports whether the user has stated that the command of a held trial waits for its job.
@@ -146,9 +138,13 @@ func (r *Runner) refuse(t *trial, why string) error {
 	t.refused = true
 	r.refusals++
 	problem := fmt.Sprintf("the job did not start on %s (%s), which does not count against that size", t.Configuration, why)
-	if !r.commandHasWorked() || r.refusals >= maxRefusals {
-		return fmt.Errorf("%s; correct the command, or pass --exclude %s if that machine type is unavailable", problem, t.Configuration.MachineType)
+	if r.commandHasWorked() {
+		r.Note("%s; skipping it", problem)
+		return nil
 	}
-	r.Note("%s; skipping it", problem)
-	return nil
+	remedy := "correct the command, or limit the search with --nodes if the cluster is smaller"
+	if r.Launch.Launcher.SetsMachineType {
+		remedy += ", or pass --exclude " + t.Configuration.MachineType + " if that machine type is unavailable"
+	}
+	return fmt.Errorf("%s; %s", problem, remedy)
 }

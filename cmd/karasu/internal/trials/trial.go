@@ -58,9 +58,19 @@ type trial struct {
 func (r *Runner) available(c model.Configuration) bool {
 	rulesOut := func(t *trial) bool {
 		exceedsCluster := t.Granted > 0 && c.MachineType == t.Configuration.MachineType && c.ScaleOut > t.Granted
-		return exceedsCluster || t.refused && c == t.Configuration
+		return exceedsCluster || t.refused && (c == t.Configuration || r.isTooLarge(t.Configuration, c))
 	}
 	return !r.excluded(c) && !slices.ContainsFunc(r.trials, rulesOut)
+}
+
+// isTooLarge reports whether a configuration is larger than one that did not start, and that was itself
+// larger than any of its machine type that has run. A cluster or a quota then probably ends below both.
+func (r *Runner) isTooLarge(refused, c model.Configuration) bool {
+	atLeastRefused := func(c model.Configuration) bool {
+		return c.MachineType == refused.MachineType && c.ScaleOut >= refused.ScaleOut
+	}
+	ranOnAsMany := func(t *trial) bool { return t.Outcome != 0 && atLeastRefused(t.Configuration) }
+	return atLeastRefused(c) && !slices.ContainsFunc(r.trials, ranOnAsMany)
 }
 
 func (r *Runner) excluded(c model.Configuration) bool {

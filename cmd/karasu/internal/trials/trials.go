@@ -48,6 +48,7 @@ const (
 	RunLimit    End = "max-runs"
 	CostLimit   End = "max-cost"
 	Blocked     End = "blocked"
+	Refused     End = "refused"
 	Interrupted End = "interrupted"
 )
 
@@ -199,6 +200,8 @@ func (r *Runner) obstacle() End {
 		return Concluded
 	case next.GetExhausted():
 		return Blocked
+	case r.refusals >= maxRefusals:
+		return Refused
 	case r.begun() >= r.Limits.Runs:
 		return RunLimit
 	case r.available(suggested(next)) && !r.affordable(r.estimate(next)):
