@@ -103,7 +103,7 @@ demo:
 .PHONY: years
 YEARS ?= 200
 years:
-	go run ./node/internal/years/simulate -first 4001 -years $(YEARS)
+	go run ./node/internal/years/simulate -first 6001 -years $(YEARS)
 
 # Every decoder of bytes from outside, FUZZTIME each.
 FUZZTIME ?= 30s

@@ -84,11 +84,11 @@ func (a *Advisor) engineCredits(t *task, p *search.Problem, listed []model.Confi
 	}
 	switch stages := t.job.Basis() == forecast.FromStages; {
 	case stages && len(used.credits) > 0:
-		basis += ", a replay of its stages and the runs of " + english.Plural(len(used.credits), "other workload", "")
+		basis += ", a replay of its stages and the runs of " + english.Plural(len(used.credits), "related job", "")
 	case stages:
 		basis += " and a replay of its stages"
 	case len(used.credits) > 0:
-		basis += " and the scaling of " + english.Plural(len(used.credits), "other workload", "")
+		basis += " and the scaling of " + english.Plural(len(used.credits), "related job", "")
 	case used.generalShare == 0:
 		basis += " and a generic prior"
 	}
@@ -123,7 +123,7 @@ func (ev *evaluation) methodBasis() string {
 	}
 	switch {
 	case used > 0:
-		parts = append(parts, "the scaling of "+english.Plural(used, "other workload", ""))
+		parts = append(parts, "the scaling of "+english.Plural(used, "related job", ""))
 	case predicted == 0 && (e.OthersLevel < smallWeight || len(parts) == 0):
 		parts = append(parts, "a generic prior")
 	}
@@ -138,7 +138,7 @@ func (ev *evaluation) methodBasis() string {
 	case !ev.levelKnown():
 		text += ". The runtime is unknown, so only ratios between configurations are meaningful"
 	case len(t.runs) == 0 && t.foreseen == "":
-		text += ". The runtime is guessed from other workloads of the same framework and algorithm, so it is rough"
+		text += ". The runtime is guessed from related jobs of the same framework and algorithm, so it is rough"
 	}
 	return text + t.includeOtherKind(p)
 }
@@ -167,7 +167,7 @@ func (t *task) includeOtherKind(p *search.Problem) string {
 func levelOf(p *search.Problem) string {
 	switch organisation, own := lenders(p); {
 	case own:
-		return "your own other workloads"
+		return "your own related jobs"
 	case organisation == several:
 		return "workloads of several organisations"
 	default:

@@ -55,9 +55,9 @@ func restsOn(weights []*karasuv1.Weight) string {
 			peers += w.GetShare()
 		}
 	}
-	whose := "data from other workloads"
+	whose := "data from related jobs"
 	if own > 0 && peers == 0 {
-		whose = "data from your other workloads"
+		whose = "data from your own related jobs"
 	}
 	text := fmt.Sprintf("%.0f%% of the weight is on %s", 100*(own+peers), whose)
 	if predicted > 0 {

@@ -59,7 +59,7 @@ func TestReasonSaysWhoseKnowledge(t *testing.T) {
 		t.Fatal(err)
 	}
 	state, err := f.Start(t.Context(), settings("job"))
-	if err != nil || !strings.Contains(state.GetNext().GetReason(), "% of the weight is on data from your other workloads") {
+	if err != nil || !strings.Contains(state.GetNext().GetReason(), "% of the weight is on data from your own related jobs") {
 		t.Errorf("reason %q (%v)", state.GetNext().GetReason(), err)
 	}
 }

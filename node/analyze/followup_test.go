@@ -380,12 +380,19 @@ func TestRecordedChanges(t *testing.T) {
 			if want.verdict == "failed" {
 				return
 			}
-			for side, run := range map[*karasuv1.FollowUpRuns]*karasuv1.AnalyzedRun{f.GetBefore(): before, f.GetAfter(): after} {
-				if !near(side.GetCostUsd(), run.GetCostUsd()) || !near(side.GetRuntimeSeconds(), run.GetRuntimeSeconds()) {
-					t.Errorf("%v describes %v", side, run)
-				}
+			// These first runs waited much longer for their executors, which the change did not cause.
+			longerWait := map[string]float64{"delta": 40, "spread": 35, "threads": 77}[name]
+			if got := before.GetRuntimeSeconds() - f.GetBefore().GetRuntimeSeconds(); math.Abs(got-longerWait) > 1 {
+				t.Errorf("the first run is compared at %.1f s less than its runtime, want %g s", got, longerWait)
 			}
-			saved := map[string]float64{"cheaper": before.GetCostUsd() - after.GetCostUsd()}[want.verdict]
+			costBefore := before.GetCostUsd() * f.GetBefore().GetRuntimeSeconds() / before.GetRuntimeSeconds()
+			if !near(f.GetBefore().GetCostUsd(), costBefore) {
+				t.Errorf("%v describes %v", f.GetBefore(), before)
+			}
+			if side := f.GetAfter(); !near(side.GetCostUsd(), after.GetCostUsd()) || !near(side.GetRuntimeSeconds(), after.GetRuntimeSeconds()) {
+				t.Errorf("%v describes %v", side, after)
+			}
+			saved := map[string]float64{"cheaper": costBefore - after.GetCostUsd()}[want.verdict]
 			if !near(f.GetSavedUsd(), saved) {
 				t.Errorf("saved $%g, want $%g", f.GetSavedUsd(), saved)
 			}

@@ -39,7 +39,7 @@ func PrintReasons(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv
 	}
 	if alone := r.GetWithoutOthers(); alone != nil {
 		if Configuration(alone.GetConfiguration()) == Configuration(first.GetConfiguration()) {
-			fmt.Fprintf(&b, "  %-14s the same, without other workloads\n", "alone")
+			fmt.Fprintf(&b, "  %-14s the same, without related jobs\n", "alone")
 		} else {
 			fmt.Fprintf(&b, "  %-14s %s\n", "alone", beside(alone, first))
 		}

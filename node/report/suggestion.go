@@ -120,10 +120,10 @@ func printAlternatives(w *bytes.Buffer, s *karasuv1.Suggestion) {
 	p, alone := s.GetPrediction(), s.GetWithoutOthers()
 	printAlternative(w, "or      ", s.GetRunnerUp(), p)
 	if alone != nil && Configuration(alone.GetConfiguration()) == Configuration(p.GetConfiguration()) {
-		fmt.Fprintln(w, "  solo     the same suggestion without data from other workloads")
+		fmt.Fprintln(w, "  solo     the same suggestion without data from related jobs")
 		return
 	}
-	printAlternative(w, "solo     without data from other workloads:", alone, p)
+	printAlternative(w, "solo     without data from related jobs:", alone, p)
 }
 
 // printNotes says what else is to be known of a search.

@@ -209,7 +209,7 @@ func TestBrowserWithAThousandContributors(t *testing.T) {
 		isBounded()
 		b.photograph("1000-program")
 		b.follow("Recommend")
-		b.see("#sources", "Other workloads")
+		b.see("#sources", "Other related jobs")
 		isBounded()
 		b.photograph("1000-answer")
 		b.fill("contributor", "institute 999")

@@ -14,7 +14,10 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-const jobName, algorithm = "orders", "kmeans"
+// JobName is the name of the simulated job.
+const JobName = "orders"
+
+const algorithm = "kmeans"
 
 // Daemon is a tuning service whose clock the simulation controls.
 type Daemon interface {
@@ -23,6 +26,8 @@ type Daemon interface {
 	SetClock(time.Time)
 	// Restart discards all that is not on disk.
 	Restart(context.Context) error
+	// Upgrade also discards what release 0.3.0 did not store.
+	Upgrade(context.Context) error
 }
 
 // Outcome is what happened to a run.
@@ -120,7 +125,7 @@ func (c *client) begin(ctx context.Context, i int) (*karasuv1.FinishRunRequest, 
 func (c *client) request(i int) *karasuv1.BeginRunRequest {
 	r := c.Runs[i]
 	request := &karasuv1.BeginRunRequest{
-		Job: jobName, RunId: "run-" + strconv.Itoa(i+1), Baseline: wire.FromConfiguration(c.configuration(r.Own)), TargetSeconds: c.TargetSeconds,
+		Job: JobName, RunId: "run-" + strconv.Itoa(i+1), Baseline: wire.FromConfiguration(c.configuration(r.Own)), TargetSeconds: c.TargetSeconds,
 		Infrastructure: c.infrastructure(), Framework: "spark", Algorithm: algorithm, CanSetMemory: c.Mode.logged(), SizeIsCeiling: c.Mode == Dynamic,
 	}
 	if c.TellsSchedule {
@@ -167,14 +172,17 @@ func (c *client) execute(o *Outcome, report *karasuv1.FinishRunRequest) {
 	if platformExplains := o.Trouble == Preemption && !o.OutOfMemory && !c.Mode.logged(); platformExplains {
 		report.Result = karasuv1.RunResult_RUN_RESULT_EXCUSED
 	}
-	o.Seconds, report.RuntimeSeconds, report.StartUnixMillis = course.seconds, course.seconds, wire.FromTime(o.Start)
+	o.Seconds, report.RuntimeSeconds, report.StartUnixMillis = course.seconds, course.seconds+o.waitSeconds(o.Nodes), wire.FromTime(o.Start)
+	if o.QueueSeconds > 0 && !c.Mode.logged() {
+		report.BilledSeconds = course.seconds
+	}
 	if c.Mode.logged() {
 		report.Execution, _ = wire.FromExecution(c.eventLog(report.GetRun().GetRunId(), o, course))
 	}
 }
 
 func (c *client) finish(ctx context.Context, o *Outcome, report *karasuv1.FinishRunRequest) error {
-	c.daemon.SetClock(o.Start.Add(duration(o.Seconds)))
+	c.daemon.SetClock(o.Start.Add(duration(report.GetRuntimeSeconds())))
 	switch o.Trouble {
 	case FullDisk:
 		return nil
@@ -183,7 +191,7 @@ func (c *client) finish(ctx context.Context, o *Outcome, report *karasuv1.Finish
 		return nil
 	case Outage:
 		c.spool = append(c.spool, report)
-		if missedDeadline := o.Seconds > c.Status.GetTargetSeconds(); o.Failed() || missedDeadline {
+		if missedDeadline := report.GetRuntimeSeconds() > c.Status.GetTargetSeconds(); o.Failed() || missedDeadline {
 			c.lastGood = nil
 		}
 		return nil
@@ -198,6 +206,9 @@ func (c *client) finish(ctx context.Context, o *Outcome, report *karasuv1.Finish
 	}
 	c.Status, o.Verdict = done.Msg.GetTuning(), done.Msg.GetRun().GetVerdict()
 	c.lastGood, c.lastOwn = c.Status.GetLastGood(), o.Own
+	if o.Trouble == Upgrade {
+		return c.daemon.Upgrade(ctx)
+	}
 	return nil
 }
 

@@ -22,10 +22,11 @@ const safetyMargin = 1.15
 
 // Result compares a year with the truth. Amounts are totals in USD.
 type Result struct {
-	Seed   uint64   `json:"seed"`
-	Mode   Mode     `json:"mode"`
-	Target bool     `json:"target"`
-	Events []string `json:"events"`
+	Seed          uint64   `json:"seed"`
+	Mode          Mode     `json:"mode"`
+	Target        bool     `json:"target"`
+	Events        []string `json:"events"`
+	MeasuredNoise bool     `json:"measured_noise"`
 	// Untuned is the cost on the user's own size. Saved and Possible are savings from that: the
 	// realised one, and that of giving each run its cheapest size that is safely in time.
 	Untuned  float64 `json:"untuned_usd"`
@@ -37,8 +38,9 @@ type Result struct {
 	// Harmed and Bad are the maxima over all windows of 60 runs.
 	Harmed int `json:"harmed"`
 	Bad    int `json:"bad"`
-	// HarmedPeaks counts the runs of known peaks that were harmed on any size, and LatePeaks those
+	// HarmedRuns counts all runs that were harmed, HarmedPeaks those of known peaks, and LatePeaks those
 	// of them that had the light size.
+	HarmedRuns    int `json:"harmed_runs"`
 	HarmedPeaks   int `json:"harmed_peaks"`
 	LatePeaks     int `json:"late_peaks"`
 	SuspendedRuns int `json:"suspended_runs"`
@@ -61,7 +63,7 @@ func (r Result) Overstatement() float64 { return (r.Reported - r.Saved) / r.Untu
 // Score compares a year that has been run with what would have happened on other sizes.
 func Score(l *Life) Result {
 	r := Result{
-		Seed: l.Seed, Mode: l.Mode, Target: l.TargetSeconds > 0, Events: l.Events,
+		Seed: l.Seed, Mode: l.Mode, Target: l.TargetSeconds > 0, Events: l.Events, MeasuredNoise: l.MeasuredNoise,
 		Reported: l.Status.GetSavings().GetSavedUsd(), Margin: l.Status.GetSavings().GetMarginUsd(),
 	}
 	harmed, bad := make([]bool, len(l.Outcomes)), make([]bool, len(l.Outcomes))
@@ -70,6 +72,9 @@ func Score(l *Life) Result {
 		o := &l.Outcomes[i]
 		l.addCosts(&r, o)
 		harmed[i], bad[i] = l.Harmed(o), o.Chosen && (o.Failed() || l.late(o))
+		if harmed[i] {
+			r.HarmedRuns++
+		}
 		if o.State == "suspended" {
 			r.SuspendedRuns++
 		}
@@ -136,21 +141,24 @@ func (l *Life) addCosts(r *Result, o *Outcome) {
 // safe reports whether a run's work fits a size with a margin, apart from luck.
 func (l *Life) safe(o *Outcome, s Size) bool {
 	w := Work{o.Load, o.Code, 1}
-	return !l.runsOutOfMemory(w, s) && safetyMargin*l.course(w, s.Nodes).seconds <= l.deadline(w, o.Own)
+	return !l.runsOutOfMemory(w, s) && safetyMargin*l.course(w, s.Nodes).seconds <= l.deadline(o, w, s.Nodes)
 }
 
-func (l *Life) deadline(w Work, own Size) float64 {
+// deadline returns how long a run with some work may compute on a number of nodes. A target includes the wait for them.
+func (l *Life) deadline(o *Outcome, w Work, nodes int) float64 {
 	if l.TargetSeconds > 0 {
-		return l.TargetSeconds
+		return l.TargetSeconds - o.waitSeconds(nodes)
 	}
-	return defaultSlowdown * l.course(w, own.Nodes).seconds
+	return defaultSlowdown * l.course(w, o.Own.Nodes).seconds
 }
 
-func (l *Life) late(o *Outcome) bool { return !o.Failed() && o.Seconds > l.deadline(o.Work, o.Own) }
+func (l *Life) late(o *Outcome) bool {
+	return !o.Failed() && o.Seconds > l.deadline(o, o.Work, o.Nodes)
+}
 
 // Harmed reports whether a chosen size made a run fail or miss its deadline.
 func (l *Life) Harmed(o *Outcome) bool {
-	inTimeUntuned := l.UntunedSeconds(o) <= l.deadline(o.Work, o.Own)
+	inTimeUntuned := l.UntunedSeconds(o) <= l.deadline(o, o.Work, o.Own.Nodes)
 	return o.Chosen && (o.OutOfMemory || l.late(o) && inTimeUntuned)
 }
 

@@ -35,6 +35,8 @@ const (
 	LostReport
 	// Restart restarts the daemon during the run.
 	Restart
+	// Upgrade restarts it after the run, with only what release 0.3.0 would have stored.
+	Upgrade
 	// Outage makes the daemon unreachable. The report is sent when it is back.
 	Outage
 	// FullDisk keeps both the daemon and the client from recording anything.
@@ -49,6 +51,8 @@ type Run struct {
 	// Own is the user's own size.
 	Own     Size
 	Trouble Trouble
+	// QueueSeconds is how long the user's own size would wait for capacity.
+	QueueSeconds float64
 	// Peak names the recurring peak that the run belongs to; "" is none.
 	Peak string
 	// Backfill runs overlap with their neighbours in the list that are backfills too.
@@ -66,6 +70,8 @@ type Year struct {
 	TellsSchedule bool
 	// Peers are the programs of other organisations that have published their runs.
 	Peers []Program
+	// MeasuredNoise is true if the runs vary like those of a measured job, and not by Noise.
+	MeasuredNoise bool
 	// Events names what was drawn.
 	Events []string
 	Runs   []Run
@@ -85,6 +91,13 @@ type generator struct {
 // Generate returns the year of a seed. The job is oversized, and never fails for lack of memory on
 // the user's own size.
 func Generate(seed uint64) *Year {
+	g := plan(seed)
+	g.addNoise(g.normalNoise)
+	return g.Year
+}
+
+// plan draws a year without its noise.
+func plan(seed uint64) generator {
 	g := generator{&Year{Seed: seed}, rand.New(rand.NewPCG(seed, 35))}
 	g.Mode = pick(g, Plain, Input, Log, Dynamic)
 	g.TellsSchedule = g.chance(0.5)
@@ -93,19 +106,29 @@ func Generate(seed uint64) *Year {
 		DriverSeconds: g.logUniform(100, 600), Noise: g.uniform(0.02, 0.07), HeapGiB: g.uniform(4, 10),
 	}
 	g.schedule(Size{pick(g, 24, 32, 40, 64), ownHeapGiB})
-	for _, e := range events() {
+	g.apply(events())
+	if g.chance(0.5) {
+		g.TargetSeconds = math.Round(g.uniform(1.3, 2.5) * g.longestOrdinaryRun())
+	}
+	return g
+}
+
+func (g generator) apply(possible []event) {
+	for _, e := range possible {
 		if g.chance(e.probability) {
 			g.Events = append(g.Events, e.name)
 			e.apply(g)
 		}
 	}
-	if g.chance(0.5) {
-		g.TargetSeconds = math.Round(g.uniform(1.3, 2.5) * g.longestOrdinaryRun())
-	}
-	for i := range g.Runs {
-		g.Runs[i].Slowdown *= math.Exp(g.Noise * g.random.NormFloat64())
-	}
-	return g.Year
+}
+
+func (g generator) addNoise(draw func() float64) { g.each(func(r *Run) { r.Slowdown *= draw() }) }
+
+func (g generator) normalNoise() float64 { return math.Exp(g.Noise * g.random.NormFloat64()) }
+
+// waitSeconds returns how long a run waits for a number of nodes. Fewer are free sooner.
+func (r *Run) waitSeconds(nodes int) float64 {
+	return r.QueueSeconds * math.Pow(float64(nodes)/float64(r.Own.Nodes), 1.5)
 }
 
 // schedule plans a run for each day, or two with a daily cycle.

@@ -196,9 +196,15 @@ func (c *Calendar) alwaysQuiet(s slot, runs []*history.Run) bool {
 func (c *Calendar) light(r *history.Run, expected bool) bool {
 	load, known := c.loads[r]
 	if expected {
-		return !known || load <= math.Sqrt(c.quietLoad) || quietAsForecast(r)
+		return !known || load <= math.Sqrt(c.quietLoad) || quietAsForecast(r) || c.onlyComparedOnItsSize(r)
 	}
 	return known && load <= c.quietLoad
+}
+
+// onlyComparedOnItsSize reports whether a run's load is relative to the runs on its own size alone, as for
+// a tuned run that has left the ledger. On a size for quiet runs, every run then seems ordinary.
+func (c *Calendar) onlyComparedOnItsSize(r *history.Run) bool {
+	return r.Input() == 0 && effortOf(r, c.all.Baseline).quantity == runtimeSeconds
 }
 
 // quietAsForecast reports whether a run without a log or an input size took its usual time on a size

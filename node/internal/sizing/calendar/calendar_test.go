@@ -139,3 +139,23 @@ func TestPeaksAreFound(t *testing.T) {
 		})
 	}
 }
+
+// Runs that have left the ledger no longer say how much slower their size is than the baseline.
+func TestQuietHoursOutlastTheLedger(t *testing.T) {
+	forgotten := firstDay.AddDate(0, 0, 40)
+	h := schedule(70, []int{3, 15}, func(r *history.Run) {
+		if r.Start.Hour() != 3 {
+			return
+		}
+		r.Configuration.ScaleOut = 2
+		if r.Start.After(forgotten) {
+			r.Chosen, r.Class, r.Expected.Slowdown = true, history.Quiet, 3.5
+		}
+	})
+	c := calendar.Of(h)
+	for _, r := range h.Runs {
+		if class := c.ClassOf(r); (r.Start.Hour() == 3) != (class == history.Quiet) {
+			t.Fatalf("the run of %s has class %d", r.Start, class)
+		}
+	}
+}

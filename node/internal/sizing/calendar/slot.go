@@ -21,8 +21,7 @@ type slot struct {
 func slotsOf(runs []*history.Run) []slot {
 	start := dayStart(runs)
 	date := func(t time.Time) time.Time { return t.UTC().Add(-start) }
-	// The first working day of a month can be its fourth.
-	monthEnd := func(t time.Time) bool { return date(t).Day() <= 4 || date(t).AddDate(0, 0, 3).Day() <= 3 }
+	monthEnd := func(t time.Time) bool { return history.AtMonthEnd(date(t)) }
 	out := []slot{{"at month ends", month, monthEnd}}
 	for d := range time.Weekday(7) {
 		out = append(out, slot{fmt.Sprintf("on %ss", d), week, func(t time.Time) bool { return date(t).Weekday() == d }})

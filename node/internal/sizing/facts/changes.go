@@ -44,6 +44,21 @@ func (j *Job) Outdates(r *history.Run) bool {
 	return calc.LogDistance(j.ChangeSince(r), 1) > math.Log(params.OrdinarySlowdown)
 }
 
+// excludeFromLighterTimes excludes the successes on chosen sizes from times at which the job had clearly less
+// to do, such as a holiday, and reports whether there were any. Without input sizes, the job model scales
+// all sizes alike, although small ones slow down most.
+func (j *Job) excludeFromLighterTimes() bool {
+	if j.Input() > 0 || j.Logged() {
+		return false
+	}
+	lighter := seq.Filter(j.Counted, func(r *history.Run) bool {
+		return r.Chosen && r.Completed() && !r.Late && j.ChangeSince(r) > params.OrdinarySlowdown
+	})
+	exclude(lighter)
+	j.Counted = seq.Filter(j.Counted, func(r *history.Run) bool { return !r.Excluded })
+	return len(lighter) > 0
+}
+
 // SecondsToday returns the runtime that a run would have now, on its own configuration.
 func (j *Job) SecondsToday(r *history.Run) float64 {
 	if j.DescribesRun() {

@@ -93,6 +93,9 @@ func New(h history.History, goal Goal, catalog cluster.Catalog, effect ArgumentE
 	j := &Job{Goal: goal, History: h.Screened(catalog), Effect: effect, catalog: catalog, machines: map[string]cluster.Machine{}}
 	j.selectRuns()
 	j.fit()
+	if j.excludeFromLighterTimes() {
+		j.fit()
+	}
 	j.findCases()
 	j.mixed = sync.OnceValue(j.findMixed)
 	j.spells, j.reallocated = sync.OnceValue(j.findSpells), sync.OnceValue(j.findReallocated)

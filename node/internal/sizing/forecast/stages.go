@@ -82,6 +82,14 @@ func (m *stageModel) replay(r *history.Run, c model.Configuration) scaling.Estim
 	return r.Log.Slowdown(m.job.Slots(r, c))
 }
 
+// ReplayedSlowdown returns how many times as long one run would take on a configuration as on the job's
+// own. It does not depend on that run's luck. The job must have stages.
+func (f *Forecaster) ReplayedSlowdown(c model.Configuration) float64 {
+	own := f.job.Own()
+	r := f.stages.near(own)
+	return f.stages.replay(r, c).Seconds / f.stages.replay(r, own).Seconds
+}
+
 // BusySlowdown returns how many times as long the job's stages would take on a configuration as on
 // the largest size tried, so that slowdowns do not compound. The job must have stages.
 func (f *Forecaster) BusySlowdown(c model.Configuration) float64 {

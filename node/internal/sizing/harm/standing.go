@@ -56,11 +56,11 @@ func (f Fallback) String() string {
 // from before tuning.
 func Judge(attempts []*Attempt, before []*history.Run) Standing {
 	var s Standing
-	idles := slices.ContainsFunc(before, func(r *history.Run) bool { return r.Incomplete })
+	idles := slices.ContainsFunc(before, func(r *history.Run) bool { return r.Incomplete }) ||
+		slices.ContainsFunc(attempts, func(a *Attempt) bool { return a.Baseline && a.Incomplete })
 	recent, nextSuspension := window{}, params.HarmWindow
 	for i, a := range attempts {
 		a.Verdict = a.judge(setting{attempts[:i], attempts[i+1:], idles})
-		idles = idles || a.Baseline && a.Incomplete
 		recent.advance(attempts, i)
 		s.count(recent)
 		s.SuspendedRuns = max(0, s.SuspendedRuns-1)
@@ -153,7 +153,7 @@ func fallbackAfter(attempts []*Attempt) Fallback {
 		case a.Verdict == Pending || a.Verdict == Idle:
 		case a.Verdict == Good || !a.Chosen && a.succeeded():
 			successes++
-		case a.Verdict == Late && !a.Trial && changeUnconfirmed:
+		case a.Verdict == Late && !a.Trial && changeUnconfirmed, a.Verdict == Excused && a.succeeded() && successes == 0:
 			return WorkingSizeWasLate
 		case successes > 0:
 		case a.Verdict == Unverified:

@@ -15,6 +15,7 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
@@ -75,7 +76,7 @@ func (a *Attempt) succeeded() bool { return a.Result == Succeeded && !a.Incomple
 // setting is what an attempt is judged in.
 type setting struct {
 	earlier, later []*Attempt
-	// idlesAnyway is true if the job has had runs with little to do on the user's settings.
+	// idlesAnyway is true if the job has runs with little to do on the user's settings, earlier or later.
 	idlesAnyway bool
 }
 
@@ -89,7 +90,7 @@ func (a *Attempt) judge(s setting) Verdict {
 	}
 	shortButPunctual := a.Result == Succeeded && a.Incomplete && !a.Late
 	mayIdle := a.Baseline || a.Reported && s.idlesAnyway
-	hasExcuse := a.Excuse && !a.repeatsExcuse(s.earlier) || a.baselineDidAsBadly(s.later)
+	hasExcuse := a.Excuse && !a.repeatsExcuse(s.earlier) || a.baselineDidAsBadly(s.later) || a.slowOnAnySize(s.earlier)
 	switch {
 	case !verified:
 		return Unverified
@@ -125,6 +126,9 @@ func (a *Attempt) missedDefaultDeadline(s setting) (late, verified bool) {
 		beyondAnyGrowth := limit > 0 && a.Seconds > a.Expected.LateFactor*a.Expected.MaxBaselineSeconds(a.InputBytes)
 		late = applies || beyondAnyGrowth
 		return late, late
+	}
+	if unchanged := witness.Seconds < params.MinLoadContrast*a.Expected.BaselineSeconds; applies && unchanged {
+		return true, true // the witness differs from the expectation by no more than its own noise
 	}
 	limit, _ = history.Expectation{
 		BaselineSeconds: witness.Seconds, InputBytes: witness.InputBytes, LateFactor: cmp.Or(a.Expected.LateFactor, scaling.MaxSlowdown),
@@ -166,6 +170,24 @@ func (a *Attempt) repeatsExcuse(earlier []*Attempt) bool {
 	return false
 }
 
+// slowOnAnySize reports whether a late run was so much slower than expected that the baseline would have
+// been late too. A memory cliff looks the same, so the size must have done at least as much work in
+// time, and its previous run must have been good.
+func (a *Attempt) slowOnAnySize(earlier []*Attempt) bool {
+	x := a.Expected
+	if !a.Chosen || !a.succeeded() || !a.Late || a.InputBytes == 0 || x.Seconds == 0 {
+		return false
+	}
+	limit, _ := x.Limit(a.InputBytes)
+	slowdown := a.Seconds / (x.Seconds * x.Growth(a.InputBytes))
+	if slowdown*x.BaselineSeconds <= params.SlowDayMargin*cmp.Or(a.Deadline, limit) {
+		return false
+	}
+	onSize := seq.Filter(earlier, func(other *Attempt) bool { return other.Configuration == a.Configuration })
+	didAsMuch := func(other *Attempt) bool { return other.Verdict == Good && other.InputBytes >= a.InputBytes }
+	return slices.ContainsFunc(onSize, didAsMuch) && onSize[len(onSize)-1].Verdict == Good
+}
+
 // baselineDidAsBadly reports whether the user's own settings went on to miss the same target, or to
 // fail before the job's next success.
 func (a *Attempt) baselineDidAsBadly(later []*Attempt) bool {
@@ -180,10 +202,12 @@ func (a *Attempt) baselineDidAsBadly(later []*Attempt) bool {
 		return witness != nil && witness.Late
 	}
 	for _, next := range later {
+		// A short run that the platform calls a success may just have had little to do.
+		endedEarly := next.Incomplete && (a.Incomplete || !next.Reported)
 		switch {
 		case next.succeeded():
 			return false
-		case next.Baseline && (next.Result == Failed || next.Incomplete):
+		case next.Baseline && (next.Result == Failed || endedEarly):
 			return true
 		}
 	}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"math"
+	"time"
 
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -69,3 +70,7 @@ func (e Expectation) Limit(inputBytes float64) (seconds float64, applies bool) {
 	allowance := math.Pow(min(growth, params.MaxInputGrowth), params.LimitInputExponent)
 	return e.LateFactor * e.BaselineSeconds * allowance, e.BaselineSeconds > 0 && growth <= params.MaxInputGrowth
 }
+
+// AtMonthEnd reports whether a date is among a month's last three days or its first four. The first
+// working day of a month can be its fourth.
+func AtMonthEnd(date time.Time) bool { return date.Day() <= 4 || date.AddDate(0, 0, 3).Day() <= 3 }

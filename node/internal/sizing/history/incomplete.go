@@ -50,17 +50,18 @@ func markAmong(runs []*Run) {
 func (r *Run) fallsShort(usual []*Run) bool {
 	switch {
 	case !r.Logged():
-		return r.Chosen && seq.All(usual, r.tooFastFor)
+		return (r.Chosen || r.Reported) && seq.All(usual, r.tooFastFor)
 	case r.Log.Kind() != sparklog.KindBatch:
 		return false
 	}
 	return r.lacksStages(usual)
 }
 
-// tooFastFor reports whether the run had fewer machines than another, and yet was several times as fast.
+// tooFastFor reports whether the run had no more machines than another, and yet was several times as fast.
 func (r *Run) tooFastFor(usual *Run) bool {
 	expected := usual.RuntimeSeconds * min(1, calc.Ratio(r.Input(), usual.Input()))
-	return cluster.Smaller(r.Configuration, usual.Configuration) && r.RuntimeSeconds <= min(expected/params.IncompleteSpeedup, expected-params.IncompleteSeconds)
+	noMoreMachines := r.Configuration == usual.Configuration || cluster.Smaller(r.Configuration, usual.Configuration)
+	return noMoreMachines && r.RuntimeSeconds <= min(expected/params.IncompleteSpeedup, expected-params.IncompleteSeconds)
 }
 
 func (r *Run) lacksStages(usual []*Run) bool {

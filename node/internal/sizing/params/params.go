@@ -135,6 +135,10 @@ const (
 	MinApplicationShare = 0.1
 	// MinBacktestRuns is the number of stored runs from which their punctuality limits a probability.
 	MinBacktestRuns = 5
+	// ToleratedMisses is how many of HarmWindow runs may be expected to be late by chance: half of the bound.
+	ToleratedMisses = MaxHarmed / 2.0
+	// SlowDayMargin is how clearly the baseline must have missed a deadline too, by estimate, to excuse a late run.
+	SlowDayMargin = 1.05
 	// MaxExtraLateness is the factor by which a size may slow a run that is late anyway.
 	MaxExtraLateness = 1.1
 	// A run without a target is late once it exceeds the default slowdown by the job's noise, or

@@ -12,12 +12,32 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
-// backtest rules out a size that makes a punctual run late, or a late run much later.
+// backtest rules out a size that makes a punctual run late, or a late run much later. Runs that were slow
+// by chance do so only if there are too many.
 func (k *Checker) backtest(c model.Configuration) string {
 	harmed := seq.Filter(k.tester.Replay(c), func(r backtest.Replayed) bool { return k.harms(c, r) })
-	if len(harmed) == 0 {
+	byChance := func(r backtest.Replayed) bool { return k.slowByChance(r.Run) }
+	if certain := seq.Filter(harmed, func(r backtest.Replayed) bool { return !byChance(r) }); len(certain) > 0 {
+		return describeWorst(certain)
+	}
+	// A slow run that the job's own size would have missed too is no reason for either size.
+	missed := seq.Filter(harmed, func(r backtest.Replayed) bool { return r.Late() && !r.LateAnyway() })
+	if len(missed) == 0 || expectedMisses(len(missed), len(k.job.Cases)) <= params.ToleratedMisses {
 		return ""
 	}
+	return fmt.Sprintf("%d of %d runs were slow enough to be late on it; %s", len(missed), len(k.job.Cases), describeWorst(missed))
+}
+
+// expectedMisses returns the number of misses in [params.HarmWindow] runs. Its prior is one miss in as many runs.
+func expectedMisses(missed, runs int) float64 {
+	return params.HarmWindow * float64(missed+1) / float64(runs+params.HarmWindow)
+}
+
+func (k *Checker) slowByChance(r *history.Run) bool {
+	return k.job.SlowByChance(r, k.forecasts.Of(r.Configuration).Seconds)
+}
+
+func describeWorst(harmed []backtest.Replayed) string {
 	worst := seq.MinBy(harmed, func(r backtest.Replayed) float64 { return r.Limit / r.High })
 	if worst.Late() {
 		return fmt.Sprintf("%s would take %s; the limit is %s", worst.Run.Name(), finding.Seconds(worst.Seconds), finding.Seconds(worst.Limit))
@@ -32,7 +52,7 @@ func (k *Checker) harms(c model.Configuration, r backtest.Replayed) bool {
 		peak := j.Deadline > 0 && !j.Similar(r.Run)
 		return peak && punctual && r.Late()
 	}
-	if k.lateByAccident(r.Run) {
+	if k.lateOnRejectedSize(r.Run) {
 		return false
 	}
 	// A peak that tuning made late has never been measured on the baseline, where it may be in time.
@@ -42,17 +62,9 @@ func (k *Checker) harms(c model.Configuration, r backtest.Replayed) bool {
 	return mayBePunctual && endangered || muchLater
 }
 
-// lateByAccident reports whether a run with the usual input was late on a chosen size for a reason
-// that says nothing about others: a cliff, for which that size is rejected, or a single slow day.
-func (k *Checker) lateByAccident(r *history.Run) bool {
-	lateWithUsualInput := func(r *history.Run) bool {
-		usualInput := r.Input() > 0 && r.Input() <= params.MaxInputGrowth*r.Expected.InputBytes
-		return r.Chosen && r.Late && usualInput
-	}
-	if !lateWithUsualInput(r) {
-		return false
-	}
-	rejected := func(r *history.Run) bool { return k.failures(r.Configuration) != "" }
-	slowDays := seq.Count(k.job.Cases, func(r *history.Run) bool { return lateWithUsualInput(r) && !rejected(r) })
-	return rejected(r) || slowDays == 1
+// lateOnRejectedSize reports whether a run with the usual input was late on a chosen size that is
+// rejected. It may have met a cliff, which says nothing about other sizes.
+func (k *Checker) lateOnRejectedSize(r *history.Run) bool {
+	usualInput := r.Input() > 0 && r.Input() <= params.MaxInputGrowth*r.Expected.InputBytes
+	return r.Chosen && r.Late && usualInput && k.failures(r.Configuration) != ""
 }

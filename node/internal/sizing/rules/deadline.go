@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
@@ -100,7 +101,9 @@ func (k *Checker) punctualSoFar() bool {
 		limit /= params.PeakMargin
 	}
 	recordApplies := k.forecasts.Of(own).Seconds <= limit/params.PeakMargin && k.forecasts.HasSimilarRuns(own)
-	if j.DescribesRun() && !recordApplies {
+	hadMoreInput := func(r *history.Run) bool { return j.InputBytes > 0 && r.Input() > params.SimilarInput*j.InputBytes }
+	hasLessToDo := len(j.Goal.Arguments) == 0 && slices.ContainsFunc(runs, hadMoreInput)
+	if j.DescribesRun() && !recordApplies && !hasLessToDo {
 		return false
 	}
 	return len(runs) > 0 && seq.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })

@@ -63,13 +63,27 @@ func (k *Checker) findRejections() (out []*history.Run) {
 		last, rate := bad[len(bad)-1], float64(len(bad))/float64(len(runs))
 		rejected := last == runs[len(runs)-1] || rate > max(params.MostlyFailing, params.BackgroundFailureFactor*background)
 		if last.Chosen {
-			rejected = k.metCliff(last) || rate > params.ToleratedFailureRate
+			onlySlowDay := k.onlySlowDay(bad)
+			rejected = !onlySlowDay && (k.metCliff(last) || rate > params.ToleratedFailureRate)
 		}
 		if rejected {
 			out = append(out, last)
 		}
 	}
 	return out
+}
+
+// onlySlowDay reports whether a size's only bad run was slow by chance, on work that the size has shown
+// that it can do. The backtest judges how often that may happen.
+func (k *Checker) onlySlowDay(bad []*history.Run) bool {
+	r := bad[0]
+	if len(bad) > 1 || r.Outcome != model.OK || !k.slowByChance(r) {
+		return false
+	}
+	witnesses := seq.Count(k.job.On(r.Configuration), func(other *history.Run) bool {
+		return other.Completed() && !other.Late && other.Input() >= r.Input()
+	})
+	return witnesses >= params.ConfirmingRuns || witnesses > 0 && r.Input() > 0
 }
 
 // speaksAgainstSize reports whether a run is bad for the present goal.

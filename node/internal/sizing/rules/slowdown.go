@@ -24,6 +24,18 @@ func (k *Checker) slowdown(c model.Configuration) string {
 			return fmt.Sprintf("recent runs on %s took %.2f times as long as on the baseline", m.size, m.factor)
 		}
 	}
+	return k.replayedSlowdown(c)
+}
+
+// replayedSlowdown applies the default limit to the stages of a noisy tuned job. A lucky run would
+// otherwise prove a size that is too slow.
+func (k *Checker) replayedSlowdown(c model.Configuration) string {
+	if !k.job.Tuned() || k.job.Noise() <= params.UsualNoise || !k.forecasts.HasStages() {
+		return ""
+	}
+	if factor := k.forecasts.ReplayedSlowdown(c); factor*params.SlowdownMargin > scaling.MaxSlowdown {
+		return fmt.Sprintf("the job's stages would take %.2f times as long as on the baseline", factor)
+	}
 	return ""
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/years"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -77,9 +78,30 @@ func (d *daemon) Restart(ctx context.Context) (err error) {
 	return err
 }
 
+// Upgrade implements [years.Daemon]. The sizes and verdicts so far remain those of today's engine.
+func (d *daemon) Upgrade(ctx context.Context) error {
+	d.stop()
+	state, err := d.db.GetTuning(ctx, years.JobName)
+	if err != nil {
+		return err
+	}
+	old := &karasuv1.StoredTuning{
+		Status: state.GetStatus(), Settings: state.GetSettings(), Generation: state.GetGeneration(), Archived: state.GetArchived(),
+		ReviewUnixMillis: state.GetReviewUnixMillis(), SuspensionsExpire: true, // or else a past suspension would wait for the user
+	}
+	for _, e := range old.GetStatus().GetHistory() {
+		e.Expected, e.Quiet = nil, false
+	}
+	if err := d.db.PutTuning(ctx, old, nil, nil); err != nil {
+		return err
+	}
+	return d.Restart(ctx)
+}
+
 func (d *daemon) stop() {
 	if d.advisor != nil {
 		d.advisor.Close()
+		d.advisor = nil
 	}
 }
 

@@ -1,6 +1,6 @@
 // Simulate runs years of tuning and compares them with the truth; see package years.
 //
-//	go run ./node/internal/years/simulate -first 4001 -years 200
+//	go run ./node/internal/years/simulate -first 6001 -years 200
 //	go run ./node/internal/years/simulate -first 3007 -years 1 -trace
 //
 // It exits with status 1 if a year breaks a guarantee.
@@ -20,6 +20,12 @@ import (
 
 	"github.com/karasu-project/karasu/node/internal/years"
 )
+
+// comparison is a year's result beside that of the simple rule.
+type comparison struct {
+	years.Result
+	Rule years.Result `json:"rule"`
+}
 
 type options struct {
 	first       uint64
@@ -46,16 +52,20 @@ func run(o options) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	results := make([]years.Result, o.count)
+	results := make([]comparison, o.count)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range results {
 		group.Go(func() error {
-			life, err := live(ctx, years.Generate(o.first+uint64(i)))
+			life, err := live(ctx, years.GenerateHard(o.first+uint64(i)))
 			if err != nil {
 				return err
 			}
-			results[i] = years.Score(life)
+			byRule, err := years.Live(ctx, life.Year, new(years.SimpleRule))
+			if err != nil {
+				return err
+			}
+			results[i] = comparison{years.Score(life), years.Score(byRule)}
 			return o.print(life, results[i])
 		})
 	}
@@ -66,7 +76,7 @@ func run(o options) error {
 		fmt.Print(summary(results))
 	}
 	for _, r := range results {
-		if len(violations(r)) > 0 {
+		if len(violations(r.Result)) > 0 {
 			return errors.New("a year broke a guarantee")
 		}
 	}
@@ -74,11 +84,11 @@ func run(o options) error {
 }
 
 // print writes a year as soon as it has ended, which also shows the progress.
-func (o options) print(life *years.Life, r years.Result) error {
+func (o options) print(life *years.Life, r comparison) error {
 	if o.json {
 		return json.NewEncoder(os.Stdout).Encode(r)
 	}
-	text := line(r)
+	text := fmt.Sprintf("rule %4.0f%%  %s", 100*r.Rule.Share(), line(r.Result))
 	if o.trace {
 		text = trace(life) + text
 	}

@@ -2,8 +2,11 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
+
+	"gonum.org/v1/gonum/floats"
 
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/internal/years"
@@ -50,29 +53,80 @@ func trace(l *years.Life) string {
 	return b.String()
 }
 
-func summary(results []years.Result) string {
-	var shares, overstatements []float64
-	var withinBound, harmedPeaks, latePeaks, accurate, suspended int
-	for _, r := range results {
-		shares, overstatements = append(shares, r.Share()), append(overstatements, r.Overstatement())
-		harmedPeaks += r.HarmedPeaks
-		latePeaks += r.LatePeaks
-		if r.WithinBound() {
-			withinBound++
-		}
-		if r.Accurate() {
-			accurate++
-		}
-		if r.SuspendedRuns > 0 {
-			suspended++
+// summary has a column each for all years, those with measured noise, and the simple rule on both.
+func summary(all []comparison) string {
+	var columns [4][]years.Result
+	for _, c := range all {
+		columns[0], columns[1] = append(columns[0], c.Result), append(columns[1], c.Rule)
+		if c.MeasuredNoise {
+			columns[2], columns[3] = append(columns[2], c.Result), append(columns[3], c.Rule)
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "\nYears: %d, of which %d had a suspension\n", len(results), suspended)
-	fmt.Fprintf(&b, "Years within the bound on harm: %d\n", withinBound)
-	fmt.Fprintf(&b, "Known peaks that were lost or late: %d, of which %d had the light size\n", harmedPeaks, latePeaks)
-	fmt.Fprintf(&b, "Share of the possible saving: median %.0f%%, 10th percentile %.0f%%\n", 100*stats.Median(shares), 100*stats.Quantile(shares, 0.1))
-	fmt.Fprintf(&b, "Years with a reported saving within its range or 10%% of the truth: %d\n", accurate)
-	fmt.Fprintf(&b, "Largest overstatement: %.1f%% of the untuned cost\n", 100*slices.Max(overstatements))
+	fmt.Fprintf(&b, "\n%-52s %8s %8s %15s %8s\n", "", "tuning", "rule", "measured noise", "rule")
+	for _, m := range measures() {
+		var cells [len(columns)]float64
+		for i, results := range columns {
+			if len(results) > 0 {
+				cells[i] = m.of(results)
+			}
+		}
+		fmt.Fprintf(&b, "%-52s %8.4g %8.4g %15.4g %8.4g\n", m.name, cells[0], cells[1], cells[2], cells[3])
+	}
 	return b.String()
+}
+
+// measure is a row of the summary.
+type measure struct {
+	name string
+	of   func([]years.Result) float64
+}
+
+func measures() []measure {
+	quantile := func(p float64) func([]float64) float64 {
+		return func(values []float64) float64 { return stats.Quantile(values, p) }
+	}
+	mean := func(values []float64) float64 { return floats.Sum(values) / float64(len(values)) }
+	return []measure{
+		{"Years", count(func(years.Result) bool { return true })},
+		{"Years within the bound on harm", count(years.Result.WithinBound)},
+		{"Years with a suspension", count(func(r years.Result) bool { return r.SuspendedRuns > 0 })},
+		{"Runs that were lost or late because of their size", total(func(r years.Result) int { return r.HarmedRuns })},
+		{"Of those, known peaks", total(func(r years.Result) int { return r.HarmedPeaks })},
+		{"Of those, on the light size", total(func(r years.Result) int { return r.LatePeaks })},
+		{"Mean saving, %", percent(mean, func(r years.Result) float64 { return r.Saved / r.Untuned })},
+		{"Share of the possible saving, median, %", percent(quantile(0.5), years.Result.Share)},
+		{"The same, 10th percentile, %", percent(quantile(0.1), years.Result.Share)},
+		{"Years whose reported saving is accurate", count(years.Result.Accurate)},
+		{"Largest overstatement, % of the untuned cost", percent(quantile(1), years.Result.Overstatement)},
+	}
+}
+
+func count(applies func(years.Result) bool) func([]years.Result) float64 {
+	return total(func(r years.Result) int {
+		if applies(r) {
+			return 1
+		}
+		return 0
+	})
+}
+
+func total(value func(years.Result) int) func([]years.Result) float64 {
+	return func(results []years.Result) (sum float64) {
+		for _, r := range results {
+			sum += float64(value(r))
+		}
+		return sum
+	}
+}
+
+// percent reduces a share of each year to one percentage, with one decimal.
+func percent(reduce func([]float64) float64, share func(years.Result) float64) func([]years.Result) float64 {
+	return func(results []years.Result) float64 {
+		shares := make([]float64, len(results))
+		for i, r := range results {
+			shares[i] = share(r)
+		}
+		return math.Round(1000*reduce(shares)) / 10
+	}
 }

@@ -22,9 +22,24 @@ func TestYears(t *testing.T) {
 				t.Fatal(err)
 			}
 			if r := years.Score(life); len(violations(r)) > 0 || r.Share() < 0.6 {
-				t.Errorf("%sSee every run with: go run ./node/internal/years/simulate -years 1 -trace -first %d", line(r), seed)
+				t.Error(trace(life), line(r))
 			}
 		})
+	}
+}
+
+// In this year with measured noise, the runs of a holiday would otherwise vouch for a size that is late afterwards.
+func TestAHolidayCausesNoLateRunLongAfterwards(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a year takes several seconds")
+	}
+	t.Parallel()
+	life, err := live(t.Context(), years.GenerateHard(5228))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := years.Score(life); r.SuspendedRuns > 0 || r.Share() < 0.8 {
+		t.Error(line(r))
 	}
 }
 

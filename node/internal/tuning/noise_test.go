@@ -1,0 +1,71 @@
+package tuning
+
+import (
+	"testing"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// settledNodes returns the size that a job runs on after some days, of which some are almost twice as slow on any size.
+func settledNodes(t *testing.T, isSlow func(day int) bool) (uint32, *daily) {
+	d := newDaily(t)
+	d.input = 1e11
+	for day := range 50 {
+		if d.factor = 1; isSlow(day) {
+			d.factor = 1.9
+		}
+		d.run("", succeeded)
+	}
+	return d.get().GetLastGood().GetScaleOut(), d
+}
+
+func TestOneSlowDayDoesNotVetoASize(t *testing.T) {
+	t.Parallel()
+	calm, _ := settledNodes(t, func(int) bool { return false })
+	for _, slowDay := range []int{0, 2, 20} {
+		if nodes, d := settledNodes(t, func(day int) bool { return day == slowDay }); nodes > calm+1 {
+			t.Errorf("%d nodes after a slow day %d, and %d without it\n%s", nodes, slowDay, calm, table(d.get()))
+		}
+	}
+}
+
+func TestFrequentSlowDaysKeepTheirMargin(t *testing.T) {
+	t.Parallel()
+	nodes, d := settledNodes(t, func(day int) bool { return day%9 == 4 })
+	if d.factor = 1.9; d.seconds(nodes) > d.request.GetTargetSeconds() || d.get().GetSavings().GetDeadlineMisses() > 2 {
+		t.Error(table(d.get()))
+	}
+}
+
+func TestARunThatTheBaselineWouldHaveMissedIsExcused(t *testing.T) {
+	t.Parallel()
+	for factor, want := range map[float64]string{1.5: "late", 4: "excused"} {
+		d := newDaily(t)
+		d.input = 1e11
+		d.days(14)
+		d.factor = factor
+		if r := d.run("settled", succeeded); r.GetVerdict() != want {
+			t.Errorf("%g times as slow: %v", factor, r)
+		}
+		d.factor = 1
+		d.run("fallback", succeeded)
+	}
+}
+
+func TestALaterShortBaselineRunWithdrawsAVerdict(t *testing.T) {
+	t.Parallel()
+	d := newDaily(t)
+	d.days(12)
+	d.factor = 0.02
+	if r := d.run("settled", succeeded); r.GetVerdict() != "lost" {
+		t.Fatal(r)
+	}
+	d.factor = 1
+	d.run("fallback", succeeded)
+	d.change(&karasuv1.UpdateTuningRequest{Pin: d.request.GetBaseline()})
+	d.factor = 0.02
+	d.run("pinned", succeeded)
+	if r := d.get().GetHistory()[12]; r.GetVerdict() != "idle" {
+		t.Errorf("the job has short runs on its own size too:\n%s", table(d.get()))
+	}
+}
