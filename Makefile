@@ -45,7 +45,7 @@ PARALLEL ?= $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 
 # go test, followed by a list of the skipped tests and their reasons.
 test:
-	$(call TOOL,test) gotestsum -- -parallel $(PARALLEL) ./...
+	$(call TOOL,test) gotestsum -- -timeout 20m -parallel $(PARALLEL) ./...
 
 # API, schema, flags, homes, backups and wire protocol against every release.
 compat:

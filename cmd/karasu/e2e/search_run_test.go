@@ -350,7 +350,7 @@ func TestSearchRunEndsAndResumesRunningTrials(t *testing.T) {
 	const endless = `sleep 200 & ($(command -v setsid) sleep 200 &); echo started; wait`
 
 	t.Log("an interrupt ends every process of parallel trials, and blames no size")
-	s := o.searchScript("--job interrupted --parallel 2", endless, "")
+	s := o.searchScript("--job interrupted --parallel 2 --target 1h", endless, "")
 	s.await("started\n", 2)
 	if _, claims := o.searched("interrupted"); claims != 2 {
 		t.Fatalf("%d claims for two trials", claims)
