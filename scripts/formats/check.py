@@ -21,7 +21,8 @@ OUTPUTS = Path(__file__).resolve().parents[2] / "node/platform/testdata/formats.
 
 def aws_request(service: str, operation: str, request: Any) -> bool:
     """Validates a request with the service's own description."""
-    description = import_module("botocore.loaders").Loader().load_service_model(service, "service-2")
+    loader = import_module("botocore.loaders").Loader()
+    description = loader.load_service_model(service, "service-2")
     model = import_module("botocore.model").ServiceModel(description)
     shape = model.operation_model(operation).input_shape
     report = import_module("botocore.validate").ParamValidator().validate(request, shape)
