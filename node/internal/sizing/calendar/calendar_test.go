@@ -159,3 +159,15 @@ func TestQuietHoursOutlastTheLedger(t *testing.T) {
 		}
 	}
 }
+
+// A job that runs around the clock has no free hour at which its day could begin.
+func TestARunJustBeforeAPeaksDayIsSizedForThePeak(t *testing.T) {
+	c := calendar.Of(schedule(35, []int{0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22}, func(r *history.Run) {
+		if r.Start.Weekday() == time.Friday {
+			r.RuntimeSeconds *= 4
+		}
+	}))
+	if early, thursday := c.Expect(at(time.February, 12, 23)), c.Expect(at(time.February, 12, 12)); early != history.Peak || thursday != history.Ordinary {
+		t.Errorf("an hour before Friday has class %d, and noon on Thursday %d", early, thursday)
+	}
+}
