@@ -69,3 +69,30 @@ func TestALaterShortBaselineRunWithdrawsAVerdict(t *testing.T) {
 		t.Errorf("the job has short runs on its own size too:\n%s", table(d.get()))
 	}
 }
+
+// The baseline's runtime sets the default deadline and the saving, so any two of its first runs may be slow.
+func TestSlowFirstBaselineRunsDoNotRaiseTheDefaultDeadline(t *testing.T) {
+	t.Parallel()
+	for fastRun := range 3 {
+		d := newDaily(t)
+		d.request.TargetSeconds, d.input = 0, 1e11
+		baselineRuns, slowRuns := 0, 0
+		for range 25 {
+			r := d.begin("")
+			nodes := r.GetConfiguration().GetScaleOut()
+			if nodes == 32 {
+				if baselineRuns < 3 && baselineRuns != fastRun {
+					r.RuntimeSeconds *= 1.7
+				}
+				baselineRuns++
+			}
+			if d.seconds(nodes) > 1.5*d.seconds(32) {
+				slowRuns++
+			}
+			d.finish(r)
+		}
+		if slowRuns > 3 {
+			t.Errorf("%d runs were too slow if only baseline run %d was fast\n%s", slowRuns, fastRun+1, table(d.get()))
+		}
+	}
+}

@@ -171,3 +171,24 @@ func TestARunJustBeforeAPeaksDayIsSizedForThePeak(t *testing.T) {
 		t.Errorf("an hour before Friday has class %d, and noon on Thursday %d", early, thursday)
 	}
 }
+
+// Without a log or an input size, a run on too small a size is as slow as a peak.
+func TestALateRunOnTheQuietSizeIsNoEvidenceForPeaks(t *testing.T) {
+	h := schedule(35, []int{3}, func(r *history.Run) {
+		if r.Start.Weekday() == time.Sunday {
+			r.RuntimeSeconds *= 4
+		}
+	})
+	last := h.Runs[len(h.Runs)-1]
+	last.Configuration.ScaleOut = 2
+	last.Tuning = history.Tuning{Chosen: true, Late: true, Class: history.Quiet, Expected: history.Expectation{Slowdown: 1}}
+	if class := calendar.Of(h).ClassOf(last); class != history.Quiet {
+		t.Errorf("the run has class %d", class)
+	}
+	for _, r := range h.Runs {
+		r.Workload.InputBytes = 1e8 * r.RuntimeSeconds
+	}
+	if class := calendar.Of(h).ClassOf(last); class != history.Peak {
+		t.Errorf("with the input of a peak, the run has class %d", class)
+	}
+}

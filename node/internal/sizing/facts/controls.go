@@ -48,8 +48,12 @@ func (j *Job) RecentBaselineSeconds() []float64 {
 // trials. They come early after a new size, whose effect may really be a change of the job.
 func (j *Job) ControlDue() bool {
 	controls, since := j.Controls()
-	if seq.Count(controls, j.Similar) < params.MinBaselineRuns {
+	similar := seq.Filter(controls, j.Similar)
+	if len(similar) < params.MinBaselineRuns {
 		return since > 0
+	}
+	if len(similar) < params.DecidingBaselineRuns && mostlySlow(similar) {
+		return true
 	}
 	if since == 0 { // a surprisingly fast control is repeated until it confirms a change
 		last, earlier := controls[len(controls)-1], controls[:len(controls)-params.ConfirmingStreak+1]
@@ -63,6 +67,13 @@ func (j *Job) ControlDue() bool {
 		return since >= params.EarlyControl
 	}
 	return since >= params.FirstControl
+}
+
+// mostlySlow reports whether most runs took far longer than the fastest. If they fell on slow days,
+// they would make every other size look fast, and so inflate the saving and the default deadline.
+func mostlySlow(runs []*history.Run) bool {
+	fastest := seq.MinBy(runs, (*history.Run).AdjustedSeconds)
+	return seq.Median(runs, (*history.Run).AdjustedSeconds) > params.OrdinarySlowdown*fastest.Adjusted
 }
 
 // excludeConfounded excludes the runs that show nothing because of a speed-up that only a control run

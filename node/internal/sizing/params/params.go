@@ -353,6 +353,8 @@ const (
 	// MinBaselineRuns is the number of comparable baseline runs that a saving needs. The median of
 	// three is not moved by a cold cache or a backlog.
 	MinBaselineRuns = 3
+	// DecidingBaselineRuns are made if most of the first ones were slow. Their median withstands two slow days.
+	DecidingBaselineRuns = 5
 	// The baseline is measured again after ControlInterval tuned runs. If a size is new, it is after
 	// FirstControl, and after EarlyControl if that size is surprisingly fast.
 	ControlInterval = 30

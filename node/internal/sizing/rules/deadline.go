@@ -34,7 +34,7 @@ func (k *Checker) deadline(c model.Configuration) string {
 	}
 	reason := fmt.Sprintf("it is %.0f%% likely to finish within %s", math.Floor(100*chance), limit)
 	if k.forecasts.Of(c).Cliff == forecast.Failures {
-		reason += "; similar jobs failed with this little memory"
+		reason += "; related jobs failed with this little memory"
 	}
 	return reason
 }
@@ -74,7 +74,9 @@ func (k *Checker) InTime(c model.Configuration) float64 {
 	case j.Deadline > 0 || c == j.Own():
 		return chance
 	case j.Tuned():
-		return min(chance, f.Within(calc.Widen(f.Typical, calc.Z90*j.Noise()), k.Limit()))
+		// The limit is a multiple of the baseline's runtime, which is known only from its own noisy runs.
+		noise := j.Noise() * math.Sqrt(1+1/float64(j.Tried(j.Own())))
+		return min(chance, f.Within(calc.Widen(f.Typical, calc.Z90*noise), k.Limit()))
 	}
 	return min(chance, f.Within(f.Typical, k.Limit()))
 }

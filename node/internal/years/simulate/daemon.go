@@ -90,7 +90,8 @@ func (d *daemon) Upgrade(ctx context.Context) error {
 		ReviewUnixMillis: state.GetReviewUnixMillis(), SuspensionsExpire: true, // or else a past suspension would wait for the user
 	}
 	for _, e := range old.GetStatus().GetHistory() {
-		e.Expected, e.Quiet = nil, false
+		// Earlier releases did not mark quiet runs, but neither did they give them sizes of their own.
+		e.Expected, e.Quiet = nil, e.GetQuiet() && !e.GetOnBaseline()
 	}
 	if err := d.db.PutTuning(ctx, old, nil, nil); err != nil {
 		return err

@@ -43,6 +43,23 @@ func TestAHolidayCausesNoLateRunLongAfterwards(t *testing.T) {
 	}
 }
 
+// In this year, the first baseline runs of a weekly peak are all a little slower than is typical.
+func TestTheBoundHoldsIfTheBaselineIsOverestimated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a year takes several seconds")
+	}
+	t.Parallel()
+	y := years.GenerateHard(6172)
+	y.Runs = y.Runs[:80]
+	life, err := live(t.Context(), y)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := years.Score(life); !r.WithinBound() {
+		t.Error(trace(life), line(r))
+	}
+}
+
 func TestAYearRepeats(t *testing.T) {
 	var outcomes [2][]years.Outcome
 	for i := range outcomes {
