@@ -262,3 +262,14 @@ func TestAnObservedJobAnnouncesNoTrial(t *testing.T) {
 	d.request.ObserveOnly = false
 	d.run("pinned", succeeded)
 }
+
+func TestACommandThatStatesItsBilledTimeHasWaitedForItsJob(t *testing.T) {
+	for billed, want := range map[float64]karasuv1.RunResult{0: unknown, 2: succeeded} {
+		d := newDaily(t)
+		r := d.begin("baseline")
+		r.RuntimeSeconds, r.BilledSeconds, r.MayBeDetached = 6, billed, true
+		if got := d.finish(r).GetRun(); got.GetResult() != want {
+			t.Errorf("billed for %g s: %v", billed, got)
+		}
+	}
+}

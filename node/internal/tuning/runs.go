@@ -289,8 +289,12 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 	return nil
 }
 
-// onlySubmitted reports whether a command succeeded too fast to have waited for the job.
+// onlySubmitted reports whether a command succeeded too fast to have waited for the job. One that
+// knows the job's billed time has waited.
 func (l *ledger) onlySubmitted(e *karasuv1.TunedRun, report *karasuv1.FinishRunRequest) bool {
+	if e.GetBilled() {
+		return false
+	}
 	fastest := 0.0
 	for _, r := range l.runs {
 		if r.Outcome == model.OK && (fastest == 0 || r.RuntimeSeconds < fastest) {

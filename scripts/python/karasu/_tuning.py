@@ -48,6 +48,8 @@ class Run:
         reason: Why the configuration was chosen.
         input_bytes: Assign to it if the size is only known afterwards; 0 is unknown.
         runtime_seconds: Assign to it to override the duration of the with block.
+        billed_seconds: Assign to it if only a part of that duration was billed. The rest,
+            such as a wait in a queue, counts towards the deadline but not the cost.
     """
 
     id: str
@@ -56,6 +58,7 @@ class Run:
     state: str = "offline"
     reason: str = "the daemon returned no configuration"
     runtime_seconds: float | None = None
+    billed_seconds: float | None = None
     _override: tuple[str, str] | None = field(default=None, init=False, repr=False)
 
     def excuse(self, note: str) -> None:
@@ -114,6 +117,7 @@ class Tuner:
                     "configuration": run.configuration.to_json(),
                     "result": f"RUN_RESULT_{result}",
                     "runtimeSeconds": 0 if result == "UNKNOWN" else seconds,
+                    "billedSeconds": run.billed_seconds or 0,
                     "startUnixMillis": round(start_unix * 1000),
                     "inputBytes": run.input_bytes,
                     "note": note,

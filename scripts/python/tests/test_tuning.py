@@ -35,6 +35,15 @@ def test_an_oversized_job_shrinks(client: Client, job: str) -> None:
     assert [r["configuration"]["scaleOut"] for r in history(client, job)] == sizes
 
 
+def test_unbilled_time_counts_only_towards_the_deadline(client: Client, job: str) -> None:
+    with client.run(job, BASELINE, target=1000, **LABELS) as run:
+        run.runtime_seconds, run.billed_seconds = 1300, 700
+    (entry,) = history(client, job)
+    assert (entry["runtimeSeconds"], entry["overheadSeconds"]) == (700, 600)
+    assert entry["billed"]
+    assert entry["missedDeadline"]
+
+
 @pytest.mark.parametrize(
     ("error", "result"),
     [
