@@ -275,6 +275,16 @@ func TestSourcesCountEveryJobWithTheLabel(t *testing.T) {
 	}
 }
 
+func TestAFirstAnswerCountsOwnJobsBesidePeers(t *testing.T) {
+	c := hungryPeers(2)
+	f := c.open(t)
+	f.add(t, c.measure("own", 350, 1, "r5.xlarge", 8, 16, 24))
+	r, _ := hungryAnswer(t, f, "kmeans")
+	if text := r.GetPeers().GetText(); !strings.HasPrefix(text, "Based on 2 kmeans jobs of ") || !strings.Contains(text, ", and 1 of yours.") {
+		t.Error(text)
+	}
+}
+
 // hungryPeers lets organisations publish the same job, on both sides of its cliff.
 func hungryPeers(organisations int) *community {
 	c := newCommunity()

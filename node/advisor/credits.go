@@ -169,9 +169,9 @@ func levelOf(p *search.Problem) string {
 	case own:
 		return "your own related jobs"
 	case organisation == several:
-		return "workloads of several organisations"
+		return "related jobs of several organisations"
 	default:
-		return "workloads of " + organisation
+		return "related jobs of " + organisation
 	}
 }
 

@@ -56,7 +56,7 @@ func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *history.R
 	switch err := errors.Join(fromErr, toErr); {
 	case err == nil:
 		e.LogFactor = to - from
-		effect = fmt.Sprintf("other jobs of its algorithm suggest %.2f times the runtime", math.Exp(e.LogFactor))
+		effect = fmt.Sprintf("related jobs suggest %.2f times the runtime", math.Exp(e.LogFactor))
 	case !errors.Is(err, ErrNoModel) && !errors.Is(err, model.ErrInvalid):
 		return e, err
 	}

@@ -171,7 +171,7 @@ func (a *Advisor) jobBasis(t *task, asked []model.Configuration) *karasuv1.Predi
 		}
 	}
 	if len(used.credits) > 0 {
-		b.Summary += ", the scaling of " + english.Plural(len(used.credits), "other job", "")
+		b.Summary += ", the scaling of " + english.Plural(len(used.credits), "related job", "")
 	}
 	slices.SortStableFunc(b.Sources, func(x, y *karasuv1.PredictionSource) int { return cmp.Compare(y.GetShare(), x.GetShare()) })
 	return b

@@ -77,7 +77,7 @@ func (found *answer) describeOrder() (text string) {
 	case found.keepsSize:
 		text += fmt.Sprintf(". A change comes first only if it is needed, or saves over %.0f%%", 100*scaling.MinSaving)
 	case len(found.review.ruledOut) > 0:
-		text += fmt.Sprintf(". A change comes first only if it is needed, or saves over %.0f%% on a machine type that this job or similar ones have run on", 100*scaling.MinSaving)
+		text += fmt.Sprintf(". A change comes first only if it is needed, or saves over %.0f%% on a machine type that this job or related ones have run on", 100*scaling.MinSaving)
 	}
 	return text
 }

@@ -115,6 +115,9 @@ func (ev *evaluation) firstPeerEffect(s *karasuv1.Sources, ranked ranking, alone
 	if len(names) > maxNames {
 		whose = english.Plural(len(names), "organisation", "")
 	}
+	if ownJobs := int(s.GetJobs()) - peerJobs; ownJobs > 0 {
+		whose += fmt.Sprintf(", and %d of yours", ownJobs)
+	}
 	effect.Text = fmt.Sprintf("Based on %s of %s.", english.Plural(peerJobs, ev.problem.Topic.Algorithm+" job", ""), whose) + describeAgreement(s)
 	switch {
 	case len(ranked.front) > 0: // a front has no single answer to compare

@@ -79,7 +79,7 @@ organisation = %q
 %s
 # allow = []             # allowlist of peer IDs; empty allows all
 # exempt_prefixes = []   # members' networks, e.g. "10.1.0.0/16": exempt from connection limits
-# announce_topics = true # advertise the topics stored on this node
+# announce_topics = true # advertise this node's topics; a hub advertises all that it stores
 # subscribe = ["*/*/*"]  # <infrastructure>/<framework>/<algorithm>
 # sync_interval = "30s"
 

@@ -50,8 +50,9 @@ func PrintEvidence(w *bytes.Buffer, d *karasuv1.ElasticDecision) {
 // by API clients.
 var evidenceLabels = strings.NewReplacer(
 	"most used", "peak usage",
-	"most memory that a similar job's worker used", "peak worker memory of similar jobs",
-	"most memory that a similar job's ps used", "peak server memory of similar jobs",
+	"most memory that a similar job's worker used", "peak worker memory of related jobs",
+	"most memory that a similar job's ps used", "peak server memory of related jobs",
+	"similar jobs", "related jobs",
 	"most pushes a second at any size", "maximum throughput at any size",
 	"most worker cores at the start", "maximum initial worker cores",
 	"most GPUs at the start", "maximum initial GPUs",

@@ -172,7 +172,7 @@ func ScalingBasis(j *karasuv1.JobAnalysis) string {
 	case BasisStages:
 		return "based on a replay of the job's stages"
 	case BasisPeers:
-		return "based on the job's runs and similar jobs of peers"
+		return "based on the job's runs and related jobs of peers"
 	case BasisStreaming:
 		return "a streaming job runs until it is stopped"
 	}

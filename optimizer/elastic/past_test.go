@@ -64,7 +64,7 @@ func peerCurve(author string, j Job, factor float64) Summary {
 }
 
 func TestANewcomerWithADeadlineStartsFromPeersSpeeds(t *testing.T) {
-	const unchecked = "1 worker initially: no history of similar jobs; the deadline or budget cannot be checked"
+	const unchecked = "1 worker initially: no history of related jobs; the deadline or budget cannot be checked"
 	for name, c := range map[string]struct {
 		change func(*Job)
 		want   string

@@ -38,9 +38,9 @@ func (p prior) unknown(j Job, next time.Duration) string {
 	case len(p.own)+len(p.peers) > 0:
 		return fmt.Sprintf("%s of %s do not show how it scales", whose, j.Topic.Algorithm)
 	case j.FixedSize:
-		return "no history of similar jobs"
+		return "no history of related jobs"
 	}
-	return fmt.Sprintf("no history of similar jobs; it is reconsidered after %.0f minutes of reports", next.Minutes())
+	return fmt.Sprintf("no history of related jobs; it is reconsidered after %.0f minutes of reports", next.Minutes())
 }
 
 func machineTypes(jobs []Summary) []string {

@@ -27,25 +27,25 @@ type benchSearchCmd struct {
 // Help implements kong's interface for examples.
 func (benchSearchCmd) Help() string {
 	return `Searches every workload that completed on at least five configurations, at five runtime
-targets and with noisy observations. A scenario sets what peers provide; a trace is one
-search of at most ten runs.
+targets and with noisy observations. A scenario sets what peers provide. Unless it says
+otherwise, a related job is one search of at most ten runs.
 
 Scenarios (default: all of these):
 
   solo         no peers
-  A3, A-all    three, or all, traces of the same framework and algorithm on other data
+  A3, A-all    three, or all, related jobs of the same framework and algorithm on other data
   A-full       the whole history of every such workload
-  B3, C3       three traces with only the same framework, or with nothing in common
-  real1, full  one trace, or the whole history, of every other workload
+  B3, C3       three jobs with only the same framework, or with nothing in common
+  real1, full  one search, or the whole history, of every other workload
   hard1        real1 without the same framework and algorithm
-  A3-adv30, real1-adv30   30% of the traces permuted or inverted
-  mis30, mis100           A3 with 30% or all of the traces mislabelled
+  A3-adv30, real1-adv30   30% of the related jobs permuted or inverted
+  mis30, mis100           A3 with 30% or all of the related jobs mislabelled
 
 Research questions of the Karasu paper:
 
-  RQ1   RQ1-1, -5, -9: that many traces of the same workload at other targets
-  RQ2   RQ2-A1, -A3, -A5, and likewise B and C: that many traces; with the suffix -cut,
-        traces have 3 to 10 runs
+  RQ1   RQ1-1, -5, -9: that many searches of the same workload at other targets
+  RQ2   RQ2-A1, -A3, -A5, and likewise B and C: that many related jobs; with the suffix -cut,
+        they have 3 to 10 runs
   RQ3   RQ3-solo-cost, RQ3-solo-energy, RQ3-A3-cost, RQ3-A3-energy: a Pareto search for
         cost and energy, scored by one of them; bench pareto measures the fronts
 
@@ -114,7 +114,7 @@ func (c benchSearchCmd) print(a *cmdutil.App, report *replay.Report) error {
 
 // benchLegend explains the columns of the table.
 const benchLegend = `
-supports mean number of traces or histories of other workloads per search
+supports mean number of related jobs per search
 n=1..10  best valid objective so far over the optimum, mean after n runs (3 without a valid run)
 found@3  share of searches with a valid run among the first three
 AUC      mean of (that ratio - 1) over n = 1..10: lower is better; ± is between seed sets

@@ -140,7 +140,7 @@ func (c Cliff) Warning() string {
 	if c == NoCliff {
 		return ""
 	}
-	return "similar jobs " + c.Effect() + " with this little memory for their input"
+	return "related jobs " + c.Effect() + " with this little memory for their input"
 }
 
 func kindOf(cliff ensemble.MemoryCliff) Cliff {

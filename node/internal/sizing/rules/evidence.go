@@ -13,7 +13,7 @@ import (
 )
 
 // UntriedType is the reason against a machine type without evidence.
-const UntriedType = "neither the job nor enough similar ones have run on it"
+const UntriedType = "neither the job nor enough related ones have run on it"
 
 // evidence rejects configurations whose forecast is no basis for a proposal.
 func (k *Checker) evidence(c model.Configuration) string {
@@ -27,7 +27,7 @@ func (k *Checker) evidence(c model.Configuration) string {
 		return "the job does not reach its present maximum"
 	case j.Stance != facts.Conservative || k.forecasts.Basis() != forecast.FromPrior:
 	case cluster.Smaller(c, own) || !k.Inadequate(own): // a job that is late may grow on the prior alone
-		return "nothing shows how the job scales"
+		return "the job has not run on it, and no log or related job predicts it"
 	}
 	return ""
 }
