@@ -8,6 +8,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -47,6 +48,23 @@ func TestSuspensionsEndAndDouble(t *testing.T) {
 		if next := d.days(6).GetLastGood().GetScaleOut(); next <= failedOn || next == 32 {
 			t.Fatalf("after failing on %d nodes:\n%s", failedOn, table(d.get()))
 		}
+	}
+}
+
+func TestTheAllowanceForTrialsRenews(t *testing.T) {
+	t.Parallel()
+	d := newDaily(t)
+	trialSizes := map[uint32]bool{}
+	for _, nodes := range []uint32{2000, 1500, 1100, 700, 450} {
+		d.request.Baseline.ScaleOut = nodes
+		for range 25 {
+			if r := d.run("", succeeded); r.GetState() == stateTrial {
+				trialSizes[r.GetConfiguration().GetScaleOut()] = true
+			}
+		}
+	}
+	if s := d.get(); len(trialSizes) <= params.MaxTrials || s.GetLastGood().GetScaleOut() > 100 {
+		t.Errorf("%d sizes were tried\n%s", len(trialSizes), table(s))
 	}
 }
 
