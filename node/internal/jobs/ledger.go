@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -56,9 +57,12 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool) history.History {
 	h := history.History{Deadline: state.GetSettings().GetTargetSeconds(), Timeout: state.GetSettings().GetLimitSeconds()}
 	entries, byID := state.GetStatus().GetHistory(), map[string]*history.Run{}
-	for _, r := range runs {
-		if h.Runs = append(h.Runs, new(*r)); len(entries) > 0 {
-			byID[r.ID()] = h.Runs[len(h.Runs)-1]
+	for _, original := range runs {
+		r := new(*original)
+		h.Runs = append(h.Runs, r)
+		if len(entries) > 0 {
+			byID[r.ID()] = r
+			r.Archived = strings.HasPrefix(r.Origin, ReportOrigin) && r.Start.Before(Start(entries[0]))
 		}
 	}
 	if requested {

@@ -17,6 +17,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/analyze"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -367,6 +368,17 @@ func TestSavingsOutliveTheHistory(t *testing.T) {
 	s := d.days(3)
 	if len(s.GetHistory()) != maxHistory || s.GetSavings().GetRuns() != maxHistory+3 || s.GetSavings().GetSavedUsd() <= before || s.GetSavings().GetUnpricedRuns() > 0 {
 		t.Error(before, table(s))
+	}
+}
+
+func TestRunsThatLeaveTheHistoryAreMarked(t *testing.T) {
+	d := fullHistory(t)
+	d.days(3)
+	v := must(must(d.open(t.Context(), "orders")).view(t.Context()))
+	for i, r := range history.Chronological(v.all.Runs) {
+		if r.Archived != (i < 3) {
+			t.Fatalf("run %d is archived: %t", i+1, r.Archived)
+		}
 	}
 }
 

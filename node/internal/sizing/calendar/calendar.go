@@ -280,9 +280,15 @@ func (c *Calendar) History(class history.Class) history.History {
 		return h
 	}
 	h.Partial, h.Class = true, class
-	h.Runs = seq.Filter(h.Runs, func(r *history.Run) bool { return c.ClassOf(r) == class })
+	h.Runs = seq.Filter(h.Runs, func(r *history.Run) bool { return !c.classForgotten(r) && c.ClassOf(r) == class })
 	h.Killed = seq.Filter(h.Killed, func(r model.Run) bool { return c.Expect(r.Start) == class })
 	return h
+}
+
+// classForgotten reports whether a success no longer shows which load its size has handled, nor whether
+// it was in time. It still shows when the job has peaks.
+func (c *Calendar) classForgotten(r *history.Run) bool {
+	return r.Archived && r.Completed() && c.onlyComparedOnItsSize(r)
 }
 
 // Classes returns the classes that the job's runs have.

@@ -3,6 +3,7 @@ package calendar_test
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -190,5 +191,24 @@ func TestALateRunOnTheQuietSizeIsNoEvidenceForPeaks(t *testing.T) {
 	}
 	if class := calendar.Of(h).ClassOf(last); class != history.Peak {
 		t.Errorf("with the input of a peak, the run has class %d", class)
+	}
+}
+
+// The ledger no longer says that these runs were late, or which of them were sized for a peak.
+func TestArchivedRunsVouchForNoSize(t *testing.T) {
+	archivedUntil := firstDay.AddDate(0, 0, 14)
+	c := calendar.Of(schedule(42, []int{3}, func(r *history.Run) {
+		if r.Start.Weekday() == time.Friday {
+			r.RuntimeSeconds *= 4
+		}
+		if r.Archived = r.Start.Before(archivedUntil); r.Archived && r.Start.Weekday() != time.Monday {
+			r.Configuration.ScaleOut = 2
+		}
+	}))
+	for class, want := range map[history.Class]int{history.Ordinary: 26, history.Peak: 4} {
+		runs := c.History(class).Runs
+		if len(runs) != want || slices.ContainsFunc(runs, func(r *history.Run) bool { return r.Configuration != size }) {
+			t.Errorf("class %d has %d runs, want the %d on the baseline", class, len(runs), want)
+		}
 	}
 }

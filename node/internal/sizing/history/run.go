@@ -22,6 +22,8 @@ type Run struct {
 	Excluded bool
 	// Incomplete is set by [MarkIncomplete]. Such a run is ignored, or a failure if its verdict is Lost.
 	Incomplete, Lost bool
+	// Archived is true if a client's report made the run, and the ledger has since dropped its class and verdict.
+	Archived bool
 	// Doubt is set by [History.Screened]. A doubted run is ignored.
 	Doubt model.Doubt
 	// storedID is set if the run was changed in a way that changes its ID.
