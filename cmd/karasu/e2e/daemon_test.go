@@ -16,7 +16,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
 // binary is built once by TestMain.
@@ -29,7 +30,7 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	binary = filepath.Join(dir, "karasu")
-	build := exec.Command("go", "build", "-o", binary, "github.com/karasu-project/karasu/cmd/karasu")
+	build := exec.Command("go", "build", "-ldflags=-w", "-o", binary, "github.com/karasu-project/karasu/cmd/karasu")
 	if out, err := build.CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "go build: %v\n%s", err, out)
 		os.Exit(1)
@@ -40,7 +41,7 @@ func TestMain(m *testing.M) {
 }
 
 // waitLimit bounds every wait for something that is going to happen.
-const waitLimit = 2 * time.Minute
+const waitLimit = clitest.Patience
 
 // organisation is a home and, while it runs, the daemon on it.
 type organisation struct {
@@ -142,7 +143,7 @@ func (o *organisation) runInput(stdin string, args ...string) (stdout, stderr st
 	var out, errs bytes.Buffer
 	args = slices.Concat(o.inside, []string{o.program}, args)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Env = append(os.Environ(), "KARASU_HOME="+o.home)
+	cmd.Env = append(os.Environ(), "KARASU_HOME="+o.home, "GOGC="+clitest.CommandGOGC)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &out, &errs
 	err := cmd.Run()
 	var exit *exec.ExitError
@@ -201,12 +202,9 @@ func (o *organisation) bootstrap() string {
 // eventually polls until ok, and fails the test with the daemon's log otherwise.
 func (o *organisation) eventually(what string, ok func() bool) {
 	o.t.Helper()
-	for deadline := time.Now().Add(waitLimit); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		if ok() {
-			return
-		}
+	if !clitest.Poll(ok) {
+		o.t.Fatalf("not within %s: %s\n%s", waitLimit, what, o.log)
 	}
-	o.t.Fatalf("not within %s: %s\n%s", waitLimit, what, o.log)
 }
 
 // safeBuffer collects a process's output while it is read.

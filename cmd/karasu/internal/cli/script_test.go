@@ -31,6 +31,7 @@ func TestScripts(t *testing.T) {
 		UpdateScripts:       os.Getenv("KARASU_UPDATE") != "", // what cmp compares with
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("KARASU_HOME", e.WorkDir+"/k")
+			e.Setenv("GOGC", clitest.CommandGOGC)
 			// The race detector would keep each of hundreds of commands for a second at its end.
 			e.Setenv("GORACE", "atexit_sleep_ms=10 "+os.Getenv("GORACE"))
 			root, err := filepath.Abs("../../../..")
@@ -81,12 +82,13 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: until COMMAND ARGS TEXT")
 	}
 	last := len(args) - 1
-	for deadline := time.Now().Add(clitest.Patience); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		if err := ts.Exec(args[0], args[1:last]...); err == nil && strings.Contains(ts.ReadFile("stdout"), args[last]) {
-			return
-		}
+	came := clitest.Poll(func() bool {
+		err := ts.Exec(args[0], args[1:last]...)
+		return err == nil && strings.Contains(ts.ReadFile("stdout"), args[last])
+	})
+	if !came {
+		ts.Fatalf("%q did not come", args[last])
 	}
-	ts.Fatalf("%q did not come", args[last])
 }
 
 // ready waits until the daemon of KARASU_HOME takes connections.

@@ -76,3 +76,7 @@ func (g *Growing) Await(t *testing.T, text string) {
 
 // Patience is how long tests wait for what must come; a busy machine takes its time.
 const Patience = 2 * time.Minute
+
+// CommandGOGC is the GOGC of the commands that tests start. With it, most of them end before
+// their first garbage collection.
+const CommandGOGC = "400"
