@@ -209,7 +209,8 @@ func files(t *testing.T, dir string) map[string][]byte {
 		if err != nil || d.IsDir() || strings.HasSuffix(path, "LOCK") {
 			return err
 		}
-		out[path], err = os.ReadFile(path)
+		content, err := os.ReadFile(path)
+		out[path] = trimZeros(content)
 		return err
 	})
 	if err != nil {

@@ -37,13 +37,23 @@ func copyHome(t *testing.T, from node.Home) node.Home {
 			return err
 		}
 		target := filepath.Join(to, rel)
-		used := bytes.TrimRight(b, "\x00")
+		used := trimZeros(b)
 		return errors.Join(os.WriteFile(target, used, 0o600), os.Truncate(target, int64(len(b))))
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return oneFolder(to)
+}
+
+// trimZeros returns the part of a file that is in use. It first drops whole blocks, because
+// bytes.TrimRight is slow on the tens of megabytes that a log allocates ahead.
+func trimZeros(b []byte) []byte {
+	block := make([]byte, 4096)
+	for bytes.HasSuffix(b, block) {
+		b = b[:len(b)-len(block)]
+	}
+	return bytes.TrimRight(b, "\x00")
 }
 
 // harm changes the part in use of the newest file that matches, and says whether there
@@ -62,7 +72,7 @@ func harm(t *testing.T, dir, pattern string, change func(used []byte) []byte) bo
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(path, change(bytes.TrimRight(b, "\x00")), 0o600); err != nil {
+	if err := os.WriteFile(path, change(trimZeros(b)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return true

@@ -40,14 +40,7 @@ func someWorkloads(t testing.TB, names ...string) Config {
 			runs = append(runs, r)
 		}
 	}
-	c.Runs, c.Scenarios = runs, nil
-	for _, name := range names {
-		s, err := ScenarioByName(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.Scenarios = append(c.Scenarios, s)
-	}
+	c.Runs, c.Scenarios = runs, scenariosNamed(t, names...)
 	return c
 }
 

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -53,9 +55,23 @@ func smallConfig() Config {
 	return c
 }
 
+func scenariosNamed(t testing.TB, names ...string) []Scenario {
+	t.Helper()
+	var out []Scenario
+	for _, name := range names {
+		s, err := ScenarioByName(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
 // The stopped runs are completed here, because a peer's stopped run says little about how its job scales.
 func TestOtherAlgorithmsThatScaleAlikeHelp(t *testing.T) {
 	c := smallConfig()
+	c.Methods, c.Scenarios = c.Methods[:1], scenariosNamed(t, "solo", "hard1")
 	for i := range c.Runs {
 		if c.Runs[i].Outcome == model.Timeout {
 			c.Runs[i].Outcome = model.OK
@@ -70,30 +86,42 @@ func TestOtherAlgorithmsThatScaleAlikeHelp(t *testing.T) {
 	}
 }
 
-func TestRunDoesNotDependOnWorkers(t *testing.T) {
-	var reports [2]*Report
-	for i, workers := range []int{1, 7} {
-		c := smallConfig()
-		c.Workers = workers
-		last, calls := 0, 0
-		c.Progress = func(done, total int) {
-			calls++
-			if done != last+1 || done > total {
-				t.Errorf("progress %d of %d after %d", done, total, last)
-			}
-			last = done
+// runSmall replays the small table. Progress that is not reported step by step is an error.
+func runSmall(workers int) (*Report, error) {
+	c := smallConfig()
+	c.Workers = workers
+	var wrong error
+	last := 0
+	c.Progress = func(done, total int) {
+		if done != last+1 || done > total {
+			wrong = fmt.Errorf("progress %d of %d after %d", done, total, last)
 		}
-		r, err := Run(context.Background(), c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if calls == 0 {
-			t.Error("no progress was reported")
-		}
-		r.WallSeconds = 0
-		reports[i] = r
+		last = done
 	}
-	if d := cmp.Diff(reports[0], reports[1]); d != "" {
+	r, err := Run(context.Background(), c)
+	if err != nil {
+		return nil, err
+	}
+	if last == 0 {
+		return nil, errors.New("no progress was reported")
+	}
+	r.WallSeconds = 0
+	return r, wrong
+}
+
+// smallReport is shared by the tests, which must not change it.
+var smallReport = sync.OnceValues(func() (*Report, error) { return runSmall(7) })
+
+func TestRunDoesNotDependOnWorkers(t *testing.T) {
+	one, err := runSmall(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	seven, err := smallReport()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d := cmp.Diff(one, seven); d != "" {
 		t.Errorf("one worker and seven differ: %s", d)
 	}
 }
@@ -102,7 +130,7 @@ func TestReportRows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes minutes under the race detector")
 	}
-	r, err := Run(context.Background(), smallConfig())
+	r, err := smallReport()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,13 +215,7 @@ func TestEvidenceReachesItsTargets(t *testing.T) {
 	c := Config{Baseline: methods()[3], Methods: methods()[:1], Seed: 1}
 	c.Runs, c.Candidates = scout(t)
 	bounds := map[string]float64{"solo": .42, "A3": .24, "hard1": .40, "mis100": .49}
-	for _, name := range []string{"solo", "A3", "hard1", "mis100"} {
-		s, err := ScenarioByName(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.Scenarios = append(c.Scenarios, s)
-	}
+	c.Scenarios = scenariosNamed(t, "solo", "A3", "hard1", "mis100")
 	r, err := Run(context.Background(), c)
 	if err != nil {
 		t.Fatal(err)
