@@ -1,9 +1,12 @@
 # The targets that CI runs, one by one or all with `make ci`.
 TOOL = go tool -modfile=scripts/tools/$(1)/go.mod
 
-.PHONY: ci tidy fmt vet lint lint-web generate generated test race demo fuzz bench build kubernetes compat reference
+# make vet runs all analyzers, so go test need not run some of them again.
+export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -vet=off
 
-ci: tidy fmt generated vet lint lint-web test data-test python airflow compat kubernetes spark race demo
+.PHONY: ci tidy fmt vet lint lint-web generate generated test test-long race demo fuzz bench build kubernetes compat reference
+
+ci: tidy fmt generated vet lint lint-web test test-long data-test python airflow compat kubernetes spark race demo
 
 build:
 	go build -trimpath -o bin/karasu ./cmd/karasu
@@ -44,8 +47,20 @@ generated: generate
 PARALLEL ?= $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 
 # go test, followed by a list of the skipped tests and their reasons.
+GOTESTSUM = $(call TOOL,test) gotestsum -- -timeout 20m -parallel $(PARALLEL)
+
+# The statistical replays, as names and as a pattern. Linking a test binary takes seconds, so
+# make test-long visits only the packages that have one.
+LONG_TESTS = $(shell grep '^Test' scripts/long-tests.txt)
+LONG = ^($(shell echo $(LONG_TESTS) | tr ' ' '|'))$$
+LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(addprefix -e,$(LONG_TESTS)) .)))
+
 test:
-	$(call TOOL,test) gotestsum -- -timeout 20m -parallel $(PARALLEL) ./...
+	$(GOTESTSUM) -skip '$(LONG)' ./...
+
+# Replays allocate much and keep little, so fewer garbage collections cost little memory.
+test-long:
+	GOGC=400 $(GOTESTSUM) -run '$(LONG)' $(LONG_PACKAGES)
 
 # API, schema, flags, homes, backups and wire protocol against every release.
 compat:
@@ -74,7 +89,7 @@ life:
 # The detector would keep each process for a second at its end.
 RACE ?= ./...
 race:
-	GORACE=atexit_sleep_ms=10 go test -race -short -timeout 20m -parallel $(PARALLEL) $(RACE)
+	GORACE=atexit_sleep_ms=10 go test -race -short -skip '$(LONG)' -timeout 20m -parallel $(PARALLEL) $(RACE)
 
 # Public data sets for tests and benchmarks, into measurements/: see docs/benchmarks/data.md.
 .PHONY: data data-test

@@ -294,6 +294,9 @@ func noisy(random *rand.Rand, edits func(day int) []edit) (out []synthetic) {
 }
 
 func TestASteadyJobRaisesNoAlarm(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses 300 jobs")
+	}
 	const partitions = "spark.sql.shuffle.partitions"
 	const jobs = 300
 	var reported []string
