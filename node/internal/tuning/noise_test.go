@@ -96,3 +96,26 @@ func TestSlowFirstBaselineRunsDoNotRaiseTheDefaultDeadline(t *testing.T) {
 		}
 	}
 }
+
+func TestOneLateFirstRunDoesNotWriteOffTheBaseline(t *testing.T) {
+	t.Parallel()
+	for factor, input := range map[float64]float64{1.6: 0, 2.2: 0, 3: 1e11} {
+		d := newDaily(t)
+		d.request.TargetSeconds, d.input, d.factor = 900, input, factor
+		d.run("baseline", succeeded)
+		d.factor = 1
+		s := d.days(24)
+		if next := d.begin(""); next.GetConfiguration().GetScaleOut() > 32 || s.GetSavings().GetUnpricedRuns() > 0 {
+			t.Errorf("%g times as slow: %s", factor, table(s))
+		}
+	}
+}
+
+func TestALateBaselineIsNotRepeatedWithoutReason(t *testing.T) {
+	t.Parallel()
+	d := newDaily(t)
+	d.request.Baseline.ScaleOut = 3
+	if s := d.days(40); s.GetSavings().GetDeadlineMisses() != 1 || s.GetLastGood().GetScaleOut() <= 3 {
+		t.Error(table(s))
+	}
+}

@@ -210,10 +210,8 @@ func (c *Calendar) onlyComparedOnItsSize(r *history.Run) bool {
 // quietAsForecast reports whether a run without a log or an input size took its usual time on a size
 // for quiet runs. Its load is a rough estimate, since ordinary runs never get so small a size.
 func quietAsForecast(r *history.Run) bool {
-	return r.Class == history.Quiet && r.Chosen && onlyRuntimeKnown(r) && r.RuntimeSeconds <= params.OrdinarySlowdown*r.Expected.Seconds
+	return r.Class == history.Quiet && r.Chosen && r.OnlyRuntimeKnown() && r.RuntimeSeconds <= params.OrdinarySlowdown*r.Expected.Seconds
 }
-
-func onlyRuntimeKnown(r *history.Run) bool { return !r.Logged() && r.Input() == 0 }
 
 // Expect returns the class of a run that is due at a time. Near a peak's slot, it is a peak.
 func (c *Calendar) Expect(t time.Time) history.Class {
@@ -258,7 +256,7 @@ func (c *Calendar) ClassOf(r *history.Run) history.Class {
 	hasPeaks := len(c.peaks) > 0
 	switch {
 	// Too small a size looks like a peak, but must not be taken for a size that has handled one.
-	case harmed(history.Quiet) && onlyRuntimeKnown(r):
+	case harmed(history.Quiet) && r.OnlyRuntimeKnown():
 		return history.Quiet
 	case hasPeaks && harmed(history.Peak):
 		return history.Peak

@@ -69,6 +69,20 @@ func (j *Job) ControlDue() bool {
 	return since >= params.FirstControl
 }
 
+// BaselineInDoubt reports whether the baseline's only late run may have been a slow day: it has few
+// runs, and the size that replaced it was far faster than expected. That size would otherwise cost
+// more for good. A peak is not risked again, since peaks are rare and their size serves only them.
+func (j *Job) BaselineInDoubt() bool {
+	runs := j.On(j.History.Baseline)
+	if len(runs) >= params.DecidingBaselineRuns || j.History.Class.AtPeak() || !seq.All(runs, (*history.Run).Completed) {
+		return false
+	}
+	lateOnce := seq.Count(runs, func(r *history.Run) bool { return r.Late }) == 1
+	return lateOnce && slices.ContainsFunc(j.Counted, func(r *history.Run) bool {
+		return r.Chosen && r.Completed() && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds
+	})
+}
+
 // mostlySlow reports whether most runs took far longer than the fastest. If they fell on slow days,
 // they would make every other size look fast, and so inflate the saving and the default deadline.
 func mostlySlow(runs []*history.Run) bool {

@@ -244,9 +244,11 @@ func (j *Job) Proven(c model.Configuration) bool {
 	return c == j.Own() || j.Tried(c) > 0 && slices.ContainsFunc(j.on[c], proves)
 }
 
-// StillValid reports whether a run completed since the user last changed the baseline.
+// StillValid reports whether a run completed since the user last changed the baseline, and shows what
+// its size can do. A run that was not sized for a peak may look like one only because its size is small.
 func (j *Job) StillValid(r *history.Run) bool {
-	return r.Completed() && !r.Start.Before(j.History.Since)
+	onlyLooksHeavy := j.History.Class.AtPeak() && r.Chosen && !r.Class.AtPeak() && r.OnlyRuntimeKnown()
+	return r.Completed() && !r.Start.Before(j.History.Since) && !onlyLooksHeavy
 }
 
 // Reliable reports whether the job has completed on a configuration, and does not mostly fail or time out there.

@@ -81,6 +81,9 @@ func (r *Run) StoredID() string {
 // Logged reports whether the run's log is at hand.
 func (r *Run) Logged() bool { return r.Log != nil }
 
+// OnlyRuntimeKnown reports whether the run has neither a log nor an input size to show its load.
+func (r *Run) OnlyRuntimeKnown() bool { return !r.Logged() && r.Input() == 0 }
+
 // Profiled reports whether the run's stages can be replayed.
 func (r *Run) Profiled() bool { return r.Logged() && r.Log.Profile != nil }
 

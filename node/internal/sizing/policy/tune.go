@@ -171,6 +171,8 @@ func (t tuner) decide(obstacle string) {
 		t.run(d.Incumbent, search.TuningWaiting, "another run of this job is already a trial")
 	case t.unseenInput() && !t.rules.Inadequate(baseline):
 		t.run(baseline, search.TuningBaseline, "the job has never had this much input on its own settings")
+	case t.rules.Inadequate(baseline) && t.job.BaselineInDoubt():
+		t.run(baseline, search.TuningBaseline, "checking whether the late run on the job's own settings was only a slow day")
 	case t.job.ControlDue() && !t.rules.Inadequate(baseline):
 		t.run(baseline, search.TuningBaseline, "a control run, to measure the saving")
 	case t.lastMissLeft():
