@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
 )
 
 // stepPrefix and a step's name are the call site of the stages that generated Python and Scala
@@ -73,7 +74,7 @@ func (a applied) any() bool { return len(a.steps) > 0 }
 
 // String opens a verdict.
 func (a applied) String() string {
-	return "the job already has checkpoint code (" + abbreviated(a.steps) + ")"
+	return report.HasCheckpointCode + " (" + abbreviated(a.steps) + ")"
 }
 
 // stepOf returns the name of the step that ran a stage, or "".

@@ -1,11 +1,21 @@
 package report
 
-import karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+import (
+	"strings"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// HasCheckpointCode opens the reason of a verdict on a job to which advice has been applied.
+const HasCheckpointCode = "the job already has checkpoint code"
 
 // CheckpointVerdict states whether checkpointing is worth it, and why.
 func CheckpointVerdict(worthwhile bool, reason string) string {
 	if worthwhile {
 		return "Worth it: " + Clean(reason) + "."
+	}
+	if strings.HasPrefix(reason, HasCheckpointCode) {
+		return "Nothing to add: " + Clean(reason) + "."
 	}
 	return "Not worth it: " + Clean(reason) + "."
 }

@@ -46,8 +46,9 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 			text += " (" + Clean(reason) + ")"
 		}
 	}
-	if usd, margin := s.GetSavedUsd(), s.GetMarginUsd(); margin > 0 {
-		if text += fmt.Sprintf(". The 90%% range is %s to %s", savedDollars(usd-margin), savedDollars(usd+margin)); math.Abs(usd) < margin {
+	// The range is that of the stated amount, whether that is a saving or an extra cost.
+	if usd, margin := math.Abs(s.GetSavedUsd()), s.GetMarginUsd(); margin > 0 {
+		if text += fmt.Sprintf(". The 90%% range is %s to %s", savedDollars(usd-margin), savedDollars(usd+margin)); usd < margin {
 			text += ", so this is within noise"
 		}
 	}
