@@ -196,8 +196,7 @@ class Tuner:
             raise KarasuError("unavailable", "the response does not acknowledge the report")
         recorded = response.get("run", {})
         if recorded.get("result", report["result"]) != report["result"]:
-            result = recorded["result"].removeprefix("RUN_RESULT_").lower()
-            log.warning("karasu: recorded as %s: %s", result, recorded.get("note", ""))
+            log.warning("karasu: recorded as %s: %s", recorded["result"], recorded.get("note", ""))
         self._remember(report["run"], response["tuning"])
 
     def _remember(self, begin: Message, status: Message) -> None:

@@ -89,7 +89,7 @@ def test_a_submission_is_not_a_fast_run(
     with client.run(job, BASELINE, target=36_000, **LABELS):
         pass
     assert history(client, job)[0]["result"] == "RUN_RESULT_UNKNOWN"
-    assert "recorded as unknown" in caplog.text
+    assert "RUN_RESULT_UNKNOWN" in caplog.text
 
 
 def test_an_outage_uses_the_last_good_size_and_loses_no_run(job: str) -> None:
