@@ -155,8 +155,12 @@ func recurs(s slot, peaks, runs []*history.Run) bool {
 	return 2*len(withPeak) > len(occasions) || !repeatedSince.Before(latest[0][0].When())
 }
 
-// standsOut rejects slots that contain most runs, or that have peaks only because they have many runs.
+// standsOut rejects slots that contain no run or most runs, or that have peaks only because they have many runs.
+// Every slot that [Calendar.findPeaks] picks therefore takes runs from the rest, which ends its loop.
 func standsOut(s slot, peaks, runs []*history.Run) bool {
+	if !slices.ContainsFunc(runs, func(r *history.Run) bool { return s.contains(r.When()) }) {
+		return false
+	}
 	shareOfRuns, shareOfPeaks := s.share(runs), s.share(peaks)
 	mostlyPeaks := 2*shareOfPeaks*float64(len(peaks)) >= shareOfRuns*float64(len(runs))
 	return shareOfRuns <= params.MaxSlotShare && (mostlyPeaks || shareOfPeaks >= params.PeakConcentration*shareOfRuns)

@@ -60,6 +60,23 @@ func TestTheBoundHoldsIfTheBaselineIsOverestimated(t *testing.T) {
 	}
 }
 
+// In this year, the month ends still seem to recur among the runs that they do not contain.
+func TestTheSearchForPeaksEnds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a year takes several seconds")
+	}
+	t.Parallel()
+	y := years.GenerateHard(8088)
+	y.Runs = y.Runs[:210]
+	life, err := live(t.Context(), y)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := years.Score(life); !r.WithinBound() {
+		t.Error(trace(life), line(r))
+	}
+}
+
 func TestAYearRepeats(t *testing.T) {
 	var outcomes [2][]years.Outcome
 	for i := range outcomes {
