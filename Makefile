@@ -80,7 +80,7 @@ spark:
 		go test -p 1 -count=1 -timeout 15m -run 'OnSpark/job.py' ./cmd/karasu/e2e ./node/checkpoint
 
 # Restarts, kills, NAT and a failing name server, with real daemons in network namespaces. Needs root,
-# iproute2, nftables and dnsmasq. Not run in CI.
+# iproute2, nftables and dnsmasq.
 .PHONY: life
 life:
 	KARASU_LIFE=1 KARASU_REQUIRE_NAMESPACES=1 go test -count=1 -v -run '^TestLifeOf' ./cmd/karasu/e2e
@@ -118,7 +118,7 @@ demo:
 .PHONY: years
 YEARS ?= 200
 years:
-	go run ./node/internal/years/simulate -first 6001 -years $(YEARS)
+	go run ./node/internal/years/simulate -first 8001 -years $(YEARS)
 
 # Every decoder of bytes from outside, FUZZTIME each.
 FUZZTIME ?= 30s

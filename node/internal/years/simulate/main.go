@@ -1,6 +1,6 @@
 // Simulate runs years of tuning and compares them with the truth; see package years.
 //
-//	go run ./node/internal/years/simulate -first 6001 -years 200
+//	go run ./node/internal/years/simulate -first 8001 -years 200
 //	go run ./node/internal/years/simulate -first 3007 -years 1 -trace
 //
 // It exits with status 1 if a year breaks a guarantee.
