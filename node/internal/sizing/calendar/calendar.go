@@ -214,7 +214,9 @@ func (c *Calendar) onlyComparedOnItsSize(r *history.Run) bool {
 // quietAsForecast reports whether a run without a log or an input size took its usual time on a size
 // for quiet runs. Its load is a rough estimate, since ordinary runs never get so small a size.
 func quietAsForecast(r *history.Run) bool {
-	return r.Class == history.Quiet && r.Chosen && r.OnlyRuntimeKnown() && r.RuntimeSeconds <= params.OrdinarySlowdown*r.Expected.Seconds
+	onQuietSize := r.Class == history.Quiet && r.Chosen
+	tookUsualTime := r.RuntimeSeconds <= params.OrdinarySlowdown*r.Expected.Seconds
+	return onQuietSize && r.OnlyRuntimeKnown() && tookUsualTime
 }
 
 // Expect returns the class of a run that is due at a time. Near a peak's slot, it is a peak.

@@ -247,7 +247,8 @@ func (j *Job) Proven(c model.Configuration) bool {
 // StillValid reports whether a run completed since the user last changed the baseline, and shows what
 // its size can do. A run that was not sized for a peak may look like one only because its size is small.
 func (j *Job) StillValid(r *history.Run) bool {
-	onlyLooksHeavy := j.History.Class.AtPeak() && r.Chosen && !r.Class.AtPeak() && r.OnlyRuntimeKnown()
+	sizedForLess := r.Chosen && !r.Class.AtPeak()
+	onlyLooksHeavy := j.History.Class.AtPeak() && sizedForLess && r.OnlyRuntimeKnown()
 	return r.Completed() && !r.Start.Before(j.History.Since) && !onlyLooksHeavy
 }
 

@@ -43,14 +43,14 @@ func TestAHolidayCausesNoLateRunLongAfterwards(t *testing.T) {
 	}
 }
 
-// In this year, the first baseline runs of a weekly peak are all a little slower than is typical.
-func TestTheBoundHoldsIfTheBaselineIsOverestimated(t *testing.T) {
+// checkBound tunes the first runs of a hard year, and checks the bound on harm.
+func checkBound(t *testing.T, seed uint64, runs int) {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("a year takes several seconds")
 	}
-	t.Parallel()
-	y := years.GenerateHard(6172)
-	y.Runs = y.Runs[:80]
+	y := years.GenerateHard(seed)
+	y.Runs = y.Runs[:runs]
 	life, err := live(t.Context(), y)
 	if err != nil {
 		t.Fatal(err)
@@ -60,21 +60,16 @@ func TestTheBoundHoldsIfTheBaselineIsOverestimated(t *testing.T) {
 	}
 }
 
+// In this year, the first baseline runs of a weekly peak are all a little slower than is typical.
+func TestTheBoundHoldsIfTheBaselineIsOverestimated(t *testing.T) {
+	t.Parallel()
+	checkBound(t, 6172, 80)
+}
+
 // In this year, the month ends still seem to recur among the runs that they do not contain.
 func TestTheSearchForPeaksEnds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a year takes several seconds")
-	}
 	t.Parallel()
-	y := years.GenerateHard(8088)
-	y.Runs = y.Runs[:210]
-	life, err := live(t.Context(), y)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r := years.Score(life); !r.WithinBound() {
-		t.Error(trace(life), line(r))
-	}
+	checkBound(t, 8088, 210)
 }
 
 func TestAYearRepeats(t *testing.T) {
