@@ -26,7 +26,8 @@ type Staged struct {
 	// Problems are the first [MaxShown].
 	Problems []*Problem
 
-	buffer spill.Buffer
+	buffer  spill.Buffer
+	omitted map[string]bool
 }
 
 // Stage reads a source and calls each for every distinct run. An error is about the source as
@@ -73,13 +74,28 @@ func (s *Staged) fill(ctx context.Context, source Source, each func(model.Run)) 
 	return out.Flush()
 }
 
+// Omit removes the run with an ID from [Staged.All] and from the count. It must be one of the runs.
+func (s *Staged) Omit(id string) {
+	if s.omitted == nil {
+		s.omitted = map[string]bool{}
+	}
+	if !s.omitted[id] {
+		s.omitted[id] = true
+		s.Runs--
+	}
+}
+
 // All yields the distinct runs in the source's order. An error ends the sequence.
 func (s *Staged) All() iter.Seq2[*karasuv1.Run, error] {
 	return func(yield func(*karasuv1.Run, error) bool) {
 		in := bufio.NewReader(io.NewSectionReader(&s.buffer, 0, math.MaxInt64))
-		for range s.Runs {
+		for range s.Runs + len(s.omitted) {
 			run := &karasuv1.Run{}
-			if err := protodelim.UnmarshalFrom(in, run); !yield(run, err) || err != nil {
+			err := protodelim.UnmarshalFrom(in, run)
+			if err == nil && s.omitted[run.GetId()] {
+				continue
+			}
+			if !yield(run, err) || err != nil {
 				return
 			}
 		}

@@ -2,18 +2,52 @@ package runtable
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"regexp"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/model/units"
 )
 
-// A column of outcomes is recognised by its values too, whatever its name. Ignoring one would
-// store failed runs as successes.
+// A column that only its values suggest as the outcome is reported and not used, since it may as
+// well describe an earlier attempt or a spot request. Releases have differed in this, so a table
+// also reports each row that an earlier import may have stored with another outcome.
+
+// Basis is the reason why a column that is not called "outcome" may hold outcomes.
+type Basis int
+
+// The bases of a [Doubt].
+const (
+	// Suggested columns have values that look like outcomes. Only release 0.5.0 used them.
+	Suggested Basis = iota + 1
+	// Inferred columns have a name that is recognised since release 0.5.0. They are used.
+	Inferred
+	// Chosen columns are named in [Options.Map] or [Options.Ignore].
+	Chosen
+)
+
+// Doubt describes a row whose run depends on whether a column is read as the outcome.
+type Doubt struct {
+	Column string
+	Basis  Basis
+	// Run is the row as this table reads it. Its outcome is 0 if the table skips it.
+	Run model.Run
+	// Other is the outcome in the opposite reading, or 0 if that skips or rejects the row.
+	Other model.Outcome
+}
+
+// reading is a plan that treats one column in the opposite way.
+type reading struct {
+	column string
+	basis  Basis
+	plan   *plan
+}
+
+// recentOutcomeKeys are the aliases of the outcome that release 0.5.0 added.
+var recentOutcomeKeys = []string{"trialstatus", "trialstate"}
 
 // outcomeName matches the names of the unused Parquet columns that are searched for outcomes.
 // Other formats decode every column anyway.
@@ -31,34 +65,94 @@ func wantOutcomeCandidates(p *plan, in *partitioned) {
 	}
 }
 
-// adoptOutcomes maps an unused column of outcomes if the table has no other, and reports whether
-// it did. It is an error if several columns compete, or if one contradicts the inferred column.
-func (t *Table) adoptOutcomes(p *plan, s *sample) (bool, error) {
-	inferred := p.guessed["outcome"]
-	if p.provides("outcome") && inferred == "" {
-		return false, nil // the user has chosen
+// reviewOutcomes reports the unused columns that look like outcomes, and finds the other readings
+// of the table.
+func (t *Table) reviewOutcomes(p *plan, s *sample) {
+	t.doubtUsedColumn(p)
+	if p.provides("outcome") && p.guessed["outcome"] == "" {
+		return // the user has chosen
 	}
-	var found []string
 	for _, name := range p.ignored {
-		if !slices.Contains(t.excluded, name) && s.holdsOutcomes(p.raw[name]) && s.mayHideFailures(p, p.raw[name]) {
-			found = append(found, name)
+		if !s.holdsOutcomes(p.raw[name]) || !s.mayHideFailures(p, p.raw[name]) {
+			continue
+		}
+		basis := Chosen
+		if !slices.Contains(t.excluded, name) {
+			basis = Suggested
+			t.note("the column %q looks like outcomes, but is not used; if it says how the runs ended, add --map %q, otherwise --ignore %[1]q",
+				model.Clip(name), model.Clip(name)+"=outcome")
+		}
+		if !p.provides("outcome") {
+			t.readings = append(t.readings, reading{name, basis, p.withOutcomesAt(p.raw[name])})
 		}
 	}
-	if len(found) == 0 {
-		return false, nil
+}
+
+// doubtUsedColumn adds the reading without the outcome column, if an import may have ignored it.
+func (t *Table) doubtUsedColumn(p *plan) {
+	if name := p.guessed["outcome"]; slices.Contains(recentOutcomeKeys, delimited.Key(name)) {
+		t.readings = append(t.readings, reading{name, Inferred, p.withoutOutcomes()})
 	}
-	if inferred != "" {
-		found = slices.Insert(found, 0, inferred)
+	for name := range p.raw {
+		if name != "outcome" && t.mapsToOutcome(name) {
+			t.readings = append(t.readings, reading{name, Chosen, p.withoutOutcomes()})
+		}
 	}
-	if len(found) > 1 {
-		first, second := model.Clip(found[0]), model.Clip(found[1])
-		return false, fmt.Errorf("%w: the columns %q and %q both hold outcomes; choose one, as in --map %q", ErrHeader, first, second, second+"=outcome")
+}
+
+func (t *Table) mapsToOutcome(name string) bool {
+	for theirs, ours := range t.opts.Map {
+		if lower(theirs) == name && lower(ours) == "outcome" {
+			return true
+		}
 	}
-	mapped := map[string]string{found[0]: "outcome"}
-	maps.Copy(mapped, t.opts.Map)
-	t.opts.Map = mapped
-	t.note("reading %q as outcome, because of its values; if that is wrong, add --ignore %[1]q", model.Clip(found[0]))
-	return true, nil
+	return false
+}
+
+func (p *plan) withoutOutcomes() *plan {
+	other := *p
+	other.at, other.units = maps.Clone(p.at), maps.Clone(p.units)
+	delete(other.at, "outcome")
+	delete(other.units, "outcome")
+	return &other
+}
+
+func (p *plan) withOutcomesAt(column int) *plan {
+	other := p.withoutOutcomes()
+	other.at["outcome"] = column
+	return other
+}
+
+// reportDoubts passes on each reading in which a valid row is another run, or none.
+func (t *Table) reportDoubts(record []string, run model.Run) {
+	if t.opts.OnDoubt == nil {
+		return
+	}
+	for _, r := range t.readings {
+		other, err := r.plan.outcome(record)
+		if err != nil {
+			other = 0
+		}
+		if other != run.Outcome {
+			t.opts.OnDoubt(Doubt{Column: r.column, Basis: r.basis, Run: run, Other: other})
+		}
+	}
+}
+
+// reportSkipped passes on each reading in which a skipped row is a run.
+func (t *Table) reportSkipped(record []string) {
+	if t.opts.OnDoubt == nil {
+		return
+	}
+	for _, r := range t.readings {
+		run, err := r.plan.run(record)
+		if err != nil {
+			continue
+		}
+		doubt := Doubt{Column: r.column, Basis: r.basis, Run: run, Other: run.Outcome}
+		doubt.Run.Outcome = 0
+		t.opts.OnDoubt(doubt)
+	}
 }
 
 // holdsOutcomes reports whether most values of a column are a scheduler's states.

@@ -46,13 +46,13 @@ func TestScalingStudies(t *testing.T) {
 			name: "Ax", text: "trial_index,trial_status,runtime,nodes\n0,COMPLETED,1150,8\n1,FAILED,95,2\n2,ABANDONED,40,6",
 			runs: "8x 1150s ok|2x 95s failed", message: `"trial_status" as outcome`,
 		},
-		{name: "outcomes by value", text: h + ",verdict\n2,9,PASSED\n4,1,CRASHED", runs: "2x 9s ok|4x 1s failed", message: "because of its values"},
-		{name: "an unknown state", text: h + ",verdict\n2,9,ok\n4,1,failed\n8,1,odd", runs: "2x 9s ok|4x 1s failed", message: "outcome must be"},
+		{name: "outcomes by value", text: h + ",verdict\n2,9,PASSED\n4,1,CRASHED", runs: "2x 9s ok|4x 1s ok", message: `--map "verdict=outcome"`},
+		{name: "an unknown state", text: h + ",verdict\n2,9,ok\n4,1,failed\n8,1,odd", runs: "2x 9s ok|4x 1s ok|8x 1s ok", message: `--map "verdict=outcome"`},
 		{name: "only successes", text: h + ",check\n2,9,passed\n4,5,", runs: "2x 9s ok|4x 5s ok"},
 		{name: "a word among others", text: h + ",note\n2,9,warm\n4,5,cold\n8,3,lost", runs: "2x 9s ok|4x 5s ok|8x 3s ok"},
 		{name: "ignored outcomes", text: h + ",verdict\n4,1,CRASHED", runs: "4x 1s ok", options: runtable.Options{Ignore: []string{"Verdict"}}},
-		{name: "two candidates", text: h + ",a,b\n4,1,failed,timeout", message: `"a" and "b" both hold outcomes`},
-		{name: "contradiction", text: h + ",state,verdict\n4,1,FINISHED,FAILED", message: `--map "verdict=outcome"`},
+		{name: "two candidates", text: h + ",a,b\n4,1,failed,timeout", runs: "4x 1s ok", message: `--map "b=outcome"`},
+		{name: "contradiction", text: h + ",state,verdict\n4,1,FINISHED,FAILED", runs: "4x 1s ok", message: `--map "verdict=outcome"`},
 		{name: "chosen", text: h + ",state,verdict\n4,1,FINISHED,FAILED", runs: "4x 1s failed", options: mapped("verdict", "outcome")},
 		{name: "list under a key", text: `{"results": [{"nodes": 2, "runtime_s": 9}]}`, message: `under the key "results"`},
 	} {
@@ -63,8 +63,9 @@ func TestScalingStudies(t *testing.T) {
 	}
 }
 
-// Whatever its column is called and wherever its row is, a failed run is not read as a success.
-func TestAFailureIsNeverASuccess(t *testing.T) {
+// Whatever its column is called and wherever its row is, a failed run is not read as a success
+// without a note that names the flag to add.
+func TestAFailureIsNeverSilentlyASuccess(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		rows := 1 + random.IntN(50)
@@ -73,7 +74,8 @@ func TestAFailureIsNeverASuccess(t *testing.T) {
 			rows, failed = 6000, 5999 // after the sample
 		}
 		var text strings.Builder
-		fmt.Fprintf(&text, "nodes,c%d,runtime_s\n", random.Uint32())
+		column := fmt.Sprint("c", random.Uint32())
+		fmt.Fprintf(&text, "nodes,%s,runtime_s\n", column)
 		for i := range rows {
 			state := "COMPLETED"
 			if i == failed {
@@ -82,8 +84,8 @@ func TestAFailureIsNeverASuccess(t *testing.T) {
 			fmt.Fprintf(&text, "2,%s,%d\n", state, i+1)
 		}
 		runs, messages := outline(t, runtable.New(strings.NewReader(text.String()), withDefaults(runtable.Options{})))
-		if len(runs) != rows || strings.HasSuffix(runs[failed], "ok") {
-			t.Errorf("seed %d: row %d of %d is not read as a failure: %q", seed, failed, rows, messages)
+		if len(runs) != rows || !strings.Contains(strings.Join(messages, "\n"), `--map "`+column+`=outcome"`) {
+			t.Errorf("seed %d: the failure in row %d of %d is not reported: %q", seed, failed, rows, messages)
 		}
 	}
 }
@@ -98,7 +100,8 @@ func TestOutcomesInParquet(t *testing.T) {
 	if err := parquet.Write(&file, []row{{2, 9, "FAILED"}}); err != nil {
 		t.Fatal(err)
 	}
-	if runs, messages := outline(t, runtable.New(&file, withDefaults(runtable.Options{}))); strings.Join(runs, "|") != "2x 9s failed" {
+	runs, messages := outline(t, runtable.New(&file, withDefaults(runtable.Options{})))
+	if strings.Join(runs, "|") != "2x 9s ok" || !strings.Contains(messages[0], `--map "solver_state=outcome"`) {
 		t.Errorf("%q, %q", runs, messages)
 	}
 }

@@ -37,7 +37,14 @@ const (
 	keptStored resolution = "kept_stored"
 	// keptLog is an application that stays as its stored log describes it.
 	keptLog resolution = "kept_log"
+	// keptOutcome is a row that an earlier import read with another outcome, and that was not stored again.
+	keptOutcome resolution = "kept_outcome"
+	// keptDuplicate is the second run that earlier imports made of one row.
+	keptDuplicate resolution = "kept_duplicate"
 )
+
+// columnChoice is the advice for a column that was read in two ways.
+const columnChoice = `either --map "{column}=outcome" or --ignore "{column}"`
 
 // resolutionTexts explain each resolution, in the order of printing. The heading takes a count.
 var resolutionTexts = []struct {
@@ -61,6 +68,14 @@ var resolutionTexts = []struct {
 		keptLog, "the import disagrees with %s from a log of the same application:",
 		"the stored log was kept; to discard it, run karasu runs delete --id ID and import again",
 	},
+	{
+		keptOutcome, "an earlier import of the same rows read another outcome for %s:",
+		"those rows were not stored again; to change the runs, import the table with --replace and " + columnChoice,
+	},
+	{
+		keptDuplicate, "earlier imports read some rows in two ways, and added %s with another outcome:",
+		"to remove the duplicates, import the table with --replace and " + columnChoice,
+	},
 }
 
 // correction is the JSON form of a disagreement between an import and a stored run.
@@ -69,6 +84,8 @@ type correction struct {
 	Resolution resolution  `json:"resolution"`
 	Stored     runValues   `json:"stored"`
 	Imported   []runValues `json:"imported"`
+	// Column is set if the versions differ only in whether that column was read as the outcome.
+	Column string `json:"column,omitempty"`
 	// DeletedUtilisation is set if only the replaced run had utilisation.
 	DeletedUtilisation bool `json:"deleted_utilisation,omitempty"`
 }
@@ -131,9 +148,13 @@ func noteCorrections(a *cmdutil.App, prefix string, all []correction) {
 			a.Note("  and %s", report.Counted(more, "more run"))
 		}
 		if text.advice != "" {
-			a.Note("%s", text.advice)
+			a.Note("%s", withColumn(text.advice, some[0].Column))
 		}
 	}
+}
+
+func withColumn(advice, column string) string {
+	return strings.ReplaceAll(advice, "{column}", report.Clean(model.Clip(column)))
 }
 
 // String names the stored run, and lists the values in which each imported version differs.

@@ -14,8 +14,10 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/client"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -73,14 +75,21 @@ func stagedRows(staged *ingest.Staged) conflict.Runs {
 	}
 }
 
+// comparedTable is what the comparison with stored runs needs to know of a table, beside its rows.
+type comparedTable struct {
+	jobs   comparedJobs
+	doubts []runtable.Doubt
+	zone   *time.Location
+}
+
 // store sends a table to the daemon, and resolves its conflicts with the runs stored before.
 // A run is deleted only after the whole table was accepted.
-func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, jobs *comparedJobs, zone *time.Location, r *importResult) error {
+func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *comparedTable, r *importResult) error {
 	daemon, err := a.Client()
 	if err != nil {
 		return err
 	}
-	conflicts, err := conflict.Find(stagedRows(staged), jobs.storedRuns(a.Ctx, daemon), zone)
+	compared, err := conflict.Find(stagedRows(staged), table.jobs.storedRuns(a.Ctx, daemon), table.doubts, table.zone)
 	mayNotRead := connect.CodeOf(err) == connect.CodePermissionDenied
 	switch {
 	case a.Ctx.Err() != nil:
@@ -92,10 +101,16 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, jobs *compared
 	case err != nil:
 		return err
 	}
+	r.skipUndecided(a, staged, compared.Undecided)
+	for _, found := range compared.Conflicts {
+		if excludesRow(found) {
+			staged.Omit(found.Rows[0].ID())
+		}
+	}
 	if r.Imported, r.Unchanged, err = sendStaged(a, daemon, staged); err != nil {
 		return err
 	}
-	for _, found := range conflicts {
+	for _, found := range compared.Conflicts {
 		how, err := c.resolve(a.Ctx, daemon, found)
 		if err != nil {
 			return fmt.Errorf("the table was imported, but its conflicts were not all resolved; import it again: %w", err)
@@ -105,24 +120,52 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, jobs *compared
 	return nil
 }
 
+// skipUndecided omits the rows that wait for the user's choice of an outcome column.
+func (r *importResult) skipUndecided(a *cmdutil.App, staged *ingest.Staged, rows []runtable.Doubt) {
+	if len(rows) == 0 {
+		return
+	}
+	for _, row := range rows {
+		staged.Omit(row.Run.ID())
+	}
+	r.Skipped += len(rows)
+	advice := withColumn(`an earlier import may have read "{column}" as the outcome; add --map "{column}=outcome" or --ignore "{column}"`, rows[0].Column)
+	a.Note("skipped %s: %s", report.Counted(len(rows), "row"), advice)
+}
+
+// excludesRow reports whether the row of a conflict must not be stored beside its stored run.
+func excludesRow(found conflict.Conflict) bool {
+	return found.Evidence == conflict.SameOrigin || found.Evidence == conflict.SameRow
+}
+
+// keptAs is the resolution of a conflict whose stored runs are not replaced.
+func keptAs(found conflict.Conflict) resolution {
+	switch {
+	case found.Evidence == conflict.SameRow:
+		return keptOutcome
+	case found.Evidence == conflict.StoredTwice:
+		return keptDuplicate
+	case !found.Replaceable():
+		return keptAsRepeat
+	case found.Evidence == conflict.SameOrigin:
+		return keptStored
+	}
+	return keptBoth
+}
+
 // resolve replaces the stored runs of a conflict if the user asked for that and it is safe.
 func (c importTable) resolve(ctx context.Context, daemon cmdutil.Daemon, found conflict.Conflict) (resolution, error) {
-	if !found.Replaceable() {
-		return keptAsRepeat, nil
-	}
-	kept := keptBoth
-	if found.Evidence == conflict.SameOrigin {
-		kept = keptStored
+	if found.Stored[0].Origin != "" {
 		// Deleting the run would delete the log's stages, which a row cannot bring back.
 		if logged, err := hasLog(ctx, daemon, found.Stored[0]); logged || err != nil {
 			return keptLog, err
 		}
 	}
-	if !c.Replace {
-		return kept, nil
+	if !c.Replace || !found.Replaceable() {
+		return keptAs(found), nil
 	}
 	if err := ctx.Err(); err != nil {
-		return kept, err
+		return keptAs(found), err
 	}
 	return replaced, replace(context.WithoutCancel(ctx), daemon, found)
 }
@@ -145,10 +188,9 @@ func replace(ctx context.Context, daemon cmdutil.Daemon, found conflict.Conflict
 			return err
 		}
 	}
-	if found.Evidence != conflict.SameOrigin {
+	if !excludesRow(found) {
 		return nil
 	}
-	// The row has the ID of the deleted run, so the import has not stored it yet.
 	request := &karasuv1.ImportRunsRequest{Runs: []*karasuv1.Run{wire.FromRun(found.Rows[0])}}
 	_, err := daemon.ImportRuns(ctx, connect.NewRequest(request))
 	return err
@@ -164,7 +206,7 @@ func (r *importResult) addConflict(found conflict.Conflict, how resolution) {
 	rowsMeasured := slices.ContainsFunc(found.Rows, measured)
 	for _, run := range found.Stored {
 		r.Corrections = append(r.Corrections, correction{
-			RunID: run.ID(), Resolution: how, Stored: valuesOf(run), Imported: imported,
+			RunID: run.ID(), Resolution: how, Stored: valuesOf(run), Imported: imported, Column: found.Column,
 			DeletedUtilisation: how == replaced && measured(run) && !rowsMeasured,
 		})
 	}
@@ -174,11 +216,7 @@ func (r *importResult) addConflict(found conflict.Conflict, how resolution) {
 	case found.Evidence != conflict.SameSetup:
 		r.Conflicts += len(found.Stored)
 	}
-	// The daemon counted the row of a stored application as already stored.
-	if found.Evidence == conflict.SameOrigin && r.Unchanged > 0 {
-		r.Unchanged--
-		if how == replaced {
-			r.Imported++
-		}
+	if excludesRow(found) && how == replaced {
+		r.Imported++
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
 // Evidence is what a stored run and a row have in common.
@@ -28,6 +29,10 @@ const (
 	SameStart
 	// SameOrigin is the same application ID. The store keeps only one run of an application.
 	SameOrigin
+	// SameRow is everything but the outcome, which another reading of one column explains.
+	SameRow
+	// StoredTwice is [SameRow] for a row that is also stored as it is read now.
+	StoredTwice
 )
 
 // Conflict is a set of stored runs that the table lacks, with the rows that may correct them.
@@ -35,40 +40,54 @@ type Conflict struct {
 	Evidence Evidence
 	// Stored and Rows are never empty.
 	Stored, Rows []model.Run
+	// Column is the one that was read in two ways, with [SameRow] and [StoredTwice].
+	Column string
+	// chosen is set if the user has said how to read that column.
+	chosen bool
 }
 
 // Replaceable reports whether the rows identify the stored runs well enough to replace them.
 // With fewer rows than stored runs, some of those must be repeats from another table.
 func (c Conflict) Replaceable() bool {
+	if c.Column != "" {
+		return c.chosen // otherwise an unchanged command would change runs after an upgrade
+	}
 	return c.Evidence != SameSetup && len(c.Stored) <= len(c.Rows)
 }
 
 // Runs yields runs until its end or its first error.
 type Runs = iter.Seq2[model.Run, error]
 
+// Comparison is the result of [Find].
+type Comparison struct {
+	Conflicts []Conflict
+	// Undecided are new rows that must not be stored until the user says how to read a column.
+	Undecided []runtable.Doubt
+}
+
 // Find compares the distinct rows of a table with the runs that were stored before its import.
 // It reads stored once and rows at most twice. zone is that of the table's dates.
-func Find(rows, stored Runs, zone *time.Location) ([]Conflict, error) {
+func Find(rows, stored Runs, doubts []runtable.Doubt, zone *time.Location) (Comparison, error) {
 	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[key]*group{}}
+	f.indexDoubts(doubts)
 	for run, err := range stored {
 		if err == nil && f.keys == nil {
 			err = f.index(rows)
 		}
 		if err != nil {
-			return nil, err
+			return Comparison{}, err
 		}
 		f.addStored(run)
 	}
-	if len(f.groups) == 0 {
-		return nil, nil
-	}
-	for row, err := range rows {
-		if err != nil {
-			return nil, err
+	if len(f.groups) > 0 {
+		for row, err := range rows {
+			if err != nil {
+				return Comparison{}, err
+			}
+			f.addRow(row)
 		}
-		f.addRow(row)
 	}
-	return f.conflicts(), nil
+	return Comparison{Conflicts: append(f.conflicts(), f.outcomeConflicts()...), Undecided: f.undecided()}, nil
 }
 
 // key is equal for runs that may be one execution.
@@ -94,6 +113,9 @@ type finder struct {
 	keys, isStored map[uint64]bool
 	groups         map[key]*group
 	ordered        []*group
+	doubts         doubts
+	// importedBefore is set if a row is stored, in any reading.
+	importedBefore bool
 }
 
 func (f *finder) index(rows Runs) error {
@@ -115,7 +137,11 @@ func (f *finder) addStored(run model.Run) {
 	}
 	content := f.contentOf(run)
 	if _, inTable := f.isStored[content]; inTable {
-		f.isStored[content] = true
+		f.isStored[content], f.importedBefore = true, true
+		return
+	}
+	if d := f.doubts.byOther[content]; d != nil {
+		d.others, f.importedBefore = append(d.others, run), true
 		return
 	}
 	g := f.groups[k]
@@ -128,12 +154,21 @@ func (f *finder) addStored(run model.Run) {
 }
 
 func (f *finder) addRow(row model.Run) {
-	switch g := f.groups[f.keyOf(row)]; {
-	case g == nil:
-	case f.isStored[f.contentOf(row)]:
+	g := f.groups[f.keyOf(row)]
+	if g == nil {
+		return
+	}
+	content := f.contentOf(row)
+	d := f.doubts.byRow[content]
+	switch {
+	case d != nil && len(d.others) > 0: // it has a conflict of its own
+	case f.isStored[content]:
 		g.knownRows = append(g.knownRows, row)
 	default:
 		g.newRows = append(g.newRows, row)
+		if d != nil {
+			d.corrects = g.key.evidence != SameSetup
+		}
 	}
 }
 

@@ -38,11 +38,11 @@ func each(runs []model.Run) Runs {
 
 func find(t *testing.T, rows, stored []model.Run) []Conflict {
 	t.Helper()
-	found, err := Find(each(rows), each(stored), berlin)
+	found, err := Find(each(rows), each(stored), nil, berlin)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return found
+	return found.Conflicts
 }
 
 func runtimes(runs []model.Run) (out []float64) {
