@@ -21,7 +21,7 @@ const (
 	maxRuntimeBytes = 4096
 )
 
-// statedSeconds returns the runtime that a command has written to a file, or 0 if there is no such file.
+// statedSeconds returns the runtime that a command has written to a file, or 0 if it has written none.
 func statedSeconds(path string) (float64, error) {
 	f, err := os.Open(filepath.Clean(path))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -34,6 +34,9 @@ func statedSeconds(path string) (float64, error) {
 	data, err := io.ReadAll(io.LimitReader(f, maxRuntimeBytes))
 	if err != nil {
 		return 0, err
+	}
+	if string(data) == unstatedRuntime {
+		return 0, nil
 	}
 	text := strings.TrimSpace(string(data))
 	seconds, err := units.ParseSeconds(text)

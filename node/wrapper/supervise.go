@@ -47,12 +47,12 @@ func Supervise(ctx context.Context, dir string, note func(format string, args ..
 	go s.listen(inheritedFile(controlDescriptor, controlFile))
 	adoptOrphans()
 
-	// This stays if the supervisor is killed.
-	if err := writeJSON(t.path(endingFile), Ending{Kind: Lost, Start: time.Now()}); err != nil {
+	if err := t.reserveResult(); err != nil {
 		return err
 	}
 	job := &Job{Detached: o.Detached, Stdin: fromBeginning(os.Stdin), Stdout: os.Stdout, Stderr: os.Stderr, Note: note}
-	return writeJSON(t.path(endingFile), s.run(context.WithoutCancel(ctx), job))
+	end := s.run(context.WithoutCancel(ctx), job)
+	return s.store(end, note)
 }
 
 // fromBeginning returns a reader of a whole regular file that other trials do not disturb, or else nil.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -56,7 +57,13 @@ func (t *Trial) path(name string) string { return filepath.Join(t.dir, name) }
 func (t *Trial) id() string { return filepath.Base(t.dir) }
 
 // SaveNotes replaces the trial's notes atomically.
-func (t *Trial) SaveNotes(notes any) error { return writeJSON(t.path(notesFile), notes) }
+func (t *Trial) SaveNotes(notes any) error {
+	err := writeJSON(t.path(notesFile), notes)
+	if isDiskFull(err) {
+		return fmt.Errorf("%w; free some space and repeat the command, which keeps the trials that have ended", err)
+	}
+	return err
+}
 
 // ReadNotes decodes the trial's notes.
 func (t *Trial) ReadNotes(notes any) error { return readJSON(t.path(notesFile), notes) }
