@@ -7,46 +7,72 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"strings"
 	"sync"
 	"time"
 
 	"connectrpc.com/connect"
+	"github.com/moby/locker"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/importer"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/watchdog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// refreshInterval is the minimum time between two passes over the changed jobs.
-const refreshInterval = time.Second
+const (
+	// refreshInterval is the minimum time between two passes over the changed jobs.
+	refreshInterval = time.Second
+	// defaultRefreshPatience is how long a pass waits for one job before it turns to the next.
+	defaultRefreshPatience = 30 * time.Second
+)
 
 // Service is safe for concurrent use.
 type Service struct {
 	db       *private.DB
 	advisor  *advisor.Advisor
 	importer *importer.Importer
-	// locks serialise the requests of one job, which is assigned to one by its hash.
-	locks [64]sync.Mutex
+	// locks serialise the requests of one job.
+	locks locker.Locker
 	jobs  *jobs.Loader
+
+	// passing is held during a pass. It guards refreshes, which has those that outlasted theirs.
+	passing         sync.Mutex
+	refreshes       map[string]*refresh
+	refreshPatience time.Duration
+}
+
+// refresh is the update of one job. Its results are set once done is closed.
+type refresh struct {
+	done chan struct{}
+	// trial is the job's topic if it is making trials.
+	trial *model.Topic
+	err   error
+}
+
+func (r *refresh) ended() bool {
+	select {
+	case <-r.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // New returns a service over the stored tuning states. It uses the advisor's catalog and clock.
 func New(ctx context.Context, db *private.DB, a *advisor.Advisor, im *importer.Importer) (*Service, error) {
-	s := &Service{db: db, advisor: a, importer: im, jobs: jobs.LoaderOf(a.Runs)}
+	s := &Service{db: db, advisor: a, importer: im, jobs: jobs.LoaderOf(a.Runs), refreshes: map[string]*refresh{}, refreshPatience: defaultRefreshPatience}
 	return s, db.EachTuning(ctx, s.jobs.Remember)
 }
 
 func (s *Service) lock(job string) (unlock func()) {
-	mu := &s.locks[crc32.ChecksumIEEE([]byte(job))%uint32(len(s.locks))]
-	mu.Lock()
-	return mu.Unlock
+	s.locks.Lock(job)
+	return func() { _ = s.locks.Unlock(job) } // it fails only if the job is not locked
 }
 
 // Statuses returns all tuned jobs by name, without history. They must not be modified.
@@ -71,6 +97,7 @@ func (s *Service) requireTuned(name string) error {
 func (s *Service) Run(ctx context.Context, failed func(error)) {
 	changed, unsubscribe := s.db.Subscribe()
 	defer unsubscribe()
+	defer s.awaitRefreshes()
 	for ctx.Err() == nil {
 		if err := s.Refresh(ctx); err != nil && ctx.Err() == nil {
 			failed(err)
@@ -88,8 +115,11 @@ func (s *Service) Run(ctx context.Context, failed func(error)) {
 }
 
 // Refresh updates the tuned jobs whose stored runs have changed, and fetches peers' records
-// for those that are making trials.
+// for those that are making trials. A job that takes long continues in the background, and a later
+// call collects its result.
 func (s *Service) Refresh(ctx context.Context) error {
+	s.passing.Lock()
+	defer s.passing.Unlock()
 	tuned := s.Statuses()
 	if len(tuned) == 0 {
 		return nil
@@ -102,33 +132,85 @@ func (s *Service) Refresh(ctx context.Context) error {
 	for _, j := range jobs {
 		revisions[j.Name] = j.Revision
 	}
+	late := s.collectRefreshes(topics)
 	for _, t := range tuned {
-		err = errors.Join(err, s.refreshJob(ctx, t.GetJob(), revisions[t.GetJob()], topics))
+		s.startRefresh(ctx, t.GetJob(), revisions[t.GetJob()])
 	}
+	timely := s.collectRefreshes(topics)
 	for t := range topics {
 		s.advisor.Join(ctx, t)
+	}
+	return errors.Join(late, timely)
+}
+
+// collectRefreshes forgets the updates that have ended. It returns their errors, and adds their topics.
+func (s *Service) collectRefreshes(topics map[model.Topic]bool) (err error) {
+	for name, r := range s.refreshes {
+		if !r.ended() {
+			continue
+		}
+		delete(s.refreshes, name)
+		err = errors.Join(err, r.err)
+		if r.trial != nil {
+			topics[*r.trial] = true
+		}
 	}
 	return err
 }
 
-func (s *Service) refreshJob(ctx context.Context, name string, revision uint64, topics map[model.Topic]bool) error {
+// startRefresh updates a job that needs it, unless an earlier update is still running.
+// It waits for the update only for a limited time.
+func (s *Service) startRefresh(ctx context.Context, name string, revision uint64) {
+	if s.refreshes[name] != nil || s.current(name, revision) {
+		return
+	}
+	r := &refresh{done: make(chan struct{})}
+	s.refreshes[name] = r
+	end := watchdog.Begin(ctx, "updating a tuned job", name)
+	go func() {
+		defer close(r.done)
+		defer end()
+		r.trial, r.err = s.refreshJob(ctx, name, revision)
+	}()
+	select {
+	case <-r.done:
+	case <-time.After(s.refreshPatience):
+	}
+}
+
+// awaitRefreshes returns once no update uses the database any more.
+func (s *Service) awaitRefreshes() {
+	s.passing.Lock()
+	defer s.passing.Unlock()
+	for _, r := range s.refreshes {
+		<-r.done
+	}
+}
+
+// current reports whether a job needs no update, given the revision of its stored runs.
+func (s *Service) current(name string, revision uint64) bool {
+	t := s.jobs.Summary(name)
+	return t == nil || t.GetRevision() == revision && !s.due(t)
+}
+
+func (s *Service) refreshJob(ctx context.Context, name string, revision uint64) (trial *model.Topic, _ error) {
 	defer s.lock(name)()
-	if t := s.jobs.Summary(name); t == nil || t.GetRevision() == revision && !s.due(t) {
-		return nil
+	if s.current(name, revision) { // a request may have updated or forgotten it meanwhile
+		return nil, nil
 	}
 	l, err := s.open(ctx, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	l.state.Revision = revision
 	if err := l.update(ctx); err != nil {
-		return fmt.Errorf("job %q: %w", name, err)
+		return nil, fmt.Errorf("job %q: %w", name, err)
 	}
 	// Join recognises an unapproved job by its stored runs, so only their topic may be passed.
 	if r := l.latest(); r != nil && l.status.GetState() == stateTrial {
-		topics[r.Workload.Topic()] = true
+		trial = new(r.Workload.Topic())
 	}
-	return nil
+	return trial, nil
 }
 
 // due reports whether time alone may have changed a job's status, or an older release wrote it.
