@@ -15,6 +15,10 @@ import (
 
 // Diagnose checks the running node.
 func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
+	now := time.Now()
+	if stuck := a.watchdog.StartedBefore(now.Add(-taskPatience)); len(stuck) > 0 {
+		return doctor.Stuck(stuck, now), nil
+	}
 	changed, _ := a.configChanged()
 	heldByUpgrade, err := a.sharing.HeldByUpgrade(ctx)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/internal/watchdog"
 	"github.com/karasu-project/karasu/node/metrics"
 )
 
@@ -17,6 +18,10 @@ const (
 	// intervals without one success are no chance, and 5 minutes no restart of a peer.
 	stuckIntervals = 10
 	stuckAfter     = 5 * time.Minute
+
+	// Clients give up after two minutes, so a task counts as stuck after taskPatience. A restart ends
+	// it, but is advised only after restartPatience, so that slow work on a large home can finish.
+	taskPatience, restartPatience = 5 * time.Minute, time.Hour
 )
 
 // syncWatch finds out whether reconciliation is stuck. It is safe for concurrent use.
@@ -52,12 +57,25 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// alive says whether the daemon can read its databases: where it cannot, a restart is
-// all that is left.
+// progress checks that no task has run for longer than patience. It names no job.
+func progress(w *watchdog.Watchdog, patience time.Duration) metrics.Check {
+	var err error
+	if stuck := w.StartedBefore(time.Now().Add(-patience)); len(stuck) > 0 {
+		err = fmt.Errorf("%s has run for %s; see karasu doctor", stuck[0].Kind, time.Since(stuck[0].Start).Round(time.Second))
+	}
+	return metrics.Passed("no task is stuck", err)
+}
+
+// alive reports whether the daemon can read its databases and ends its tasks. If not, it needs
+// a restart.
 func (a *App) alive(ctx context.Context) []metrics.Check {
 	_, private := a.private.Secret(ctx)
 	_, commons := a.commons.Source()
-	return []metrics.Check{metrics.Passed("private store can be read", private), metrics.Passed("commons can be read", commons)}
+	return []metrics.Check{
+		metrics.Passed("private store can be read", private),
+		metrics.Passed("commons can be read", commons),
+		progress(&a.watchdog, restartPatience),
+	}
 }
 
 // ready says whether the daemon does its work.
@@ -72,6 +90,7 @@ func (a *App) ready(context.Context) []metrics.Check {
 		metrics.Passed("commons can be written", a.commons.Probe()),
 		metrics.Passed("network is up", network),
 		metrics.Passed("reconciliation goes on", a.syncWatch.check(time.Now(), a.exchange.Partners(), a.exchange.Stats().LastSync, patience)),
+		progress(&a.watchdog, taskPatience),
 	}
 }
 

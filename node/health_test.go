@@ -2,6 +2,7 @@ package node
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -29,4 +30,27 @@ func TestSyncWatch(t *testing.T) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
+}
+
+func TestAStuckTaskShowsInTheHealthChecksAndTheDoctor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := &App{}
+		end := a.watchdog.Begin("Recommend", "payroll")
+		time.Sleep(taskPatience - time.Minute)
+		if c := progress(&a.watchdog, taskPatience); !c.OK {
+			t.Errorf("a slow task fails the check: %+v", c)
+		}
+		time.Sleep(2 * time.Minute)
+		if c := progress(&a.watchdog, taskPatience); c.Problem != "Recommend has run for 6m0s; see karasu doctor" {
+			t.Errorf("the health check reports %+v", c)
+		}
+		checks, err := a.Diagnose(t.Context())
+		if err != nil || checks[0].GetFinding() != `still running: Recommend (job "payroll") for 6m0s` {
+			t.Errorf("the doctor reports %v, %v", checks, err)
+		}
+		end()
+		if c := progress(&a.watchdog, taskPatience); !c.OK {
+			t.Errorf("a task that has ended fails the check: %+v", c)
+		}
+	})
 }

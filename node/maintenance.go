@@ -51,7 +51,9 @@ func (a *App) pruneLoop(ctx context.Context) {
 			return
 		case <-time.After(wait):
 		}
+		end := a.watchdog.Begin("pruning old runs", "")
 		done, err := a.prune(ctx, nil)
+		end()
 		if a.complain(ctx, "retention", err); err == nil {
 			a.logger.InfoContext(ctx, "pruned old runs", "jobs", len(done.GetRuns()), "unmatched", done.GetUnmatchedExecutions(), "kept", done.GetKept())
 		}

@@ -23,7 +23,9 @@ func (a *App) tuningLoop(ctx context.Context) {
 		a.tuning.Run(ctx, func(err error) { a.complain(ctx, "update tuned jobs", err) })
 	})
 	for spool := wrapper.NewSpool(a.home.DataDir, ""); ctx.Err() == nil; {
+		end := a.watchdog.Begin("collecting run reports", "")
 		_, err := spool.Flush(ctx, spoolReceiver{a.tuning})
+		end()
 		a.complain(ctx, "collect run reports", err)
 		select {
 		case <-ctx.Done():

@@ -42,6 +42,10 @@ func jobOf(request any) string {
 	switch r := request.(type) {
 	case *karasuv1.FinishRunRequest:
 		return r.GetRun().GetJob()
+	case *karasuv1.StartSearchRequest:
+		return r.GetSettings().GetWorkload().GetJob()
+	case *karasuv1.RecommendRequest:
+		return r.GetSettings().GetWorkload().GetJob()
 	case interface{ GetJob() string }:
 		return r.GetJob()
 	}

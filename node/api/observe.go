@@ -25,6 +25,17 @@ func observe(tell Observer) connect.UnaryInterceptorFunc {
 	}
 }
 
+// track passes requests with one answer to [Options.Track].
+func (s *Server) track(next connect.UnaryFunc) connect.UnaryFunc {
+	if s.opts.Track == nil {
+		return next
+	}
+	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
+		defer s.opts.Track(path.Base(req.Spec().Procedure), jobOf(req.Any()))()
+		return next(ctx, req)
+	}
+}
+
 func codeName(err error) string {
 	if err == nil {
 		return "ok"

@@ -47,6 +47,9 @@ type Options struct {
 	Logger *slog.Logger
 	// Observer is told of requests; nil is nobody.
 	Observer Observer
+	// Track, unless nil, is called when a request begins, and its result when that ends. The job is
+	// empty if the request names none. Streams are not tracked, since they may last long by design.
+	Track func(procedure, job string) (end func())
 }
 
 // Server serves one handler on its listeners.
@@ -66,8 +69,8 @@ func NewServer(service karasuv1connect.KarasuServiceHandler, o Options) *Server 
 
 // HandlerOptions returns the size limit, codecs, error codes and metrics common to all services.
 func (s *Server) HandlerOptions() connect.HandlerOption {
-	logged := connect.WithInterceptors(connect.UnaryInterceptorFunc(s.logChanges))
-	return connect.WithHandlerOptions(logged, connect.WithHandlerOptions(handlerOptions(s.opts.Observer)...))
+	outermost := connect.WithInterceptors(connect.UnaryInterceptorFunc(s.track), connect.UnaryInterceptorFunc(s.logChanges))
+	return connect.WithHandlerOptions(outermost, connect.WithHandlerOptions(handlerOptions(s.opts.Observer)...))
 }
 
 // Mount serves a further service on the socket and, under the scopes in scopes.go, on TCP:

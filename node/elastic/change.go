@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/watchdog"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
 
@@ -255,7 +256,7 @@ func (s *Service) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			if err := s.Tick(ctx); err != nil && ctx.Err() == nil {
+			if err := watchdog.Do(ctx, "planning training jobs", s.Tick); err != nil && ctx.Err() == nil {
 				s.Logger.ErrorContext(ctx, "training jobs", "error", err)
 			}
 		}

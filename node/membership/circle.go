@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/watchdog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -179,10 +180,10 @@ func (c *Circle) Run(ctx context.Context) {
 	tick := time.NewTicker(lookAgain)
 	defer tick.Stop()
 	for {
-		if err := c.Update(ctx); err != nil && ctx.Err() == nil {
+		if err := watchdog.Do(ctx, "reading the membership list", c.Update); err != nil && ctx.Err() == nil {
 			c.Logger.ErrorContext(ctx, "cannot read the membership list", "error", err)
 		}
-		if err := c.Renew(ctx); err != nil && ctx.Err() == nil {
+		if err := watchdog.Do(ctx, "renewing the membership list", c.Renew); err != nil && ctx.Err() == nil {
 			c.Logger.ErrorContext(ctx, "cannot renew the membership list", "error", err)
 		}
 		select {

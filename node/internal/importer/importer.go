@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/watchdog"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -307,9 +308,11 @@ func (im *Importer) AttachMetrics(ctx context.Context, runs []*karasuv1.RunMetri
 func (im *Importer) Run(ctx context.Context) {
 	begin := time.Now()
 	upgraded := im.private.Upgraded()
+	end := watchdog.Begin(ctx, "applying naming rules", "")
 	im.renaming.Lock()
 	done, err := im.rename(ctx, false)
 	im.renaming.Unlock()
+	end()
 	if err != nil && ctx.Err() == nil {
 		im.logger.ErrorContext(ctx, "background work failed", "work", "applying naming rules", "error", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/watchdog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/formats"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -51,6 +52,7 @@ func (im *Importer) watchFolder(ctx context.Context, w *watched) {
 			return WatchItems(ctx, w.config.Kind, w.folder)
 		},
 		Store: func(ctx context.Context, item watch.Item, e model.Execution) (watch.Result, error) {
+			defer watchdog.Begin(ctx, "storing a watched log", "")()
 			done, err := im.ImportExecutions(ctx, []model.Execution{e}, hints)
 			if err != nil {
 				return 0, err

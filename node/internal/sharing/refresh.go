@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/karasu-project/karasu/node/internal/watchdog"
 	"github.com/karasu-project/karasu/node/membership"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -38,7 +39,9 @@ func (s *Service) Run(ctx context.Context) {
 		if p := s.publisher.Policy; p.BatchInterval > 0 {
 			batch = time.After(time.Until(p.NextBatch(time.Now())))
 		}
+		end := watchdog.Begin(ctx, "publishing", "")
 		_, err := s.refresh(ctx, trigger)
+		end()
 		if err != nil && ctx.Err() == nil {
 			s.logger.ErrorContext(ctx, "background work failed", "work", "share", "error", err)
 		}
