@@ -97,8 +97,12 @@ func (p *Publisher) prepare(ctx context.Context, in *input, w SourceWorkload, se
 		if runs, err = in.source.Runs(ctx, w.Workload); err != nil {
 			return nil, nil, err
 		}
+		var n noise
+		if n, err = in.noise(); err != nil {
+			return nil, nil, err
+		}
 		s = storedDrafts{Settings: settings}
-		drafts, withheld = prepareWith(runs, in.policy, p.noise(in.policy), func(g Group) (model.Summary, bool) {
+		drafts, withheld = prepareWith(runs, in.policy, n, func(g Group) (model.Summary, bool) {
 			made := NewStoredSummary(g, p.Pseudonyms, lookup)
 			s.Machines, err = made.Machines, p.cache(private.CachedSummary, w, made)
 			return made.Summary, len(made.Summary.Points) > 0

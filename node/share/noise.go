@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/store/commons"
 )
 
 // minRedrawSteps is the minimum change of a median, in multiples of [LogStep], that gets new noise. Below
@@ -56,6 +57,10 @@ type noise struct {
 	pseudonyms Pseudonymizer
 	// ledger is nil if nothing has been published.
 	ledger *NoiseLedger
+	// published holds the node's records that are in effect. It is nil unless the policy adds noise.
+	published map[slot]*commons.Record
+	// inherited holds draws that are published but not in the ledger, by the id of their median.
+	inherited map[string]noiseDraw
 }
 
 // median is a median log runtime in multiples of [LogStep].
@@ -67,12 +72,51 @@ type median struct {
 
 func (n noise) median(logRuntime float64, labels ...string) median {
 	id := n.pseudonyms.mac(append([]string{"median"}, labels...)...)[:16]
-	return median{id: hex.EncodeToString(id), steps: int(math.Round(logRuntime / LogStep))}
+	return median{id: hex.EncodeToString(id), steps: logSteps(logRuntime)}
 }
 
-// apply returns the log runtime to publish for m. It appends to draws if that needs new noise.
+func logSteps(logRuntime float64) int { return int(math.Round(logRuntime / LogStep)) }
+
+func (n noise) pointMedian(s model.Summary, pt model.Point) median {
+	return n.median(s.Level+pt.LogRuntime, s.Pseudonym, pt.Configuration.String())
+}
+
+// summaryMedians returns one median for each point that has a runtime.
+func (n noise) summaryMedians(s model.Summary) (medians []median) {
+	for _, pt := range observedPoints(s) {
+		medians = append(medians, n.pointMedian(s, pt))
+	}
+	return medians
+}
+
+func (n noise) historyMedian(logRuntime float64, family string, topic model.Topic, context predict.Context, scaleOut int) median {
+	return n.median(logRuntime, family, topic.String(), fmt.Sprintf("%+v", context), fmt.Sprint(scaleOut))
+}
+
+// historyMedians returns one median for each context and scale-out.
+func (n noise) historyMedians(history []predict.History, family string, topic model.Topic) (medians []median) {
+	for _, h := range history {
+		for _, s := range predict.Summarise(h.Runs) {
+			medians = append(medians, n.historyMedian(math.Log(s.MedianSeconds), family, topic, h.Context, s.ScaleOut))
+		}
+	}
+	return medians
+}
+
+// last returns the latest draw for m, or the zero value if it has had none.
+func (n noise) last(m median) ledgerEntry {
+	if d, ok := n.inherited[m.id]; ok {
+		return ledgerEntry{}.after(d)
+	}
+	return n.ledger.entry(m.id)
+}
+
+// apply returns the log runtime to publish for m. It appends the draws that the ledger lacks to draws.
 func (n noise) apply(m median, draws *[]noiseDraw) float64 {
-	last := n.ledger.entry(m.id)
+	if d, ok := n.inherited[m.id]; ok {
+		*draws = append(*draws, d)
+	}
+	last := n.last(m)
 	moved := math.Abs(float64(m.steps-last.Steps)) > max(n.policy.NoiseScale()/LogStep, minRedrawSteps)
 	if last.Epsilon == n.policy.Epsilon && (!moved || last.exhausted()) {
 		return float64(last.Noisy) * LogStep
@@ -90,7 +134,7 @@ func (n noise) apply(m median, draws *[]noiseDraw) float64 {
 func (n noise) commonShift(medians []median) int {
 	var shifts []int
 	for _, m := range medians {
-		if last := n.ledger.entry(m.id); last.Draws > 0 {
+		if last := n.last(m); last.Draws > 0 {
 			shifts = append(shifts, m.steps-last.Steps)
 		}
 	}
@@ -108,7 +152,7 @@ func (n noise) addToSummary(s *model.Summary, mode Mode) (draws []noiseDraw) {
 	for i := range s.Points {
 		if pt := &s.Points[i]; pt.Observed() {
 			points = append(points, pt)
-			medians = append(medians, n.median(s.Level+pt.LogRuntime, s.Pseudonym, pt.Configuration.String()))
+			medians = append(medians, n.pointMedian(*s, *pt))
 		}
 	}
 	// Relative runtimes hide a slowdown of all configurations, so it must not cause a draw.
@@ -131,10 +175,9 @@ func (n noise) addToSummary(s *model.Summary, mode Mode) (draws []noiseDraw) {
 // context and scale-out get the same noisy median.
 func (n noise) addToHistory(history []predict.History, family string, topic model.Topic) (draws []noiseDraw) {
 	for i, h := range history {
-		context := fmt.Sprintf("%+v", h.Context)
 		var runs []predict.Observation
 		for _, s := range predict.Summarise(h.Runs) {
-			m := n.median(math.Log(s.MedianSeconds), family, topic.String(), context, fmt.Sprint(s.ScaleOut))
+			m := n.historyMedian(math.Log(s.MedianSeconds), family, topic, h.Context, s.ScaleOut)
 			seconds := quantiseAmount(math.Exp(n.apply(m, &draws)))
 			seconds = min(max(seconds, model.MinRuntime.Seconds()), model.MaxRuntime.Seconds())
 			for range s.Repeats {

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"sync"
 
 	"github.com/karasu-project/karasu/node/internal/atomicfile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -39,11 +41,28 @@ type ledgerEntry struct {
 
 func (e ledgerEntry) exhausted() bool { return e.Draws >= maxDraws }
 
+// after returns the entry once it has counted d. Counting a draw again changes nothing.
+func (e ledgerEntry) after(d noiseDraw) ledgerEntry {
+	sameEpsilon := e.Epsilon == d.Epsilon
+	repeated := sameEpsilon && e.Steps == d.Steps
+	alreadyInherited := d.Inherited && e.Draws > 0
+	if repeated || alreadyInherited {
+		return e
+	}
+	next := ledgerEntry{Steps: d.Steps, Noisy: d.Noisy, Epsilon: d.Epsilon, Draws: 1, Spent: e.Spent + d.Epsilon}
+	if sameEpsilon {
+		next.Draws += e.Draws
+	}
+	return next
+}
+
 // noiseDraw is a new noisy value of a median. Its fields are exported so that a [Cache] can encode them.
 type noiseDraw struct {
 	Median       string
 	Steps, Noisy int
 	Epsilon      float64
+	// Inherited is true if a release without a ledger made the draw.
+	Inherited bool
 }
 
 // OpenNoiseLedger reads the ledger in a file, which is created by the first publication with noise.
@@ -74,13 +93,10 @@ func (l *NoiseLedger) entry(median string) ledgerEntry {
 func (l *NoiseLedger) spend(draws []noiseDraw) error {
 	changed := make(map[string]ledgerEntry)
 	for _, d := range draws {
-		last := l.entries[d.Median]
-		if last.Epsilon != d.Epsilon {
-			last.Draws = 0
-		} else if last.Steps == d.Steps {
-			continue
+		last := cmp.Or(changed[d.Median], l.entries[d.Median])
+		if next := last.after(d); next != last {
+			changed[d.Median] = next
 		}
-		changed[d.Median] = ledgerEntry{Steps: d.Steps, Noisy: d.Noisy, Epsilon: d.Epsilon, Draws: last.Draws + 1, Spent: last.Spent + d.Epsilon}
 	}
 	if len(changed) == 0 {
 		return nil
@@ -130,7 +146,17 @@ func (p *Publisher) ledger() *NoiseLedger {
 	return p.Ledger
 }
 
-func (p *Publisher) noise(policy Policy) noise { return noise{policy, p.Pseudonyms, p.ledger()} }
+// noiseOf returns a function that gives a policy's noise. That needs the published records, which are read
+// at most once, and only if a draft is built. The caller holds p.mu.
+func (p *Publisher) noiseOf(policy Policy) func() (noise, error) {
+	return sync.OnceValues(func() (n noise, err error) {
+		n = noise{policy: policy, pseudonyms: p.Pseudonyms, ledger: p.ledger()}
+		if policy.Epsilon > 0 {
+			n.published, err = p.current()
+		}
+		return n, err
+	})
+}
 
 // warnOfUncountedNoise logs if published summaries carry noise of which the ledger has no entry. Releases
 // up to 0.4.0 kept no ledger.

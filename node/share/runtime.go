@@ -61,7 +61,11 @@ func (p *Publisher) runtimeModels(ctx context.Context, in *input, family runtime
 			if err != nil {
 				return nil, nil, err
 			}
-			m = p.runtimeModel(ctx, family, topic, runs, in.policy, m)
+			n, err := in.noise()
+			if err != nil {
+				return nil, nil, err
+			}
+			m = p.runtimeModel(ctx, family, topic, runs, n, m)
 			if err := ctx.Err(); err != nil {
 				return nil, nil, err
 			}
@@ -82,7 +86,8 @@ func (p *Publisher) runtimeModels(ctx context.Context, in *input, family runtime
 
 // runtimeModel trains the runtime model for a topic. If the rounded training data has not changed since
 // lastResult was trained, it returns lastResult instead.
-func (p *Publisher) runtimeModel(ctx context.Context, family runtimeFamily, topic model.Topic, runs []model.Run, policy Policy, lastResult trained) trained {
+func (p *Publisher) runtimeModel(ctx context.Context, family runtimeFamily, topic model.Topic, runs []model.Run, n noise, lastResult trained) trained {
+	policy := n.policy
 	withhold := func(reason string) trained {
 		return trained{withheld: []Withheld{{Workload: topicWorkload(topic), Reason: family.label + ": " + reason}}}
 	}
@@ -105,10 +110,23 @@ func (p *Publisher) runtimeModel(ctx context.Context, family runtimeFamily, topi
 			"%d contexts (machine type, input size and arguments) and %d completed runs on known machine types, excluding %d of workloads with fewer than %d; the minimum is %d contexts",
 			len(history), observations(history), numDropped, policy.MinimumRuns, MinimumContexts))
 	}
+	result := p.trainRounded(ctx, family, topic, history, n, lastResult)
+	replaces := n.publishedOtherwise(slot{topic, commons.RuntimeKey(family.name)}, result.drafts)
+	if replaces && n.uncounted(n.historyMedians(history, family.name, topic)) {
+		return p.trainRounded(ctx, family, topic, history, n.inheritHistory(history, family.name, topic), lastResult)
+	}
+	return result
+}
+
+// trainRounded rounds a copy of the history, adds noise and trains a model on it. It returns lastResult if
+// that was trained on the same data.
+func (p *Publisher) trainRounded(ctx context.Context, family runtimeFamily, topic model.Topic, history []predict.History, n noise, lastResult trained) trained {
+	policy := n.policy
+	history = slices.Clone(history)
 	quantiseHistory(history)
 	var draws []noiseDraw
 	if policy.Epsilon > 0 {
-		draws = p.noise(policy).addToHistory(history, family.name, topic)
+		draws = n.addToHistory(history, family.name, topic)
 	}
 	inputHash := fingerprint(history)
 	if inputHash == lastResult.inputHash {

@@ -12,7 +12,10 @@ import (
 	"github.com/karasu-project/karasu/node/share"
 )
 
-var pseudonyms = share.NewPseudonymizer([]byte("0123456789abcdef0123456789abcdef"))
+var (
+	secret     = []byte("0123456789abcdef0123456789abcdef")
+	pseudonyms = share.NewPseudonymizer(secret)
+)
 
 // machines is a MachineLookup that knows three public machine types and one private type.
 func machines(_, name string) (model.Resources, bool, bool) {
