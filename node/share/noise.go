@@ -29,8 +29,10 @@ const minRedrawSteps = 5
 //
 // The guarantee has these limits:
 //
-//   - A median that moves by more than the scale gets a new draw, which spends epsilon again and reveals
-//     that the median moved. [NoiseLedger] limits the number of draws.
+//   - A median that moves by more than the scale gets a new draw, which spends epsilon again. [NoiseLedger]
+//     limits the number of draws. The decision to draw again is based on the exact median, so it reveals
+//     that the median moved, and no budget covers that.
+//   - It does not hold for a workload that was published without noise before; see [Preview.PublishedExactly].
 //   - Each family of runtime model has its own medians and its own budget.
 //   - No noise is added to configurations, run counts, outcomes, input sizes, arguments or dates.
 //

@@ -28,11 +28,14 @@ func (n noise) uncounted(medians []median) bool {
 	return n.policy.Epsilon > 0 && !slices.ContainsFunc(medians, counted)
 }
 
-// publishedOtherwise reports whether a slot has a published record that none of the drafts reproduces. If
-// only the ledger was lost, the drafts get the same noise again, and there is nothing to inherit.
+// publishedOtherwise reports whether a slot has a published record that may carry other noise than the drafts.
+// If only the ledger was lost, the drafts get the same noise again, and there is nothing to inherit.
 func (n noise) publishedOtherwise(s slot, drafts []Draft) bool {
 	r := n.published[s]
-	return r != nil && !slices.ContainsFunc(drafts, func(d Draft) bool { return bytes.Equal(d.Body, r.Body) })
+	if r == nil || n.ledger.wasExact(subjectOf(r.Kind, s)) {
+		return false
+	}
+	return !slices.ContainsFunc(drafts, func(d Draft) bool { return bytes.Equal(d.Body, r.Body) })
 }
 
 // draftInheriting is like [draft], but keeps the noise of records that were published without a ledger.

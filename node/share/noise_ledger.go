@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"strings"
 	"sync"
 
 	"github.com/karasu-project/karasu/node/internal/atomicfile"
@@ -20,11 +21,14 @@ import (
 const maxDraws = 4
 
 // NoiseLedger remembers the noisy value that was published for each median runtime, and the privacy budget
-// that the median has spent. The zero value is an empty ledger that is kept in memory only. A ledger
-// belongs to one [Publisher], which serialises its use.
+// that the median has spent. It also remembers what was published without noise. The zero value is an empty
+// ledger that is kept in memory only. A ledger belongs to one [Publisher], which serialises its use.
 type NoiseLedger struct {
 	file    string
 	entries map[string]ledgerEntry
+	// exactFile is separate, because release 0.5.0 must still be able to read and rewrite file.
+	exactFile string
+	exact     map[subjectID]bool
 }
 
 // ledgerEntry describes the latest draw for one median. Steps and Noisy are the log runtime before and
@@ -66,19 +70,46 @@ type noiseDraw struct {
 }
 
 // OpenNoiseLedger reads the ledger in a file, which is created by the first publication with noise.
+// Publications without noise are noted beside it: for noise.json, in noise-exact.json.
 func OpenNoiseLedger(file string) (*NoiseLedger, error) {
-	l := &NoiseLedger{file: file}
-	raw, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return l, nil
+	l := &NoiseLedger{file: file, exactFile: strings.TrimSuffix(file, ".json") + "-exact.json"}
+	if err := readLedgerFile(l.file, &l.entries, "start a new privacy budget"); err != nil {
+		return nil, err
 	}
-	if err != nil {
-		return nil, fmt.Errorf("read the privacy budget: %w", err)
-	}
-	if err := json.Unmarshal(raw, &l.entries); err != nil {
-		return nil, fmt.Errorf("%s is corrupt (%w); restore it from a backup, or delete it to start a new privacy budget", file, err)
+	if err := readLedgerFile(l.exactFile, &l.exact, "forget which workloads were published without noise"); err != nil {
+		return nil, err
 	}
 	return l, nil
+}
+
+// readLedgerFile leaves v unchanged if the file does not exist.
+func readLedgerFile(file string, v any, effectOfDeleting string) error {
+	raw, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("read the privacy budget: %w", err)
+	}
+	if err := json.Unmarshal(raw, v); err != nil {
+		return fmt.Errorf("%s is corrupt (%w); restore it from a backup, or delete it to %s", file, err, effectOfDeleting)
+	}
+	return nil
+}
+
+// writeLedgerFile does nothing for a ledger that is kept in memory only.
+func writeLedgerFile(file string, v any) error {
+	if file == "" {
+		return nil
+	}
+	raw, err := json.Marshal(v)
+	if err == nil {
+		err = atomicfile.Write(file, raw)
+	}
+	if err != nil {
+		return fmt.Errorf("store the privacy budget: %w", err)
+	}
+	return nil
 }
 
 // entry returns the zero value for a median without a draw. l may be nil.
@@ -104,17 +135,25 @@ func (l *NoiseLedger) spend(draws []noiseDraw) error {
 	next := make(map[string]ledgerEntry, len(l.entries))
 	maps.Copy(next, l.entries)
 	maps.Copy(next, changed)
-	if l.file != "" {
-		raw, err := json.Marshal(next)
-		if err == nil {
-			err = atomicfile.Write(l.file, raw)
-		}
-		if err != nil {
-			return fmt.Errorf("store the privacy budget: %w", err)
-		}
+	if err := writeLedgerFile(l.file, next); err != nil {
+		return err
 	}
 	l.entries = next
 	return nil
+}
+
+// count stores what publishing the drafts reveals: their draws, or that they carry no noise.
+func (l *NoiseLedger) count(drafts []Draft, epsilon float64) error {
+	var draws []noiseDraw
+	var subjects []subjectID
+	for _, d := range drafts {
+		draws = append(draws, d.draws...)
+		subjects = append(subjects, subjectOf(d.Kind, d.slot()))
+	}
+	if epsilon == 0 {
+		return l.noteExact(subjects)
+	}
+	return l.spend(draws)
 }
 
 // NoiseBudget is how much epsilon the published medians have spent.

@@ -74,6 +74,8 @@ type Publisher struct {
 	// loggedLost is true once the publisher has logged that the private database was lost, meaning that it
 	// is not the database from which the published records were derived.
 	loggedLost bool
+	// reviewedExact is true once the ledger has noted the summaries that were already published without noise.
+	reviewedExact bool
 }
 
 // Refreshed counts the records that an update published. Records for which Publisher.Publish returned an

@@ -31,8 +31,8 @@ func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...st
 	if preview.Policy.BatchInterval > 0 {
 		out.NextBatch = preview.Policy.NextBatch(time.Now()).Unix()
 	}
-	if b := preview.Noise; preview.Policy.Epsilon > 0 {
-		out.NoiseBudget = &karasuv1.NoiseBudget{Limit: b.Limit, Spent: b.Spent, Exhausted: uint32(b.Exhausted)}
+	if preview.Policy.Epsilon > 0 {
+		out.NoiseBudget = wireBudget(preview)
 	}
 	for _, r := range preview.Records {
 		p, err := decodePreviewed(r)
@@ -64,6 +64,15 @@ func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...st
 	}
 	out.OtherRecords, err = s.otherRecords(preview)
 	return out, err
+}
+
+func wireBudget(preview *share.Preview) *karasuv1.NoiseBudget {
+	b := preview.Noise
+	out := &karasuv1.NoiseBudget{Limit: b.Limit, Spent: b.Spent, Exhausted: uint32(b.Exhausted)}
+	for _, w := range preview.PublishedExactly {
+		out.PublishedExactly = append(out.PublishedExactly, &karasuv1.ExactWorkload{Job: w.Job, Dataset: w.Dataset, Topic: w.Topic().String()})
+	}
+	return out
 }
 
 func decodePreviewed(r share.PreviewedRecord) (*karasuv1.PreviewedRecord, error) {

@@ -564,7 +564,8 @@ type StatusResponse struct {
 	// The name and scopes of the request's token; empty for the owner on the unix socket.
 	Token  string   `protobuf:"bytes,18,opt,name=token,proto3" json:"token,omitempty"`
 	Scopes []string `protobuf:"bytes,19,rep,name=scopes,proto3" json:"scopes,omitempty"`
-	// This node's retraction records that no peer is known to have stored.
+	// This node's retraction records that no peer is known to have stored. Those of records that
+	// were never sent or exported are not counted.
 	UnconfirmedRetractions uint32 `protobuf:"varint,20,opt,name=unconfirmed_retractions,json=unconfirmedRetractions,proto3" json:"unconfirmed_retractions,omitempty"`
 	unknownFields          protoimpl.UnknownFields
 	sizeCache              protoimpl.SizeCache
@@ -4080,9 +4081,12 @@ type NoiseBudget struct {
 	// The most that any median has spent, including under earlier values of epsilon.
 	Spent float64 `protobuf:"fixed64,2,opt,name=spent,proto3" json:"spent,omitempty"`
 	// Medians that have reached the limit, and so keep their last published value.
-	Exhausted     uint32 `protobuf:"varint,3,opt,name=exhausted,proto3" json:"exhausted,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Exhausted uint32 `protobuf:"varint,3,opt,name=exhausted,proto3" json:"exhausted,omitempty"`
+	// The previewed workloads that have been published without noise. The budget does not limit what
+	// peers know of them.
+	PublishedExactly []*ExactWorkload `protobuf:"bytes,4,rep,name=published_exactly,json=publishedExactly,proto3" json:"published_exactly,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *NoiseBudget) Reset() {
@@ -4136,6 +4140,75 @@ func (x *NoiseBudget) GetExhausted() uint32 {
 	return 0
 }
 
+func (x *NoiseBudget) GetPublishedExactly() []*ExactWorkload {
+	if x != nil {
+		return x.PublishedExactly
+	}
+	return nil
+}
+
+// ExactWorkload is a workload that has been published without noise. Its names are never published.
+type ExactWorkload struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for a model of the whole topic.
+	Job           string `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Dataset       string `protobuf:"bytes,2,opt,name=dataset,proto3" json:"dataset,omitempty"`
+	Topic         string `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExactWorkload) Reset() {
+	*x = ExactWorkload{}
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExactWorkload) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExactWorkload) ProtoMessage() {}
+
+func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExactWorkload.ProtoReflect.Descriptor instead.
+func (*ExactWorkload) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *ExactWorkload) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *ExactWorkload) GetDataset() string {
+	if x != nil {
+		return x.Dataset
+	}
+	return ""
+}
+
+func (x *ExactWorkload) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
 type Sources_Contributor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name is self-declared. The ID is empty for the node's own organisation.
@@ -4150,7 +4223,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4162,7 +4235,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,7 +4292,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4231,7 +4304,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4685,11 +4758,16 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\fnoise_budget\x18\t \x01(\v2\x16.karasu.v1.NoiseBudgetR\vnoiseBudget\x1aB\n" +
 	"\x14PrivateJobNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"W\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9e\x01\n" +
 	"\vNoiseBudget\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\x01R\x05limit\x12\x14\n" +
 	"\x05spent\x18\x02 \x01(\x01R\x05spent\x12\x1c\n" +
-	"\texhausted\x18\x03 \x01(\rR\texhausted*[\n" +
+	"\texhausted\x18\x03 \x01(\rR\texhausted\x12E\n" +
+	"\x11published_exactly\x18\x04 \x03(\v2\x18.karasu.v1.ExactWorkloadR\x10publishedExactly\"Q\n" +
+	"\rExactWorkload\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x18\n" +
+	"\adataset\x18\x02 \x01(\tR\adataset\x12\x14\n" +
+	"\x05topic\x18\x03 \x01(\tR\x05topic*[\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -4760,7 +4838,7 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(*Workload)(nil),                     // 1: karasu.v1.Workload
@@ -4810,99 +4888,100 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*WithheldWorkload)(nil),             // 45: karasu.v1.WithheldWorkload
 	(*PreviewShareResponse)(nil),         // 46: karasu.v1.PreviewShareResponse
 	(*NoiseBudget)(nil),                  // 47: karasu.v1.NoiseBudget
-	(*Sources_Contributor)(nil),          // 48: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 49: karasu.v1.Sources.Omission
-	nil,                                  // 50: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 51: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 52: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 53: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 54: karasu.v1.Pricing
-	(*JobModel)(nil),                     // 55: karasu.v1.JobModel
-	(*JobAnalysis)(nil),                  // 56: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 57: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 58: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 59: karasu.v1.PeerEffect
-	(*Refusal)(nil),                      // 60: karasu.v1.Refusal
-	(*Record)(nil),                       // 61: karasu.v1.Record
-	(*RunSummary)(nil),                   // 62: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 63: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 64: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 65: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 66: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 67: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 68: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 69: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 70: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 71: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 72: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 73: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 74: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 75: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 76: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 77: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 78: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 79: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 80: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 81: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 82: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 83: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 84: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 85: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 86: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 87: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 88: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 89: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 90: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 91: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 92: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 93: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 94: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 95: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 96: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 97: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 98: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 99: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 100: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 101: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 102: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 103: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 104: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 105: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 106: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 107: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 108: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 109: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 110: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 111: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 112: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 113: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 114: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 115: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 116: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 117: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 118: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 119: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 120: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 121: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 122: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 123: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 124: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 125: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 126: karasu.v1.BackupResponse
+	(*ExactWorkload)(nil),                // 48: karasu.v1.ExactWorkload
+	(*Sources_Contributor)(nil),          // 49: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 50: karasu.v1.Sources.Omission
+	nil,                                  // 51: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 52: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 53: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 54: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 55: karasu.v1.Pricing
+	(*JobModel)(nil),                     // 56: karasu.v1.JobModel
+	(*JobAnalysis)(nil),                  // 57: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 58: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 59: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 60: karasu.v1.PeerEffect
+	(*Refusal)(nil),                      // 61: karasu.v1.Refusal
+	(*Record)(nil),                       // 62: karasu.v1.Record
+	(*RunSummary)(nil),                   // 63: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 64: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 65: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 66: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 67: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 68: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 69: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 70: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 71: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 72: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 73: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 74: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 75: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 76: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 77: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 78: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 79: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 80: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 81: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 82: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 83: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 84: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 85: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 86: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 87: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 88: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 89: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 90: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 91: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 92: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 93: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 94: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 95: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 96: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 97: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 98: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 99: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 100: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 101: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 102: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 103: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 104: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 105: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 106: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 107: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 108: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 109: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 110: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 111: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 112: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 113: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 114: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 115: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 116: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 117: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 118: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 119: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 120: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 121: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 122: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 123: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 124: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 125: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 126: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 127: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	51,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	52,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
 	1,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
 	2,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	52,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	53,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	4,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	53,  // 6: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	54,  // 6: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
 	3,   // 7: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
 	3,   // 8: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
 	1,   // 9: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
 	2,   // 10: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	54,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	55,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
 	2,   // 12: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
 	14,  // 13: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
 	15,  // 14: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
@@ -4916,7 +4995,7 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	16,  // 22: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
 	17,  // 23: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
 	2,   // 24: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	55,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	56,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
 	13,  // 26: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
 	18,  // 27: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
 	16,  // 28: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
@@ -4935,127 +5014,128 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	14,  // 41: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
 	14,  // 42: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
 	16,  // 43: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	56,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	55,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	57,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	56,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
 	2,   // 46: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
 	14,  // 47: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	57,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	58,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	58,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	59,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
 	14,  // 50: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	59,  // 51: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	60,  // 51: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
 	35,  // 52: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	48,  // 53: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	49,  // 54: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	60,  // 55: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	49,  // 53: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	50,  // 54: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	61,  // 55: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
 	37,  // 56: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
 	40,  // 57: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	61,  // 58: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	62,  // 59: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	63,  // 60: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	64,  // 61: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	65,  // 62: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	66,  // 63: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	67,  // 64: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	68,  // 65: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	69,  // 66: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	70,  // 67: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	62,  // 58: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	63,  // 59: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	64,  // 60: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	65,  // 61: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	66,  // 62: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	67,  // 63: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	68,  // 64: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	69,  // 65: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	70,  // 66: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	71,  // 67: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
 	44,  // 68: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
 	45,  // 69: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
 	43,  // 70: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
 	44,  // 71: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	50,  // 72: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	51,  // 72: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
 	47,  // 73: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	5,   // 74: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 75: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 76: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 77: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	71,  // 78: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	72,  // 79: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	73,  // 80: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	74,  // 81: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	75,  // 82: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 83: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 84: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 85: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 86: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 87: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 88: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 89: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 90: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	76,  // 91: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	77,  // 92: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	78,  // 93: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	79,  // 94: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	80,  // 95: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	81,  // 96: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	82,  // 97: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	83,  // 98: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	84,  // 99: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	85,  // 100: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	86,  // 101: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	87,  // 102: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	36,  // 103: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	88,  // 104: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	89,  // 105: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	39,  // 106: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	90,  // 107: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	91,  // 108: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	92,  // 109: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	93,  // 110: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	94,  // 111: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	42,  // 112: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	95,  // 113: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	96,  // 114: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	97,  // 115: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	98,  // 116: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 117: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 118: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 119: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 120: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	99,  // 121: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	100, // 122: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	101, // 123: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	102, // 124: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	103, // 125: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 126: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 127: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 128: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 129: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 130: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 131: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 132: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 133: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	104, // 134: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	105, // 135: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	106, // 136: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	107, // 137: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	108, // 138: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	109, // 139: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	110, // 140: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	111, // 141: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	112, // 142: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	113, // 143: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	114, // 144: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	115, // 145: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	38,  // 146: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	116, // 147: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	117, // 148: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	41,  // 149: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	118, // 150: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	119, // 151: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	120, // 152: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	121, // 153: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	122, // 154: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	46,  // 155: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	123, // 156: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	124, // 157: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	125, // 158: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	126, // 159: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	117, // [117:160] is the sub-list for method output_type
-	74,  // [74:117] is the sub-list for method input_type
-	74,  // [74:74] is the sub-list for extension type_name
-	74,  // [74:74] is the sub-list for extension extendee
-	0,   // [0:74] is the sub-list for field type_name
+	48,  // 74: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	5,   // 75: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 76: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 77: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 78: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	72,  // 79: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	73,  // 80: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	74,  // 81: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	75,  // 82: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	76,  // 83: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 84: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 85: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 86: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 87: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 88: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 89: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 90: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 91: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	77,  // 92: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	78,  // 93: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	79,  // 94: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	80,  // 95: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	81,  // 96: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	82,  // 97: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	83,  // 98: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	84,  // 99: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	85,  // 100: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	86,  // 101: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	87,  // 102: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	88,  // 103: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	36,  // 104: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	89,  // 105: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	90,  // 106: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	39,  // 107: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	91,  // 108: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	92,  // 109: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	93,  // 110: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	94,  // 111: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	95,  // 112: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	42,  // 113: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	96,  // 114: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	97,  // 115: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	98,  // 116: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	99,  // 117: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 118: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 119: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 120: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 121: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	100, // 122: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	101, // 123: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	102, // 124: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	103, // 125: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	104, // 126: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 127: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 128: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 129: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 130: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 131: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 132: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 133: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 134: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	105, // 135: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	106, // 136: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	107, // 137: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	108, // 138: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	109, // 139: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	110, // 140: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	111, // 141: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	112, // 142: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	113, // 143: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	114, // 144: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	115, // 145: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	116, // 146: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	38,  // 147: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	117, // 148: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	118, // 149: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	41,  // 150: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	119, // 151: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	120, // 152: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	121, // 153: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	122, // 154: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	123, // 155: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	46,  // 156: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	124, // 157: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	125, // 158: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	126, // 159: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	127, // 160: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	118, // [118:161] is the sub-list for method output_type
+	75,  // [75:118] is the sub-list for method input_type
+	75,  // [75:75] is the sub-list for extension type_name
+	75,  // [75:75] is the sub-list for extension extendee
+	0,   // [0:75] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -5087,7 +5167,7 @@ func file_karasu_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   50,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -706,10 +706,14 @@ type RetractShareResponse struct {
 	// One for each connected peer that subscribes to a topic of this node's retraction records,
 	// including earlier ones. Empty after an undo, and while sharing is on hold.
 	Receipts []*RetractionReceipt `protobuf:"bytes,5,rep,name=receipts,proto3" json:"receipts,omitempty"`
-	// This node's retraction records that no peer is known to have stored.
+	// This node's retraction records that no peer is known to have stored. Those of records that
+	// were never sent or exported are not counted.
 	UnconfirmedRetractions uint32 `protobuf:"varint,6,opt,name=unconfirmed_retractions,json=unconfirmedRetractions,proto3" json:"unconfirmed_retractions,omitempty"`
-	unknownFields          protoimpl.UnknownFields
-	sizeCache              protoimpl.SizeCache
+	// After a topic was retracted: the topics with other spellings of its program in which this
+	// node still has published records.
+	PublishedSpellings []string `protobuf:"bytes,7,rep,name=published_spellings,json=publishedSpellings,proto3" json:"published_spellings,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *RetractShareResponse) Reset() {
@@ -782,6 +786,13 @@ func (x *RetractShareResponse) GetUnconfirmedRetractions() uint32 {
 		return x.UnconfirmedRetractions
 	}
 	return 0
+}
+
+func (x *RetractShareResponse) GetPublishedSpellings() []string {
+	if x != nil {
+		return x.PublishedSpellings
+	}
+	return nil
 }
 
 // RetractionReceipt counts the retraction records that a peer has confirmed.
@@ -907,14 +918,15 @@ const file_karasu_v1_circle_proto_rawDesc = "" +
 	"\x13RetractShareRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x12\n" +
-	"\x04undo\x18\x03 \x01(\bR\x04undo\"\xeb\x01\n" +
+	"\x04undo\x18\x03 \x01(\bR\x04undo\"\x9c\x02\n" +
 	"\x14RetractShareResponse\x12\x1c\n" +
 	"\twithdrawn\x18\x01 \x01(\rR\twithdrawn\x12\x16\n" +
 	"\x06shared\x18\x02 \x01(\rR\x06shared\x12\x12\n" +
 	"\x04jobs\x18\x03 \x03(\tR\x04jobs\x12\x16\n" +
 	"\x06topics\x18\x04 \x03(\tR\x06topics\x128\n" +
 	"\breceipts\x18\x05 \x03(\v2\x1c.karasu.v1.RetractionReceiptR\breceipts\x127\n" +
-	"\x17unconfirmed_retractions\x18\x06 \x01(\rR\x16unconfirmedRetractions\"\x82\x01\n" +
+	"\x17unconfirmed_retractions\x18\x06 \x01(\rR\x16unconfirmedRetractions\x12/\n" +
+	"\x13published_spellings\x18\a \x03(\tR\x12publishedSpellings\"\x82\x01\n" +
 	"\x11RetractionReceipt\x12\x17\n" +
 	"\apeer_id\x18\x01 \x01(\tR\x06peerId\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +

@@ -2,10 +2,12 @@ package share
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -40,7 +42,7 @@ func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv
 	typical := math.Exp(p.GetNoiseScale() * math.Ln2)
 	fmt.Fprintf(w, "Noise: epsilon = %g, Laplace of scale %.3g on every log runtime. Half of the runtimes are off by more than a factor of %.3g.\n",
 		p.GetEpsilon(), p.GetNoiseScale(), typical)
-	fmt.Fprintf(w, "Doubling or halving one runtime changes the probability of a published value by a factor of at most %.3g.\n", math.Exp(p.GetEpsilon()))
+	fmt.Fprintf(w, "Doubling or halving one runtime changes the probability of one draw by a factor of at most %.3g.\n", math.Exp(p.GetEpsilon()))
 	fmt.Fprintln(w, "Configurations, run counts, outcomes and input sizes carry no noise.")
 	if budget == nil { // an older daemon has no budget
 		return
@@ -50,4 +52,19 @@ func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv
 	if n := budget.GetExhausted(); n > 0 {
 		fmt.Fprintf(w, "%s used up the budget and will not be updated. Changing epsilon starts a new budget.\n", report.Plural(int(n), "median has", "medians have"))
 	}
+	fmt.Fprintln(w, "The budget covers only the draws. It does not cover the fact that a median changed clearly, or revisions that were published without noise.")
+	printExact(w, budget.GetPublishedExactly())
+}
+
+// printExact names the workloads whose exact runtimes peers may have kept.
+func printExact(w *bytes.Buffer, workloads []*karasuv1.ExactWorkload) {
+	if len(workloads) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "\nPublished without noise before, so peers may have kept the exact values (these names are shown to you only):")
+	t := report.NewTable("JOB", "DATA SET", "TOPIC")
+	for _, x := range workloads {
+		t.Add(cmp.Or(x.GetJob(), "(a model of all jobs)"), report.Dash(x.GetDataset()), strings.TrimPrefix(x.GetTopic(), "/karasu/1/"))
+	}
+	t.Print(w, "")
 }
