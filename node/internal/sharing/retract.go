@@ -9,9 +9,11 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/membership"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -60,6 +62,7 @@ func (r *retracted) job(name string) bool {
 // lets it leave again.
 func (s *Service) Retract(ctx context.Context, req *karasuv1.RetractShareRequest) (*karasuv1.RetractShareResponse, error) {
 	out := new(karasuv1.RetractShareResponse)
+	var pattern exchange.Pattern
 	topic := ""
 	job := model.NormalizeName(req.GetJob())
 	if req.GetTopic() != "" {
@@ -67,7 +70,7 @@ func (s *Service) Retract(ctx context.Context, req *karasuv1.RetractShareRequest
 		if err != nil {
 			return nil, api.Invalid("%w", err)
 		}
-		topic = p.String()
+		pattern, topic = p, p.String()
 	}
 	if job != "" || topic != "" {
 		if err := s.checkRetraction(ctx, job, topic, req.GetUndo()); err != nil {
@@ -79,9 +82,33 @@ func (s *Service) Retract(ctx context.Context, req *karasuv1.RetractShareRequest
 		}
 		out.Withdrawn, out.Shared = uint32(done.Withdrawn), uint32(done.Shared)
 	}
+	if topic != "" && !req.GetUndo() {
+		out.PublishedSpellings = s.publishedSpellings(pattern)
+	}
 	now, err := s.private.Retracted(ctx)
 	out.Jobs, out.Topics = now.Jobs, now.Topics
 	return out, err
+}
+
+// publishedSpellings returns the topics in which the node still publishes, although their labels count as a
+// program that a retracted pattern selects.
+func (s *Service) publishedSpellings(p exchange.Pattern) (topics []string) {
+	anySpelling := exchange.Pattern{Infrastructure: p.Infrastructure, Framework: exchange.Wildcard, Algorithm: exchange.Wildcard}
+	var query labels.Label // an empty field selects everything
+	if p.Framework != exchange.Wildcard {
+		query.Framework = p.Framework
+	}
+	if p.Algorithm != exchange.Wildcard {
+		query.Algorithm = p.Algorithm
+	}
+	for _, t := range s.commons.Topics() {
+		published := t.Own > 0 && t.Topic != commons.ControlTopic() && !s.retracted.topic(t.Topic)
+		if published && anySpelling.Match(t.Topic) && s.labels.Selects(query, labels.Of(t.Topic)) {
+			topics = append(topics, exchange.Pattern(t.Topic).String())
+		}
+	}
+	slices.Sort(topics)
+	return topics
 }
 
 // retract notes what is taken back or let go, and makes what is shared follow.

@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/elastic"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/commons"
@@ -28,6 +29,7 @@ type Options struct {
 	Signer  *commons.Signer
 	Catalog *catalog.Catalog
 	Lookup  share.MachineLookup
+	Labels  labels.Rule
 	Hold    *Hold
 	// NoiseFile holds the privacy budget.
 	NoiseFile string
@@ -46,6 +48,7 @@ type Service struct {
 	commons  *commons.DB
 	signer   *commons.Signer
 	catalog  *catalog.Catalog
+	labels   labels.Rule
 	finished func() []elastic.Finished
 	logger   *slog.Logger
 
@@ -69,7 +72,7 @@ type Service struct {
 // New builds the service. It publishes nothing until [Service.Run].
 func New(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{
-		private: o.Private, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, finished: o.Finished, logger: o.Logger,
+		private: o.Private, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, labels: o.Labels, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
 		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
 	}

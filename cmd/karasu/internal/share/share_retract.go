@@ -24,7 +24,8 @@ type shareRetractCmd struct {
 func (shareRetractCmd) Help() string {
 	return `Withdraws the published records and publishes no new ones until --undo. Peers stop using
 them, but may have kept copies. The retraction itself names the topic for one year. Your
-runs are not deleted.
+runs are not deleted. --topic matches only the given spelling of a program, and names other
+spellings that remain published.
 
 Waits up to ten seconds for the connected peers, and names those that have stored all your
 retractions. Without --job or --topic, lists what is retracted and asks the peers again.
@@ -77,6 +78,7 @@ func (c shareRetractCmd) Run(a *cmdutil.App) error {
 		default:
 			printReceipts(w, m)
 		}
+		printSpellings(w, m.GetPublishedSpellings())
 		t := report.NewTable("RETRACTED", "NAME")
 		for _, j := range m.GetJobs() {
 			t.Add("job", j)
@@ -86,6 +88,16 @@ func (c shareRetractCmd) Run(a *cmdutil.App) error {
 		}
 		t.Print(w, "Nothing is retracted.")
 	})
+}
+
+func printSpellings(w *bytes.Buffer, topics []string) {
+	if len(topics) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "Other spellings remain published. To retract them too:")
+	for _, topic := range topics {
+		fmt.Fprintf(w, "  karasu share retract --topic %s\n", terminal.ShellWord(topic))
+	}
 }
 
 // printReceipts reports which peers have the retractions, and whether any retraction has reached no peer.
