@@ -2,9 +2,12 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
 )
 
 const (
@@ -37,12 +40,34 @@ func (a *App) deliverRetractions(ctx context.Context) []*karasuv1.RetractionRece
 	return receipts
 }
 
+// pendingRetractions lists the retractions that no peer has confirmed, except those of records that no peer
+// can have.
+func (a *App) pendingRetractions() []commons.Entry {
+	unconfirmed := a.commons.Unconfirmed()
+	// The audit log of a restored home lacks what was sent after the backup.
+	restored := a.commons.SigningRevision(1) > 1
+	if len(unconfirmed) == 0 || restored {
+		return unconfirmed
+	}
+	topics := make(map[model.Topic]bool)
+	for _, r := range unconfirmed {
+		topics[r.Topic] = true
+	}
+	unneeded := make(map[commons.ID]bool)
+	for _, h := range a.commons.Held(func(t model.Topic) bool { return topics[t] }) {
+		if h.Own && a.audit.NeverSent(h.Topic, h.Key) {
+			unneeded[h.ID] = true
+		}
+	}
+	return slices.DeleteFunc(unconfirmed, func(r commons.Entry) bool { return unneeded[r.ID] })
+}
+
 // deliverBeforeStop makes a last attempt to deliver the retractions that no peer has confirmed.
 func (a *App) deliverBeforeStop(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lastDeliveryWait)
 	defer cancel()
-	a.exchange.Deliver(ctx, a.commons.Unconfirmed())
-	if n := len(a.commons.Unconfirmed()); n > 0 {
+	a.exchange.Deliver(ctx, a.pendingRetractions())
+	if n := len(a.pendingRetractions()); n > 0 {
 		a.logger.WarnContext(ctx, "no peer has confirmed some retractions; start the daemon again to deliver them", "retractions", n)
 	}
 }

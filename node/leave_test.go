@@ -135,3 +135,19 @@ func TestStoppingDeliversRetractions(t *testing.T) {
 		t.Errorf("the peer still uses %d jobs", n)
 	}
 }
+
+func TestRetractionOfUnsentRecordsIsNotPending(t *testing.T) {
+	t.Parallel()
+	m := startMember(t, "alone")
+	if _, _, err := m.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the job is published", func() bool { return usableOf(m.App, m.Network().ID()) == 1 })
+	if res := m.retractAll(); res.GetWithdrawn() == 0 || res.GetUnconfirmedRetractions() > 0 {
+		t.Errorf("without ever having had a peer: %v", res)
+	}
+	m.restart()
+	if n := m.pending(); n > 0 {
+		t.Errorf("%d retractions are pending after a restart", n)
+	}
+}

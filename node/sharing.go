@@ -39,7 +39,7 @@ func (a *App) Retract(ctx context.Context, req *karasuv1.RetractShareRequest) (*
 	if !req.GetUndo() {
 		out.Receipts = a.deliverRetractions(ctx)
 	}
-	out.UnconfirmedRetractions = uint32(len(a.commons.Unconfirmed()))
+	out.UnconfirmedRetractions = uint32(len(a.pendingRetractions()))
 	return out, nil
 }
 

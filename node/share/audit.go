@@ -15,6 +15,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -78,13 +79,23 @@ type AuditLog struct {
 	sent map[string][]string
 	// exported holds the ids of the records that have been exported to a file.
 	exported map[string]bool
+	// departed holds the slots from which a record other than a retraction has been sent or exported.
+	departed map[auditSlot]bool
+	// incomplete is true if the log may have lost entries before it was opened.
+	incomplete bool
 }
+
+type auditSlot struct{ topic, key string }
 
 // OpenAuditLog opens the log in dir, creating it if necessary. If a power failure left the last line
 // incomplete, that line is removed.
 func OpenAuditLog(dir string, now func() time.Time) (*AuditLog, error) {
-	a := &AuditLog{dir: dir, now: now, maxFileBytes: auditFileBytes, sent: make(map[string][]string), exported: make(map[string]bool)}
-	_, _, err := a.read(func(e AuditEntry) {
+	a := &AuditLog{
+		dir: dir, now: now, maxFileBytes: auditFileBytes,
+		sent: make(map[string][]string), exported: make(map[string]bool), departed: make(map[auditSlot]bool),
+	}
+	_, numUnreadable, err := a.read(func(e AuditEntry) {
+		a.noteDeparture(e)
 		if e.Via == viaExport {
 			a.exported[e.ID] = true
 		} else {
@@ -97,6 +108,9 @@ func OpenAuditLog(dir string, now func() time.Time) (*AuditLog, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit log: %w", err)
 	}
+	_, err = os.Stat(a.path(auditFiles - 1))
+	full := !errors.Is(err, os.ErrNotExist)
+	a.incomplete = full || numUnreadable > 0
 	return a, nil
 }
 
@@ -198,15 +212,30 @@ func (a *AuditLog) Empty() bool {
 	return a.size == 0 && len(a.sent)+len(a.exported) == 0
 }
 
+// NeverSent reports whether the log shows that no record with this topic and key, apart from retractions, has
+// been sent or exported. It reports false if the log has dropped old entries or has unreadable ones.
+func (a *AuditLog) NeverSent(topic model.Topic, key string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return !a.incomplete && !a.departed[auditSlot{topic.String(), key}]
+}
+
+func (a *AuditLog) noteDeparture(e AuditEntry) {
+	if e.Kind != karasuv1.RecordKind_RECORD_KIND_RETRACTION.String() {
+		a.departed[auditSlot{e.Topic, e.Key}] = true
+	}
+}
+
 // note appends an entry for r to the log. The caller must hold a.mu.
 func (a *AuditLog) note(r *commons.Record, via string, peers []string) error {
-	err := a.append(AuditEntry{
+	entry := AuditEntry{
 		Time: a.now().UTC().Truncate(time.Millisecond), ID: fmt.Sprintf("%x", r.ID[:]), Topic: r.Topic.String(), Kind: r.Kind.String(), Key: r.Key,
 		Revision: r.Revision, Bytes: len(r.Envelope), Via: via, Peers: peers,
-	})
-	if err != nil {
+	}
+	if err := a.append(entry); err != nil {
 		return fmt.Errorf("audit log: %w; a record that cannot be logged is not sent", err)
 	}
+	a.noteDeparture(entry)
 	return nil
 }
 

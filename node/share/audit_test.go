@@ -209,3 +209,40 @@ func FuzzAudit(f *testing.F) {
 		}
 	})
 }
+
+// A slot counts as never sent only while the log can show that, also after a restart.
+func TestAuditNeverSent(t *testing.T) {
+	retraction := sent(1)
+	retraction.Kind = karasuv1.RecordKind_RECORD_KIND_RETRACTION
+	peers := somePeers(t, 1)
+	for name, c := range map[string]struct {
+		log  func(*AuditLog) error
+		want bool
+	}{
+		"another record": {func(a *AuditLog) error { return a.Leaving(sent(2), "sync", peers) }, true},
+		"its retraction": {func(a *AuditLog) error { return a.Leaving(retraction, "sync", peers) }, true},
+		"sent":           {func(a *AuditLog) error { return a.Leaving(sent(1), "gossip", peers) }, false},
+		"exported":       {func(a *AuditLog) error { return a.Exporting([]*commons.Record{sent(1)}) }, false},
+		"sent, and dropped from the log": {func(a *AuditLog) (err error) {
+			a.maxFileBytes = 1
+			for n := range byte(2 * auditFiles) {
+				err = errors.Join(err, a.Leaving(sent(n+1), "sync", peers))
+			}
+			return err
+		}, false},
+		"sent, in an unreadable entry": {func(a *AuditLog) error {
+			return errors.Join(a.Leaving(sent(1), "sync", peers), os.WriteFile(a.path(0), []byte("damaged\n"), 0o600))
+		}, false},
+	} {
+		dir := t.TempDir()
+		a := openAudit(t, dir, &clock{time.Unix(1_700_000_000, 0)})
+		if err := c.log(a); err != nil {
+			t.Fatal(err)
+		}
+		for when, log := range map[string]*AuditLog{"at once": a, "after a restart": openAudit(t, dir, &clock{time.Unix(1_700_000_000, 0)})} {
+			if got := log.NeverSent(sent(1).Topic, sent(1).Key); got != c.want {
+				t.Errorf("%s, %s: never sent is %t", name, when, got)
+			}
+		}
+	}
+}
