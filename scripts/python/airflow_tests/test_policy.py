@@ -268,8 +268,17 @@ def test_failures_of_named_tasks_and_clusters_are_recorded(dags: Any, client: Cl
     assert "named.unnamed" not in json.dumps(client.call("TuneService/ListTunings"))
 
 
+def store(dag: Any) -> None:
+    """Store a DAG in Airflow's database, so that it can be triggered."""
+    if AIRFLOW_2:
+        dag.sync_to_db()
+        import_module("airflow.models.serialized_dag").SerializedDagModel.write_dag(dag)
+    else:
+        dag.test()
+
+
 def test_the_recorded_outcome_is_the_schedulers(dags: Any, client: Client) -> None:
-    dags["triggered"].test()  # This stores the DAG, so that it can be triggered.
+    store(dags["triggered"])
     instances = {t.task_id: t for t in dags["signals"].test().get_task_instances()}
     states = {name: str(instance.state) for name, instance in instances.items()}
     assert states.pop("other") == states.pop("cut_off") == "skipped"  # They never start.

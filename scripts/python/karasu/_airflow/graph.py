@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
+# Airflow 2 has the operators of the standard provider in its own package.
+_PROVIDER_MODULES = ("airflow.providers.", "airflow.operators.")
+
 
 def operator_class(task: Any) -> Any:
     """Return the class that runs a task, also if the task is mapped."""
@@ -14,7 +17,7 @@ def operator_class(task: Any) -> Any:
 def provider_base(kind: Any, names: Collection[str]) -> Any:
     """Return the named provider class from which a class derives, or None."""
     for base in getattr(kind, "__mro__", ()):
-        if base.__name__ in names and base.__module__.startswith("airflow.providers."):
+        if base.__name__ in names and base.__module__.startswith(_PROVIDER_MODULES):
             return base
     return None
 
