@@ -303,7 +303,7 @@ func (o *organisation) searchScript(flags, script, dir string) *liveSearch {
 	o.t.Cleanup(cancel)
 	context.AfterFunc(ctx, func() { _ = read.Close() })
 	args := strings.Fields("search run --solo --infrastructure aws-ec2 --framework spark --algorithm sort --machine-types m5.xlarge " + flags + " -- sh -c")
-	cmd := exec.CommandContext(ctx, binary, slices.Concat([]string{"--home", o.home}, args, []string{script, "sh", "{nodes}", dir})...)
+	cmd := exec.CommandContext(ctx, o.program, slices.Concat([]string{"--home", o.home}, args, []string{script, "sh", "{nodes}", dir})...)
 	cmd.Stdout, cmd.Stderr = write, write
 	if err := cmd.Start(); err != nil {
 		o.t.Fatal(err)
@@ -332,6 +332,9 @@ func (s *liveSearch) end(code int) {
 		s.t.Fatalf("exit code %d, want %d (%v):\n%s", s.ProcessState.ExitCode(), code, err, s.seen)
 	}
 }
+
+// gated is a trial that ends once its folder contains "go". It fails if it is started twice.
+const gated = `echo started; mkdir "$2/once" || exit; for i in $(seq 2000); do test -e "$2/go" && break; sleep .05; done; echo 60 >"$KARASU_RUNTIME_FILE"`
 
 func TestSearchRunEndsAndResumesRunningTrials(t *testing.T) {
 	o := startLocal(t)
@@ -368,7 +371,6 @@ func TestSearchRunEndsAndResumesRunningTrials(t *testing.T) {
 
 	t.Log("a trial outlives a killed command, and the next command waits for it")
 	dir := t.TempDir()
-	const gated = `echo started; mkdir "$2/once" || exit; for i in $(seq 2000); do test -e "$2/go" && break; sleep .05; done; echo 60 >"$KARASU_RUNTIME_FILE"`
 	killed := o.searchScript("--job killed --max-runs 1", gated, dir)
 	killed.await("started\n", 1)
 	_ = killed.Process.Kill()
