@@ -28,6 +28,7 @@ func (a *App) mountServices() {
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active}
 	topics := browse.Topics{Commons: a.commons, Signer: a.signer, Advisor: a.advisor, Labels: a.labels}
 	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, topics}, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewCorrectionServiceHandler(a.importer, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewEvidenceServiceHandler(a.evidence, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))

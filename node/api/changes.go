@@ -25,8 +25,11 @@ func (s *Server) logChanges(next connect.UnaryFunc) connect.UnaryFunc {
 			return res, err
 		}
 		key, subject := "request", req.Any()
-		if r, ok := subject.(*karasuv1.ImportRecordsRequest); ok {
+		switch r := subject.(type) {
+		case *karasuv1.ImportRecordsRequest:
 			subject = fmt.Sprintf("%d envelopes", len(r.GetEnvelopes()))
+		case *karasuv1.ReplaceRunsRequest:
+			subject = fmt.Sprintf("%d replacements", len(r.GetReplacements()))
 		}
 		if reports { // these carry whole runs and logs
 			key, subject = "job", jobOf(req.Any())

@@ -80,6 +80,7 @@ var procedureScopes = map[string][]Scope{
 
 	rpc.TuneServiceUpdateTuningProcedure:           {ScopeAdmin},
 	rpc.KarasuServiceDeleteRunsProcedure:           {ScopeAdmin},
+	rpc.CorrectionServiceReplaceRunsProcedure:      {ScopeAdmin},
 	rpc.KarasuServiceApplyRulesProcedure:           {ScopeAdmin},
 	rpc.KarasuServiceStartSearchProcedure:          {ScopeAdmin},
 	rpc.KarasuServiceUndoReportProcedure:           {ScopeAdmin},

@@ -329,15 +329,23 @@ func (im *Importer) Run(ctx context.Context) {
 // ImportRuns stores runs, all or none. The machine types must be in the catalog,
 // and are stored under the catalog's spelling.
 func (im *Importer) ImportRuns(ctx context.Context, runs []model.Run) (added, unchanged int, err error) {
+	if err := im.spellMachineTypes(runs); err != nil {
+		return 0, 0, err
+	}
+	return im.private.AddRuns(ctx, runs)
+}
+
+// spellMachineTypes gives the runs' machine types the catalog's spelling.
+func (im *Importer) spellMachineTypes(runs []model.Run) error {
 	for i := range runs {
 		c := &runs[i].Configuration
 		m, err := im.catalog.Lookup(runs[i].Workload.Infrastructure, c.MachineType)
 		if err != nil {
-			return 0, 0, fmt.Errorf("run %d of %d: %w", i+1, len(runs), err)
+			return fmt.Errorf("run %d of %d: %w", i+1, len(runs), err)
 		}
 		c.MachineType = m.Name
 	}
-	return im.private.AddRuns(ctx, runs)
+	return nil
 }
 
 // JobOf returns the job of an execution, even if it is still running; empty is none.

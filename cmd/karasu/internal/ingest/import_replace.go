@@ -83,7 +83,7 @@ type comparedTable struct {
 }
 
 // store sends a table to the daemon, and resolves its conflicts with the runs stored before.
-// A run is deleted only after the whole table was accepted.
+// Runs are replaced only after the table's other rows were accepted.
 func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *comparedTable, r *importResult) error {
 	daemon, err := a.Client()
 	if err != nil {
@@ -102,22 +102,44 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 		return err
 	}
 	r.skipUndecided(a, staged, compared.Undecided)
-	for _, found := range compared.Conflicts {
+	toKeep, toReplace := c.divide(compared.Conflicts)
+	for _, found := range toKeep {
 		if excludesRow(found) {
-			staged.Omit(found.Rows[0].ID())
+			omitRows(staged, found)
 		}
+	}
+	// If these rows were imported first, each would stand beside its old version until that is deleted.
+	for _, found := range toReplace {
+		omitRows(staged, found)
 	}
 	if r.Imported, r.Unchanged, err = sendStaged(a, daemon, staged); err != nil {
 		return err
 	}
-	for _, found := range compared.Conflicts {
-		how, err := c.resolve(a.Ctx, daemon, found)
-		if err != nil {
-			return fmt.Errorf("the table was imported, but its conflicts were not all resolved; import it again: %w", err)
-		}
-		r.addConflict(found, how)
+	if err = r.keep(a.Ctx, daemon, toKeep); err == nil {
+		err = r.replace(a, toReplace)
+	}
+	if err != nil {
+		return fmt.Errorf("the table's new rows were imported, but its conflicts were not all resolved; import it again: %w", err)
 	}
 	return nil
+}
+
+// divide separates the conflicts that are only reported from those whose runs are replaced.
+func (c importTable) divide(conflicts []conflict.Conflict) (toKeep, toReplace []conflict.Conflict) {
+	for _, found := range conflicts {
+		if c.Replace && found.Replaceable() {
+			toReplace = append(toReplace, found.Split(maxReplacementRows)...)
+		} else {
+			toKeep = append(toKeep, found)
+		}
+	}
+	return toKeep, toReplace
+}
+
+func omitRows(staged *ingest.Staged, found conflict.Conflict) {
+	for _, row := range found.Rows {
+		staged.Omit(row.ID())
+	}
 }
 
 // skipUndecided omits the rows that wait for the user's choice of an outcome column.
@@ -153,47 +175,31 @@ func keptAs(found conflict.Conflict) resolution {
 	return keptBoth
 }
 
-// resolve replaces the stored runs of a conflict if the user asked for that and it is safe.
-func (c importTable) resolve(ctx context.Context, daemon cmdutil.Daemon, found conflict.Conflict) (resolution, error) {
-	if found.Stored[0].Origin != "" {
-		// Deleting the run would delete the log's stages, which a row cannot bring back.
-		if logged, err := hasLog(ctx, daemon, found.Stored[0]); logged || err != nil {
-			return keptLog, err
+// keep records conflicts whose runs stay. For a run with a log, --replace would not help.
+func (r *importResult) keep(ctx context.Context, daemon cmdutil.Daemon, conflicts []conflict.Conflict) error {
+	for _, found := range conflicts {
+		logged, err := hasLog(ctx, daemon, found.Stored[0])
+		if err != nil {
+			return err
 		}
+		how := keptAs(found)
+		if logged {
+			how = keptLog
+		}
+		r.addConflict(found, how)
 	}
-	if !c.Replace || !found.Replaceable() {
-		return keptAs(found), nil
-	}
-	if err := ctx.Err(); err != nil {
-		return keptAs(found), err
-	}
-	return replaced, replace(context.WithoutCancel(ctx), daemon, found)
+	return nil
 }
 
 func hasLog(ctx context.Context, daemon cmdutil.Daemon, run model.Run) (bool, error) {
+	if run.Origin == "" {
+		return false, nil
+	}
 	_, err := daemon.GetExecution(ctx, connect.NewRequest(&karasuv1.GetExecutionRequest{Origin: run.Origin}))
 	if connect.CodeOf(err) == connect.CodeNotFound {
 		return false, nil
 	}
 	return err == nil, err
-}
-
-func replace(ctx context.Context, daemon cmdutil.Daemon, found conflict.Conflict) error {
-	for runs := range slices.Chunk(found.Stored, client.ImportBatch) {
-		request := &karasuv1.DeleteRunsRequest{}
-		for _, run := range runs {
-			request.Ids = append(request.Ids, run.ID())
-		}
-		if _, err := daemon.DeleteRuns(ctx, connect.NewRequest(request)); err != nil {
-			return err
-		}
-	}
-	if !excludesRow(found) {
-		return nil
-	}
-	request := &karasuv1.ImportRunsRequest{Runs: []*karasuv1.Run{wire.FromRun(found.Rows[0])}}
-	_, err := daemon.ImportRuns(ctx, connect.NewRequest(request))
-	return err
 }
 
 // addConflict records a resolved conflict, with one correction per stored run.
@@ -215,8 +221,5 @@ func (r *importResult) addConflict(found conflict.Conflict, how resolution) {
 		r.Replaced += len(found.Stored)
 	case found.Evidence != conflict.SameSetup:
 		r.Conflicts += len(found.Stored)
-	}
-	if excludesRow(found) && how == replaced {
-		r.Imported++
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,6 +54,22 @@ func (c Conflict) Replaceable() bool {
 		return c.chosen // otherwise an unchanged command would change runs after an upgrade
 	}
 	return c.Evidence != SameSetup && len(c.Stored) <= len(c.Rows)
+}
+
+// Split divides a replaceable conflict into parts with at most n stored runs and n rows each. Rows
+// that no stored run needs may be in no part.
+func (c Conflict) Split(n int) []Conflict {
+	if len(c.Rows) <= n {
+		return []Conflict{c}
+	}
+	var parts []Conflict
+	rows := c.Rows
+	for stored := range slices.Chunk(c.Stored, n) {
+		part := c
+		part.Stored, part.Rows = stored, rows[:min(n, len(rows))]
+		parts, rows = append(parts, part), rows[len(part.Rows):]
+	}
+	return parts
 }
 
 // Runs yields runs until its end or its first error.

@@ -135,3 +135,26 @@ func TestACorrectedLabelIsAConflict(t *testing.T) {
 		t.Errorf("conflicts %v, want the mistyped run as replaceable", found)
 	}
 }
+
+// Each stored run is in one part, beside a row that is in no other.
+func TestSplit(t *testing.T) {
+	const limit = 3
+	var all []model.Run
+	for i := range 10 {
+		all = append(all, run(morning, float64(i)))
+	}
+	for rows := 1; rows <= len(all); rows++ {
+		for stored := 1; stored <= rows; stored++ {
+			var gotStored, gotRows []model.Run
+			for _, part := range (Conflict{Evidence: SameStart, Stored: all[:stored], Rows: all[:rows]}).Split(limit) {
+				if !part.Replaceable() || len(part.Rows) > limit {
+					t.Errorf("%d runs and %d rows: a part has %d and %d", stored, rows, len(part.Stored), len(part.Rows))
+				}
+				gotStored, gotRows = append(gotStored, part.Stored...), append(gotRows, part.Rows...)
+			}
+			if !slices.Equal(runtimes(gotStored), runtimes(all[:stored])) || !slices.Equal(runtimes(gotRows), runtimes(all[:len(gotRows)])) {
+				t.Errorf("%d runs and %d rows: the parts have %v and %v", stored, rows, runtimes(gotStored), runtimes(gotRows))
+			}
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package ingest
+
+import (
+	"context"
+	"slices"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// The daemon applies a request in one transaction of at most 2,000 runs and 2 MiB. A request is
+// sent once it has reached one of its limits, so it may exceed them by one replacement.
+const (
+	maxReplacementRows = 100
+	fullRequestRows    = 1000
+	fullRequestBytes   = 512 << 10
+)
+
+// replace stores the rows of conflicts in place of their stored runs. Each conflict is resolved
+// completely or not at all, and an interrupt takes effect between two requests.
+func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict) error {
+	daemon, err := cmdutil.Service(a, karasuv1connect.NewCorrectionServiceClient)
+	if err != nil {
+		return err
+	}
+	for len(conflicts) > 0 {
+		if err := a.Ctx.Err(); err != nil {
+			return err
+		}
+		request := nextRequest(conflicts)
+		res, err := daemon.ReplaceRuns(context.WithoutCancel(a.Ctx), connect.NewRequest(request))
+		if err != nil {
+			return err
+		}
+		r.Imported += res.Msg.GetImported()
+		r.Unchanged += res.Msg.GetUnchanged()
+		isKept := func(id string) bool { return slices.Contains(res.Msg.GetKeptIds(), id) }
+		for i, sent := range request.GetReplacements() {
+			how := replaced
+			if slices.ContainsFunc(sent.GetIds(), isKept) {
+				how = keptLog
+			}
+			r.addConflict(conflicts[i], how)
+		}
+		conflicts = conflicts[len(request.GetReplacements()):]
+	}
+	return nil
+}
+
+// nextRequest has one replacement for each of the first conflicts.
+func nextRequest(conflicts []conflict.Conflict) *karasuv1.ReplaceRunsRequest {
+	request := &karasuv1.ReplaceRunsRequest{}
+	rows, size := 0, 0
+	for _, found := range conflicts {
+		m := &karasuv1.Replacement{}
+		for _, run := range found.Stored {
+			m.Ids = append(m.Ids, run.ID())
+		}
+		for _, row := range found.Rows {
+			m.Runs = append(m.Runs, wire.FromRun(row))
+		}
+		request.Replacements = append(request.Replacements, m)
+		rows += max(len(m.Ids), len(m.Runs))
+		size += proto.Size(m)
+		if rows >= fullRequestRows || size >= fullRequestBytes {
+			break
+		}
+	}
+	return request
+}
