@@ -129,6 +129,10 @@ func (d *DB) saveCache() error {
 
 // dropCache deletes a workload's results, so that nothing remains of a deleted run.
 func (t *indexTxn) dropCache(id workloadID) error {
+	if t.uncached[id] {
+		return nil
+	}
+	t.uncached[id] = true
 	for kind := range cacheKinds {
 		key := cacheSlot{id, kind}.key()
 		present, err := t.Has(key)

@@ -71,6 +71,8 @@ type indexTxn struct {
 	table   *workloadTable
 	state   indexState
 	changed map[workloadID]*workloadEntry
+	// uncached are the workloads whose cached results the transaction has deleted.
+	uncached map[workloadID]bool
 	// upgraded is set if an upgrade causes the transaction's changes; see [DB.Upgraded].
 	upgraded bool
 }
@@ -83,7 +85,10 @@ func (d *DB) update(fn func(*indexTxn) error) error {
 	var t *indexTxn
 	_, _, before := d.table.counts()
 	err := d.kv.Update(func(txn *kv.Txn) error {
-		t = &indexTxn{Txn: txn, table: d.table, state: before, changed: map[workloadID]*workloadEntry{}, upgraded: d.Upgraded()}
+		t = &indexTxn{
+			Txn: txn, table: d.table, state: before, upgraded: d.Upgraded(),
+			changed: map[workloadID]*workloadEntry{}, uncached: map[workloadID]bool{},
+		}
 		if err := fn(t); err != nil {
 			return err
 		}

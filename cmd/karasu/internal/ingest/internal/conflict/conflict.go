@@ -7,7 +7,6 @@
 package conflict
 
 import (
-	"fmt"
 	"hash/maphash"
 	"iter"
 	"slices"
@@ -83,9 +82,9 @@ type Comparison struct {
 }
 
 // Find compares the distinct rows of a table with the runs that were stored before its import.
-// It reads stored once and rows at most twice. zone is that of the table's dates.
+// It reads stored once and rows at most twice, in the same order. zone is that of the table's dates.
 func Find(rows, stored Runs, doubts []runtable.Doubt, zone *time.Location) (Comparison, error) {
-	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[key]*group{}}
+	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[uint64]*group{}}
 	f.indexDoubts(doubts)
 	for run, err := range stored {
 		if err == nil && f.keys == nil {
@@ -97,11 +96,8 @@ func Find(rows, stored Runs, doubts []runtable.Doubt, zone *time.Location) (Comp
 		f.addStored(run)
 	}
 	if len(f.groups) > 0 {
-		for row, err := range rows {
-			if err != nil {
-				return Comparison{}, err
-			}
-			f.addRow(row)
+		if err := f.addRows(rows); err != nil {
+			return Comparison{}, err
 		}
 	}
 	return Comparison{Conflicts: append(f.conflicts(), f.outcomeConflicts()...), Undecided: f.undecided()}, nil
@@ -122,15 +118,20 @@ type group struct {
 	newRows, knownRows []model.Run
 }
 
+// hashes stand for the key and the content of a run.
+type hashes struct{ key, content uint64 }
+
 // finder keeps only hashes of the table, which may have a million rows.
 type finder struct {
 	zone *time.Location
 	seed maphash.Seed
 	// keys has the keys of the rows. isStored has their contents, and whether each is stored.
 	keys, isStored map[uint64]bool
-	groups         map[key]*group
-	ordered        []*group
-	doubts         doubts
+	groups         map[uint64]*group
+	// rows has the hashes of each row, in the table's order.
+	rows    []hashes
+	ordered []*group
+	doubts  doubts
 	// importedBefore is set if a row is stored, in any reading.
 	importedBefore bool
 }
@@ -141,15 +142,17 @@ func (f *finder) index(rows Runs) error {
 		if err != nil {
 			return err
 		}
-		f.keys[maphash.Comparable(f.seed, f.keyOf(row))] = true
-		f.isStored[f.contentOf(row)] = false
+		h := hashes{maphash.Comparable(f.seed, f.keyOf(row)), f.contentOf(row)}
+		f.rows = append(f.rows, h)
+		f.keys[h.key], f.isStored[h.content] = true, false
 	}
 	return nil
 }
 
 func (f *finder) addStored(run model.Run) {
 	k := f.keyOf(run)
-	if !f.keys[maphash.Comparable(f.seed, k)] {
+	keyHash := maphash.Comparable(f.seed, k)
+	if !f.keys[keyHash] {
 		return
 	}
 	content := f.contentOf(run)
@@ -161,25 +164,36 @@ func (f *finder) addStored(run model.Run) {
 		d.others, f.importedBefore = append(d.others, run), true
 		return
 	}
-	g := f.groups[k]
+	g := f.groups[keyHash]
 	if g == nil {
 		g = &group{key: k}
-		f.groups[k] = g
+		f.groups[keyHash] = g
 		f.ordered = append(f.ordered, g)
 	}
 	g.absent = append(g.absent, run)
 }
 
-func (f *finder) addRow(row model.Run) {
-	g := f.groups[f.keyOf(row)]
+func (f *finder) addRows(rows Runs) error {
+	i := 0
+	for row, err := range rows {
+		if err != nil {
+			return err
+		}
+		f.addRow(row, f.rows[i])
+		i++
+	}
+	return nil
+}
+
+func (f *finder) addRow(row model.Run, h hashes) {
+	g := f.groups[h.key]
 	if g == nil {
 		return
 	}
-	content := f.contentOf(row)
-	d := f.doubts.byRow[content]
+	d := f.doubts.byRow[h.content]
 	switch {
 	case d != nil && len(d.others) > 0: // it has a conflict of its own
-	case f.isStored[content]:
+	case f.isStored[h.content]:
 		g.knownRows = append(g.knownRows, row)
 	default:
 		g.newRows = append(g.newRows, row)
@@ -217,7 +231,7 @@ func (f *finder) keyOf(r model.Run) key {
 }
 
 func (f *finder) contentOf(r model.Run) uint64 {
-	return maphash.String(f.seed, fmt.Sprint(r.Origin, "\x00", contentID(r)))
+	return maphash.Comparable(f.seed, [2]string{r.Origin, contentID(r)})
 }
 
 // contentID is the ID that a run would have without an origin. It ignores the case of the
