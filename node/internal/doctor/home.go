@@ -13,6 +13,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/lease"
 	"github.com/karasu-project/karasu/node/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -41,8 +42,19 @@ func CheckHome(ctx context.Context, h config.Home) []*karasuv1.Check {
 	c.modes(h)
 	c.restoredTokens(h)
 	c.disk(h)
-	c.store(ctx, h)
+	if c.lease(ctx, h) {
+		c.store(ctx, h)
+	}
 	return c
+}
+
+// lease reports whether the databases can be read here, which another host's daemon rules out.
+func (c *checks) lease(ctx context.Context, h config.Home) (free bool) {
+	err := lease.Check(ctx, h.DataDir)
+	if err != nil {
+		c.fail("lease", "", "%v", err)
+	}
+	return err == nil
 }
 
 func (c *checks) configuration(h config.Home) {

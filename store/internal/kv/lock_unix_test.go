@@ -5,6 +5,7 @@ package kv
 import (
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -42,6 +43,14 @@ func TestUnlockDoesNotWaitForAChildProcess(t *testing.T) {
 		}
 		if err := syscall.Flock(int(other.Fd()), syscall.LOCK_UN); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+func TestAFileSystemWithoutLocksIsExplained(t *testing.T) {
+	for errno, want := range map[syscall.Errno]bool{syscall.ENOSYS: true, syscall.EOPNOTSUPP: true, syscall.ENOLCK: true, syscall.EIO: false} {
+		if err := lockError("/scratch/private", errno); strings.Contains(err.Error(), "does not support flock") != want {
+			t.Errorf("%v: %v", errno, err)
 		}
 	}
 }

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node"
@@ -39,7 +42,7 @@ Example:
 // Run starts the node and waits for the end of the context.
 func (c DaemonCmd) Run(a *cmdutil.App) error {
 	keepPrivate()
-	go limitMemory(a.Ctx)
+	go limitMemory(a.Ctx, memlimit.FromCgroup)
 	h, err := a.LocateHome()
 	if err != nil {
 		return err
@@ -71,8 +74,11 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config) err
 	stopped := func(err error) bool { return a.Ctx.Err() != nil && errors.Is(err, context.Canceled) }
 	app, err := node.New(a.Ctx, h, *config, node.Options{
 		Version: version(), Logger: logger, Migrating: cmdutil.Progress(a, "migrating"), Restart: func(next node.Config) { restart <- next },
+		Evicted: func() { os.Exit(cmdutil.ExitFailed) },
 	})
 	switch {
+	case errors.As(err, new(*node.HeldError)):
+		return err
 	case errors.Is(err, private.ErrInUse):
 		return fmt.Errorf("%w; is a daemon already running in this home?", err)
 	case errors.Is(err, node.ErrConfig), errors.Is(err, private.ErrCorrupt), errors.Is(err, private.ErrFormat):

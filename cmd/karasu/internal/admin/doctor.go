@@ -80,6 +80,9 @@ func (c DoctorCmd) network(a *cmdutil.App, before []*karasuv1.Check) ([]*karasuv
 		switch {
 		case k.GetState() == karasuv1.CheckState_CHECK_STATE_FAILED && (k.GetName() == "configuration" || k.GetName() == "identity"):
 			return []*karasuv1.Check{stopped}, nil // nothing to try it with
+		case k.GetName() == "lease":
+			stopped.Advice = ""
+			return []*karasuv1.Check{stopped}, nil // a probe would appear to peers as a copy of the other host
 		case k.GetFinding() == node.HeldByDaemon:
 			stopped.State = karasuv1.CheckState_CHECK_STATE_FAILED
 			stopped.Advice = "a process has locked the databases but does not respond; it may be starting or stopping; see its log"

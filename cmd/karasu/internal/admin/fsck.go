@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
@@ -54,6 +55,13 @@ func (c FsckCmd) Run(a *cmdutil.App) error {
 	if _, err := os.Stat(h.ConfigFile()); errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("no home found at %s; set --home or KARASU_HOME", h.ConfigDir)
 	}
+	err = node.CheckOtherHosts(a.Ctx, h)
+	if held, ok := errors.AsType[*node.HeldError](err); ok {
+		return c.inUse(a, "private", h.PrivateDir(), fmt.Sprintf("a daemon on the host %q is using this home", report.Clean(held.Host)))
+	}
+	if err != nil {
+		return err
+	}
 	bad := 0
 	reports, missing := []checked{}, []checked{}
 	for _, db := range []struct {
@@ -66,7 +74,7 @@ func (c FsckCmd) Run(a *cmdutil.App) error {
 			missing = append(missing, checked{Database: db.name, Dir: db.dir, Bad: 1, Problems: []string{"is missing, although the other database exists"}})
 			continue
 		case errors.Is(err, private.ErrInUse):
-			return c.inUse(a, db.name, db.dir)
+			return c.inUse(a, db.name, db.dir, "a daemon is running in this home and has locked "+db.dir)
 		case errors.Is(err, context.Canceled):
 			return errors.New("interrupted; nothing was changed")
 		case err != nil:
@@ -99,14 +107,14 @@ func (c FsckCmd) Run(a *cmdutil.App) error {
 
 // inUse says that a daemon has the home; in JSON as the report of the database that is
 // held, since both are held together.
-func (c FsckCmd) inUse(a *cmdutil.App, name, dir string) error {
+func (c FsckCmd) inUse(a *cmdutil.App, name, dir, holder string) error {
 	if c.JSON {
 		held := checked{Database: name, Dir: dir, InUse: true, Problems: []string{"is in use by a running daemon and was not checked"}}
 		if err := cmdutil.WriteJSON(a.Stdout, []checked{held}); err != nil {
 			return err
 		}
 	}
-	return &cmdutil.InUseError{Err: fmt.Errorf("nothing was checked: a daemon is running in this home and has locked %s; stop it (SIGTERM) and try again", dir)}
+	return &cmdutil.InUseError{Err: fmt.Errorf("nothing was checked: %s; stop it (SIGTERM) and try again", holder)}
 }
 
 func printChecked(w *bytes.Buffer, reports []checked) {

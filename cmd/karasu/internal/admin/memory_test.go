@@ -5,9 +5,12 @@ import (
 	"math"
 	"runtime"
 	"runtime/debug"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 func TestLimitMemory(t *testing.T) {
@@ -22,21 +25,34 @@ func TestLimitMemory(t *testing.T) {
 				t.Errorf("%s: the limit is %d, want %d to %d", when, got, low, high)
 			}
 		}
+		var cgroup atomic.Uint64
+		cgroupLimit := func() (uint64, error) {
+			if cgroup.Load() == 0 {
+				return 0, memlimit.ErrNoLimit
+			}
+			return cgroup.Load(), nil
+		}
 		ctx, cancel := context.WithCancel(t.Context())
-		go limitMemory(ctx)
+		go limitMemory(ctx, cgroupLimit)
 		expect("small heap", softMemoryLimit, softMemoryLimit)
 		live := make([]byte, softMemoryLimit)
 		expect("large heap", softMemoryLimit*5/4, softMemoryLimit*2)
 		runtime.KeepAlive(live)
 		expect("small again", softMemoryLimit, softMemoryLimit)
+		cgroup.Store(250 << 20)
+		time.Sleep(cgroupInterval)
+		expect("small cgroup", 200<<20, 200<<20)
+		cgroup.Store(4 << 30)
+		time.Sleep(cgroupInterval)
+		expect("large cgroup", softMemoryLimit, softMemoryLimit)
 		cancel()
 		expect("stopped", math.MaxInt64, math.MaxInt64)
 		debug.SetMemoryLimit(1 << 40)
-		go limitMemory(t.Context())
+		go limitMemory(t.Context(), cgroupLimit)
 		expect("GOMEMLIMIT", 1<<40, 1<<40)
 		debug.SetMemoryLimit(math.MaxInt64)
 		t.Setenv("GOMEMLIMIT", "off")
-		go limitMemory(t.Context())
+		go limitMemory(t.Context(), cgroupLimit)
 		expect("GOMEMLIMIT=off", math.MaxInt64, math.MaxInt64)
 	})
 }
