@@ -88,9 +88,7 @@ func (o *organisation) importRecurring(joinGigabytes []float64) {
 			}
 		}
 	}
-	if _, errs, code := o.runInput(table, "import", "csv", "-"); code != 0 {
-		o.t.Fatalf("import: %s", errs)
-	}
+	o.importTable(table)
 }
 
 // reportTraining reports four finished training jobs, each with one worker and then with two.

@@ -121,6 +121,11 @@ func (o *organisation) importSweep(job, machineType string, work float64) {
 	for _, nodes := range []int{2, 4, 6, 8, 12} {
 		table += fmt.Sprintf("aws-ec2,spark,sort,%s,%.0f,%s,%d,%.3f\n", job, work*1e7, machineType, nodes, 60+work/float64(nodes))
 	}
+	o.importTable(table)
+}
+
+func (o *organisation) importTable(table string) {
+	o.t.Helper()
 	if _, errs, code := o.runInput(table, "import", "csv", "-"); code != 0 {
 		o.t.Fatalf("import: %s", errs)
 	}
