@@ -20,7 +20,7 @@ type release struct {
 	commands int
 }
 
-var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 113}, {"0.5.0", 115}}
+var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 113}, {"0.5.0", 116}}
 
 // sinceRelease runs a test for each release from a version on, with a home that the release's
 // binary has initialised and runs on.
@@ -203,6 +203,9 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 	before, want := o.status(), map[string]any{}
 	for query := range queries {
 		want[query] = o.answer(query)
+	}
+	if retracted, ok := want["share retract"].(object); ok {
+		delete(retracted, "unconfirmed_retractions") // 0.5.0 also counted those of records that were never sent
 	}
 	file := filepath.Join(t.TempDir(), "backup.tgz")
 	o.must("backup", file)
