@@ -1,8 +1,19 @@
-// Package advisor answers with what the node knows: it assembles a search problem
-// from the private runs, the commons and the catalog, asks a search method, and
-// keeps the searches of the organisation.
+// Package advisor answers with what the node knows, and keeps the organisation's searches. It speaks the
+// messages of the local API and knows nothing of how they travel.
 //
-// It speaks the messages of the local API and knows nothing of how they travel.
+// A recommendation, a step of a search and a prediction for a known job take the same steps. Each step
+// builds one value from the earlier ones, and no later step changes it:
+//
+//  1. The request is the validated question: the job, its stored runs, the goal and the method (request.go).
+//     Default candidates are then frozen into its settings (space.go).
+//  2. The runs are those of the job that count for it (runs.go). For a search they come from its
+//     session, which is the only value that is edited and stored (session.go).
+//  3. The evidence is what the sizing engine concludes from those runs and from related jobs (evidence.go).
+//  4. The candidates are the configurations to choose from, with their prices (candidates.go).
+//  5. The evaluation has a forecast for each candidate, the best tried one and the next trial (evaluation.go).
+//  6. The answer ranks the candidates (answer.go), and is rendered as a message (recommend.go, state.go).
+//
+// Package prediction has the runtime models of other jobs, which steps 3 and 5 consult.
 package advisor
 
 import (
@@ -14,6 +25,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/labels"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -33,6 +45,9 @@ var (
 	// ErrNothingToUndo means that no run has been reported in a search.
 	ErrNothingToUndo = errors.New("no run has been reported")
 )
+
+// ErrNoModel means that nothing is known that a runtime could be predicted from.
+var ErrNoModel = prediction.ErrNoModel
 
 // Runs is what the advisor needs of the private store.
 type Runs interface {
@@ -88,12 +103,15 @@ type Advisor struct {
 	mu        sync.Mutex
 	known     knowledge
 	index     peerIndex
-	models    ownModels
+	models    *prediction.Models
 	ownLabels ownLabels
 	// ownPools has the pools without any peer's job.
 	ownPools poolCache
 	// stopWatching ends the index's subscription to the commons.
 	stopWatching func()
+	// background is the work that no request waits for, which stopBackground ends.
+	background     sync.WaitGroup
+	stopBackground context.CancelFunc
 }
 
 // New returns an advisor.
@@ -103,12 +121,17 @@ func New(o Options) (*Advisor, error) {
 		return nil, err
 	}
 	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all, stopWatching: func() {}}
-	a.models.open(o.Runs)
+	a.models = prediction.New(prediction.Sources{
+		Organisation: o.Organisation, Catalog: o.Catalog, Lookup: o.Lookup,
+		Runs: a.historyRuns, Subscribe: o.Runs.Subscribe, PeerModels: a.peersRuntimeModels,
+	})
+	running, stop := context.WithCancel(context.Background())
+	a.stopBackground = stop
 	a.ownLabels.changed, a.ownLabels.unsubscribe = o.Runs.Subscribe()
 	if c, ok := o.Commons.(watchedCommons); ok {
 		a.index.changed, a.stopWatching = c.Subscribe()
 		if o.FitInBackground {
-			a.models.background.Go(func() { a.fitOnChange(c) })
+			a.background.Go(func() { a.fitOnChange(running, c) })
 		}
 	}
 	return a, nil
@@ -119,7 +142,9 @@ func New(o Options) (*Advisor, error) {
 func (a *Advisor) Close() {
 	a.stopWatching()
 	a.ownLabels.unsubscribe()
-	a.models.close()
+	a.stopBackground()
+	a.background.Wait()
+	a.models.Close()
 }
 
 func badInput(field, problem string) error { return &model.FieldError{Field: field, Problem: problem} }

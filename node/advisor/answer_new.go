@@ -47,15 +47,15 @@ func (ev *evaluation) firstRunCaveats(q question, ranked ranking) []string {
 		caveats = append(caveats, uncheckedLimits(p))
 	}
 	switch {
-	case ev.foreseen != "":
+	case ev.foresight.basis != "":
 		nodes := ranked.options[0].Configuration.ScaleOut
-		caveats = append(caveats, ev.foresight.extents().extrapolations(ev.foresight.workload, nodes, nodes)...)
+		caveats = append(caveats, ev.foresight.outlook.Extrapolations(nodes)...)
 	case p.InputBytes == 0:
 		caveats = append(caveats, "the input size is unknown, so the size is a rough guess; pass --input")
 	default:
 		caveats = append(caveats, ev.distanceCaveats()...)
 	}
-	if ev.accelerated && len(ev.history) == 0 && q.baseline == nil {
+	if ev.accelerated && len(ev.past.runs) == 0 && q.baseline == nil {
 		caveats = append(caveats, "the candidates have GPUs, because most known jobs of this algorithm ran on them; for other machines, pass --machine-types")
 	}
 	if others := otherPrograms(p); ev.lacksEvidence() && len(others) > 0 {

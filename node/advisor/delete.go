@@ -46,7 +46,7 @@ func (a *Advisor) Undo(ctx context.Context, job string) (*karasuv1.SearchState, 
 	claimed := slices.Index(t.claimedRuns, run.ID())
 	if claimed >= 0 {
 		t.claimedRuns = slices.Delete(t.claimedRuns, claimed, claimed+1)
-		if !slices.Contains(t.claims, run.Configuration) && !t.has(run.Configuration) {
+		if !slices.Contains(t.claims, run.Configuration) && !t.hasRunOn(run.Configuration) {
 			t.claims = append(t.claims, run.Configuration)
 		}
 	}
@@ -82,7 +82,7 @@ func (a *Advisor) Expect(ctx context.Context, job string, c *karasuv1.Configurat
 		return nil, err
 	}
 	want.MachineType = m.Name
-	ev, err := a.evaluate(ctx, t)
+	ev, err := a.evaluate(ctx, t.request, t.jobRuns)
 	if err != nil || !ev.levelKnown() {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ func restsOn(weights []*karasuv1.Weight) string {
 		case ownPrior, othersLevel: // the level is told apart
 		case ownHistory:
 			own += w.GetShare()
-		case foresight:
+		case predictedOrigin:
 			predicted += w.GetShare()
 		default:
 			peers += w.GetShare()

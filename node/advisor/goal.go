@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -51,49 +50,20 @@ func joinObjectives(objectives []search.Objective) string {
 	return strings.Join(names, ",")
 }
 
-// replaceUnknownCost minimises core hours in place of cost if no candidate has a price. A budget
+// withKnownObjective minimises core hours in place of cost if no candidate has a price. A budget
 // cannot be converted, so the search rejects it.
-func (t *task) replaceUnknownCost(candidates []search.Candidate) {
-	i := slices.Index(t.objectives, search.Cost)
+func (r request) withKnownObjective(candidates []search.Candidate) request {
+	i := slices.Index(r.objectives, search.Cost)
 	priced := slices.ContainsFunc(candidates, func(c search.Candidate) bool { return c.USDPerHour > 0 })
-	if i < 0 || priced || t.settings.GetBudgetUsd() > 0 {
-		return
+	if i < 0 || priced || r.settings.GetBudgetUsd() > 0 {
+		return r
 	}
-	if slices.Contains(t.objectives, search.CoreHours) {
-		t.objectives = slices.Delete(t.objectives, i, i+1)
+	objectives := slices.Clone(r.objectives)
+	if slices.Contains(objectives, search.CoreHours) {
+		objectives = slices.Delete(objectives, i, i+1)
 	} else {
-		t.objectives[i] = search.CoreHours
+		objectives[i] = search.CoreHours
 	}
-	t.settings.Objective, t.costReplaced = joinObjectives(t.objectives), true
-}
-
-// candidate is a configuration with what the catalog, the grid and the job's own
-// runs say of it.
-func (t *task) candidate(c catalog.Choice) search.Candidate {
-	out := search.NewCandidate(c.Configuration, c.Machine)
-	out.Utilisation, out.GramsPerKWh = t.utilisation(c.Configuration), t.gramsPerKWh
-	return out
-}
-
-// utilisation is the CPU share that the job was measured to use on a configuration,
-// or else on all of them: the median of the runs' medians; 0 is unknown.
-func (t *task) utilisation(c model.Configuration) float64 {
-	var there, all []float64
-	for _, r := range t.runs {
-		if r.Outcome != model.OK || r.Metrics.CPU == nil || t.isDoubted(&r) {
-			continue
-		}
-		all = append(all, r.Metrics.CPU.P50)
-		if r.Configuration == c {
-			there = append(there, r.Metrics.CPU.P50)
-		}
-	}
-	if len(there) == 0 {
-		there = all
-	}
-	if len(there) == 0 {
-		return 0
-	}
-	slices.Sort(there)
-	return there[len(there)/2]
+	r.objectives, r.costReplaced = objectives, true
+	return r.edited(func(s *karasuv1.SearchSettings) { s.Objective = joinObjectives(objectives) })
 }

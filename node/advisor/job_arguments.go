@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 )
@@ -23,17 +24,16 @@ type argumentEffect struct {
 }
 
 // argumentEffect estimates the effect from other jobs of the same algorithm.
-func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *history.Run) (argumentEffect, error) {
+func (a *Advisor) argumentEffect(ctx context.Context, r request, runs []model.Run, latest *history.Run) (argumentEffect, error) {
 	var e argumentEffect
 	if !latest.Completed() {
 		return e, nil
 	}
-	runs := t.plausible(t.runs)
 	before, c := runs[len(runs)-1].Workload, latest.Configuration
 	after := before
 	after.Arguments = slices.Clone(before.Arguments)
 	var changed []string
-	for _, want := range t.workload.Arguments {
+	for _, want := range r.workload.Arguments {
 		values := map[model.Argument]bool{}
 		for i := range runs {
 			if value, ok := runs[i].Workload.Arguments.Get(want.Name); ok {
@@ -50,8 +50,8 @@ func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *history.R
 	if len(changed) == 0 {
 		return e, nil
 	}
-	from, fromErr := a.generalLogRuntime(ctx, t, before, c)
-	to, toErr := a.generalLogRuntime(ctx, t, after, c)
+	from, fromErr := a.generalLogRuntime(ctx, r, before, c)
+	to, toErr := a.generalLogRuntime(ctx, r, after, c)
 	effect := "the effect is unknown"
 	switch err := errors.Join(fromErr, toErr); {
 	case err == nil:
@@ -65,13 +65,15 @@ func (a *Advisor) argumentEffect(ctx context.Context, t *task, latest *history.R
 }
 
 // generalLogRuntime predicts a workload from the other jobs of its algorithm.
-func (a *Advisor) generalLogRuntime(ctx context.Context, t *task, w model.Workload, c model.Configuration) (float64, error) {
+func (a *Advisor) generalLogRuntime(ctx context.Context, r request, w model.Workload, c model.Configuration) (float64, error) {
 	resources, _, _ := a.Lookup(w.Infrastructure, c.MachineType)
-	o, err := a.outlook(ctx, w, t.settings.GetSolo(), w.Identity(), resources.Accelerated)
+	others := prediction.ScopeOf(w, resources.Accelerated)
+	others.Without = w.Identity()
+	o, err := a.models.Outlook(ctx, w, r.settings.GetSolo(), others)
 	if err != nil {
 		return 0, err
 	}
-	p, err := o.predictor(c.MachineType, resources)
+	p, err := o.Predictor(c.MachineType, resources)
 	if err != nil {
 		return 0, err
 	}

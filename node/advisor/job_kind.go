@@ -12,8 +12,8 @@ const (
 	productionJob
 )
 
-// classify decides the kind of a task's job, once the engine has assessed it.
-func (t *task) classify() jobKind {
+// classify decides the kind of a job, once the engine has assessed it.
+func (t *evidence) classify() jobKind {
 	switch {
 	case t.job.InProduction() || t.job.Logged():
 		return productionJob
@@ -24,13 +24,13 @@ func (t *task) classify() jobKind {
 }
 
 // neverCompleted reports whether the job has runs, all of which failed or timed out.
-func (t *task) neverCompleted() bool { return len(t.job.Counted) > 0 && t.job.Runs() == 0 }
+func (t *evidence) neverCompleted() bool { return len(t.job.Counted) > 0 && t.job.Runs() == 0 }
 
 // usesFirstRunRule reports whether the method's rule for a first run ranks the candidates. Advice
 // still uses it after runs that did not complete, whereas a search learns from those runs.
-func (t *task) usesFirstRunRule() bool {
-	return t.kind == newJob && t.capabilities().FirstRun && (t.advising || len(t.runs) == 0)
+func (t *evidence) usesFirstRunRule() bool {
+	return t.kind == newJob && t.capabilities().FirstRun && (t.advising() || len(t.runs) == 0)
 }
 
-// forecastByEngine reports whether the runtimes that a task states are the engine's, not its search method's.
-func (t *task) forecastByEngine() bool { return t.job.Runs() > 0 && t.capabilities().JobModel }
+// forecastByEngine reports whether the runtimes that are stated are the engine's, not its search method's.
+func (t *evidence) forecastByEngine() bool { return t.job.Runs() > 0 && t.capabilities().JobModel }

@@ -2,10 +2,10 @@ package advisor
 
 import (
 	"context"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -19,7 +19,7 @@ type jobModels struct {
 	workload model.Workload
 	solo     bool
 	// general is set once the engine has asked for that model, and knows what its predictions are based on.
-	general *outlook
+	general *prediction.Outlook
 }
 
 // Parametric returns the general model fitted to the job's own runs, if the job is run with several
@@ -33,15 +33,13 @@ func (m *jobModels) Parametric(j *facts.Job) forecast.Model {
 	}
 	w, accelerated := m.workload, j.Machine(j.Current()).Accelerated
 	w.InputBytes, w.Arguments = j.Input(), j.Model.Arguments()
-	own, err := m.ownFit(m.ctx, algorithm{framework: w.Framework, name: w.Algorithm, job: w.Job, accelerated: accelerated})
+	itself := prediction.ScopeOf(w, accelerated)
+	itself.Job = w.Job
+	o, err := m.models.Outlook(m.ctx, w, true, itself)
 	if err != nil {
 		return nil
 	}
-	o, err := m.outlookWith(m.ctx, w, true, own)
-	if err != nil {
-		return nil
-	}
-	return o.model(j)
+	return modelOf(o, j)
 }
 
 // General returns the model of the algorithm's other jobs.
@@ -52,33 +50,8 @@ func (m *jobModels) General(j *facts.Job) *forecast.General {
 	if err != nil {
 		return nil
 	}
-	m.general = prior.given(forecast.GeneralRuns(j))
-	return &forecast.General{Prior: prior.model(j), Conditioned: m.general.model(j)}
-}
-
-// given returns the outlook for a job with runs, which are listed by machine type.
-func (o *outlook) given(runs map[string][]predict.Observation) *outlook {
-	out := *o
-	out.jobRuns = runs
-	out.tally = tally{peers: make([]float64, len(o.peers)), problems: slices.Clone(o.tally.problems), contexts: map[int]bool{}}
-	return &out
-}
-
-// model predicts any machine type of the same kind as the job's current one.
-func (o *outlook) model(j *facts.Job) forecast.Model {
-	predictors := map[string]predict.Predictor{}
-	return func(c model.Configuration) (d predict.Distribution, err error) {
-		if predictors[c.MachineType] == nil {
-			resources := j.Machine(c).Resources
-			if resources.Accelerated != j.Machine(j.Current()).Accelerated {
-				return d, errKinds
-			}
-			if predictors[c.MachineType], err = o.predictor(c.MachineType, resources); err != nil {
-				return d, err
-			}
-		}
-		return predictors[c.MachineType].Predict(c.ScaleOut)
-	}
+	m.general = prior.Given(forecast.GeneralRuns(j))
+	return &forecast.General{Prior: modelOf(prior, j), Conditioned: modelOf(m.general, j)}
 }
 
 // variesNumericArgument reports whether an argument has two numeric values that both repeat.
@@ -97,4 +70,21 @@ func variesNumericArgument(runs []*history.Run) bool {
 		}
 	}
 	return false
+}
+
+// modelOf predicts any machine type of the same kind as the job's current one.
+func modelOf(o *prediction.Outlook, j *facts.Job) forecast.Model {
+	predictors := map[string]predict.Predictor{}
+	return func(c model.Configuration) (d predict.Distribution, err error) {
+		if predictors[c.MachineType] == nil {
+			resources := j.Machine(c).Resources
+			if resources.Accelerated != j.Machine(j.Current()).Accelerated {
+				return d, errKinds
+			}
+			if predictors[c.MachineType], err = o.Predictor(c.MachineType, resources); err != nil {
+				return d, err
+			}
+		}
+		return predictors[c.MachineType].Predict(c.ScaleOut)
+	}
 }

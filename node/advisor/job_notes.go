@@ -10,6 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
@@ -18,8 +19,8 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// notes describes the job's last change and the assumptions made for an evaluated task.
-func (t *task) notes() []string {
+// notes describes the job's last change and the assumptions made for an assessed job.
+func (t *evidence) notes() []string {
 	out := slices.Concat(t.remarks, t.labelNotes, t.job.Doubts(), t.effect.notes)
 	if changes := t.job.Changes(); len(changes) > 0 {
 		out = append(out, fmt.Sprintf("runtime changed: %s; earlier runs are adjusted by this factor", changes[len(changes)-1]))
@@ -37,7 +38,7 @@ func (t *task) notes() []string {
 }
 
 // cliffNotes warns if the job itself or related jobs had too little memory on a configuration.
-func (t *task) cliffNotes(c model.Configuration) []string {
+func (t *evidence) cliffNotes(c model.Configuration) []string {
 	option := t.job.Option(c)
 	if clause := cmp.Or(option.Setback(), option.Cliff.Warning()); clause != "" {
 		return []string{clause}
@@ -46,7 +47,7 @@ func (t *task) cliffNotes(c model.Configuration) []string {
 }
 
 // retryNotes say how the unfinished runs of a job that has never completed narrowed the candidates.
-func (t *task) retryNotes() []string {
+func (t *evidence) retryNotes() []string {
 	if !t.neverCompleted() {
 		return nil
 	}
@@ -68,7 +69,7 @@ func (t *task) retryNotes() []string {
 		return []string{fmt.Sprintf("the job failed on sizes from %s to %s, so memory is probably not the cause; read its logs before you pay for a larger cluster", smallest, largest)}
 	}
 	more := "twice its memory, or as much as possible"
-	if len(failed) == 1 && !t.advising {
+	if len(failed) == 1 && !t.advising() {
 		more = "twice its memory in total or per vCPU, or as much as possible"
 	}
 	return []string{fmt.Sprintf("the job failed on %s, so the next size has %s; if memory was not the cause, fix the job and run that size again", largest, more)}
@@ -82,27 +83,28 @@ func by(quantity func(model.Configuration) float64) func(a, b model.Configuratio
 	return func(a, b model.Configuration) int { return cmp.Compare(quantity(a), quantity(b)) }
 }
 
-func (t *task) inputNote() string {
-	seen, want := nothingKnown(), t.workload.InputBytes
+func (t *evidence) inputNote() string {
+	var seen []float64
+	want := t.workload.InputBytes
 	for _, r := range t.plausible(t.runs) {
 		if r.Outcome == model.OK && r.Workload.InputBytes > 0 {
-			seen = widen(seen, r.Workload.InputBytes, r.Workload.InputBytes)
+			seen = append(seen, r.Workload.InputBytes)
 		}
 	}
 	switch low, high := t.job.InputRange(); {
 	case t.job.Runs() == 0:
 	case want > 0 && high == 0:
 		return "the input size is ignored: no run of this job has one"
-	case want > 0 && outside(want, seen) != "":
-		return fmt.Sprintf("extrapolation: an input of %s is %s; confirm with a trial run", report.Size(want), outside(want, seen))
+	case want > 0 && prediction.Outside(want, seen) != "":
+		return fmt.Sprintf("extrapolation: an input of %s is %s; confirm with a trial run", report.Size(want), prediction.Outside(want, seen))
 	case want == 0 && report.Size(low) != report.Size(high):
 		return fmt.Sprintf("intervals and probabilities cover recent inputs of %s to %s (median %s)", report.Size(low), report.Size(high), report.Size(t.job.TypicalInput()))
 	}
 	return ""
 }
 
-// jobModel returns the job model of an evaluated task, or nil without completed runs.
-func (t *task) jobModel() *karasuv1.JobModel {
+// jobModel returns the job model of an assessed job, or nil without completed runs.
+func (t *evidence) jobModel() *karasuv1.JobModel {
 	if t.job.Runs() == 0 {
 		return nil
 	}
@@ -114,7 +116,7 @@ func (t *task) jobModel() *karasuv1.JobModel {
 	return m
 }
 
-func (t *task) backtestNote(c model.Configuration) []string {
+func (t *evidence) backtestNote(c model.Configuration) []string {
 	if b := advice.Backtest(t.job, policy.Choice(c)); b != nil {
 		return []string{"backtest: " + strings.TrimSuffix(b.GetText(), ".")}
 	}

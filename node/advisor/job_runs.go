@@ -39,17 +39,6 @@ func (a *Advisor) identify(ctx context.Context, m *karasuv1.Workload) ([]model.R
 	return history.Select(latest, runs), nil
 }
 
-// recall gives a task the stored runs of its workload.
-func (a *Advisor) recall(ctx context.Context, t *task, runs []model.Run) error {
-	h, err := a.jobs.History(ctx, runs)
-	if err != nil {
-		return err
-	}
-	t.history, t.past = runs, h.Screened(a.machines(t))
-	t.noteDoubts(t.past)
-	return nil
-}
-
 // MergePeaks applies [job.MergePeaks] to stored runs of one job.
 func (a *Advisor) MergePeaks(ctx context.Context, runs []model.Run) error {
 	logged, err := a.jobs.WithLogs(ctx, runs)

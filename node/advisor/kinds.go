@@ -7,6 +7,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
@@ -51,7 +52,7 @@ func (k kinds) supports(all []search.Support) []search.Support {
 
 // otherKind says that runs of a search do not count, as no candidate is of their kind; "" where
 // all count.
-func (a *Advisor) otherKind(t *task, p *search.Problem) string {
+func (a *Advisor) otherKind(t *evidence, p *search.Problem) string {
 	of, apart := kindsOf(p.Candidates), 0
 	for i := range t.runs {
 		if m, err := a.Catalog.Lookup(t.workload.Infrastructure, t.runs[i].Configuration.MachineType); err == nil && !of.has(m.Resources) {
@@ -62,13 +63,5 @@ func (a *Advisor) otherKind(t *task, p *search.Problem) string {
 		return ""
 	}
 	return fmt.Sprintf("ignoring %s on machines %s: all candidates are machines %s; to search among the others, remove the search with `karasu search delete --job %s`, which keeps its runs, and start it again with --machine-types",
-		english.Plural(apart, "run", ""), withOrWithout(of.without), withOrWithout(of.with), terminal.ShellWord(t.workload.Job))
-}
-
-// withOrWithout names a kind of machines.
-func withOrWithout(accelerated bool) string {
-	if accelerated {
-		return "with GPUs"
-	}
-	return "without GPUs"
+		english.Plural(apart, "run", ""), prediction.WithOrWithout(of.without), prediction.WithOrWithout(of.with), terminal.ShellWord(t.workload.Job))
 }

@@ -30,7 +30,7 @@ func limitSeconds(s *karasuv1.SearchSettings, c *search.Candidate) float64 {
 // stopAfter is the limit in seconds of the suggested candidate where it is more likely
 // exceeded than kept; 0 where a run should not be stopped, and while nothing says how
 // long the job takes.
-func stopAfter(t *task, c *search.Candidate, next *karasuv1.Prediction) float64 {
+func stopAfter(t *evidence, c *search.Candidate, next *karasuv1.Prediction) float64 {
 	limit := limitSeconds(t.settings, c)
 	if math.IsInf(limit, 1) || next.ProbabilityOfMeetingTarget == nil || next.GetProbabilityOfMeetingTarget() >= 0.5 {
 		return 0

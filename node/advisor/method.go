@@ -44,5 +44,5 @@ func (all methods) named(name string) (search.Method, error) {
 	return nil, badInput("method", fmt.Sprintf("must be one of %s: %q", strings.Join(names, ", "), name))
 }
 
-// capabilities returns what the task's method supports.
-func (t *task) capabilities() search.Capabilities { return search.CapabilitiesOf(t.method) }
+// capabilities returns what the request's method supports.
+func (r request) capabilities() search.Capabilities { return search.CapabilitiesOf(r.method) }

@@ -23,20 +23,20 @@ func unknownMachine(err error) bool {
 
 // gone lists the machine types of a stored search that the catalog no longer knows, of
 // its candidates and of its runs.
-func (a *Advisor) gone(t *task) []string {
-	if !t.stored {
+func (a *Advisor) gone(r request, runs []model.Run) []string {
+	if r.purpose != forStoredSearch {
 		return nil
 	}
-	names := slices.Clone(t.settings.GetMachineTypes())
-	for _, c := range t.settings.GetConfigurations() {
+	names := slices.Clone(r.settings.GetMachineTypes())
+	for _, c := range r.settings.GetConfigurations() {
 		names = append(names, c.GetMachineType())
 	}
-	for i := range t.runs {
-		names = append(names, t.runs[i].Configuration.MachineType)
+	for i := range runs {
+		names = append(names, runs[i].Configuration.MachineType)
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		_, err := a.Catalog.Lookup(t.workload.Infrastructure, name)
+		_, err := a.Catalog.Lookup(r.workload.Infrastructure, name)
 		return !unknownMachine(err)
 	})
 }
@@ -47,9 +47,9 @@ func present[T any](gone []string, all []T, machine func(T) string) []T {
 }
 
 // machinesGone is the error of a search of which no candidate is left.
-func machinesGone(t *task, gone []string) error {
+func machinesGone(r request, gone []string) error {
 	return fmt.Errorf("%w (%s): put them back into the catalog file ([catalog] in config.toml), or delete the search with `karasu search delete --job %s`",
-		ErrMachinesGone, strings.Join(gone, ", "), terminal.ShellWord(t.workload.Job))
+		ErrMachinesGone, strings.Join(gone, ", "), terminal.ShellWord(r.workload.Job))
 }
 
 // withoutGone says that a search goes on without some machine types; "" where it has all.
@@ -62,9 +62,9 @@ func withoutGone(gone []string) string {
 
 // searchNotes says what else is to be known of a search.
 func (a *Advisor) searchNotes(ev *evaluation) []string {
-	t, p, e := ev.task, ev.problem, ev.result
-	out := slices.Concat(t.notes(), t.caveats(), ev.ownLogCaveats())
-	if text := withoutGone(a.gone(t)); text != "" {
+	t, p, e := ev.evidence, ev.problem, ev.result
+	out := slices.Concat(t.notes(), ev.caveats(), ev.ownLogCaveats())
+	if text := withoutGone(a.gone(t.request, t.runs)); text != "" {
 		out = append(out, text)
 	}
 	if text := a.otherKind(t, p); text != "" {

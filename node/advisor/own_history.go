@@ -5,7 +5,9 @@ import (
 	"hash/crc32"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/runtime/structured"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -15,15 +17,15 @@ const (
 	maxHistoryRuns = 5 * structured.MaxRows
 	// maxHistoryWorkloads bounds the workloads that a larger history is sampled from.
 	maxHistoryWorkloads = 250
-	// maxPriorContexts bounds the model that only serves as the prior of one job. It is
-	// fitted anew for every job, in cubic time.
-	maxPriorContexts = 64
 )
 
 // historyRuns returns the runs that the general model of an algorithm is fitted to: all of
 // them, or of a large history the newest runs of a fixed sample of workloads.
-func (a *Advisor) historyRuns(ctx context.Context, of algorithm) ([]model.Run, error) {
-	anyJob := model.Workload{Framework: of.framework, Algorithm: of.name}
+func (a *Advisor) historyRuns(ctx context.Context, of prediction.Scope) ([]model.Run, error) {
+	if of.Job != "" {
+		return a.selectRuns(ctx, private.Filter{Job: of.Job, Framework: of.Framework, Algorithm: of.Algorithm, Latest: job.MaxRuns})
+	}
+	anyJob := model.Workload{Framework: of.Framework, Algorithm: of.Algorithm}
 	workloads, err := a.workloadsOfProgram(ctx, anyJob)
 	if err != nil {
 		return nil, err
@@ -36,8 +38,8 @@ func (a *Advisor) historyRuns(ctx context.Context, of algorithm) ([]model.Run, e
 		return a.runsOfProgram(ctx, anyJob)
 	}
 	limit := maxHistoryWorkloads
-	if of.without != "" {
-		limit = maxPriorContexts
+	if of.Without != "" {
+		limit = prediction.MaxPriorContexts
 	}
 	sample := topWorkloads(workloads, limit, func(w *private.WorkloadCount) float64 {
 		// Workloads that show scaling come first. The hash keeps the sample stable.

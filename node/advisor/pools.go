@@ -102,8 +102,7 @@ func configurationCount(w *private.WorkloadCount) float64 { return float64(w.Con
 func isSameWorkload(a, b model.Workload) bool { return a.Job == b.Job && a.Identity() == b.Identity() }
 
 // fitOnChange keeps the large programs' pools current until the advisor is closed.
-func (a *Advisor) fitOnChange(c watchedCommons) {
-	ctx := a.models.running
+func (a *Advisor) fitOnChange(ctx context.Context, c watchedCommons) {
 	changed, unsubscribe := c.Subscribe()
 	defer unsubscribe()
 	for rest(ctx, minBackgroundPause) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/deadline"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -51,8 +52,8 @@ func (a *Advisor) Predict(ctx context.Context, req *karasuv1.PredictRequest) (*k
 
 // predictions holds predictions for machine types by scale-outs, machine types outermost.
 type predictions struct {
-	// task is nil for a job without runs.
-	task        *task
+	// job is nil for a job without runs.
+	job         *evidence
 	target      *karasuv1.PredictionTarget
 	basis       *karasuv1.PredictionBasis
 	options     []deadline.Option
@@ -61,7 +62,7 @@ type predictions struct {
 
 // forecast uses defaults for empty types and nodes. limit is the deadline in seconds, or 0.
 func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarget, types []string, nodes []int, limit float64) (*predictions, error) {
-	method, err := methodOf(target)
+	method, err := prediction.MethodOf(target)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 		return nil, err
 	}
 	if t != nil && len(types) == 0 {
-		types = a.ownTypes(t)
+		types = a.ownTypes(*t)
 	}
 	if len(nodes) == 0 {
 		if nodes = catalog.DefaultScaleOuts(); t != nil {
@@ -86,18 +87,18 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 	}
 	var f *predictions
 	switch {
-	case method.bellamy:
-		q := bellamyQuestion{workload: w, task: t, machines: machines, nodes: nodes, variant: method.variant, solo: target.GetSolo()}
-		f, err = a.forecastBellamy(ctx, q, limit)
+	case method.Bellamy:
+		q := prediction.BellamyQuestion{Workload: w, Machines: machines, Nodes: nodes, Variant: method.Variant, Solo: target.GetSolo()}
+		f, err = a.forecastBellamy(ctx, q, t, limit)
 	case t != nil:
-		f, err = a.forecastJob(ctx, t, machines, nodes, limit)
+		f, err = a.forecastJob(ctx, *t, machines, nodes, limit)
 	default:
 		f, err = a.forecastAlgorithm(ctx, w, target.GetSolo(), machines, nodes, limit)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if hasLabelNotes := t != nil && !method.bellamy; !hasLabelNotes {
+	if hasLabelNotes := t != nil && !method.Bellamy; !hasLabelNotes {
 		notes, err := a.labelNotes(ctx, w, target.GetSolo())
 		if err != nil {
 			return nil, err
@@ -105,25 +106,64 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 		f.basis.Notes = append(f.basis.Notes, notes...)
 	}
 	w.InputBytes = cmp.Or(f.basis.GetJobModel().GetInputBytes(), w.InputBytes)
-	f.target, f.basis.CostBasis = fromTarget(w, target.GetSolo()), a.costBasis(t, w.Infrastructure, machines[0].Name)
-	f.target.Method, f.target.Variant = method.names()
+	f.target, f.basis.CostBasis = fromTarget(w, target.GetSolo()), a.CostBasis(w.Infrastructure, machines[0].Name)
+	if f.job != nil {
+		f.basis.CostBasis = a.jobTariff(f.job).basis(machines[0].Name)
+	}
+	f.target.Method, f.target.Variant = method.Names()
 	return f, nil
 }
 
 // forecastAlgorithm predicts a job without runs from the general models of its algorithm.
 func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo bool, machines []catalog.MachineType, nodes []int, limit float64) (*predictions, error) {
-	o, err := a.outlook(ctx, w, solo, "", machines[0].Accelerated)
+	o, err := a.models.Outlook(ctx, w, solo, prediction.ScopeOf(w, machines[0].Accelerated))
 	if err != nil {
 		return nil, a.suggestAlgorithm(ctx, w, err)
 	}
-	options, err := a.options(ctx, w.Infrastructure, machines, nodes, o.predictor)
+	options, err := a.options(ctx, w.Infrastructure, machines, nodes, o.Predictor)
 	if err != nil {
 		return nil, err
 	}
-	f := &predictions{basis: o.basis(a.Organisation)}
+	f := &predictions{basis: o.Basis()}
 	for _, option := range options {
 		low, high := option.Runtime.Interval(interval)
 		f.add(option, low, high, limit)
+	}
+	return f, nil
+}
+
+// forecastBellamy predicts with Bellamy's network. known is nil for a job without runs.
+func (a *Advisor) forecastBellamy(ctx context.Context, q prediction.BellamyQuestion, known *request, limit float64) (*predictions, error) {
+	if known != nil {
+		q.Runs = known.past.runs
+	}
+	network, err := a.models.Bellamy(ctx, q)
+	if err != nil {
+		return nil, a.suggestAlgorithm(ctx, q.Workload, err)
+	}
+	options, err := a.options(ctx, q.Workload.Infrastructure, q.Machines, q.Nodes, network.Predictor)
+	if err != nil {
+		return nil, err
+	}
+	f := &predictions{basis: network.Basis()}
+	// A job's logged prices and the sizes that its history rules out do not depend on the method.
+	var byDefault *predictions
+	if known != nil {
+		if byDefault, err = a.forecastJob(ctx, *known, q.Machines, q.Nodes, limit); err != nil {
+			return nil, err
+		}
+		f.job = byDefault.job
+	}
+	for i, option := range options {
+		veto := ""
+		if byDefault != nil {
+			billed := byDefault.options[i]
+			billed.Runtime, billed.MeetsDeadline = option.Runtime, nil
+			option, veto = billed, byDefault.predictions[i].GetVeto()
+		}
+		low, high := option.Runtime.Interval(interval)
+		f.add(option, low, high, limit)
+		f.veto(i, veto, len(options))
 	}
 	return f, nil
 }
@@ -166,8 +206,8 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 	}
 	if veto := f.predictions[answer.Choice].GetVeto(); veto != "" {
 		f.basis.Notes = append(f.basis.Notes, "the job's history rules out all of these configurations: "+veto)
-	} else if f.task != nil {
-		f.basis.Notes = append(f.basis.Notes, f.task.backtestNote(f.options[answer.Choice].Configuration)...)
+	} else if f.job != nil {
+		f.basis.Notes = append(f.basis.Notes, f.job.backtestNote(f.options[answer.Choice].Configuration)...)
 	}
 	out.Answer = &karasuv1.DeadlineAnswer{
 		DeadlineSeconds: seconds, Confidence: confidence, Met: answer.Met,
@@ -211,7 +251,7 @@ func (a *Advisor) asked(ctx context.Context, target *karasuv1.PredictionTarget, 
 		}
 		if m.Accelerated != out[0].Accelerated {
 			return w, nil, badInput("machine types", fmt.Sprintf("are not comparable: %s (%s) and %s (%s); query them separately",
-				withOrWithout(out[0].Accelerated), out[0].Name, withOrWithout(m.Accelerated), m.Name))
+				prediction.WithOrWithout(out[0].Accelerated), out[0].Name, prediction.WithOrWithout(m.Accelerated), m.Name))
 		}
 	}
 	if !target.GetSolo() {
@@ -220,8 +260,8 @@ func (a *Advisor) asked(ctx context.Context, target *karasuv1.PredictionTarget, 
 	if len(out) > 0 {
 		return w, out, nil
 	}
-	t := &task{workload: w, settings: &karasuv1.SearchSettings{Solo: target.GetSolo()}}
-	known, _, accelerated, err := a.knownJobs(ctx, t)
+	r := request{workload: w, settings: &karasuv1.SearchSettings{Solo: target.GetSolo()}}
+	known, _, accelerated, err := a.knownJobs(ctx, r)
 	if err != nil {
 		return w, nil, err
 	}
@@ -233,7 +273,7 @@ func (a *Advisor) asked(ctx context.Context, target *karasuv1.PredictionTarget, 
 		out = append(out, m)
 	}
 	if len(out) == 0 {
-		out, err = a.Catalog.DefaultMachineTypes(w.Infrastructure, a.need(t, accelerated))
+		out, err = a.Catalog.DefaultMachineTypes(w.Infrastructure, a.need(r, nil, accelerated))
 	}
 	return w, out, err
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/private"
@@ -23,83 +24,86 @@ var errUndescribed = errors.New("the job's input size and arguments are unknown"
 // errKinds means that one prediction cannot be of all candidates.
 var errKinds = errors.New("some candidates have GPUs and some have none")
 
+// foresight is the part that a prediction of the job's runtimes has in a problem.
+type foresight struct {
+	// basis is what the prediction is based on, and outlook has its models. basis is "" without one.
+	basis   string
+	outlook *prediction.Outlook
+	// obstacle is why there is none, although something is known of the algorithm.
+	obstacle string
+}
+
 // foresee tells a problem what is predicted of the runtimes of its candidates, so that
 // there is something to recommend before the first run. Runs of the searched job itself
 // are left out of the prediction: the search has them. Nothing that is wrong with a
 // prediction stops a search.
-func (a *Advisor) foresee(ctx context.Context, t *task, p *search.Problem, observed []search.Observation) error {
-	if !t.capabilities().RuntimePrior {
-		return nil
+func (a *Advisor) foresee(ctx context.Context, e *evidence, p *search.Problem, observed []search.Observation) (foresight, error) {
+	if !e.capabilities().RuntimePrior {
+		return foresight{}, nil
 	}
-	t.foreseen, t.unforeseen = "", ""
 	wait, cancel := context.WithTimeout(ctx, foreseeLimit)
 	defer cancel()
-	summary, predicted, err := a.predictCandidates(wait, t, p)
+	outlook, predicted, err := a.predictCandidates(wait, e, p)
 	switch {
 	case ctx.Err() != nil:
-		return ctx.Err()
+		return foresight{}, ctx.Err()
 	case errors.Is(err, ErrNoModel):
-		return nil
+		return foresight{}, nil
 	case errors.Is(err, context.DeadlineExceeded):
-		t.unforeseen = "the model is still being fitted; try again"
-		return nil
+		return foresight{obstacle: "the model is still being fitted; try again"}, nil
 	case err != nil:
-		t.unforeseen = err.Error()
-		return nil
+		return withoutForesight(err), nil
 	}
 	used, err := search.Foresee(p, predicted, observed)
 	switch {
 	case err != nil:
-		t.unforeseen = err.Error()
+		return withoutForesight(err), nil
 	case !used:
-		t.unforeseen = "the model of other jobs predicts longer runtimes on larger clusters, so it is ignored"
-	default:
-		t.foreseen = summary
+		return foresight{obstacle: "the model of other jobs predicts longer runtimes on larger clusters, so it is ignored"}, nil
 	}
-	return nil
+	return foresight{basis: outlook.Basis().GetSummary(), outlook: outlook}, nil
 }
 
-// otherJobsFit returns the general model of the organisation's other jobs. It is empty if
-// they add nothing to the job's own baseline and to their summaries: if the job has stages,
-// or if it has a run and most of them never changed their configuration.
-func (a *Advisor) otherJobsFit(ctx context.Context, w model.Workload, j *facts.Job, of algorithm) (*ownFit, error) {
+func withoutForesight(cause error) foresight { return foresight{obstacle: cause.Error()} }
+
+// otherJobsHelp reports whether a general model of the organisation's other jobs adds something to the job's
+// own baseline and to their summaries. It does not if the job has stages, or if it has a run and most of
+// them never changed their configuration.
+func (a *Advisor) otherJobsHelp(ctx context.Context, w model.Workload, j *facts.Job, of prediction.Scope) (bool, error) {
 	if j.Latest.Profiled() {
-		return &ownFit{algorithm: of}, nil
+		return false, nil
 	}
-	if j.Runs() > 0 {
-		others, err := a.workloadsOfProgram(ctx, w)
-		others = slices.DeleteFunc(others, func(other private.WorkloadCount) bool {
-			return other.Workload.Job == w.Job && other.Workload.Identity() == of.without
-		})
-		all := len(others)
-		scaled := slices.DeleteFunc(others, func(w private.WorkloadCount) bool { return w.Configurations < 2 })
-		if err != nil || 2*len(scaled) < max(all, 1) {
-			return &ownFit{algorithm: of}, err
-		}
+	if j.Runs() == 0 {
+		return true, nil
 	}
-	return a.ownFit(ctx, of)
+	others, err := a.workloadsOfProgram(ctx, w)
+	others = slices.DeleteFunc(others, func(other private.WorkloadCount) bool {
+		return other.Workload.Job == w.Job && other.Workload.Identity() == of.Without
+	})
+	all := len(others)
+	scaled := slices.DeleteFunc(others, func(w private.WorkloadCount) bool { return w.Configurations < 2 })
+	return 2*len(scaled) >= max(all, 1), err
 }
 
-// predictCandidates returns one distribution a candidate and what they rest on.
-func (a *Advisor) predictCandidates(ctx context.Context, t *task, p *search.Problem) (string, []predict.Distribution, error) {
+// predictCandidates returns one distribution a candidate and the models behind them.
+func (a *Advisor) predictCandidates(ctx context.Context, t *evidence, p *search.Problem) (*prediction.Outlook, []predict.Distribution, error) {
 	of := kindsOf(p.Candidates)
 	if of.with && of.without {
-		return "", nil, errKinds
+		return nil, nil, errKinds
 	}
 	o, err := a.jobOutlook(ctx, t.workload, t.job.Job, t.settings.GetSolo(), of.with)
 	if err != nil {
-		return "", nil, err
+		return nil, nil, err
 	}
-	t.foresight = o
-	out, err := o.candidates(ctx, p.Candidates)
-	return o.basis(a.Organisation).GetSummary(), out, err
+	out, err := o.Candidates(ctx, p.Candidates)
+	return o, out, err
 }
 
 // jobOutlook gathers the general models of a job's algorithm, without the job's own runs.
-func (a *Advisor) jobOutlook(ctx context.Context, w model.Workload, j *facts.Job, solo, accelerated bool) (*outlook, error) {
-	without := ""
+func (a *Advisor) jobOutlook(ctx context.Context, w model.Workload, j *facts.Job, solo, accelerated bool) (*prediction.Outlook, error) {
+	of := prediction.ScopeOf(w, accelerated)
 	if w.Job != "" {
-		without = w.Identity()
+		of.Without = w.Identity()
 		w.InputBytes = j.Input()
 	}
 	if len(j.All) > 0 {
@@ -108,11 +112,15 @@ func (a *Advisor) jobOutlook(ctx context.Context, w model.Workload, j *facts.Job
 			w = full
 		}
 	}
-	own, err := a.otherJobsFit(ctx, w, j, algorithm{framework: w.Framework, name: w.Algorithm, without: without, accelerated: accelerated})
+	usesOwn, err := a.otherJobsHelp(ctx, w, j, of)
 	if err != nil {
 		return nil, err
 	}
-	o, err := a.outlookWith(ctx, w, solo, own)
+	gather := a.models.PeersOutlook
+	if usesOwn {
+		gather = a.models.Outlook
+	}
+	o, err := gather(ctx, w, solo, of)
 	switch {
 	case err != nil && !errors.Is(err, model.ErrInvalid):
 		return nil, err
@@ -123,28 +131,4 @@ func (a *Advisor) jobOutlook(ctx context.Context, w model.Workload, j *facts.Job
 		return nil, err
 	}
 	return o, nil
-}
-
-// candidates returns one distribution per candidate.
-func (o *outlook) candidates(ctx context.Context, candidates []search.Candidate) (out []predict.Distribution, err error) {
-	predictors := map[string]predict.Predictor{}
-	out = make([]predict.Distribution, 0, len(candidates))
-	for i := range candidates {
-		c := &candidates[i]
-		name := c.Configuration.MachineType
-		if predictors[name] == nil {
-			if err := ctx.Err(); err != nil {
-				return nil, err
-			}
-			if predictors[name], err = o.predictor(name, c.Resources); err != nil {
-				return nil, err
-			}
-		}
-		d, err := predictors[name].Predict(c.Configuration.ScaleOut)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, d)
-	}
-	return out, nil
 }

@@ -75,16 +75,16 @@ func (a *Advisor) Alternatives(infrastructure string, on model.Configuration) []
 // each organisation's weight. It returns nil if peers have no weight, and does not use the network.
 func (a *Advisor) PeerScaling(ctx context.Context, w model.Workload, on []model.Configuration) (out []scaling.Estimate, weights map[string]float64, err error) {
 	w.Dataset = "" // inferred, as for any request that names only the job
-	t, err := a.normalize(ctx, &karasuv1.SearchSettings{Workload: wire.FromWorkload(w), Objective: string(search.Runtime)}, true)
+	r, err := a.normalize(ctx, &karasuv1.SearchSettings{Workload: wire.FromWorkload(w), Objective: string(search.Runtime)}, true)
 	if err != nil {
 		return nil, nil, err
 	}
-	t.runs = t.history
-	if err := a.fitJob(ctx, t); err != nil || len(t.job.PeerWeights()) == 0 {
+	e, err := a.assess(ctx, r, jobRuns{runs: r.past.runs})
+	if err != nil || len(e.job.PeerWeights()) == 0 {
 		return nil, nil, err
 	}
 	for _, c := range on {
-		out = append(out, t.job.Option(c).Estimate)
+		out = append(out, e.job.Option(c).Estimate)
 	}
-	return out, t.job.PeerWeights(), nil
+	return out, e.job.PeerWeights(), nil
 }

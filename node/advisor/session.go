@@ -20,14 +20,28 @@ import (
 // maxSteps bounds the runs of one search.
 const maxSteps = 1000
 
+// session is a search while one request reads or changes it.
+type session struct {
+	request
+	jobRuns
+	// soloSettings are those of the same search with solo, or nil if they are unknown.
+	soloSettings *karasuv1.SearchSettings
+	// created is when the search was started, in milliseconds since 1970 UTC.
+	created float64
+	// reports are the runs that were reported to the search, in order. importedRuns are the IDs of those
+	// that were also imported, and claimedRuns of those whose configurations had been claimed.
+	reports                   []model.Run
+	importedRuns, claimedRuns []string
+}
+
 // Start begins a search. Runs of the same workload that are stored already count
 // as its first steps.
 func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
-	t, err := a.begin(ctx, settings, true)
+	r, err := a.begin(ctx, settings, true)
 	if err != nil {
 		return nil, err
 	}
-	w := t.workload
+	w, t := r.workload, &session{}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if _, err := a.load(ctx, w.Job); err == nil {
@@ -35,13 +49,13 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 	} else if !errors.Is(err, ErrNotFound) {
 		return nil, err
 	}
-	if err := a.freeze(ctx, t); err != nil {
+	if t.request, err = a.freeze(ctx, r); err != nil {
 		return nil, err
 	}
 	if t.soloSettings, err = a.soloSettings(ctx, settings); err != nil {
 		return nil, err
 	}
-	if err := a.adopt(t, t.history); err != nil {
+	if t.jobRuns, err = a.adopt(t.request); err != nil {
 		return nil, err
 	}
 	// Evaluate before anything is written: a search that cannot work is refused.
@@ -117,18 +131,18 @@ func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*
 }
 
 // checkNotRepeated rejects a second report of a configuration, unless it repeats a doubted run.
-func (a *Advisor) checkNotRepeated(ctx context.Context, t *task, run *model.Run) error {
-	if !t.has(run.Configuration) || t.alreadyImported(run) {
+func (a *Advisor) checkNotRepeated(ctx context.Context, t *session, run *model.Run) error {
+	if !t.hasRunOn(run.Configuration) || t.alreadyImported(run) {
 		return nil
 	}
-	if err := a.fitJob(ctx, t); err != nil || !t.has(run.Configuration) { // this finds the doubted runs
+	if e, err := a.assess(ctx, t.request, t.jobRuns); err != nil || !e.has(run.Configuration) { // this finds the doubted runs
 		return err
 	}
 	return fmt.Errorf("%w: %s; add --repeat if it really ran again", ErrRepeated, run.Configuration)
 }
 
 // abandon gives a claim up.
-func (a *Advisor) abandon(ctx context.Context, t *task, req *karasuv1.ReportRunRequest) (*karasuv1.SearchState, error) {
+func (a *Advisor) abandon(ctx context.Context, t *session, req *karasuv1.ReportRunRequest) (*karasuv1.SearchState, error) {
 	c, err := wire.ToConfiguration(req.GetConfiguration())
 	if err != nil {
 		return nil, err
@@ -143,7 +157,7 @@ func (a *Advisor) abandon(ctx context.Context, t *task, req *karasuv1.ReportRunR
 	return state, a.save(ctx, t)
 }
 
-func (a *Advisor) reported(t *task, req *karasuv1.ReportRunRequest) (model.Run, error) {
+func (a *Advisor) reported(t *session, req *karasuv1.ReportRunRequest) (model.Run, error) {
 	c, err := wire.ToConfiguration(req.GetConfiguration())
 	if err != nil {
 		return model.Run{}, err
@@ -162,7 +176,7 @@ func (a *Advisor) reported(t *task, req *karasuv1.ReportRunRequest) (model.Run, 
 	run.Configuration.MachineType = m.Name
 	// A timeout without a runtime was stopped at the limit at the earliest.
 	if run.Outcome == model.Timeout && run.RuntimeSeconds == 0 {
-		candidate := a.billed(t, catalog.Choice{Configuration: run.Configuration, Machine: m})
+		candidate := a.listTariff(t.request).billed(catalog.Choice{Configuration: run.Configuration, Machine: m})
 		limit := limitSeconds(t.settings, &candidate)
 		if math.IsInf(limit, 1) {
 			return run, badInput("runtime", "is missing; it is required for a stopped run unless the search has a target, or a budget and a known price")
@@ -173,11 +187,9 @@ func (a *Advisor) reported(t *task, req *karasuv1.ReportRunRequest) (model.Run, 
 }
 
 // save stores a search, and with it, in one transaction, runs that are new.
-func (a *Advisor) save(ctx context.Context, t *task, runs ...model.Run) error {
+func (a *Advisor) save(ctx context.Context, t *session, runs ...model.Run) error {
 	s := &karasuv1.Search{Settings: t.settings, SoloSettings: t.soloSettings, CreatedUnixMillis: t.created, ClaimedRuns: t.claimedRuns, ImportedRuns: t.importedRuns}
-	for _, c := range t.claims {
-		s.Claims = append(s.Claims, wire.FromConfiguration(c))
-	}
+	s.Claims = configurationMessages(t.claims)
 	for _, r := range t.reports {
 		s.Runs = append(s.Runs, wire.FromRun(r))
 	}
@@ -193,8 +205,8 @@ func (a *Advisor) Get(ctx context.Context, job string) (*karasuv1.SearchState, e
 	return a.state(ctx, t)
 }
 
-// open loads a search as a task.
-func (a *Advisor) open(ctx context.Context, job string) (*task, error) {
+// open loads a search.
+func (a *Advisor) open(ctx context.Context, job string) (*session, error) {
 	s, err := a.load(ctx, job)
 	if err != nil {
 		return nil, err
@@ -218,7 +230,7 @@ func (a *Advisor) List(ctx context.Context) ([]*karasuv1.SearchState, error) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		state := &karasuv1.SearchState{Settings: s.GetSettings(), Steps: steps, Candidates: uint32(candidates), Problem: withoutGone(a.gone(t))}
+		state := &karasuv1.SearchState{Settings: s.GetSettings(), Steps: steps, Candidates: uint32(candidates), Problem: withoutGone(a.gone(t.request, t.runs))}
 		if err != nil { // it must not hide the others
 			state.Problem = err.Error()
 			for _, r := range t.runs {
@@ -232,21 +244,25 @@ func (a *Advisor) List(ctx context.Context) ([]*karasuv1.SearchState, error) {
 
 // listed returns the steps of a search and its number of candidates, without
 // predictions unless they decide what is valid.
-func (a *Advisor) listed(ctx context.Context, t *task) (steps []*karasuv1.SearchStep, candidates int, err error) {
-	ev := &evaluation{task: t, problem: &search.Problem{}}
-	if err := a.fitJob(ctx, t); err != nil {
-		return nil, 0, err
-	}
-	if t.confidence() > 0 {
-		ev, err = a.evaluate(ctx, t)
-	} else {
-		ev.problem.Candidates, err = a.candidates(t)
-	}
+func (a *Advisor) listed(ctx context.Context, t *session) (steps []*karasuv1.SearchStep, candidates int, err error) {
+	e, err := a.assess(ctx, t.request, t.jobRuns)
 	if err != nil {
 		return nil, 0, err
 	}
-	steps, _ = a.steps(t, ev.problem, ev.result)
-	return steps, len(ev.problem.Candidates), nil
+	if e.confidence() > 0 {
+		ev, err := a.forecastCandidates(ctx, e)
+		if err != nil {
+			return nil, 0, err
+		}
+		steps, _ = a.steps(e, ev.problem, ev.result)
+		return steps, len(ev.problem.Candidates), nil
+	}
+	listed, err := a.candidates(e.request, e.runs, a.jobTariff(e))
+	if err != nil {
+		return nil, 0, err
+	}
+	steps, _ = a.steps(e, &search.Problem{Candidates: listed.all}, nil)
+	return steps, len(listed.all), nil
 }
 
 // Delete forgets a search. Its runs stay among the private runs.

@@ -10,11 +10,61 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
+// readSession converts a stored search. It lacks the job's runs.
+func (a *Advisor) readSession(ctx context.Context, s *karasuv1.Search) (*session, error) {
+	r, err := a.newRequest(ctx, s.GetSettings(), nil)
+	if err != nil {
+		return nil, fmt.Errorf("stored search: %w", err)
+	}
+	r.purpose = forStoredSearch
+	t := &session{request: r, soloSettings: s.GetSoloSettings(), created: s.GetCreatedUnixMillis(), importedRuns: s.GetImportedRuns(), claimedRuns: s.GetClaimedRuns()}
+	for _, m := range s.GetRuns() {
+		run, err := wire.ToRun(m)
+		if err != nil {
+			return nil, fmt.Errorf("stored search %q: %w", r.workload.Job, err)
+		}
+		// Searches of older versions also hold the runs from before they began.
+		if m.GetStartUnixMillis() >= s.GetCreatedUnixMillis() && run.Origin == "" || slices.Contains(s.GetImportedRuns(), run.ID()) {
+			t.reports = append(t.reports, run)
+		}
+	}
+	t.claims, err = toConfigurations(s.GetClaims())
+	return t, err
+}
+
+func toConfigurations(messages []*karasuv1.Configuration) ([]model.Configuration, error) {
+	out := make([]model.Configuration, 0, len(messages))
+	for _, m := range messages {
+		c, err := wire.ToConfiguration(m)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, c)
+	}
+	return out, nil
+}
+
+// hasRunOn reports whether a configuration has a run, plausible or not.
+func (t *session) hasRunOn(c model.Configuration) bool {
+	return slices.ContainsFunc(t.runs, func(r model.Run) bool { return r.Configuration == c })
+}
+
+// release takes a configuration out of the claims, and reports whether it was one.
+func (t *session) release(c model.Configuration) bool {
+	i := slices.Index(t.claims, c)
+	if i < 0 {
+		return false
+	}
+	t.claims = slices.Delete(t.claims, i, i+1)
+	return true
+}
+
 // resume opens a stored search with the job's current runs, so that imports feed it.
-func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*task, error) {
-	t, err := a.openTask(s)
+func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, error) {
+	t, err := a.readSession(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +94,7 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*task, error)
 }
 
 // alreadyImported reports whether a report describes an imported run without a report.
-func (t *task) alreadyImported(report *model.Run) bool {
+func (t *session) alreadyImported(report *model.Run) bool {
 	return slices.ContainsFunc(t.runs, func(r model.Run) bool {
 		return job.SameRun(report, &r) && !slices.ContainsFunc(t.reports, func(x model.Run) bool { return x.ID() == r.ID() })
 	})

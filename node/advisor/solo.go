@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,7 +25,7 @@ func asSolo(settings *karasuv1.SearchSettings) *karasuv1.SearchSettings {
 
 // knowsOthers reports whether any other job's runs or model could have affected the evaluation.
 func (ev *evaluation) knowsOthers() bool {
-	usesModel := ev.foreseen != "" || ev.models.general != nil || ev.effect.LogFactor != 0
+	usesModel := ev.foresight.basis != "" || ev.models.general != nil || ev.effect.LogFactor != 0
 	return !ev.settings.GetSolo() && (len(ev.problem.Supports) > 0 || ev.job.Organisations() > 0 || usesModel)
 }
 
@@ -43,7 +42,7 @@ func (a *Advisor) soloAnswer(ctx context.Context, q question, ev *evaluation) (*
 	if len(solo.ranking.options) == 0 {
 		return nil, nil
 	}
-	return new(a.describe(ev, solo.ranking.options[0].Configuration)), nil
+	return new(ev.describe(solo.ranking.options[0].Configuration)), nil
 }
 
 // soloSettings returns what a search with solo would store: its default candidates lack the machine
@@ -52,24 +51,25 @@ func (a *Advisor) soloSettings(ctx context.Context, asked *karasuv1.SearchSettin
 	if asked.GetSolo() {
 		return nil, nil
 	}
-	t, err := a.normalize(ctx, asSolo(asked), true)
+	r, err := a.normalize(ctx, asSolo(asked), true)
 	if err != nil {
 		return nil, err
 	}
-	return t.settings, a.freeze(ctx, t)
+	r, err = a.freeze(ctx, r)
+	return r.settings, err
 }
 
 // soloSuggestion returns the next trial of the same search with solo, or nil if no other job is known.
-func (a *Advisor) soloSuggestion(ctx context.Context, ev *evaluation) (*option, error) {
+func (a *Advisor) soloSuggestion(ctx context.Context, s *session, ev *evaluation) (*option, error) {
 	if !ev.knowsOthers() {
 		return nil, nil
 	}
-	t, err := a.newTask(cmp.Or(ev.soloSettings, asSolo(ev.settings)))
+	r, err := a.newRequest(ctx, cmp.Or(s.soloSettings, asSolo(ev.settings)), nil)
 	if err != nil {
 		return nil, err
 	}
-	t.runs, t.older, t.claims, t.stored = slices.Clone(ev.runs), ev.older, slices.Clone(ev.claims), ev.stored
-	solo, err := a.evaluate(ctx, t)
+	r.purpose = ev.purpose
+	solo, err := a.evaluate(ctx, r, ev.jobRuns)
 	if err != nil {
 		return nil, fmt.Errorf("search alone: %w", err)
 	}
@@ -84,12 +84,12 @@ func (a *Advisor) soloSuggestion(ctx context.Context, ev *evaluation) (*option, 
 }
 
 // describe returns a configuration with an evaluation's forecast, if it can make one.
-func (a *Advisor) describe(ev *evaluation, c model.Configuration) option {
+func (ev *evaluation) describe(c model.Configuration) option {
 	switch i := candidateIndex(ev.problem, c); {
 	case i >= 0:
 		return ev.option(i)
 	case ev.forecastByEngine():
-		return a.proposed(ev.task, c, c.MachineType)
+		return ev.proposed(c, c.MachineType)
 	}
 	return option{Candidate: search.Candidate{Configuration: c}}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -21,7 +22,7 @@ func describeOmission(reason search.Omission, accelerated bool) (name, text stri
 	case search.NeverCompleted:
 		return "never-completed", "never completed, so the cause of failure is unknown"
 	case search.OtherMachines:
-		return "other-machines", "ran on machines " + withOrWithout(!accelerated)
+		return "other-machines", "ran on machines " + prediction.WithOrWithout(!accelerated)
 	case search.DistantInput:
 		return "distant-input", "had over a hundred times more or less input than the others"
 	case search.OverOwnerLimit:

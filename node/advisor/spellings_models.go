@@ -8,6 +8,8 @@ import (
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/internal/labels"
+	"github.com/karasu-project/karasu/node/internal/prediction"
+	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -55,4 +57,30 @@ func (a *Advisor) peersRuntimeModels(topic model.Topic, fits func(*predict.Weigh
 		}
 	}
 	return usable, skipped, nil
+}
+
+// RuntimeModels is what the advisor needs of the general models that peers share:
+// those that can be used for a question and, with the reason, those that cannot.
+type RuntimeModels interface {
+	For(topic model.Topic, self commons.Writer, fits func(*predict.Weights) error) (usable, skipped []commons.RuntimeModel, err error)
+}
+
+// withRuntimeModels adds to the related jobs of a topic the runtime model of each organisation
+// that has none among them.
+func (a *Advisor) withRuntimeModels(related []search.Support, topic model.Topic) ([]search.Support, error) {
+	usable, _, err := a.peersRuntimeModels(topic, prediction.SuitsDefaultMethod)
+	represented := map[string]bool{}
+	for i := range related {
+		represented[related[i].Owner] = true
+	}
+	for _, m := range usable {
+		if owner := m.Author.String(); !represented[owner] && len(related) < sampledJobs {
+			represented[owner] = true
+			related = append(related, search.Support{
+				Organisation: m.Organisation, Author: owner, Owner: owner, Runtime: m.General,
+				Summary: model.Summary{Topic: m.Topic, Pseudonym: m.ID.String()},
+			})
+		}
+	}
+	return related, err
 }

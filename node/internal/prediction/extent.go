@@ -1,11 +1,11 @@
-package advisor
+package prediction
 
 import (
 	"fmt"
 	"math"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/structured"
 )
 
@@ -55,7 +55,7 @@ func extentsOf(histories []predict.History) *extents {
 }
 
 // extents gathers what is known.
-func (o *outlook) extents() *extents {
+func (o *Outlook) extents() *extents {
 	e := extentsOf(o.own.histories)
 	for i, p := range o.peers {
 		if p.weights == nil || o.tally.peers[i] == 0 {
@@ -135,4 +135,19 @@ func outside(v float64, r structured.Range) string {
 // sizeless says whether a model's extent is that of one that knows no input sizes.
 func sizeless(r structured.Range) bool {
 	return r.Least == structured.AnchorBytes && r.Largest == structured.AnchorBytes
+}
+
+// Extrapolations returns a note for each figure of the job that is far outside all that is known, on a
+// cluster of some nodes.
+func (o *Outlook) Extrapolations(nodes int) []string {
+	return o.extents().extrapolations(o.workload, nodes, nodes)
+}
+
+// Outside says how far a value is outside the range of known ones, or returns "" if it is not far.
+func Outside(value float64, known []float64) string {
+	r := nothingKnown()
+	for _, v := range known {
+		r = widen(r, v, v)
+	}
+	return outside(value, r)
 }

@@ -1,4 +1,4 @@
-package advisor
+package prediction
 
 import (
 	"context"
@@ -24,26 +24,26 @@ const (
 	curveScaleOuts = 3
 )
 
-// bellamyQuestion is a request for predictions by Bellamy's network.
-type bellamyQuestion struct {
-	workload model.Workload
-	// task is nil for a job without runs.
-	task     *task
-	machines []catalog.MachineType
-	nodes    []int
-	variant  bellamy.Variant
-	solo     bool
+// BellamyQuestion is a request for predictions by Bellamy's network.
+type BellamyQuestion struct {
+	Workload model.Workload
+	// Runs are the job's stored ones, oldest first, if it has any.
+	Runs     []model.Run
+	Machines []catalog.MachineType
+	Nodes    []int
+	Variant  bellamy.Variant
+	Solo     bool
 }
 
 // context returns the question's context on its first machine type.
-func (q bellamyQuestion) context() predict.Context {
-	return predict.ContextOf(q.workload, q.machines[0].Name, q.machines[0].Resources)
+func (q BellamyQuestion) context() predict.Context {
+	return predict.ContextOf(q.Workload, q.Machines[0].Name, q.Machines[0].Resources)
 }
 
 // asks reports whether the question is about a context.
-func (q bellamyQuestion) asks(c predict.Context) bool {
-	return slices.ContainsFunc(q.machines, func(m catalog.MachineType) bool {
-		return sameToBellamy(c, predict.ContextOf(q.workload, m.Name, m.Resources))
+func (q BellamyQuestion) asks(c predict.Context) bool {
+	return slices.ContainsFunc(q.Machines, func(m catalog.MachineType) bool {
+		return sameToBellamy(c, predict.ContextOf(q.Workload, m.Name, m.Resources))
 	})
 }
 
@@ -51,9 +51,10 @@ func sameToBellamy(a, b predict.Context) bool {
 	return plain(bellamy.Round(a)).Equal(plain(bellamy.Round(b)))
 }
 
-// bellamyModel is the network that answers a question, and how it came about.
-type bellamyModel struct {
-	bellamyQuestion
+// Network is the network that answers a question, and how it came about.
+type Network struct {
+	BellamyQuestion
+	organisation string
 	// job has the runs for fine-tuning, and others the organisation's remaining runs of the algorithm.
 	job, others []predict.History
 	// networks are all that were considered, usable or not.
@@ -63,54 +64,28 @@ type bellamyModel struct {
 	tuned  *bellamy.Tuned
 }
 
-// forecastBellamy chooses a pre-trained network, fine-tunes it on the job's runs and predicts.
-func (a *Advisor) forecastBellamy(ctx context.Context, q bellamyQuestion, limit float64) (*predictions, error) {
-	m := &bellamyModel{bellamyQuestion: q}
-	var err error
+// Bellamy chooses a pre-trained network, and fine-tunes it on the job's runs. The error wraps [ErrNoModel]
+// if there is nothing to train on.
+func (a *Models) Bellamy(ctx context.Context, q BellamyQuestion) (_ *Network, err error) {
+	m := &Network{BellamyQuestion: q, organisation: a.Organisation}
 	if m.job, m.others, err = a.splitRuns(ctx, q); err != nil {
 		return nil, err
 	}
 	if m.networks, err = a.pretrainedNetworks(ctx, q, m.others); err != nil {
 		return nil, err
 	}
-	if err := m.train(ctx); err != nil {
-		return nil, a.suggestAlgorithm(ctx, q.workload, err)
-	}
-	options, err := a.options(ctx, q.workload.Infrastructure, q.machines, q.nodes, m.predictor)
-	if err != nil {
-		return nil, err
-	}
-	// A job's logged prices and the sizes that its history rules out do not depend on the method.
-	var byDefault *predictions
-	if q.task != nil {
-		if byDefault, err = a.forecastJob(ctx, q.task, q.machines, q.nodes, limit); err != nil {
-			return nil, err
-		}
-	}
-	f := &predictions{task: q.task, basis: m.basis(a.Organisation)}
-	for i, option := range options {
-		veto := ""
-		if byDefault != nil {
-			billed := byDefault.options[i]
-			billed.Runtime, billed.MeetsDeadline = option.Runtime, nil
-			option, veto = billed, byDefault.predictions[i].GetVeto()
-		}
-		low, high := option.Runtime.Interval(interval)
-		f.add(option, low, high, limit)
-		f.veto(i, veto, len(options))
-	}
-	return f, nil
+	return m, m.train(ctx)
 }
 
 // splitRuns divides the organisation's runs of the algorithm into the job's and the others. A
 // question that names no job with runs owns the runs of the contexts that it asks about.
-func (a *Advisor) splitRuns(ctx context.Context, q bellamyQuestion) (own, others []predict.History, err error) {
-	of := algorithm{framework: q.workload.Framework, name: q.workload.Algorithm, accelerated: q.machines[0].Accelerated}
-	runs, err := a.historyRuns(ctx, of)
+func (a *Models) splitRuns(ctx context.Context, q BellamyQuestion) (own, others []predict.History, err error) {
+	of := Scope{Framework: q.Workload.Framework, Algorithm: q.Workload.Algorithm, Accelerated: q.Machines[0].Accelerated}
+	runs, err := a.Runs(ctx, of)
 	if err != nil {
 		return nil, nil, err
 	}
-	if q.task == nil {
+	if len(q.Runs) == 0 {
 		all, _, _ := a.groupRuns(runs, of)
 		for _, h := range all {
 			if q.asks(h.Context) {
@@ -122,19 +97,19 @@ func (a *Advisor) splitRuns(ctx context.Context, q bellamyQuestion) (own, others
 		return own, others, nil
 	}
 	identities := map[string]bool{}
-	for _, r := range q.task.history {
+	for _, r := range q.Runs {
 		identities[r.Workload.Identity()] = true
 	}
 	runs = slices.DeleteFunc(runs, func(r model.Run) bool { return identities[r.Workload.Identity()] })
 	others, _, _ = a.groupRuns(runs, of)
-	latest := q.task.history[max(len(q.task.history)-job.MaxRuns, 0):]
+	latest := q.Runs[max(len(q.Runs)-job.MaxRuns, 0):]
 	own, _, _ = a.groupRuns(latest, of)
 	return own, others, nil
 }
 
-// predictor implements [machinePredictor].
-func (m *bellamyModel) predictor(machineType string, r model.Resources) (predict.Predictor, error) {
-	c := predict.ContextOf(m.workload, machineType, r)
+// Predictor predicts the job's runtimes on a machine type.
+func (m *Network) Predictor(machineType string, r model.Resources) (predict.Predictor, error) {
+	c := predict.ContextOf(m.Workload, machineType, r)
 	p, err := m.tuned.Predictor(c)
 	if err != nil || m.hasSeen(c) {
 		return p, err
@@ -143,7 +118,7 @@ func (m *bellamyModel) predictor(machineType string, r model.Resources) (predict
 }
 
 // hasSeen reports whether the job's runs show the network its runtimes in a context.
-func (m *bellamyModel) hasSeen(c predict.Context) bool {
+func (m *Network) hasSeen(c predict.Context) bool {
 	var runs []predict.Observation
 	for _, h := range m.job {
 		if sameToBellamy(h.Context, c) {
@@ -165,18 +140,18 @@ func (u unseen) Predict(scaleOut int) (predict.Distribution, error) {
 	return d, err
 }
 
-// basis describes the evidence for the predictions.
-func (m *bellamyModel) basis(organisation string) *karasuv1.PredictionBasis {
+// Basis describes the evidence for the predictions.
+func (m *Network) Basis() *karasuv1.PredictionBasis {
 	b := &karasuv1.PredictionBasis{ContextRuns: uint32(countRuns(m.job)), Summary: m.summary(), Notes: m.notes()}
 	if m.chosen == nil {
 		b.Sources = append(b.Sources, &karasuv1.PredictionSource{
-			Origin: ownRuns, Organisation: organisation, Contexts: uint32(len(m.job)), Runs: b.ContextRuns, Share: 1,
+			Origin: OwnRuns, Organisation: m.organisation, Contexts: uint32(len(m.job)), Runs: b.ContextRuns, Share: 1,
 		})
 	}
 	for _, n := range m.networks {
-		s := &karasuv1.PredictionSource{Origin: peerRuns, Organisation: n.organisation, Author: n.author}
+		s := &karasuv1.PredictionSource{Origin: PeerRuns, Organisation: n.organisation, Author: n.author}
 		if n.own {
-			s.Origin = ownRuns
+			s.Origin = OwnRuns
 			b.OtherContexts, b.OtherRuns = uint32(n.weights.Contexts), uint32(n.weights.Runs)
 		}
 		if n.weights != nil {
@@ -195,7 +170,7 @@ func (m *bellamyModel) basis(organisation string) *karasuv1.PredictionBasis {
 	return b
 }
 
-func (m *bellamyModel) summary() string {
+func (m *Network) summary() string {
 	runs := english.Plural(countRuns(m.job), "run", "") + " of this job"
 	if m.chosen == nil {
 		return "Bellamy's network, trained only on " + runs
@@ -210,7 +185,7 @@ func (m *bellamyModel) summary() string {
 	return text + " and fine-tuned on " + runs
 }
 
-func (m *bellamyModel) notes() []string {
+func (m *Network) notes() []string {
 	var out []string
 	known := extentsOf(m.job)
 	if n := m.chosen; n != nil {
@@ -220,26 +195,26 @@ func (m *bellamyModel) notes() []string {
 		if usable := len(m.usableNetworks()); usable > 1 {
 			out = append(out, fmt.Sprintf("of %d pre-trained networks, %s", usable, m.choice()))
 		}
-		if !n.own && n.infrastructure != m.workload.Infrastructure {
+		if !n.own && n.infrastructure != m.Workload.Infrastructure {
 			out = append(out, fmt.Sprintf("the network was pre-trained on %s, where runtimes may differ", n.infrastructure))
 		}
-		for _, a := range m.workload.Arguments {
+		for _, a := range m.Workload.Arguments {
 			if !slices.ContainsFunc(n.weights.Arguments, func(known predict.WeightArgument) bool { return known.Name == a.Name }) {
 				out = append(out, fmt.Sprintf("argument %s is ignored: the network does not know it", a.Name))
 			}
 		}
 	}
-	if m.workload.InputBytes == 0 && known.input.Least <= known.input.Largest {
+	if m.Workload.InputBytes == 0 && known.input.Least <= known.input.Largest {
 		out = append(out, "no input size specified: the network was trained with sizes, so give one with --input")
 	}
 	if !m.hasSeen(m.context()) {
 		out = append(out, "the job has too few runs with this input, these arguments and this machine type, so the network may be far off")
 	}
-	return append(out, known.extrapolations(m.workload, slices.Min(m.nodes), slices.Max(m.nodes))...)
+	return append(out, known.extrapolations(m.Workload, slices.Min(m.Nodes), slices.Max(m.Nodes))...)
 }
 
 // choice says why the chosen network was preferred to the others.
-func (m *bellamyModel) choice() string {
+func (m *Network) choice() string {
 	switch {
 	case len(m.job) > 0:
 		return "this one predicts the job's runs best"

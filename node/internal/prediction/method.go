@@ -1,4 +1,4 @@
-package advisor
+package prediction
 
 import (
 	"errors"
@@ -24,24 +24,25 @@ var (
 	errNotBellamy  = errors.New("it is not a Bellamy network")
 )
 
-// predictionMethod is the model that a prediction asks for. The zero value is the default.
-type predictionMethod struct {
-	bellamy bool
-	variant bellamy.Variant
+// Method is the model that a prediction asks for. The zero value is the default.
+type Method struct {
+	Bellamy bool
+	Variant bellamy.Variant
 }
 
-func methodOf(target *karasuv1.PredictionTarget) (predictionMethod, error) {
+// MethodOf returns the method that a request names. The error wraps [model.ErrInvalid].
+func MethodOf(target *karasuv1.PredictionTarget) (Method, error) {
 	method, variant := target.GetMethod(), target.GetVariant()
 	isDefault := method == "" || method == defaultPrediction
 	switch {
 	case isDefault && variant != "":
-		return predictionMethod{}, badInput("variant", "needs the method "+bellamyPrediction)
+		return Method{}, badInput("variant", "needs the method "+bellamyPrediction)
 	case isDefault:
-		return predictionMethod{}, nil
+		return Method{}, nil
 	case method != bellamyPrediction:
-		return predictionMethod{}, badInput("method", fmt.Sprintf("must be %s or %s: %q", defaultPrediction, bellamyPrediction, model.Clip(method)))
+		return Method{}, badInput("method", fmt.Sprintf("must be %s or %s: %q", defaultPrediction, bellamyPrediction, model.Clip(method)))
 	case variant == "":
-		return predictionMethod{bellamy: true, variant: bellamy.PartialUnfreeze}, nil
+		return Method{Bellamy: true, Variant: bellamy.PartialUnfreeze}, nil
 	}
 	var names []string
 	for _, v := range bellamy.Variants {
@@ -49,21 +50,21 @@ func methodOf(target *karasuv1.PredictionTarget) (predictionMethod, error) {
 	}
 	i := slices.Index(names, variant)
 	if i < 0 {
-		return predictionMethod{}, badInput("variant", fmt.Sprintf("must be one of %s: %q", strings.Join(names, ", "), model.Clip(variant)))
+		return Method{}, badInput("variant", fmt.Sprintf("must be one of %s: %q", strings.Join(names, ", "), model.Clip(variant)))
 	}
-	return predictionMethod{bellamy: true, variant: bellamy.Variants[i]}, nil
+	return Method{Bellamy: true, Variant: bellamy.Variants[i]}, nil
 }
 
-// names returns the method and variant as a response states them: empty for the default.
-func (m predictionMethod) names() (method, variant string) {
-	if !m.bellamy {
+// Names returns the method and variant as a response states them: empty for the default.
+func (m Method) Names() (method, variant string) {
+	if !m.Bellamy {
 		return "", ""
 	}
-	return bellamyPrediction, m.variant.String()
+	return bellamyPrediction, m.Variant.String()
 }
 
-// suitsDefaultMethod keeps published Bellamy networks out of every answer that did not ask for one.
-func suitsDefaultMethod(w *predict.Weights) error {
+// SuitsDefaultMethod keeps published Bellamy networks out of every answer that did not ask for one.
+func SuitsDefaultMethod(w *predict.Weights) error {
 	if w.Family == bellamy.RoundedFamily {
 		return errOnlyBellamy
 	}

@@ -1,14 +1,16 @@
-package advisor
+package prediction
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/optimizer/search"
 )
 
 // ErrNoModel means that nothing is known that a runtime could be predicted from.
@@ -18,12 +20,13 @@ var ErrNoModel = errors.New("no runtimes can be predicted")
 // without accelerators.
 var errNoAccelerators = errors.New("it was measured on machines without GPUs")
 
-// outlook is all that is known of the runtimes of one job. Not safe for concurrent
+// Outlook is all that is known of the runtimes of one job. Not safe for concurrent
 // use.
-type outlook struct {
-	workload model.Workload
-	own      *ownFit
-	peers    []*peerModel
+type Outlook struct {
+	organisation string
+	workload     model.Workload
+	own          *ownFit
+	peers        []*peerModel
 	// elsewhere are infrastructures of which peers share models.
 	elsewhere []string
 	// trials are the scores of the own model in own contexts of the infrastructure,
@@ -51,26 +54,30 @@ type tally struct {
 	apart disagreement
 }
 
-// outlook gathers the models for a job, without those of its runs that are of the
-// workload with an identity ("" is none), for machines with accelerators or for others. The
-// error wraps [ErrNoModel] where there is no model.
-func (a *Advisor) outlook(ctx context.Context, w model.Workload, solo bool, without string, accelerated bool) (*outlook, error) {
-	own, err := a.ownFit(ctx, algorithm{framework: w.Framework, name: w.Algorithm, without: without, accelerated: accelerated})
+// Outlook gathers the models for a job: one of the own runs in a scope, and the peers' unless it is solo.
+// The error wraps [ErrNoModel] if there is none.
+func (a *Models) Outlook(ctx context.Context, w model.Workload, solo bool, of Scope) (*Outlook, error) {
+	own, err := a.ownFit(ctx, of)
 	if err != nil {
 		return nil, err
 	}
 	return a.outlookWith(ctx, w, solo, own)
 }
 
+// PeersOutlook is [Models.Outlook] without a model of the own runs.
+func (a *Models) PeersOutlook(ctx context.Context, w model.Workload, solo bool, of Scope) (*Outlook, error) {
+	return a.outlookWith(ctx, w, solo, &ownFit{scope: of})
+}
+
 // outlookWith joins a model of own runs, which may be empty, with the peers' models.
-func (a *Advisor) outlookWith(ctx context.Context, w model.Workload, solo bool, own *ownFit) (o *outlook, err error) {
-	o = &outlook{workload: w, own: own}
+func (a *Models) outlookWith(ctx context.Context, w model.Workload, solo bool, own *ownFit) (o *Outlook, err error) {
+	o = &Outlook{organisation: a.Organisation, workload: w, own: own}
 	if !solo {
 		if o.peers, o.elsewhere, err = a.runtimeModels(w); err != nil {
 			return nil, err
 		}
 	}
-	if own.algorithm.accelerated {
+	if own.scope.Accelerated {
 		for _, p := range o.peers {
 			p.general, p.err = nil, errNoAccelerators
 		}
@@ -91,14 +98,14 @@ func (a *Advisor) outlookWith(ctx context.Context, w model.Workload, solo bool, 
 }
 
 // nothing says why there is no prediction and what to do about it.
-func (o *outlook) nothing(solo bool) error {
+func (o *Outlook) nothing(solo bool) error {
 	known := fmt.Sprintf("%s/%s on %s", o.workload.Framework, o.workload.Algorithm, o.workload.Infrastructure)
 	runs := "import runs of it (karasu import csv FILE)"
 	switch {
 	case o.own.apart > 0:
-		of := o.own.algorithm
+		of := o.own.scope
 		return fmt.Errorf("%w: all data for %s/%s was measured on machines %s and does not apply to machines %s; import runs on such machines (karasu import csv FILE), or choose a machine type %s",
-			ErrNoModel, of.framework, of.name, withOrWithout(!of.accelerated), withOrWithout(of.accelerated), withOrWithout(!of.accelerated))
+			ErrNoModel, of.Framework, of.Algorithm, WithOrWithout(!of.Accelerated), WithOrWithout(of.Accelerated), WithOrWithout(!of.Accelerated))
 	case o.own.skipped.Total() > 0 && o.own.skipped.Incomplete == o.own.skipped.Total():
 		return fmt.Errorf("%w: none of your %s of %s/%s was completed: all failed or were stopped; %s", ErrNoModel,
 			english.Plural(o.own.skipped.Total(), "run", ""), o.workload.Framework, o.workload.Algorithm, runs)
@@ -118,7 +125,7 @@ func (o *outlook) nothing(solo bool) error {
 // view is an outlook on one machine type.
 type view struct {
 	*predict.EnsemblePredictor
-	o *outlook
+	o *Outlook
 	// own says that the first member is the own model; peers are the indices of the
 	// peers' models that the others are.
 	own   bool
@@ -149,9 +156,9 @@ func (v *view) Predict(scaleOut int) (predict.Distribution, error) {
 	return v.EnsemblePredictor.Predict(scaleOut)
 }
 
-// predictor predicts the job's runtimes on a machine type. Errors wrap
+// Predictor predicts the job's runtimes on a machine type. Errors wrap
 // [model.ErrInvalid] where the job's description does not fit what is known.
-func (o *outlook) predictor(machineType string, r model.Resources) (predict.Predictor, error) {
+func (o *Outlook) Predictor(machineType string, r model.Resources) (predict.Predictor, error) {
 	c := predict.ContextOf(o.workload, machineType, r)
 	if err := c.Validate(); err != nil {
 		return nil, err
@@ -209,4 +216,36 @@ func (o *outlook) predictor(machineType string, r model.Resources) (predict.Pred
 func check(g predict.General, c predict.Context) error {
 	_, err := predict.Ensemble{Members: []predict.General{g}}.Target(c)
 	return err
+}
+
+// Given returns the outlook for a job with runs, which are listed by machine type.
+func (o *Outlook) Given(runs map[string][]predict.Observation) *Outlook {
+	out := *o
+	out.jobRuns = runs
+	out.tally = tally{peers: make([]float64, len(o.peers)), problems: slices.Clone(o.tally.problems), contexts: map[int]bool{}}
+	return &out
+}
+
+// Candidates returns one distribution per candidate.
+func (o *Outlook) Candidates(ctx context.Context, candidates []search.Candidate) (out []predict.Distribution, err error) {
+	predictors := map[string]predict.Predictor{}
+	out = make([]predict.Distribution, 0, len(candidates))
+	for i := range candidates {
+		c := &candidates[i]
+		name := c.Configuration.MachineType
+		if predictors[name] == nil {
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			if predictors[name], err = o.Predictor(name, c.Resources); err != nil {
+				return nil, err
+			}
+		}
+		d, err := predictors[name].Predict(c.Configuration.ScaleOut)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, d)
+	}
+	return out, nil
 }

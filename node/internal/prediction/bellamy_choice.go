@@ -1,4 +1,4 @@
-package advisor
+package prediction
 
 import (
 	"cmp"
@@ -37,8 +37,8 @@ type pretrained struct {
 }
 
 // pretrainedNetworks trains a network on the organisation's other runs, and adds the peers'.
-func (a *Advisor) pretrainedNetworks(ctx context.Context, q bellamyQuestion, others []predict.History) ([]*pretrained, error) {
-	if q.variant == bellamy.Local {
+func (a *Models) pretrainedNetworks(ctx context.Context, q BellamyQuestion, others []predict.History) ([]*pretrained, error) {
+	if q.Variant == bellamy.Local {
 		return nil, nil
 	}
 	var networks []*pretrained
@@ -51,10 +51,10 @@ func (a *Advisor) pretrainedNetworks(ctx context.Context, q bellamyQuestion, oth
 		if err != nil {
 			return nil, fmt.Errorf("pre-train Bellamy's network: %w", err)
 		}
-		own := peerModel{organisation: a.Organisation, weights: weights, err: lackingFor(q.workload, weights)}
+		own := peerModel{organisation: a.Organisation, weights: weights, err: lackingFor(q.Workload, weights)}
 		networks = append(networks, &pretrained{peerModel: own, own: true, network: network})
 	}
-	if q.solo {
+	if q.Solo {
 		return networks, nil
 	}
 	peers, err := a.peerNetworks(q)
@@ -63,9 +63,9 @@ func (a *Advisor) pretrainedNetworks(ctx context.Context, q bellamyQuestion, oth
 
 // peerNetworks returns the peers' networks of the algorithm. Those of other infrastructures are
 // left out if the question's own has a usable one.
-func (a *Advisor) peerNetworks(q bellamyQuestion) ([]*pretrained, error) {
-	usable, skipped, err := a.peersRuntimeModels(q.workload.Topic(), func(w *predict.Weights) error {
-		return cmp.Or(suitsBellamy(w), lackingFor(q.workload, w))
+func (a *Models) peerNetworks(q BellamyQuestion) ([]*pretrained, error) {
+	usable, skipped, err := a.PeerModels(q.Workload.Topic(), func(w *predict.Weights) error {
+		return cmp.Or(suitsBellamy(w), lackingFor(q.Workload, w))
 	})
 	if err != nil {
 		return nil, err
@@ -79,13 +79,13 @@ func (a *Advisor) peerNetworks(q bellamyQuestion) ([]*pretrained, error) {
 			organisation: m.Organisation, author: m.Author.String(), infrastructure: m.Topic.Infrastructure, weights: m.Weights, err: m.Err,
 		}}
 		if n.err == nil {
-			n.network, n.err = bellamy.FromWeights(m.Weights, q.variant)
+			n.network, n.err = bellamy.FromWeights(m.Weights, q.Variant)
 		}
 		if n.err == nil {
 			n.err = n.check(q)
 		}
 		all = append(all, n)
-		if n.infrastructure == q.workload.Infrastructure {
+		if n.infrastructure == q.Workload.Infrastructure {
 			here = append(here, n)
 		}
 	}
@@ -98,8 +98,8 @@ func (a *Advisor) peerNetworks(q bellamyQuestion) ([]*pretrained, error) {
 func (n *pretrained) usable() bool { return n.err == nil }
 
 // check returns why a peer's network cannot answer a question, or nil.
-func (n *pretrained) check(q bellamyQuestion) error {
-	if q.machines[0].Accelerated {
+func (n *pretrained) check(q BellamyQuestion) error {
+	if q.Machines[0].Accelerated {
 		return errNoAccelerators
 	}
 	p, err := n.network.Condition(q.context(), nil)
@@ -114,7 +114,7 @@ func (n *pretrained) check(q bellamyQuestion) error {
 
 // train chooses a network and fine-tunes it. If none fits the job's runs, it trains one on these
 // alone. The error wraps [ErrNoModel] if there is nothing to train on.
-func (m *bellamyModel) train(ctx context.Context) error {
+func (m *Network) train(ctx context.Context) error {
 	var err error
 	if len(m.job) == 0 {
 		if m.chosen = m.chooseWithoutRuns(); m.chosen == nil {
@@ -124,7 +124,7 @@ func (m *bellamyModel) train(ctx context.Context) error {
 		return err
 	}
 	if best := m.chooseByRuns(); best != nil {
-		tuned, err := best.network.With(m.variant).FineTune(m.job)
+		tuned, err := best.network.With(m.Variant).FineTune(m.job)
 		if err == nil && meanError(tuned, m.job) <= maxTunedError {
 			m.chosen, m.tuned = best, tuned
 			return nil
@@ -140,7 +140,7 @@ func (m *bellamyModel) train(ctx context.Context) error {
 
 // chooseByRuns returns the network that predicts the job's runs best before fine-tuning, or nil.
 // No network was pre-trained on these runs, so the comparison is fair.
-func (m *bellamyModel) chooseByRuns() *pretrained {
+func (m *Network) chooseByRuns() *pretrained {
 	var best *pretrained
 	least := math.Inf(1)
 	for _, n := range m.usableNetworks() {
@@ -162,7 +162,7 @@ func (m *bellamyModel) chooseByRuns() *pretrained {
 // chooseWithoutRuns returns the organisation's own network if it is broad enough or the only one,
 // and otherwise the peer's with the median prediction, so that one malicious peer among three is
 // outvoted. It returns nil if no network is usable.
-func (m *bellamyModel) chooseWithoutRuns() *pretrained {
+func (m *Network) chooseWithoutRuns() *pretrained {
 	var chosen *pretrained
 	var peers []*pretrained
 	logRuntime := map[*pretrained]float64{}
@@ -172,7 +172,7 @@ func (m *bellamyModel) chooseWithoutRuns() *pretrained {
 			continue
 		}
 		var d predict.Distribution
-		if d, n.err = n.predict(m.context(), m.nodes[len(m.nodes)/2]); n.usable() {
+		if d, n.err = n.predict(m.context(), m.Nodes[len(m.Nodes)/2]); n.usable() {
 			peers, logRuntime[n] = append(peers, n), d.LogMedian
 		}
 	}
@@ -193,7 +193,7 @@ func (n *pretrained) predict(c predict.Context, nodes int) (predict.Distribution
 	return p.Predict(nodes)
 }
 
-func (m *bellamyModel) usableNetworks() []*pretrained {
+func (m *Network) usableNetworks() []*pretrained {
 	return slices.DeleteFunc(slices.Clone(m.networks), func(n *pretrained) bool { return !n.usable() })
 }
 
@@ -219,8 +219,8 @@ func meanError(network *bellamy.Tuned, histories []predict.History) float64 {
 }
 
 // nothing explains why a job without runs has no network, and what to do about it.
-func (m *bellamyModel) nothing() error {
-	if err := ownLack(m.workload, m.others); err != nil && m.variant != bellamy.Local {
+func (m *Network) nothing() error {
+	if err := ownLack(m.Workload, m.others); err != nil && m.Variant != bellamy.Local {
 		return err
 	}
 	var peers []*peerModel
@@ -231,11 +231,11 @@ func (m *bellamyModel) nothing() error {
 		return err
 	}
 	const importRuns = "import runs of it (karasu import csv FILE)"
-	noRuns := fmt.Sprintf("you have no completed runs of %s/%s on machines %s", m.workload.Framework, m.workload.Algorithm, withOrWithout(m.machines[0].Accelerated))
+	noRuns := fmt.Sprintf("you have no completed runs of %s/%s on machines %s", m.Workload.Framework, m.Workload.Algorithm, WithOrWithout(m.Machines[0].Accelerated))
 	switch {
-	case m.variant == bellamy.Local:
+	case m.Variant == bellamy.Local:
 		return fmt.Errorf("%w: the variant local trains only on the job's own runs, and it has none; %s, or omit --variant", ErrNoModel, importRuns)
-	case m.solo:
+	case m.Solo:
 		return fmt.Errorf("%w: %s; %s, or omit --solo", ErrNoModel, noRuns, importRuns)
 	case len(peers) > 0:
 		return fmt.Errorf("%w: %s, and the Bellamy network of %s cannot be used (%w); %s", ErrNoModel, noRuns, peers[0].organisation, peers[0].err, importRuns)

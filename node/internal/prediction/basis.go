@@ -1,4 +1,4 @@
-package advisor
+package prediction
 
 import (
 	"fmt"
@@ -12,14 +12,14 @@ import (
 
 // Origins of models that predictions rest on.
 const (
-	ownRuns  = "own runs"
-	peerRuns = "peer"
+	OwnRuns  = "own runs"
+	PeerRuns = "peer"
 )
 
-// basis says what the predictions so far rest on.
-func (o *outlook) basis(organisation string) *karasuv1.PredictionBasis {
+// Basis says what the predictions so far rest on.
+func (o *Outlook) Basis() *karasuv1.PredictionBasis {
 	b := &karasuv1.PredictionBasis{}
-	all := &karasuv1.PredictionSource{Origin: ownRuns, Organisation: organisation, Share: o.tally.mean(o.tally.own)}
+	all := &karasuv1.PredictionSource{Origin: OwnRuns, Organisation: o.organisation, Share: o.tally.mean(o.tally.own)}
 	for i, h := range o.own.histories {
 		all.Contexts++
 		all.Runs += uint32(len(h.Runs))
@@ -35,7 +35,7 @@ func (o *outlook) basis(organisation string) *karasuv1.PredictionBasis {
 	}
 	for i, p := range o.peers {
 		s := &karasuv1.PredictionSource{
-			Origin: peerRuns, Organisation: p.organisation, Author: p.author, Share: o.tally.mean(o.tally.peers[i]),
+			Origin: PeerRuns, Organisation: p.organisation, Author: p.author, Share: o.tally.mean(o.tally.peers[i]),
 		}
 		if p.weights != nil {
 			s.Contexts, s.Runs = uint32(p.weights.Contexts), uint32(p.weights.Runs)
@@ -79,7 +79,7 @@ func summary(b *karasuv1.PredictionBasis) string {
 	}
 	peers := 0
 	for _, s := range b.GetSources() {
-		if s.GetOrigin() == peerRuns && s.GetShare() > 0 {
+		if s.GetOrigin() == PeerRuns && s.GetShare() > 0 {
 			peers++
 		}
 	}
@@ -90,7 +90,7 @@ func summary(b *karasuv1.PredictionBasis) string {
 }
 
 // notes say what was assumed, and which arguments nobody knows.
-func (o *outlook) notes() []string {
+func (o *Outlook) notes() []string {
 	var out []string
 	if o.workload.InputBytes == 0 {
 		out = append(out, "no input size specified: assuming the mean of the known sizes")

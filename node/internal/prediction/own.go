@@ -1,4 +1,4 @@
-package advisor
+package prediction
 
 import (
 	"context"
@@ -9,10 +9,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/structured"
-	"github.com/karasu-project/karasu/store/private"
 )
 
 const (
@@ -24,16 +22,20 @@ const (
 	keptRefits = 6
 )
 
-// algorithm is what a general runtime model is of. Infrastructures are part of the
-// contexts.
-type algorithm struct {
-	framework, name string
-	// without is the identity of a workload whose runs are left out; "" is none.
-	without string
-	// job limits the model to one job's runs; "" is all.
-	job string
-	// accelerated says whether it is of the runs on machines with accelerators or of the others.
-	accelerated bool
+// Scope selects the own runs that a general runtime model is fitted to. It covers all infrastructures.
+type Scope struct {
+	Framework, Algorithm string
+	// Without is the identity of a workload whose runs are omitted; "" is none.
+	Without string
+	// Job limits the model to one job's runs; "" is all.
+	Job string
+	// Accelerated selects the runs on machines with accelerators, or else the others.
+	Accelerated bool
+}
+
+// ScopeOf returns the scope of all runs of a workload's algorithm on one kind of machine.
+func ScopeOf(w model.Workload, accelerated bool) Scope {
+	return Scope{Framework: w.Framework, Algorithm: w.Algorithm, Accelerated: accelerated}
 }
 
 // ownModels keeps the general models of the organisation's own runs.
@@ -53,7 +55,7 @@ type ownModels struct {
 
 // ownFit is the general model of one algorithm.
 type ownFit struct {
-	algorithm  algorithm
+	scope      Scope
 	generation int
 	histories  []predict.History
 	skipped    predict.Skipped
@@ -77,22 +79,9 @@ type refit struct {
 	general predict.General
 }
 
-// open subscribes to the private store.
-func (m *ownModels) open(runs Runs) {
-	m.changed, m.unsubscribe = runs.Subscribe()
-	m.running, m.stop = context.WithCancel(context.Background())
-}
-
-// close ends the subscription and what is being fitted.
-func (m *ownModels) close() {
-	m.unsubscribe()
-	m.stop()
-	m.background.Wait()
-}
-
 // ownFit returns the model of an algorithm's runs as they are now. It is fitted in the
 // background, once for all who wait for it; who gives up waiting does not stop it.
-func (a *Advisor) ownFit(ctx context.Context, of algorithm) (*ownFit, error) {
+func (a *Models) ownFit(ctx context.Context, of Scope) (*ownFit, error) {
 	f, err := a.currentFit(ctx, of)
 	if err != nil {
 		return nil, err
@@ -108,8 +97,8 @@ func (a *Advisor) ownFit(ctx context.Context, of algorithm) (*ownFit, error) {
 	return f, nil
 }
 
-func (a *Advisor) currentFit(ctx context.Context, of algorithm) (*ownFit, error) {
-	m := &a.models
+func (a *Models) currentFit(ctx context.Context, of Scope) (*ownFit, error) {
+	m := &a.own
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	select {
@@ -117,7 +106,7 @@ func (a *Advisor) currentFit(ctx context.Context, of algorithm) (*ownFit, error)
 		m.generation++
 	default:
 	}
-	i := slices.IndexFunc(m.fits, func(f *ownFit) bool { return f.algorithm == of })
+	i := slices.IndexFunc(m.fits, func(f *ownFit) bool { return f.scope == of })
 	if i >= 0 {
 		f := m.fits[i]
 		m.fits = slices.Insert(slices.Delete(m.fits, i, i+1), 0, f)
@@ -136,7 +125,7 @@ func (a *Advisor) currentFit(ctx context.Context, of algorithm) (*ownFit, error)
 		}
 		m.fits = m.fits[1:]
 	}
-	f := &ownFit{algorithm: of, generation: m.generation, histories: histories, skipped: skipped, apart: apart, done: make(chan struct{})}
+	f := &ownFit{scope: of, generation: m.generation, histories: histories, skipped: skipped, apart: apart, done: make(chan struct{})}
 	m.fits = slices.Insert(m.fits, 0, f)
 	m.fits = m.fits[:min(len(m.fits), keptFits)]
 	m.background.Go(func() { //nolint:contextcheck // who asked first may give up while others wait
@@ -166,32 +155,27 @@ func (f *ownFit) failed() bool {
 
 // histories groups the organisation's runs of an algorithm by context; apart is how many
 // were on machines of the other kind.
-func (a *Advisor) histories(ctx context.Context, of algorithm) (all []predict.History, skipped predict.Skipped, apart int, err error) {
-	var runs []model.Run
-	if of.job != "" {
-		runs, err = a.selectRuns(ctx, private.Filter{Job: of.job, Framework: of.framework, Algorithm: of.name, Latest: job.MaxRuns})
-	} else {
-		runs, err = a.historyRuns(ctx, of)
-	}
+func (a *Models) histories(ctx context.Context, of Scope) (all []predict.History, skipped predict.Skipped, apart int, err error) {
+	runs, err := a.Runs(ctx, of)
 	if err != nil {
 		return nil, skipped, 0, err
 	}
 	all, skipped, apart = a.groupRuns(runs, of)
-	if of.without != "" {
-		all = predict.Thin(all, maxPriorContexts)
+	if of.Without != "" {
+		all = predict.Thin(all, MaxPriorContexts)
 	}
 	return all, skipped, apart, nil
 }
 
 // groupRuns groups the runs that a model is of by context, without the implausible ones.
-func (a *Advisor) groupRuns(runs []model.Run, of algorithm) (all []predict.History, skipped predict.Skipped, apart int) {
+func (a *Models) groupRuns(runs []model.Run, of Scope) (all []predict.History, skipped predict.Skipped, apart int) {
 	runs = slices.DeleteFunc(model.PlausibleRuns(runs, a.Lookup.Resources), func(r model.Run) bool {
 		w := r.Workload
-		if of.without != "" && w.Identity() == of.without {
+		if of.Without != "" && w.Identity() == of.Without {
 			return true
 		}
 		m, _, known := a.Lookup(w.Infrastructure, r.Configuration.MachineType)
-		if known && m.Accelerated != of.accelerated {
+		if known && m.Accelerated != of.Accelerated {
 			apart++
 			return true
 		}

@@ -1,4 +1,4 @@
-package advisor
+package prediction
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/structured"
 )
 
@@ -43,7 +43,7 @@ type trials struct {
 var unknown = predict.Score{Density: math.NaN(), Surprise: math.NaN()}
 
 // try makes sure that every peer's model was tried on own contexts.
-func (o *outlook) try(ctx context.Context) error {
+func (o *Outlook) try(ctx context.Context) error {
 	if len(o.peers) == 0 {
 		return nil
 	}

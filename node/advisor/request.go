@@ -1,0 +1,176 @@
+package advisor
+
+import (
+	"cmp"
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/pricing"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// purpose is what a request is made for.
+type purpose int
+
+const (
+	// forSearch is that of a new search, and of a prediction.
+	forSearch purpose = iota
+	// forStoredSearch is that of a search that was begun earlier. The catalog may have changed since.
+	forStoredSearch
+	// forAdvice is that of a recommendation.
+	forAdvice
+)
+
+// request is a validated question about one job. It is passed by value, and its settings are never
+// modified: a step that refines it returns another.
+type request struct {
+	purpose purpose
+	// settings are what a search stores.
+	settings *karasuv1.SearchSettings
+	workload model.Workload
+	method   search.Method
+	// objectives are those of the settings, one to three.
+	objectives []search.Objective
+	// costReplaced is true if this request asked for cost, and gets core hours for lack of prices.
+	costReplaced bool
+	// gramsPerKWh is that of the region's grid; 0 is unknown.
+	gramsPerKWh float64
+	// stance is how much evidence the engine needs for a proposal.
+	stance facts.Stance
+	// past is empty for a stored search, whose candidates no longer follow the job's runs.
+	past past
+	// compared is a configuration that is kept among the candidates whatever is known of it; the zero
+	// value is none. comparedAdded is true if it was no candidate otherwise.
+	compared      model.Configuration
+	comparedAdded bool
+	// accelerated is true if the default candidates were frozen on machines with accelerators.
+	accelerated bool
+	// remarks are notes on the request itself.
+	remarks []string
+}
+
+// past is the workload's stored runs when a request begins.
+type past struct {
+	runs     []model.Run
+	screened history.History
+	doubts   doubts
+}
+
+// begin makes a request of settings as a client gives them, and fetches what peers know of its topic
+// unless it is solo.
+func (a *Advisor) begin(ctx context.Context, s *karasuv1.SearchSettings, needJob bool) (request, error) {
+	r, err := a.normalize(ctx, s, needJob)
+	if err == nil && !r.settings.GetSolo() {
+		a.Join(ctx, r.workload.Topic())
+	}
+	if err == nil && len(r.past.runs) == 0 {
+		r.remarks, err = a.typos(ctx, r.workload)
+	}
+	return r, err
+}
+
+// normalize checks settings, and fills in their defaults.
+func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, needJob bool) (r request, err error) {
+	if s.GetWorkload() == nil {
+		return r, badInput("workload", "is missing")
+	}
+	if err := pricing.Validate(s.GetPricing()); err != nil {
+		return r, err
+	}
+	described := proto.CloneOf(s.GetWorkload())
+	stored, err := a.identify(ctx, described)
+	if err != nil {
+		return r, err
+	}
+	w, err := wire.ToWorkload(described)
+	if err != nil {
+		return r, err
+	}
+	if needJob && w.Job == "" {
+		return r, badInput("job", "is missing; name the search with --job NAME")
+	}
+	if t := s.GetTargetSeconds(); t != 0 {
+		if err := model.ValidateSeconds("target", t); err != nil {
+			return r, err
+		}
+	}
+	out := &karasuv1.SearchSettings{
+		Pricing:  s.GetPricing(),
+		Workload: wire.FromWorkload(w), TargetSeconds: s.GetTargetSeconds(),
+		Objective: cmp.Or(s.GetObjective(), string(search.Cost)),
+		Method:    cmp.Or(s.GetMethod(), DefaultMethod),
+		Solo:      s.GetSolo(), Seed: s.GetSeed(),
+		MachineTypes: s.GetMachineTypes(), ScaleOuts: s.GetScaleOuts(), Configurations: s.GetConfigurations(),
+		Confidence: s.GetConfidence(), BudgetUsd: s.GetBudgetUsd(),
+	}
+	if err := normalizeGoal(out, s.GetRegion(), w.Infrastructure); err != nil {
+		return r, err
+	}
+	if r, err = a.newRequest(ctx, out, stored); err != nil {
+		return r, err
+	}
+	r = r.onOwnShape()
+	all, err := a.billedSpace(r, nil, a.listTariff(r))
+	if err != nil {
+		return r, err
+	}
+	return r.withKnownObjective(all), nil
+}
+
+// newRequest parses complete settings for a workload with some stored runs.
+func (a *Advisor) newRequest(ctx context.Context, s *karasuv1.SearchSettings, stored []model.Run) (r request, err error) {
+	r = request{settings: s, stance: facts.Speculative}
+	if r.workload, err = wire.ToWorkload(s.GetWorkload()); err != nil {
+		return r, err
+	}
+	if r.method, err = a.methods.named(s.GetMethod()); err != nil {
+		return r, err
+	}
+	if r.objectives, err = search.ParseObjectives(s.GetObjective()); err != nil {
+		return r, err
+	}
+	if region, err := catalog.LookupRegion(r.workload.Infrastructure, s.GetRegion()); err == nil {
+		r.gramsPerKWh = region.GramsPerKWh
+	}
+	h, err := a.jobs.History(ctx, stored)
+	if err != nil {
+		return r, err
+	}
+	screened := h.Screened(a.machines(r))
+	r.past = past{runs: stored, screened: screened, doubts: doubtsOf(screened)}
+	return r, nil
+}
+
+// edited returns the request with a changed copy of its settings.
+func (r request) edited(change func(*karasuv1.SearchSettings)) request {
+	r.settings = proto.CloneOf(r.settings)
+	change(r.settings)
+	return r
+}
+
+// among returns the request with exactly some candidates.
+func (r request) among(candidates []model.Configuration) request {
+	return r.edited(func(s *karasuv1.SearchSettings) {
+		s.MachineTypes, s.ScaleOuts, s.Configurations = nil, nil, configurationMessages(candidates)
+	})
+}
+
+func configurationMessages(all []model.Configuration) (out []*karasuv1.Configuration) {
+	for _, c := range all {
+		out = append(out, wire.FromConfiguration(c))
+	}
+	return out
+}
+
+// objective is the first: the one that an incumbent is best at.
+func (r request) objective() search.Objective { return r.objectives[0] }
+
+// advising is true for a recommendation.
+func (r request) advising() bool { return r.purpose == forAdvice }
