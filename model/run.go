@@ -70,6 +70,8 @@ type Run struct {
 	// workload is published only after the user's approval.
 	AutoNamed bool
 	Billing   Billing
+	// Trial is true for a trial of a search. It is evidence, but not the size that the job has in production.
+	Trial bool
 }
 
 // MeanScaleOut is the average number of nodes or executors held: what the run is billed for.

@@ -92,6 +92,8 @@ type sample struct {
 	first int
 	// later is true if the run is known to have started after the previous one.
 	later bool
+	// showsNoNoise is true if the run's surprise says nothing about the noise.
+	showsNoNoise bool
 }
 
 // design maps runs to features, relative to the latest run and the typical input.
@@ -233,4 +235,13 @@ func (d *design) add(x *row, f feature, value float64) term {
 	}
 	x.terms = append(x.terms, term{i, value})
 	return term{i, value}
+}
+
+// markNewConfigurations marks the first sample on each configuration but the first.
+func markNewConfigurations(samples []sample) {
+	seen := map[model.Configuration]bool{}
+	for i := range samples {
+		c := samples[i].run.Configuration
+		samples[i].showsNoNoise, seen[c] = i > 0 && !seen[c], true
+	}
 }

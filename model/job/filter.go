@@ -96,7 +96,9 @@ func filter(samples []sample, features int, p parameters) *fit {
 			f.covariance[levelIndex] += square(f.drift)
 		}
 		residual, variance := f.residual(s), f.variance(&s.row)+square(f.noise)
-		f.score(residual, variance)
+		if !s.showsNoNoise {
+			f.score(residual, variance)
+		}
 		// excess is the additional variance that makes the run no outlier.
 		excess, outlier := max(square(residual/outlierBound)-variance, 0), 0.0
 		switch {

@@ -32,6 +32,9 @@ type Options struct {
 	// Arguments are the job arguments to predict for. Missing ones are those of the latest
 	// completed run.
 	Arguments model.Arguments
+	// NoiseFromRepeats keeps the first run on each further configuration out of the estimate of noise.
+	// That run may differ from the others because of its size, as below a memory cliff.
+	NoiseFromRepeats bool
 }
 
 // Model is the fitted model of one job. It is immutable and safe for concurrent use.
@@ -69,6 +72,9 @@ func Fit(runs []model.Run, o Options) *Model {
 	m.inputs = recentInputs(completed)
 	m.design = newDesign(completed, m.inputs.typical, o.VCPUs)
 	m.samples = m.design.samples(completed)
+	if o.NoiseFromRepeats {
+		markNewConfigurations(m.samples)
+	}
 	m.fit = estimate(m.samples, len(m.design.index))
 	m.levels = m.fit.smooth(m.samples)
 	return m

@@ -67,7 +67,7 @@ type Commons interface {
 	Get(id commons.ID) (*commons.Record, error)
 }
 
-// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods and FitInBackground are needed.
+// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods, FitInBackground and MinPublishedRuns are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
@@ -90,8 +90,10 @@ type Options struct {
 	// Methods are search methods besides those of [search.Names].
 	Methods []search.Method
 	// FitInBackground fits pooled models when records arrive, until the advisor is closed. Otherwise the
-	// first request that needs one fits it.
+	// first request that needs one fits it. It also stores the results of searches from earlier releases.
 	FitInBackground bool
+	// MinPublishedRuns is the number of runs from which a job is published; 0 if none ever is.
+	MinPublishedRuns int
 }
 
 // Advisor is safe for concurrent use.
@@ -99,8 +101,8 @@ type Advisor struct {
 	Options
 	methods methods
 	jobs    *jobs.Loader
-	// mu serialises changes of searches.
-	mu        sync.Mutex
+	// searches serialises the requests of each job's search.
+	searches  jobLocks
 	known     knowledge
 	index     peerIndex
 	models    *prediction.Models
@@ -133,6 +135,9 @@ func New(o Options) (*Advisor, error) {
 		if o.FitInBackground {
 			a.background.Go(func() { a.fitOnChange(running, c) })
 		}
+	}
+	if o.FitInBackground {
+		a.background.Go(func() { a.upgradeSearches(running) })
 	}
 	return a, nil
 }

@@ -98,7 +98,7 @@ func TestSearchToTheEnd(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if tried[c] {
+			if tried[c] && !state.GetNext().GetRepeat() {
 				t.Fatalf("%s suggests %s twice", method, c)
 			}
 			tried[c] = true
@@ -115,7 +115,7 @@ func TestSearchToTheEnd(t *testing.T) {
 		if err != nil || best != (model.Configuration{MachineType: "m4.large", ScaleOut: 8}) {
 			t.Errorf("%s: incumbent %s (%v), want 8xm4.large", method, best, err)
 		}
-		last := state.GetSteps()[5]
+		last := state.GetSteps()[len(state.GetSteps())-1]
 		if want := 0.1 * 8 * 500 / 3600; last.Best == nil || math.Abs(last.GetBest()-want) > 1e-9 {
 			t.Errorf("%s: best cost %v, want %g", method, last.Best, want)
 		}

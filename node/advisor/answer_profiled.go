@@ -41,7 +41,7 @@ func (ev *evaluation) sizeToKeep(ranked ranking) int {
 	}
 	first := candidateIndex(ev.problem, ranked.options[0].Configuration)
 	keepable := slices.DeleteFunc(slices.Clone(ranked.considered), func(i int) bool {
-		adequate := ev.job.Reliable(ev.configuration(i)) && ev.chanceOf(i) >= ev.requiredConfidence() && !ev.isRuledOut(i)
+		adequate := ev.job.Reliable(ev.configuration(i)) && ev.chanceOf(i) >= ev.bar() && !ev.isRuledOut(i)
 		return !adequate || ev.expectedObjectives(i) == nil || ev.saving(first, i) > scaling.MinSaving
 	})
 	present := candidateIndex(ev.problem, cmp.Or(ev.compared, ev.job.Current()))
@@ -54,7 +54,7 @@ func (ev *evaluation) sizeToKeep(ranked ranking) int {
 	return -1
 }
 
-// saving returns the share of the objective that one candidate saves over another.
+// saving returns the share of the objective that one candidate saves over another, including the price of lateness.
 func (ev *evaluation) saving(candidate, over int) float64 {
-	return -math.Expm1(ev.expectedObjectives(candidate)[0] - ev.expectedObjectives(over)[0])
+	return -math.Expm1(ev.offer(candidate).Priced() - ev.offer(over).Priced())
 }

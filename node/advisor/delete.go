@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,9 +14,29 @@ import (
 // DeleteRuns deletes private runs by their IDs, also from the searches that hold
 // them, all or none. It says how many runs and how many searches that were.
 func (a *Advisor) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, err error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	all, err := a.Runs.ListSearches(ctx)
+	if err != nil {
+		return 0, 0, err
+	}
+	// Searches are listed by name, so two deletions take their locks in the same order.
+	for _, s := range all {
+		if !holdsAny(s, ids) {
+			continue
+		}
+		unlock, err := a.searches.lock(ctx, s.GetSettings().GetWorkload().GetJob())
+		if err != nil {
+			return 0, 0, err
+		}
+		defer unlock()
+	}
 	return a.Runs.DeleteRuns(ctx, ids)
+}
+
+// holdsAny reports whether a search has a report whose ID begins with one of some prefixes.
+func holdsAny(s *karasuv1.Search, prefixes []string) bool {
+	return slices.ContainsFunc(s.GetRuns(), func(r *karasuv1.Run) bool {
+		return slices.ContainsFunc(prefixes, func(id string) bool { return strings.HasPrefix(r.GetId(), strings.ToLower(strings.TrimSpace(id))) })
+	})
 }
 
 // Undo deletes the run that was reported last, from its search and from the private
@@ -23,8 +44,11 @@ func (a *Advisor) DeleteRuns(ctx context.Context, ids []string) (runs, searches 
 // is claimed again. Runs that were stored before the
 // search began were not reported and stay.
 func (a *Advisor) Undo(ctx context.Context, job string) (*karasuv1.SearchState, model.Run, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	unlock, err := a.searches.lock(ctx, job)
+	if err != nil {
+		return nil, model.Run{}, err
+	}
+	defer unlock()
 	s, err := a.load(ctx, job)
 	if err != nil {
 		return nil, model.Run{}, err
@@ -58,12 +82,7 @@ func (a *Advisor) Undo(ctx context.Context, job string) (*karasuv1.SearchState, 
 	if _, _, err := a.Runs.DeleteRuns(ctx, []string{run.ID()}); err != nil {
 		return nil, model.Run{}, err
 	}
-	if claimed >= 0 {
-		if err := a.save(ctx, t); err != nil {
-			return nil, model.Run{}, err
-		}
-	}
-	return state, run, nil
+	return state, run, a.save(ctx, t)
 }
 
 // Expect returns what is expected now of a configuration in a search; nil where it

@@ -6,6 +6,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/internal/prediction"
+	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -20,6 +21,13 @@ type jobModels struct {
 	solo     bool
 	// general is set once the engine has asked for that model, and knows what its predictions are based on.
 	general *prediction.Outlook
+}
+
+// ModelsOf returns the runtime models for one assessment of a stored job, so that its forecasts are those
+// of a recommendation.
+func (a *Advisor) ModelsOf(ctx context.Context, w model.Workload, solo bool) sizing.Models {
+	w.Arguments = nil // as in a request that names only the job
+	return &jobModels{Advisor: a, ctx: ctx, workload: w, solo: solo}
 }
 
 // Parametric returns the general model fitted to the job's own runs, if the job is run with several

@@ -75,7 +75,7 @@ func (a *Advisor) searchNotes(ev *evaluation) []string {
 			out = append(out, text)
 		}
 	}
-	if ev.trial.Next >= 0 {
+	if ev.trial.Next >= 0 && !ev.trial.isRepeat {
 		if t.capabilities().JobModel {
 			out = append(out, t.retryNotes()...)
 		}

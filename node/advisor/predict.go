@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -166,67 +165,6 @@ func (a *Advisor) forecastBellamy(ctx context.Context, q prediction.BellamyQuest
 		f.veto(i, veto, len(options))
 	}
 	return f, nil
-}
-
-// Sweep predicts a job's runtime on many configurations and, with a deadline, says
-// which is the cheapest that meets it. Errors are those of [Advisor.Predict].
-func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karasuv1.SweepResponse, error) {
-	seconds, confidence := req.GetDeadlineSeconds(), req.GetConfidence()
-	if confidence == 0 {
-		confidence = deadline.DefaultConfidence
-	}
-	switch {
-	case seconds == 0 && req.GetConfidence() != 0:
-		return nil, badInput("confidence", "needs a deadline")
-	case seconds != 0:
-		if err := deadline.Validate(seconds, confidence); err != nil {
-			return nil, err
-		}
-	}
-	nodes, err := sweepNodes(req.GetNodes())
-	if err != nil {
-		return nil, err
-	}
-	f, err := a.forecast(ctx, req.GetTarget(), req.GetMachineTypes(), nodes, seconds)
-	if err != nil {
-		return nil, err
-	}
-	out := &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Predictions: f.predictions}
-	if seconds == 0 {
-		return out, nil
-	}
-	for i, q := range f.predictions {
-		if q.GetVeto() != "" { // it is chosen only if all are vetoed, and then as not met
-			f.options[i].MeetsDeadline, f.options[i].Runtime.LogMedian = new(0.0), f.options[i].Runtime.LogMedian+math.Log(model.MaxRuntime.Seconds())
-		}
-	}
-	answer, err := deadline.Cheapest(f.options, seconds, confidence)
-	if err != nil {
-		return nil, err
-	}
-	if veto := f.predictions[answer.Choice].GetVeto(); veto != "" {
-		f.basis.Notes = append(f.basis.Notes, "the job's history rules out all of these configurations: "+veto)
-	} else if f.job != nil {
-		f.basis.Notes = append(f.basis.Notes, f.job.backtestNote(f.options[answer.Choice].Configuration)...)
-	}
-	out.Answer = &karasuv1.DeadlineAnswer{
-		DeadlineSeconds: seconds, Confidence: confidence, Met: answer.Met,
-		Choice: out.Predictions[answer.Choice], Qualified: uint32(answer.Qualified),
-	}
-	return out, nil
-}
-
-// sweepNodes are the scale-outs of a sweep, rising.
-func sweepNodes(asked []uint32) ([]int, error) {
-	out := make([]int, 0, len(asked))
-	for _, n := range asked {
-		if err := predict.ValidateScaleOut(int(n)); err != nil {
-			return nil, badInput("nodes", fmt.Sprintf("must be between 1 and %d: %d", model.MaxScaleOut, n))
-		}
-		out = append(out, int(n))
-	}
-	slices.Sort(out)
-	return slices.Compact(out), nil
 }
 
 // asked resolves what a prediction is asked for and fetches what peers know of it.

@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/structured"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -198,7 +198,7 @@ func TestSweep(t *testing.T) {
 		t.Errorf("%d predictions, want 2 machine types at 3 numbers of nodes", n)
 	}
 	a := res.GetAnswer()
-	if !a.GetMet() || a.GetConfidence() != .95 || a.GetChoice().GetMachineType() != "m4.xlarge" || a.GetChoice().GetNodes() != 8 || a.GetChoice().GetProbabilityOfMeetingDeadline() < .95 {
+	if !a.GetMet() || a.GetConfidence() != .8 || a.GetChoice().GetMachineType() != "m4.xlarge" || a.GetChoice().GetNodes() != 8 || a.GetChoice().GetProbabilityOfMeetingDeadline() < .95 {
 		t.Errorf("answer %+v", a)
 	}
 	if res, err = sweep(func(r *karasuv1.SweepRequest) { r.DeadlineSeconds = 1 }); err != nil || res.GetAnswer().GetMet() || res.GetAnswer().GetChoice() == nil {

@@ -108,7 +108,7 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 		Method:    cmp.Or(s.GetMethod(), DefaultMethod),
 		Solo:      s.GetSolo(), Seed: s.GetSeed(),
 		MachineTypes: s.GetMachineTypes(), ScaleOuts: s.GetScaleOuts(), Configurations: s.GetConfigurations(),
-		Confidence: s.GetConfidence(), BudgetUsd: s.GetBudgetUsd(),
+		Confidence: s.GetConfidence(), BudgetUsd: s.GetBudgetUsd(), ProductionRuns: s.GetProductionRuns(),
 	}
 	if err := normalizeGoal(out, s.GetRegion(), w.Infrastructure); err != nil {
 		return r, err

@@ -8,10 +8,11 @@ import (
 	"math"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/optimizer/catalog"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -32,6 +33,8 @@ type session struct {
 	// that were also imported, and claimedRuns of those whose configurations had been claimed.
 	reports                   []model.Run
 	importedRuns, claimedRuns []string
+	// result is as of the latest evaluation.
+	result result
 }
 
 // Start begins a search. Runs of the same workload that are stored already count
@@ -42,8 +45,11 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 		return nil, err
 	}
 	w, t := r.workload, &session{}
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	unlock, err := a.searches.lock(ctx, w.Job)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	if _, err := a.load(ctx, w.Job); err == nil {
 		return nil, fmt.Errorf("%w: %q; continue with `karasu search next --job %s` or remove it with `karasu search delete --job %s`", ErrExists, w.Job, terminal.ShellWord(w.Job), terminal.ShellWord(w.Job))
 	} else if !errors.Is(err, ErrNotFound) {
@@ -67,36 +73,14 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 	return state, a.save(ctx, t)
 }
 
-// Next says which configuration to try next. With claim it is taken: until it is
-// reported or given up, others are suggested.
-func (a *Advisor) Next(ctx context.Context, job string, claim bool) (*karasuv1.Suggestion, error) {
-	if !claim {
-		state, err := a.Get(ctx, job)
-		return state.GetNext(), err
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	t, err := a.open(ctx, job)
-	if err != nil {
-		return nil, err
-	}
-	state, err := a.state(ctx, t)
-	if err != nil || state.GetNext().GetExhausted() {
-		return state.GetNext(), err
-	}
-	c, err := wire.ToConfiguration(state.GetNext().GetPrediction().GetConfiguration())
-	if err != nil {
-		return nil, err
-	}
-	t.claims = append(t.claims, c)
-	return state.GetNext(), a.save(ctx, t)
-}
-
 // Report records the outcome of a profiling run, in the search and among the
 // private runs.
 func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*karasuv1.SearchState, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	unlock, err := a.searches.lock(ctx, req.GetJob())
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	t, err := a.open(ctx, req.GetJob())
 	if err != nil {
 		return nil, err
@@ -117,6 +101,7 @@ func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*
 		}
 	}
 	t.runs, t.reports = append(t.runs, run), append(t.reports, run)
+	t.resumeOnSpare(run.Configuration)
 	if t.release(run.Configuration) {
 		t.claimedRuns = append(t.claimedRuns, run.ID())
 	}
@@ -130,15 +115,21 @@ func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*
 	return a.afterReport(ctx, &run, state)
 }
 
-// checkNotRepeated rejects a second report of a configuration, unless it repeats a doubted run.
+// checkNotRepeated rejects a second report of a configuration, unless it repeats a doubted run or the
+// search has asked for it.
 func (a *Advisor) checkNotRepeated(ctx context.Context, t *session, run *model.Run) error {
-	if !t.hasRunOn(run.Configuration) || t.alreadyImported(run) {
+	c := run.Configuration
+	if !t.hasRunOn(c) || t.alreadyImported(run) || slices.Contains(t.repeatClaims, c) {
 		return nil
 	}
-	if e, err := a.assess(ctx, t.request, t.jobRuns); err != nil || !e.has(run.Configuration) { // this finds the doubted runs
+	ev, err := a.evaluateSearch(ctx, t)
+	if err != nil || !ev.has(c) {
 		return err
 	}
-	return fmt.Errorf("%w: %s; add --repeat if it really ran again", ErrRepeated, run.Configuration)
+	if ev.trial.isRepeat && ev.configuration(ev.trial.Next) == c {
+		return nil
+	}
+	return fmt.Errorf("%w: %s; add --repeat if it really ran again", ErrRepeated, c)
 }
 
 // abandon gives a claim up.
@@ -147,7 +138,7 @@ func (a *Advisor) abandon(ctx context.Context, t *session, req *karasuv1.ReportR
 	if err != nil {
 		return nil, err
 	}
-	if !t.release(c) {
+	if !t.release(c) && !t.result.releaseSpare(c) {
 		return nil, badInput("configuration", fmt.Sprintf("%s is not claimed; see `karasu search status`", c))
 	}
 	state, err := a.state(ctx, t)
@@ -164,7 +155,7 @@ func (a *Advisor) reported(t *session, req *karasuv1.ReportRunRequest) (model.Ru
 	}
 	run := model.Run{
 		Workload: t.workload, Configuration: c,
-		RuntimeSeconds: req.GetRuntimeSeconds(), Outcome: wire.ToOutcome(req.GetOutcome()), Start: a.Now().UTC(),
+		RuntimeSeconds: req.GetRuntimeSeconds(), Outcome: wire.ToOutcome(req.GetOutcome()), Start: a.Now().UTC(), Trial: true,
 	}
 	run.Workload.InputBytes = cmp.Or(req.GetInputBytes(), run.Workload.InputBytes)
 	// The labels of an automatically named job must not be published through its reports.
@@ -189,20 +180,38 @@ func (a *Advisor) reported(t *session, req *karasuv1.ReportRunRequest) (model.Ru
 // save stores a search, and with it, in one transaction, runs that are new.
 func (a *Advisor) save(ctx context.Context, t *session, runs ...model.Run) error {
 	s := &karasuv1.Search{Settings: t.settings, SoloSettings: t.soloSettings, CreatedUnixMillis: t.created, ClaimedRuns: t.claimedRuns, ImportedRuns: t.importedRuns}
-	s.Claims = configurationMessages(t.claims)
+	s.Claims, s.RepeatClaims, s.Result = configurationMessages(t.claims), configurationMessages(t.repeatClaims), t.result.message()
 	for _, r := range t.reports {
 		s.Runs = append(s.Runs, wire.FromRun(r))
 	}
 	return a.Runs.PutSearch(ctx, s, runs...)
 }
 
-// Get says how a search stands.
+// Get says how a search stands. It stores the search's result if imported runs have changed that.
 func (a *Advisor) Get(ctx context.Context, job string) (*karasuv1.SearchState, error) {
+	unlock, err := a.searches.lock(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	t, err := a.open(ctx, job)
 	if err != nil {
 		return nil, err
 	}
-	return a.state(ctx, t)
+	return a.refreshed(ctx, t)
+}
+
+// refreshed returns the state of a search, and stores its result if that has changed. The caller holds its lock.
+func (a *Advisor) refreshed(ctx context.Context, t *session) (*karasuv1.SearchState, error) {
+	stored := t.result.message()
+	state, err := a.state(ctx, t)
+	if err != nil || proto.Equal(stored, t.result.message()) {
+		return state, err
+	}
+	if err := a.save(ctx, t); err != nil { // a full disk must not hide the answer
+		state.Next.Notes = append(state.Next.Notes, "the search's result could not be stored, so other commands may not use it: "+err.Error())
+	}
+	return state, nil
 }
 
 // open loads a search.
@@ -214,61 +223,13 @@ func (a *Advisor) open(ctx context.Context, job string) (*session, error) {
 	return a.resume(ctx, s)
 }
 
-// List returns all searches without predictions, by job.
-func (a *Advisor) List(ctx context.Context) ([]*karasuv1.SearchState, error) {
-	all, err := a.Runs.ListSearches(ctx)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]*karasuv1.SearchState, 0, len(all))
-	for _, s := range all {
-		t, err := a.resume(ctx, s)
-		if err != nil {
-			return nil, err
-		}
-		steps, candidates, err := a.listed(ctx, t)
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		state := &karasuv1.SearchState{Settings: s.GetSettings(), Steps: steps, Candidates: uint32(candidates), Problem: withoutGone(a.gone(t.request, t.runs))}
-		if err != nil { // it must not hide the others
-			state.Problem = err.Error()
-			for _, r := range t.runs {
-				state.Steps = append(state.Steps, &karasuv1.SearchStep{Run: wire.FromRun(r)})
-			}
-		}
-		out = append(out, state)
-	}
-	return out, nil
-}
-
-// listed returns the steps of a search and its number of candidates, without
-// predictions unless they decide what is valid.
-func (a *Advisor) listed(ctx context.Context, t *session) (steps []*karasuv1.SearchStep, candidates int, err error) {
-	e, err := a.assess(ctx, t.request, t.jobRuns)
-	if err != nil {
-		return nil, 0, err
-	}
-	if e.confidence() > 0 {
-		ev, err := a.forecastCandidates(ctx, e)
-		if err != nil {
-			return nil, 0, err
-		}
-		steps, _ = a.steps(e, ev.problem, ev.result)
-		return steps, len(ev.problem.Candidates), nil
-	}
-	listed, err := a.candidates(e.request, e.runs, a.jobTariff(e))
-	if err != nil {
-		return nil, 0, err
-	}
-	steps, _ = a.steps(e, &search.Problem{Candidates: listed.all}, nil)
-	return steps, len(listed.all), nil
-}
-
 // Delete forgets a search. Its runs stay among the private runs.
 func (a *Advisor) Delete(ctx context.Context, job string) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	unlock, err := a.searches.lock(ctx, job)
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	if _, err := a.load(ctx, job); err != nil {
 		return err
 	}

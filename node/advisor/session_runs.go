@@ -31,7 +31,13 @@ func (a *Advisor) readSession(ctx context.Context, s *karasuv1.Search) (*session
 			t.reports = append(t.reports, run)
 		}
 	}
-	t.claims, err = toConfigurations(s.GetClaims())
+	if t.claims, err = toConfigurations(s.GetClaims()); err != nil {
+		return nil, err
+	}
+	if t.repeatClaims, err = toConfigurations(s.GetRepeatClaims()); err != nil {
+		return nil, err
+	}
+	t.result, err = toResult(s.GetResult())
 	return t, err
 }
 
@@ -52,21 +58,16 @@ func (t *session) hasRunOn(c model.Configuration) bool {
 	return slices.ContainsFunc(t.runs, func(r model.Run) bool { return r.Configuration == c })
 }
 
-// release takes a configuration out of the claims, and reports whether it was one.
-func (t *session) release(c model.Configuration) bool {
-	i := slices.Index(t.claims, c)
-	if i < 0 {
-		return false
-	}
-	t.claims = slices.Delete(t.claims, i, i+1)
-	return true
-}
-
 // resume opens a stored search with the job's current runs, so that imports feed it.
 func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, error) {
 	t, err := a.readSession(ctx, s)
 	if err != nil {
 		return nil, err
+	}
+	if s.GetResult() == nil {
+		if err := a.markEarlierTrials(ctx, t); err != nil {
+			return nil, err
+		}
 	}
 	stored, err := a.jobs.Runs(ctx, t.workload.Job)
 	if err != nil {
@@ -114,7 +115,7 @@ func (a *Advisor) afterReport(ctx context.Context, run *model.Run, state *karasu
 	}
 	t.runs = append(slices.DeleteFunc(t.runs, func(r model.Run) bool { return r.ID() == id }), last)
 	t.remarks = append(t.remarks, "the reported run was already imported and counts once")
-	return a.state(ctx, t)
+	return a.refreshed(ctx, t)
 }
 
 // unknownSearch returns an error that wraps [ErrNotFound] and lists similar names.

@@ -31,7 +31,7 @@ func (ev *evaluation) knowsOthers() bool {
 
 // soloAnswer returns the first option of the same question with solo, or nil if no other job is known.
 func (a *Advisor) soloAnswer(ctx context.Context, q question, ev *evaluation) (*option, error) {
-	if !ev.knowsOthers() {
+	if q.firstOnly || !ev.knowsOthers() {
 		return nil, nil
 	}
 	q.settings, q.firstOnly = asSolo(q.settings), true

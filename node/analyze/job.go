@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/pricing"
@@ -108,13 +109,16 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	w.InputBytes = r.GetInputBytes()
 	machines := func(name string) cluster.Machine { return s.prices.machine(w.Infrastructure, name) }
 	request := sizing.Request{
-		History: h, Goal: facts.Goal{InputBytes: w.InputBytes, Deadline: cmp.Or(r.GetDeadlineSeconds(), s.Deadline(w.Job))},
+		History: h, Goal: facts.Goal{InputBytes: w.InputBytes, Deadline: cmp.Or(r.GetDeadlineSeconds(), s.Deadline(w.Job), h.Search.Deadline)},
 		Machines: pricing.Apply(s.source.Summary(w.Job).GetSettings().GetPricing(), machines),
 	}
 	if !r.GetSolo() {
 		if request.Related, err = others.supports(ctx, w, h, request.Machines); err != nil {
 			return nil, fmt.Errorf("analyze job %q: %w", w.Job, err)
 		}
+	}
+	if a, ok := s.peers.(*advisor.Advisor); ok {
+		request.Models = a.ModelsOf(ctx, w, r.GetSolo())
 	}
 	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}

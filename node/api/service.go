@@ -113,7 +113,7 @@ func (s *Service) StartSearch(ctx context.Context, req *connect.Request[karasuv1
 
 // NextConfiguration implements the service.
 func (s *Service) NextConfiguration(ctx context.Context, req *connect.Request[karasuv1.NextConfigurationRequest]) (*connect.Response[karasuv1.NextConfigurationResponse], error) {
-	next, err := s.Advisor.Next(ctx, req.Msg.GetJob(), req.Msg.GetClaim())
+	next, err := s.Advisor.Suggest(ctx, req.Msg)
 	return reply(&karasuv1.NextConfigurationResponse{Suggestion: next}, err)
 }
 

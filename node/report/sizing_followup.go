@@ -18,6 +18,7 @@ const (
 	FindingTriedBefore   = FindingKind(policy.TriedBefore)
 	FindingOverLimit     = FindingKind(policy.OverLimit)
 	FindingRuledOut      = FindingKind(policy.RuledOut)
+	FindingSearched      = FindingKind(policy.Searched)
 	FindingTwoWorkloads  = FindingKind(facts.TwoWorkloads)
 )
 

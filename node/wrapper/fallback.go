@@ -68,7 +68,7 @@ func (s Spool) store(file string, a *karasuv1.BeginRunResponse) error {
 
 // setLastGood records what to use if the daemon is unreachable next time.
 func (j *Job) setLastGood(r *karasuv1.BeginRunRequest, baseline, good *karasuv1.Configuration, deadline float64) error {
-	a := &karasuv1.BeginRunResponse{Configuration: good, LastGood: good, Baseline: baseline, TargetSeconds: deadline}
+	a := &karasuv1.BeginRunResponse{Configuration: good, LastGood: good, Baseline: baseline, TargetSeconds: deadline, BaselineFromSearch: j.baselineFromSearch}
 	err := j.Spool.store(j.Spool.lastGoodFile(r), a)
 	if err == nil && hasPlaceholders(j.Command) { // later runs may omit the baseline, and cannot start without a configuration
 		err = j.Spool.store(j.Spool.lastGoodFile(&karasuv1.BeginRunRequest{Job: r.GetJob(), VaryMachineType: r.GetVaryMachineType()}), a)

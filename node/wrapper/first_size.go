@@ -33,7 +33,7 @@ func (j *Job) adoptFirstSize(ctx context.Context) {
 	case s.statesCount():
 		j.Note("--first-size has no effect, because the command sets the number of executors itself")
 		return
-	case s.properties[platform.KeyMemory] == "" && s.properties[platform.KeyCores] == "":
+	case !s.statesShape():
 		launcher.Own.MachineType = "" // nobody has chosen Spark's default shape
 	case launcher.Own.MachineType == "":
 		j.Note("--first-size has no effect, because the size of an executor is not known; give spark-submit --executor-cores")

@@ -107,14 +107,22 @@ func (s *submit) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 	if s.unknown != "" {
 		return s.unknown + " is not understood; the size and the event log settings are left alone"
 	}
-	r.CanSetMemory = true
+	r.CanSetMemory, r.SizeUnstated = true, r.GetBaseline() == nil && !s.statesCount()
 	shape, sized := s.cluster.Shape()
+	if r.GetSizeUnstated() && sized && s.statesShape() {
+		r.StatedShape = shape.MachineType()
+	}
 	stated := s.properties[platform.KeyInstances]+s.properties[platform.KeyTotalCores] != "" && !s.cluster.DynamicAllocation
 	if c := (model.Configuration{MachineType: shape.MachineType(), ScaleOut: s.cluster.MaxExecutors}); sized && c.Validate() == nil &&
 		(r.GetBaseline() == nil || stated && c.ScaleOut != int(r.GetBaseline().GetScaleOut())) {
 		r.Baseline = wire.FromConfiguration(c)
 	}
 	return ""
+}
+
+// statesShape reports whether somebody has chosen the size of an executor.
+func (s *submit) statesShape() bool {
+	return s.properties[platform.KeyMemory] != "" || s.properties[platform.KeyCores] != ""
 }
 
 func (s *submit) build(run *karasuv1.FinishRunRequest, eventDir string) (argv []string, logDir string) {

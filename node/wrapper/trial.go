@@ -105,7 +105,7 @@ func (t *Trial) order(l Launch) order {
 	run := &karasuv1.BeginRunRequest{Job: w.GetJob(), RunId: t.id(), Infrastructure: w.GetInfrastructure(), Algorithm: w.GetAlgorithm()}
 	o := order{Detached: l.Launcher.detached, Waits: l.Launcher.Waits}
 	o.Argv, o.LogDir = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
-	o.Env = append(platform.Environment(l.Configuration), "KARASU_JOB="+w.GetJob(), runtimeVariable+"="+t.path(runtimeFile))
+	o.Env = append(platform.Environment(l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.id(), runtimeVariable+"="+t.path(runtimeFile))
 	return o
 }
 

@@ -68,6 +68,8 @@ type Job struct {
 
 	// neverCompleted is true if the job runs at its first answer.
 	neverCompleted bool
+	// baselineFromSearch is as in the daemon's latest answer.
+	baselineFromSearch bool
 }
 
 // attempt is one run of a job, before it starts.
@@ -136,6 +138,9 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest) (*attemp
 		a.answer.Configuration, a.answer.State, a.answer.Memory = a.answer.GetBaseline(), "baseline", nil
 		a.answer.Reason = "not tuned, because " + obstacle
 	}
+	if j.baselineFromSearch = a.answer.GetBaselineFromSearch(); j.baselineFromSearch && obstacle == "" {
+		a.command = j.onBaseline(a.command, a.answer.GetBaseline())
+	}
 	if s, ok := a.command.(*submit); ok {
 		s.adopt(a.answer)
 	}
@@ -162,6 +167,22 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest) (*attemp
 		j.Note("savings are not counted until a log confirms the size; if the command applies it, prefix it with: %s", prefix)
 	}
 	return a, nil
+}
+
+// onBaseline returns a command that states a baseline, as if the user had written it. A command with
+// placeholders gets every size anyway.
+func (j *Job) onBaseline(c command, baseline *karasuv1.Configuration) command {
+	s, isSpark := c.(*submit)
+	if !isSpark {
+		return c
+	}
+	launcher := Launcher{command: s}
+	if shape, sized := s.cluster.Shape(); sized && s.statesShape() {
+		launcher.Own.MachineType = shape.MachineType()
+	}
+	stated := *j
+	stated.Command = launcher.Command(baseline)
+	return stated.parse()
 }
 
 func (j *Job) ask(ctx context.Context, r *karasuv1.BeginRunRequest) (*karasuv1.BeginRunResponse, error) {

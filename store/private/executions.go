@@ -284,6 +284,7 @@ func place(t *indexTxn, id []byte, head *karasuv1.StoredExecution, name Namer, o
 		head.Attached = measure.ToProto(mergeMetrics(measure.FromProto(head.GetAttached()), old.Metrics))
 	}
 	clean[0].Metrics = mergeMetrics(measure.FromProto(head.GetAttached()), clean[0].Metrics)
+	clean[0].Trial = clean[0].Trial || old != nil && old.Trial
 	out.Run, head.Run = &clean[0], true
 	if old != nil && sameRun(*old, clean[0]) {
 		return false, nil

@@ -88,7 +88,7 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 			done.Kept = append(done.Kept, kept...)
 			continue
 		}
-		old, runs = append(old, found...), append(runs, r.Runs...)
+		old, runs = append(old, found...), append(runs, newVersions(found, r.Runs)...)
 	}
 	// All are deleted before any is added, since a new version may have the ID of an old one.
 	if done.Deleted, err = removeOldRuns(t, old); err != nil {
@@ -97,6 +97,18 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 	done.Added, err = addRuns(t, runs)
 	done.Unchanged = len(runs) - done.Added
 	return done, err
+}
+
+// newVersions returns the runs that replace old ones. They are trials if all of the old ones were.
+func newVersions(old []oldRun, runs []model.Run) []model.Run {
+	if slices.ContainsFunc(old, func(r oldRun) bool { return !r.run.Trial }) {
+		return runs
+	}
+	trials := slices.Clone(runs)
+	for i := range trials {
+		trials[i].Trial = true
+	}
+	return trials
 }
 
 func findOldRuns(t *indexTxn, ids []string) ([]oldRun, error) {

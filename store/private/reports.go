@@ -55,7 +55,8 @@ func searchOf(t *indexTxn, job string) (*karasuv1.Search, error) {
 	return decodeSearch(key, value)
 }
 
-// supersedeReport deletes the report of a newly imported run, if its job's search has one.
+// supersedeReport deletes the report of a newly imported run, if its job's search has one, and
+// marks the run if it is a trial of that search.
 func supersedeReport(t *indexTxn, imported *model.Run) error {
 	s, err := searchOf(t, imported.Workload.Job)
 	if err != nil {
@@ -63,8 +64,11 @@ func supersedeReport(t *indexTxn, imported *model.Run) error {
 	}
 	for i, m := range s.GetRuns() {
 		if mergeReport(s, i, imported) {
-			return errors.Join(deleteRun(t, m.GetId()), writeSearch(t, s))
+			return errors.Join(deleteRun(t, m.GetId()), writeSearch(t, s), markTrials(t, imported.ID()))
 		}
+	}
+	if answersClaim(s, imported) {
+		return markTrials(t, imported.ID())
 	}
 	return nil
 }

@@ -41,8 +41,13 @@ func (d *DB) PutSearch(ctx context.Context, s *karasuv1.Search, runs ...model.Ru
 		if err := writeSearch(t, s); err != nil {
 			return err
 		}
-		_, err = addRuns(t, reports)
-		return err
+		if _, err = addRuns(t, reports); err != nil {
+			return err
+		}
+		if err := touchLatest(ctx, d, t, s); err != nil {
+			return err
+		}
+		return markTrials(t, s.GetImportedRuns()...)
 	})
 	if err != nil {
 		return err

@@ -75,6 +75,15 @@ type Assessment struct {
 
 // Assess runs the pipeline. The history may be empty.
 func Assess(r Request) *Assessment {
+	a := assess(r)
+	if runs, found := a.withDisturbedTrials(); found {
+		r.History.Runs = runs
+		return assess(r)
+	}
+	return a
+}
+
+func assess(r Request) *Assessment {
 	j := facts.New(r.History, r.Goal, r.Machines, r.Effect)
 	known := forecast.Knowledge{Related: r.Related}
 	if r.Models != nil {

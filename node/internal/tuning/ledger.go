@@ -141,10 +141,19 @@ func (l *ledger) current() []*karasuv1.TunedRun {
 	})
 }
 
-// latest returns the latest completed stored run, else the latest one, else nil.
+// latest returns the latest completed run in production, else the latest completed trial, else the latest run, else nil.
 func (l *ledger) latest() (out *model.Run) {
+	rank := func(r *model.Run) int {
+		switch {
+		case r.Outcome != model.OK:
+			return 0
+		case r.Trial:
+			return 1
+		}
+		return 2
+	}
 	for i := range l.runs {
-		if out == nil || out.Outcome != model.OK || l.runs[i].Outcome == model.OK {
+		if out == nil || rank(&l.runs[i]) >= rank(out) {
 			out = &l.runs[i]
 		}
 	}
@@ -196,7 +205,9 @@ func (l *ledger) spelled(m *karasuv1.Configuration) (*karasuv1.Configuration, er
 // configure adopts a request's settings. Another baseline starts a new generation and ends a pin.
 func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (err error) {
 	given, generation := l.state.GetSettings(), l.state.GetGeneration()
-	changed := r.GetBaseline() != nil && !proto.Equal(r.GetBaseline(), given.GetBaseline())
+	beginsTuning := len(l.status.GetHistory()) == 0 || given.GetObserveOnly() && !r.GetObserveOnly()
+	replacesSearch := l.state.GetBaselineFromSearch() && !r.GetSizeUnstated()
+	changed := r.GetBaseline() != nil && (replacesSearch || !proto.Equal(r.GetBaseline(), given.GetBaseline()))
 	if r.GetBudgetUsd()+r.GetBudgetRuns() > 0 {
 		given.BudgetUsd, given.BudgetRuns = 0, 0
 	}
@@ -215,6 +226,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	}
 	if changed {
 		before := l.status.GetBaseline()
+		l.state.BaselineFromSearch = false
 		if l.status.Baseline, err = l.spelled(r.GetBaseline()); err != nil {
 			return err
 		}
@@ -228,7 +240,12 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	for _, e := range l.current() { // older clients did not say so
 		e.SizeIsCeiling = e.GetSizeIsCeiling() || r.GetSizeIsCeiling()
 	}
-	if latest := l.latest(); l.status.GetBaseline() == nil && latest != nil {
+	if beginsTuning || l.status.GetBaseline() == nil {
+		if err := l.adoptSearch(ctx, r); err != nil {
+			return err
+		}
+	}
+	if latest := l.latest(); l.status.GetBaseline() == nil && latest != nil && !latest.Trial {
 		// spark-submit sets executors, so a number of machines is no baseline for it.
 		if _, executors := model.ParseExecutorShape(latest.Configuration.MachineType); executors || r.GetFramework() != "spark" {
 			c, err := l.observed(ctx, latest)

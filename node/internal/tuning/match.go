@@ -54,7 +54,7 @@ func (l *ledger) matchImports(ctx context.Context) error {
 			}
 			continue
 		}
-		if strings.HasPrefix(r.Origin, jobs.ReportOrigin) || l.launcherOf(&r, true) == nil {
+		if r.Trial || strings.HasPrefix(r.Origin, jobs.ReportOrigin) || l.launcherOf(&r, true) == nil {
 			continue
 		}
 		x, err := l.execution(ctx, id)

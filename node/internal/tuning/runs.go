@@ -83,6 +83,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		return &karasuv1.BeginRunResponse{
 			Configuration: c, State: state, Reason: reason, LastGood: cmp.Or(t.GetPin(), t.GetLastGood()), Baseline: t.GetBaseline(), TargetSeconds: t.GetTargetSeconds(),
 			LimitSeconds: l.state.GetSettings().GetLimitSeconds(), FirstSize: l.state.GetSettings().GetFirstSize(),
+			BaselineFromSearch: l.state.GetBaselineFromSearch(),
 		}
 	}
 	if e := l.find(r.GetRunId()); e != nil {
@@ -113,6 +114,9 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		out.Reason += "; the pin has ended, because the job's own size changed"
 	case j.History.Class.AtPeak() && (d.State == search.TuningTrial || d.State == search.TuningSettled):
 		out.Reason = fmt.Sprintf("sized for the peaks %s; %s", v.calendar.Peaks(), d.Reason)
+	}
+	if l.state.GetBaselineFromSearch() && !l.measured(nil) {
+		out.Reason = "the result of the job's search; " + out.Reason
 	}
 	if d.State == search.TuningTrial {
 		out.Backtest = advice.Backtest(j, policy.Choice(d.Configuration))

@@ -242,7 +242,9 @@ type Run struct {
 	// The workload was inferred; it is published only after approval.
 	AutoNamed bool `protobuf:"varint,10,opt,name=auto_named,json=autoNamed,proto3" json:"auto_named,omitempty"`
 	// Absent if the run's log states nothing about its price.
-	Billing       *RunBilling `protobuf:"bytes,50,opt,name=billing,proto3" json:"billing,omitempty"`
+	Billing *RunBilling `protobuf:"bytes,50,opt,name=billing,proto3" json:"billing,omitempty"`
+	// The run was a trial of a search. It is evidence, but not the size that the job has in production.
+	Trial         bool `protobuf:"varint,11,opt,name=trial,proto3" json:"trial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -352,6 +354,13 @@ func (x *Run) GetBilling() *RunBilling {
 		return x.Billing
 	}
 	return nil
+}
+
+func (x *Run) GetTrial() bool {
+	if x != nil {
+		return x.Trial
+	}
+	return false
 }
 
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
@@ -1126,9 +1135,12 @@ type SearchSettings struct {
 	// Region whose grid carbon is counted for; the infrastructure's default if empty.
 	Region string `protobuf:"bytes,12,opt,name=region,proto3" json:"region,omitempty"`
 	// What the job's definition states about its price, as ResizeDefinition returns it.
-	Pricing       *Pricing `protobuf:"bytes,13,opt,name=pricing,proto3" json:"pricing,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Pricing *Pricing `protobuf:"bytes,13,opt,name=pricing,proto3" json:"pricing,omitempty"`
+	// The number of production runs within which a trial must pay for itself; 0 is 30. Only the
+	// method evidence uses it, and only for one objective.
+	ProductionRuns uint32 `protobuf:"varint,14,opt,name=production_runs,json=productionRuns,proto3" json:"production_runs,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SearchSettings) Reset() {
@@ -1250,6 +1262,13 @@ func (x *SearchSettings) GetPricing() *Pricing {
 		return x.Pricing
 	}
 	return nil
+}
+
+func (x *SearchSettings) GetProductionRuns() uint32 {
+	if x != nil {
+		return x.ProductionRuns
+	}
+	return 0
 }
 
 // Prediction of what a configuration would do. Intervals are central 80%.
@@ -1510,7 +1529,12 @@ type Suggestion struct {
 	// timeout. 0 is never.
 	StopAfterSeconds float64 `protobuf:"fixed64,12,opt,name=stop_after_seconds,json=stopAfterSeconds,proto3" json:"stop_after_seconds,omitempty"`
 	// What else is to be known of the search, one sentence each.
-	Notes         []string `protobuf:"bytes,13,rep,name=notes,proto3" json:"notes,omitempty"`
+	Notes []string `protobuf:"bytes,13,rep,name=notes,proto3" json:"notes,omitempty"`
+	// The configuration has a run that decides the result and disagrees with the others, so it is
+	// suggested again. Its report needs no repeat.
+	Repeat bool `protobuf:"varint,14,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	// What follows from the stop, one sentence each.
+	StopNotes     []string `protobuf:"bytes,15,rep,name=stop_notes,json=stopNotes,proto3" json:"stop_notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1636,6 +1660,20 @@ func (x *Suggestion) GetNotes() []string {
 	return nil
 }
 
+func (x *Suggestion) GetRepeat() bool {
+	if x != nil {
+		return x.Repeat
+	}
+	return false
+}
+
+func (x *Suggestion) GetStopNotes() []string {
+	if x != nil {
+		return x.StopNotes
+	}
+	return nil
+}
+
 type SearchStep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Run   *Run                   `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
@@ -1643,7 +1681,7 @@ type SearchStep struct {
 	Valid bool `protobuf:"varint,2,opt,name=valid,proto3" json:"valid,omitempty"`
 	// Of several objectives, the first.
 	Objective *float64 `protobuf:"fixed64,3,opt,name=objective,proto3,oneof" json:"objective,omitempty"`
-	// Best objective of a valid run up to this step; absent before the first.
+	// Typical objective of the best configuration up to this step; absent before the first valid run.
 	Best *float64 `protobuf:"fixed64,4,opt,name=best,proto3,oneof" json:"best,omitempty"`
 	// Absent where price, power or grid are unknown, or the run gave no time.
 	CostUsd  *float64 `protobuf:"fixed64,5,opt,name=cost_usd,json=costUsd,proto3,oneof" json:"cost_usd,omitempty"`
@@ -1653,7 +1691,7 @@ type SearchStep struct {
 	Outside bool `protobuf:"varint,8,opt,name=outside,proto3" json:"outside,omitempty"`
 	// Runtime at the search's input size and after the job's last change.
 	AdjustedRuntimeSeconds float64 `protobuf:"fixed64,9,opt,name=adjusted_runtime_seconds,json=adjustedRuntimeSeconds,proto3" json:"adjusted_runtime_seconds,omitempty"`
-	// Objective of a typical run on this configuration; best is the minimum of these.
+	// Objective of a typical run on this configuration; best is one of these.
 	// Absent unless the configuration is a candidate that satisfies the limits.
 	TypicalObjective *float64 `protobuf:"fixed64,10,opt,name=typical_objective,json=typicalObjective,proto3,oneof" json:"typical_objective,omitempty"`
 	// As in Prediction.
@@ -1807,7 +1845,9 @@ type SearchState struct {
 	// Absent unless the job has a completed run.
 	JobModel *JobModel `protobuf:"bytes,11,opt,name=job_model,json=jobModel,proto3" json:"job_model,omitempty"`
 	// What the costs include; empty without a price.
-	CostBasis     string `protobuf:"bytes,12,opt,name=cost_basis,json=costBasis,proto3" json:"cost_basis,omitempty"`
+	CostBasis string `protobuf:"bytes,12,opt,name=cost_basis,json=costBasis,proto3" json:"cost_basis,omitempty"`
+	// As in RecommendResponse, for the incumbent.
+	Safe          *Prediction `protobuf:"bytes,13,opt,name=safe,proto3" json:"safe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1926,6 +1966,13 @@ func (x *SearchState) GetCostBasis() string {
 	return ""
 }
 
+func (x *SearchState) GetSafe() *Prediction {
+	if x != nil {
+		return x.Safe
+	}
+	return nil
+}
+
 type StartSearchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Settings      *SearchSettings        `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
@@ -2018,7 +2065,10 @@ type NextConfigurationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	// Claim the suggestion: until it is reported, others are suggested.
-	Claim         bool `protobuf:"varint,2,opt,name=claim,proto3" json:"claim,omitempty"`
+	Claim bool `protobuf:"varint,2,opt,name=claim,proto3" json:"claim,omitempty"`
+	// With claim: if the search has stopped, it stays stopped. The suggestion is then only withheld from
+	// other such claims, since the client may not run it.
+	KeepStopped   bool `protobuf:"varint,3,opt,name=keep_stopped,json=keepStopped,proto3" json:"keep_stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2063,6 +2113,13 @@ func (x *NextConfigurationRequest) GetJob() string {
 func (x *NextConfigurationRequest) GetClaim() bool {
 	if x != nil {
 		return x.Claim
+	}
+	return false
+}
+
+func (x *NextConfigurationRequest) GetKeepStopped() bool {
+	if x != nil {
+		return x.KeepStopped
 	}
 	return false
 }
@@ -2712,7 +2769,10 @@ type RecommendResponse struct {
 	// summaries informed that of a job without runs.
 	Peers *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	// Present for a job without a completed run, if other jobs have its framework and algorithm.
-	Sources       *Sources `protobuf:"bytes,91,opt,name=sources,proto3" json:"sources,omitempty"`
+	Sources *Sources `protobuf:"bytes,91,opt,name=sources,proto3" json:"sources,omitempty"`
+	// The best configuration that meets the limits with the confidence, if the first prediction does
+	// not. If none does, the most likely one, provided that it is clearly more likely than the first.
+	Safe          *Prediction `protobuf:"bytes,25,opt,name=safe,proto3" json:"safe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2925,6 +2985,13 @@ func (x *RecommendResponse) GetPeers() *PeerEffect {
 func (x *RecommendResponse) GetSources() *Sources {
 	if x != nil {
 		return x.Sources
+	}
+	return nil
+}
+
+func (x *RecommendResponse) GetSafe() *Prediction {
+	if x != nil {
+		return x.Safe
 	}
 	return nil
 }
@@ -4357,7 +4424,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xc6\x03\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xdc\x03\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -4372,7 +4439,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"auto_named\x18\n" +
 	" \x01(\bR\tautoNamed\x12/\n" +
-	"\abilling\x182 \x01(\v2\x15.karasu.v1.RunBillingR\abilling\"\x96\x03\n" +
+	"\abilling\x182 \x01(\v2\x15.karasu.v1.RunBillingR\abilling\x12\x14\n" +
+	"\x05trial\x18\v \x01(\bR\x05trial\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +
@@ -4442,7 +4510,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x02 \x01(\tR\x03job\"J\n" +
 	"\x12DeleteRunsResponse\x12\x18\n" +
 	"\adeleted\x18\x01 \x01(\rR\adeleted\x12\x1a\n" +
-	"\bsearches\x18\x02 \x01(\rR\bsearches\"\xd1\x03\n" +
+	"\bsearches\x18\x02 \x01(\rR\bsearches\"\xfa\x03\n" +
 	"\x0eSearchSettings\x12/\n" +
 	"\bworkload\x18\x01 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12%\n" +
 	"\x0etarget_seconds\x18\x02 \x01(\x01R\rtargetSeconds\x12\x1c\n" +
@@ -4461,7 +4529,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"budget_usd\x18\v \x01(\x01R\tbudgetUsd\x12\x16\n" +
 	"\x06region\x18\f \x01(\tR\x06region\x12,\n" +
-	"\apricing\x18\r \x01(\v2\x12.karasu.v1.PricingR\apricing\"\x9c\x05\n" +
+	"\apricing\x18\r \x01(\v2\x12.karasu.v1.PricingR\apricing\x12'\n" +
+	"\x0fproduction_runs\x18\x0e \x01(\rR\x0eproductionRuns\"\x9c\x05\n" +
 	"\n" +
 	"Prediction\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -4493,7 +4562,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06author\x18\x03 \x01(\tR\x06author\x12\x1a\n" +
 	"\bworkload\x18\x04 \x01(\tR\bworkload\x12\x14\n" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
-	"\x05share\x18\x06 \x01(\x01R\x05share\"\x80\x04\n" +
+	"\x05share\x18\x06 \x01(\x01R\x05share\"\xb7\x04\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -4512,7 +4581,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\vlevel_known\x18\v \x01(\bR\n" +
 	"levelKnown\x12,\n" +
 	"\x12stop_after_seconds\x18\f \x01(\x01R\x10stopAfterSeconds\x12\x14\n" +
-	"\x05notes\x18\r \x03(\tR\x05notes\"\xbd\x04\n" +
+	"\x05notes\x18\r \x03(\tR\x05notes\x12\x16\n" +
+	"\x06repeat\x18\x0e \x01(\bR\x06repeat\x12\x1d\n" +
+	"\n" +
+	"stop_notes\x18\x0f \x03(\tR\tstopNotes\"\xbd\x04\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +
@@ -4538,7 +4610,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB\v\n" +
 	"\t_carbon_gB\x14\n" +
 	"\x12_typical_objectiveB\r\n" +
-	"\v_core_hours\"\xfc\x03\n" +
+	"\v_core_hours\"\xa7\x04\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -4555,14 +4627,16 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\tR\aproblem\x120\n" +
 	"\tjob_model\x18\v \x01(\v2\x13.karasu.v1.JobModelR\bjobModel\x12\x1d\n" +
 	"\n" +
-	"cost_basis\x18\f \x01(\tR\tcostBasis\"K\n" +
+	"cost_basis\x18\f \x01(\tR\tcostBasis\x12)\n" +
+	"\x04safe\x18\r \x01(\v2\x15.karasu.v1.PredictionR\x04safe\"K\n" +
 	"\x12StartSearchRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\"C\n" +
 	"\x13StartSearchResponse\x12,\n" +
-	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"B\n" +
+	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"e\n" +
 	"\x18NextConfigurationRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
-	"\x05claim\x18\x02 \x01(\bR\x05claim\"R\n" +
+	"\x05claim\x18\x02 \x01(\bR\x05claim\x12!\n" +
+	"\fkeep_stopped\x18\x03 \x01(\bR\vkeepStopped\"R\n" +
 	"\x19NextConfigurationResponse\x125\n" +
 	"\n" +
 	"suggestion\x18\x01 \x01(\v2\x15.karasu.v1.SuggestionR\n" +
@@ -4596,7 +4670,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14DeleteSearchResponse\"}\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xb5\b\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xe0\b\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -4630,7 +4704,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"budget_usd\x18\x17 \x01(\x01R\tbudgetUsd\x12#\n" +
 	"\rsearch_result\x18\x18 \x01(\bR\fsearchResult\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12,\n" +
-	"\asources\x18[ \x01(\v2\x12.karasu.v1.SourcesR\asourcesB\a\n" +
+	"\asources\x18[ \x01(\v2\x12.karasu.v1.SourcesR\asources\x12)\n" +
+	"\x04safe\x18\x19 \x01(\v2\x15.karasu.v1.PredictionR\x04safeB\a\n" +
 	"\x05_best\"\xbe\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +
@@ -4996,146 +5071,148 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	17,  // 23: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
 	2,   // 24: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
 	56,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	13,  // 26: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	18,  // 27: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 28: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	2,   // 29: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 30: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	18,  // 31: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	14,  // 32: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	18,  // 33: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 34: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	18,  // 35: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	18,  // 36: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	13,  // 37: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	2,   // 38: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	14,  // 39: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	15,  // 40: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	14,  // 41: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	14,  // 42: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	16,  // 43: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	57,  // 44: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	56,  // 45: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	2,   // 46: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	14,  // 47: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	58,  // 48: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	59,  // 49: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	14,  // 50: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	60,  // 51: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	35,  // 52: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	49,  // 53: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	50,  // 54: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	61,  // 55: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	37,  // 56: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	40,  // 57: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	62,  // 58: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	63,  // 59: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	64,  // 60: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	65,  // 61: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	66,  // 62: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	67,  // 63: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	68,  // 64: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	69,  // 65: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	70,  // 66: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	71,  // 67: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	44,  // 68: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	45,  // 69: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	43,  // 70: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	44,  // 71: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	51,  // 72: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	47,  // 73: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	48,  // 74: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	5,   // 75: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 76: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 77: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 78: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	72,  // 79: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	73,  // 80: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	74,  // 81: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	75,  // 82: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	76,  // 83: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 84: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 85: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 86: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 87: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 88: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 89: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 90: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 91: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	77,  // 92: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	78,  // 93: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	79,  // 94: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	80,  // 95: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	81,  // 96: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	82,  // 97: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	83,  // 98: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	84,  // 99: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	85,  // 100: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	86,  // 101: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	87,  // 102: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	88,  // 103: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	36,  // 104: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	89,  // 105: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	90,  // 106: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	39,  // 107: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	91,  // 108: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	92,  // 109: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	93,  // 110: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	94,  // 111: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	95,  // 112: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	42,  // 113: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	96,  // 114: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	97,  // 115: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	98,  // 116: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	99,  // 117: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 118: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 119: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 120: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 121: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	100, // 122: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	101, // 123: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	102, // 124: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	103, // 125: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	104, // 126: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 127: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 128: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 129: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 130: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 131: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 132: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 133: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 134: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	105, // 135: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	106, // 136: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	107, // 137: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	108, // 138: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	109, // 139: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	110, // 140: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	111, // 141: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	112, // 142: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	113, // 143: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	114, // 144: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	115, // 145: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	116, // 146: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	38,  // 147: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	117, // 148: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	118, // 149: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	41,  // 150: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	119, // 151: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	120, // 152: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	121, // 153: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	122, // 154: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	123, // 155: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	46,  // 156: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	124, // 157: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	125, // 158: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	126, // 159: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	127, // 160: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	118, // [118:161] is the sub-list for method output_type
-	75,  // [75:118] is the sub-list for method input_type
-	75,  // [75:75] is the sub-list for extension type_name
-	75,  // [75:75] is the sub-list for extension extendee
-	0,   // [0:75] is the sub-list for field type_name
+	14,  // 26: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	13,  // 27: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	18,  // 28: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 29: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	2,   // 30: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 31: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	18,  // 32: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	14,  // 33: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	18,  // 34: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	3,   // 35: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	18,  // 36: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	18,  // 37: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	13,  // 38: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	2,   // 39: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	14,  // 40: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	15,  // 41: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	14,  // 42: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	14,  // 43: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	16,  // 44: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	57,  // 45: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	56,  // 46: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	2,   // 47: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	14,  // 48: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	58,  // 49: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	59,  // 50: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	14,  // 51: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	60,  // 52: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	35,  // 53: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	14,  // 54: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	49,  // 55: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	50,  // 56: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	61,  // 57: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	37,  // 58: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	40,  // 59: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	62,  // 60: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	63,  // 61: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	64,  // 62: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	65,  // 63: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	66,  // 64: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	67,  // 65: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	68,  // 66: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	69,  // 67: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	70,  // 68: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	71,  // 69: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	44,  // 70: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	45,  // 71: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	43,  // 72: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	44,  // 73: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	51,  // 74: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	47,  // 75: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	48,  // 76: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	5,   // 77: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 78: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 79: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 80: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	72,  // 81: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	73,  // 82: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	74,  // 83: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	75,  // 84: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	76,  // 85: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 86: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 87: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 88: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 89: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 90: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 91: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 92: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 93: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	77,  // 94: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	78,  // 95: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	79,  // 96: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	80,  // 97: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	81,  // 98: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	82,  // 99: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	83,  // 100: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	84,  // 101: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	85,  // 102: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	86,  // 103: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	87,  // 104: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	88,  // 105: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	36,  // 106: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	89,  // 107: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	90,  // 108: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	39,  // 109: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	91,  // 110: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	92,  // 111: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	93,  // 112: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	94,  // 113: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	95,  // 114: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	42,  // 115: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	96,  // 116: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	97,  // 117: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	98,  // 118: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	99,  // 119: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 120: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 121: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 122: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 123: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	100, // 124: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	101, // 125: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	102, // 126: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	103, // 127: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	104, // 128: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 129: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 130: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 131: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 132: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 133: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 134: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 135: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 136: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	105, // 137: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	106, // 138: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	107, // 139: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	108, // 140: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	109, // 141: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	110, // 142: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	111, // 143: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	112, // 144: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	113, // 145: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	114, // 146: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	115, // 147: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	116, // 148: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	38,  // 149: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	117, // 150: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	118, // 151: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	41,  // 152: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	119, // 153: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	120, // 154: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	121, // 155: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	122, // 156: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	123, // 157: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	46,  // 158: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	124, // 159: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	125, // 160: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	126, // 161: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	127, // 162: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	120, // [120:163] is the sub-list for method output_type
+	77,  // [77:120] is the sub-list for method input_type
+	77,  // [77:77] is the sub-list for extension type_name
+	77,  // [77:77] is the sub-list for extension extendee
+	0,   // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

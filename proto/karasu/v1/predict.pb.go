@@ -756,7 +756,9 @@ type DeadlineAnswer struct {
 	Met    bool               `protobuf:"varint,3,opt,name=met,proto3" json:"met,omitempty"`
 	Choice *RuntimePrediction `protobuf:"bytes,4,opt,name=choice,proto3" json:"choice,omitempty"`
 	// How many of the configurations meet it.
-	Qualified     uint32 `protobuf:"varint,5,opt,name=qualified,proto3" json:"qualified,omitempty"`
+	Qualified uint32 `protobuf:"varint,5,opt,name=qualified,proto3" json:"qualified,omitempty"`
+	// As in RecommendResponse, for the choice.
+	Safe          *RuntimePrediction `protobuf:"bytes,20,opt,name=safe,proto3" json:"safe,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -824,6 +826,13 @@ func (x *DeadlineAnswer) GetQualified() uint32 {
 		return x.Qualified
 	}
 	return 0
+}
+
+func (x *DeadlineAnswer) GetSafe() *RuntimePrediction {
+	if x != nil {
+		return x.Safe
+	}
+	return nil
 }
 
 var File_karasu_v1_predict_proto protoreflect.FileDescriptor
@@ -903,7 +912,7 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\x06target\x18\x01 \x01(\v2\x1b.karasu.v1.PredictionTargetR\x06target\x12>\n" +
 	"\vpredictions\x18\x02 \x03(\v2\x1c.karasu.v1.RuntimePredictionR\vpredictions\x120\n" +
 	"\x05basis\x18\x03 \x01(\v2\x1a.karasu.v1.PredictionBasisR\x05basis\x121\n" +
-	"\x06answer\x18\x04 \x01(\v2\x19.karasu.v1.DeadlineAnswerR\x06answer\"\xc1\x01\n" +
+	"\x06answer\x18\x04 \x01(\v2\x19.karasu.v1.DeadlineAnswerR\x06answer\"\xf3\x01\n" +
 	"\x0eDeadlineAnswer\x12)\n" +
 	"\x10deadline_seconds\x18\x01 \x01(\x01R\x0fdeadlineSeconds\x12\x1e\n" +
 	"\n" +
@@ -911,7 +920,8 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"confidence\x12\x10\n" +
 	"\x03met\x18\x03 \x01(\bR\x03met\x124\n" +
 	"\x06choice\x18\x04 \x01(\v2\x1c.karasu.v1.RuntimePredictionR\x06choice\x12\x1c\n" +
-	"\tqualified\x18\x05 \x01(\rR\tqualifiedB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\tqualified\x18\x05 \x01(\rR\tqualified\x120\n" +
+	"\x04safe\x18\x14 \x01(\v2\x1c.karasu.v1.RuntimePredictionR\x04safeB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_predict_proto_rawDescOnce sync.Once
@@ -953,11 +963,12 @@ var file_karasu_v1_predict_proto_depIdxs = []int32{
 	3,  // 10: karasu.v1.SweepResponse.basis:type_name -> karasu.v1.PredictionBasis
 	8,  // 11: karasu.v1.SweepResponse.answer:type_name -> karasu.v1.DeadlineAnswer
 	1,  // 12: karasu.v1.DeadlineAnswer.choice:type_name -> karasu.v1.RuntimePrediction
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	1,  // 13: karasu.v1.DeadlineAnswer.safe:type_name -> karasu.v1.RuntimePrediction
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_predict_proto_init() }

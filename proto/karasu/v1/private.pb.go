@@ -39,7 +39,12 @@ type Search struct {
 	ImportedRuns []string `protobuf:"bytes,6,rep,name=imported_runs,json=importedRuns,proto3" json:"imported_runs,omitempty"`
 	// The settings that the same request with solo would have stored. They lack the default
 	// candidates that came from peers. Absent if the search is solo, or was started by 0.4.0 or earlier.
-	SoloSettings  *SearchSettings `protobuf:"bytes,7,opt,name=solo_settings,json=soloSettings,proto3" json:"solo_settings,omitempty"`
+	SoloSettings *SearchSettings `protobuf:"bytes,7,opt,name=solo_settings,json=soloSettings,proto3" json:"solo_settings,omitempty"`
+	// The best configuration so far, and whether the search has stopped. Absent if 0.5.0 or earlier
+	// stored the search last.
+	Result *SearchResult `protobuf:"bytes,8,opt,name=result,proto3" json:"result,omitempty"`
+	// Configurations with one run that somebody repeats right now.
+	RepeatClaims  []*Configuration `protobuf:"bytes,9,rep,name=repeat_claims,json=repeatClaims,proto3" json:"repeat_claims,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -123,11 +128,107 @@ func (x *Search) GetSoloSettings() *SearchSettings {
 	return nil
 }
 
+func (x *Search) GetResult() *SearchResult {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *Search) GetRepeatClaims() []*Configuration {
+	if x != nil {
+		return x.RepeatClaims
+	}
+	return nil
+}
+
+// The outcome of a search. That of a stopped search is kept until its basis changes, so that other
+// jobs' runs do not change it.
+type SearchResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absent while no run has met the limits.
+	Configuration *Configuration `protobuf:"bytes,1,opt,name=configuration,proto3" json:"configuration,omitempty"`
+	Stopped       bool           `protobuf:"varint,2,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	// Why the search stopped.
+	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
+	// A digest of the job's trials, and of the configurations and outcomes of its other runs.
+	Basis string `protobuf:"bytes,4,opt,name=basis,proto3" json:"basis,omitempty"`
+	// Configurations that were claimed after the stop with NextConfigurationRequest.keep_stopped.
+	SpareClaims   []*Configuration `protobuf:"bytes,5,rep,name=spare_claims,json=spareClaims,proto3" json:"spare_claims,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchResult) Reset() {
+	*x = SearchResult{}
+	mi := &file_karasu_v1_private_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchResult) ProtoMessage() {}
+
+func (x *SearchResult) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_private_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchResult.ProtoReflect.Descriptor instead.
+func (*SearchResult) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_private_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SearchResult) GetConfiguration() *Configuration {
+	if x != nil {
+		return x.Configuration
+	}
+	return nil
+}
+
+func (x *SearchResult) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
+}
+
+func (x *SearchResult) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *SearchResult) GetBasis() string {
+	if x != nil {
+		return x.Basis
+	}
+	return ""
+}
+
+func (x *SearchResult) GetSpareClaims() []*Configuration {
+	if x != nil {
+		return x.SpareClaims
+	}
+	return nil
+}
+
 var File_karasu_v1_private_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_private_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xcd\x02\n" +
+	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xbd\x03\n" +
 	"\x06Search\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12\"\n" +
 	"\x04runs\x18\x02 \x03(\v2\x0e.karasu.v1.RunR\x04runs\x12.\n" +
@@ -135,7 +236,15 @@ const file_karasu_v1_private_proto_rawDesc = "" +
 	"\x06claims\x18\x04 \x03(\v2\x18.karasu.v1.ConfigurationR\x06claims\x12!\n" +
 	"\fclaimed_runs\x18\x05 \x03(\tR\vclaimedRuns\x12#\n" +
 	"\rimported_runs\x18\x06 \x03(\tR\fimportedRuns\x12>\n" +
-	"\rsolo_settings\x18\a \x01(\v2\x19.karasu.v1.SearchSettingsR\fsoloSettingsB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\rsolo_settings\x18\a \x01(\v2\x19.karasu.v1.SearchSettingsR\fsoloSettings\x12/\n" +
+	"\x06result\x18\b \x01(\v2\x17.karasu.v1.SearchResultR\x06result\x12=\n" +
+	"\rrepeat_claims\x18\t \x03(\v2\x18.karasu.v1.ConfigurationR\frepeatClaims\"\xd3\x01\n" +
+	"\fSearchResult\x12>\n" +
+	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x18\n" +
+	"\astopped\x18\x02 \x01(\bR\astopped\x12\x16\n" +
+	"\x06advice\x18\x03 \x01(\tR\x06advice\x12\x14\n" +
+	"\x05basis\x18\x04 \x01(\tR\x05basis\x12;\n" +
+	"\fspare_claims\x18\x05 \x03(\v2\x18.karasu.v1.ConfigurationR\vspareClaimsB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_private_proto_rawDescOnce sync.Once
@@ -149,23 +258,28 @@ func file_karasu_v1_private_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_private_proto_rawDescData
 }
 
-var file_karasu_v1_private_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_karasu_v1_private_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_karasu_v1_private_proto_goTypes = []any{
 	(*Search)(nil),         // 0: karasu.v1.Search
-	(*SearchSettings)(nil), // 1: karasu.v1.SearchSettings
-	(*Run)(nil),            // 2: karasu.v1.Run
-	(*Configuration)(nil),  // 3: karasu.v1.Configuration
+	(*SearchResult)(nil),   // 1: karasu.v1.SearchResult
+	(*SearchSettings)(nil), // 2: karasu.v1.SearchSettings
+	(*Run)(nil),            // 3: karasu.v1.Run
+	(*Configuration)(nil),  // 4: karasu.v1.Configuration
 }
 var file_karasu_v1_private_proto_depIdxs = []int32{
-	1, // 0: karasu.v1.Search.settings:type_name -> karasu.v1.SearchSettings
-	2, // 1: karasu.v1.Search.runs:type_name -> karasu.v1.Run
-	3, // 2: karasu.v1.Search.claims:type_name -> karasu.v1.Configuration
-	1, // 3: karasu.v1.Search.solo_settings:type_name -> karasu.v1.SearchSettings
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	2, // 0: karasu.v1.Search.settings:type_name -> karasu.v1.SearchSettings
+	3, // 1: karasu.v1.Search.runs:type_name -> karasu.v1.Run
+	4, // 2: karasu.v1.Search.claims:type_name -> karasu.v1.Configuration
+	2, // 3: karasu.v1.Search.solo_settings:type_name -> karasu.v1.SearchSettings
+	1, // 4: karasu.v1.Search.result:type_name -> karasu.v1.SearchResult
+	4, // 5: karasu.v1.Search.repeat_claims:type_name -> karasu.v1.Configuration
+	4, // 6: karasu.v1.SearchResult.configuration:type_name -> karasu.v1.Configuration
+	4, // 7: karasu.v1.SearchResult.spare_claims:type_name -> karasu.v1.Configuration
+	8, // [8:8] is the sub-list for method output_type
+	8, // [8:8] is the sub-list for method input_type
+	8, // [8:8] is the sub-list for extension type_name
+	8, // [8:8] is the sub-list for extension extendee
+	0, // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_private_proto_init() }
@@ -180,7 +294,7 @@ func file_karasu_v1_private_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_private_proto_rawDesc), len(file_karasu_v1_private_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   1,
+			NumMessages:   2,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

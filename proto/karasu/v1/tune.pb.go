@@ -137,7 +137,13 @@ type BeginRunRequest struct {
 	// As in ResizeDefinitionResponse, for the baseline. Absent clears the job's.
 	Pricing *Pricing `protobuf:"bytes,22,opt,name=pricing,proto3" json:"pricing,omitempty"`
 	// The recommendation that a new job took as its baseline. It is stored, and returned to later runs.
-	FirstSize     *Configuration `protobuf:"bytes,23,opt,name=first_size,json=firstSize,proto3" json:"first_size,omitempty"`
+	FirstSize *Configuration `protobuf:"bytes,23,opt,name=first_size,json=firstSize,proto3" json:"first_size,omitempty"`
+	// With size_unstated, the executor shape that the job's settings state, if any. The result
+	// of a search becomes the baseline only if it has that shape.
+	StatedShape string `protobuf:"bytes,24,opt,name=stated_shape,json=statedShape,proto3" json:"stated_shape,omitempty"`
+	// The user has not stated the size of this Spark job: any baseline is only the cluster's default. The
+	// client applies a baseline from the job's search instead; see BeginRunResponse.baseline_from_search.
+	SizeUnstated  bool `protobuf:"varint,25,opt,name=size_unstated,json=sizeUnstated,proto3" json:"size_unstated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -333,6 +339,20 @@ func (x *BeginRunRequest) GetFirstSize() *Configuration {
 	return nil
 }
 
+func (x *BeginRunRequest) GetStatedShape() string {
+	if x != nil {
+		return x.StatedShape
+	}
+	return ""
+}
+
+func (x *BeginRunRequest) GetSizeUnstated() bool {
+	if x != nil {
+		return x.SizeUnstated
+	}
+	return false
+}
+
 type BeginRunResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Absent while the baseline is unknown: run the job unchanged.
@@ -356,9 +376,12 @@ type BeginRunResponse struct {
 	// Absent unless peers' records changed the configuration.
 	Peers *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	// The latest BeginRunRequest.first_size of the job, if any.
-	FirstSize     *Configuration `protobuf:"bytes,91,opt,name=first_size,json=firstSize,proto3" json:"first_size,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FirstSize *Configuration `protobuf:"bytes,91,opt,name=first_size,json=firstSize,proto3" json:"first_size,omitempty"`
+	// The baseline is the result of the job's search, not a size that the job has by itself. The client
+	// must apply it like any other configuration.
+	BaselineFromSearch bool `protobuf:"varint,92,opt,name=baseline_from_search,json=baselineFromSearch,proto3" json:"baseline_from_search,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *BeginRunResponse) Reset() {
@@ -473,6 +496,13 @@ func (x *BeginRunResponse) GetFirstSize() *Configuration {
 		return x.FirstSize
 	}
 	return nil
+}
+
+func (x *BeginRunResponse) GetBaselineFromSearch() bool {
+	if x != nil {
+		return x.BaselineFromSearch
+	}
+	return false
 }
 
 type FinishRunRequest struct {
@@ -1829,7 +1859,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xf1\x06\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xb9\a\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -1859,8 +1889,10 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\fobserve_only\x18\x15 \x01(\bR\vobserveOnly\x12,\n" +
 	"\apricing\x18\x16 \x01(\v2\x12.karasu.v1.PricingR\apricing\x127\n" +
 	"\n" +
-	"first_size\x18\x17 \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSizeB\x0e\n" +
-	"\f_tune_memory\"\xf5\x04\n" +
+	"first_size\x18\x17 \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSize\x12!\n" +
+	"\fstated_shape\x18\x18 \x01(\tR\vstatedShape\x12#\n" +
+	"\rsize_unstated\x18\x19 \x01(\bR\fsizeUnstatedB\x0e\n" +
+	"\f_tune_memory\"\xa7\x05\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -1875,7 +1907,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	" \x01(\x01R\flimitSeconds\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x127\n" +
 	"\n" +
-	"first_size\x18[ \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSize\x1a9\n" +
+	"first_size\x18[ \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSize\x120\n" +
+	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xda\x04\n" +

@@ -47,9 +47,11 @@ type StoredTuning struct {
 	// Set once the history has been checked for a suspension by such a release.
 	SuspensionsExpire bool `protobuf:"varint,10,opt,name=suspensions_expire,json=suspensionsExpire,proto3" json:"suspensions_expire,omitempty"`
 	// Set once the runs of such a release have been given a RunExpectation.slowdown.
-	HasSlowdowns  bool `protobuf:"varint,11,opt,name=has_slowdowns,json=hasSlowdowns,proto3" json:"has_slowdowns,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	HasSlowdowns bool `protobuf:"varint,11,opt,name=has_slowdowns,json=hasSlowdowns,proto3" json:"has_slowdowns,omitempty"`
+	// As in BeginRunResponse.
+	BaselineFromSearch bool `protobuf:"varint,30,opt,name=baseline_from_search,json=baselineFromSearch,proto3" json:"baseline_from_search,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *StoredTuning) Reset() {
@@ -159,6 +161,13 @@ func (x *StoredTuning) GetHasSlowdowns() bool {
 	return false
 }
 
+func (x *StoredTuning) GetBaselineFromSearch() bool {
+	if x != nil {
+		return x.BaselineFromSearch
+	}
+	return false
+}
+
 // PendingRun is the wrapper's record of a run that the daemon has not acknowledged.
 type PendingRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -226,7 +235,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xd9\x03\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\x8b\x04\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -243,7 +252,8 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\x12review_unix_millis\x18\t \x01(\x01R\x10reviewUnixMillis\x12-\n" +
 	"\x12suspensions_expire\x18\n" +
 	" \x01(\bR\x11suspensionsExpire\x12#\n" +
-	"\rhas_slowdowns\x18\v \x01(\bR\fhasSlowdowns\"\x8c\x01\n" +
+	"\rhas_slowdowns\x18\v \x01(\bR\fhasSlowdowns\x120\n" +
+	"\x14baseline_from_search\x18\x1e \x01(\bR\x12baselineFromSearch\"\x8c\x01\n" +
 	"\n" +
 	"PendingRun\x123\n" +
 	"\x06report\x18\x01 \x01(\v2\x1b.karasu.v1.FinishRunRequestR\x06report\x12\x17\n" +

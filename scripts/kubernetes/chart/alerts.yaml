@@ -13,7 +13,7 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "Karasu cannot write its databases or reconcile with peers. See /readyz."
+          summary: "Karasu cannot write its databases or reconcile with peers, or a task is stuck. See /readyz."
       - alert: KarasuWatchFailing
         expr: karasu_watches_failing > 0
         for: 15m

@@ -118,7 +118,7 @@ func (r *Rules) Run(e model.Execution, h Hints, check CheckMachine) (model.Run, 
 	}
 	run := model.Run{
 		Workload: w, RuntimeSeconds: e.RuntimeSeconds(), Outcome: e.Outcome, Start: e.Start, Metrics: e.Metrics, Origin: e.Origin,
-		AutoNamed: !matched,
+		AutoNamed: !matched, Trial: IsTrial(&e),
 	}
 	given := cmp.Or(h.MachineType, rule.machines.Of(e))
 	if e.Cluster.MachineType == "" {

@@ -38,18 +38,13 @@ func (c searchNextCmd) Run(a *cmdutil.App) error {
 	if c.Format == "text" && !c.JSON && !c.Claim {
 		return c.print(a, nil)
 	}
-	res, err := cmdutil.Call(a, cmdutil.Daemon.NextConfiguration, &karasuv1.NextConfigurationRequest{Job: c.Job, Claim: c.Claim})
+	res, err := cmdutil.Call(a, cmdutil.Daemon.NextConfiguration, &karasuv1.NextConfigurationRequest{Job: c.Job, Claim: c.Claim, KeepStopped: !c.Force})
 	if err != nil {
 		return err
 	}
 	next := res.GetSuggestion()
 	if c.Format != "text" {
 		return c.printFormat(a, next)
-	}
-	if !c.takes(next) {
-		if err := c.release(a, next); err != nil {
-			return err
-		}
 	}
 	if c.JSON {
 		return c.Show(a, res, nil)
@@ -62,7 +57,7 @@ func (c searchNextCmd) takes(next *karasuv1.Suggestion) bool {
 	return next.GetPrediction() != nil && (c.Force || !next.GetStop())
 }
 
-// release gives up the claim on a suggestion that nobody will run. It would keep the search open.
+// release gives up the claim on a suggestion that nobody will run.
 func (c searchNextCmd) release(a *cmdutil.App, next *karasuv1.Suggestion) error {
 	if !c.Claim || next.GetPrediction() == nil {
 		return nil
@@ -89,7 +84,7 @@ func (c searchNextCmd) print(a *cmdutil.App, next *karasuv1.Suggestion) error {
 			config := report.Configuration(next.GetPrediction().GetConfiguration())
 			fmt.Fprintf(w, "Claimed: %s is not suggested again. To release it: karasu search report --job %s --config %s --abandon\n", config, terminal.ShellWord(c.Job), config)
 		default:
-			fmt.Fprintln(w, "Nothing was claimed, because the search has stopped. To claim it anyway, add --force.")
+			fmt.Fprintf(w, "The search stays stopped, and other claims do not get %s. To reopen the search with a claim, add --force.\n", report.Configuration(next.GetPrediction().GetConfiguration()))
 		}
 	})
 }

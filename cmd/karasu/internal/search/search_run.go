@@ -41,6 +41,7 @@ type searchRunCmd struct {
 	Baseline  *cmdutil.ConfigFlag `help:"Configuration to compare the result with. Default: that of spark-submit, or else of the job's first completed run." placeholder:"CONFIG"`
 	cmdutil.WorkloadFlags
 	cmdutil.SettingsFlags
+	productionRunsFlag
 	cmdutil.JSONFlag
 }
 

@@ -15,6 +15,7 @@ type searchStartCmd struct {
 	jobFlag
 	cmdutil.WorkloadFlags
 	cmdutil.SettingsFlags
+	productionRunsFlag
 	explainFlag
 	cmdutil.JSONFlag
 }
@@ -45,6 +46,7 @@ func (c searchStartCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
+	settings.ProductionRuns = c.ProductionRuns
 	res, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings})
 	if err != nil {
 		return err

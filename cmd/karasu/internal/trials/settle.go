@@ -130,7 +130,8 @@ func (r *Runner) haltUnlessInherited(t *trial, why string) error {
 	return errors.New("a trial was ended from outside (" + why + "); repeat the command to resume the search")
 }
 
-// refuse skips a configuration on which the job did not start, provided that it has run on another.
+// refuse skips a configuration on which the job did not start. If it has not run on any yet, the command
+// may be wrong, so only a few much smaller sizes are tried.
 func (r *Runner) refuse(t *trial, why string) error {
 	if t.inherited { // the command may have been corrected since
 		return nil
@@ -146,5 +147,10 @@ func (r *Runner) refuse(t *trial, why string) error {
 	if r.Launch.Launcher.SetsMachineType {
 		remedy += ", or pass --exclude " + t.Configuration.MachineType + " if that machine type is unavailable"
 	}
-	return fmt.Errorf("%s; %s", problem, remedy)
+	r.neverStarted = cmp.Or(r.neverStarted, fmt.Errorf("%s; %s", problem, remedy))
+	if mayBeTooLarge := r.Launch.Launcher.SetsNodes && t.Configuration.ScaleOut > 1; mayBeTooLarge && r.refusals < maxRefusals {
+		r.Note("the job did not start on %s (%s); trying at most half as many nodes, in case the cluster is smaller", t.Configuration, why)
+		return nil
+	}
+	return r.neverStarted
 }

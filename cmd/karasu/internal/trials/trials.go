@@ -76,6 +76,8 @@ type Runner struct {
 	// signal and failure, once set, prevent further trials.
 	signal  os.Signal
 	failure error
+	// neverStarted is the first trial that did not start before the command had worked, or nil.
+	neverStarted error
 	// refusals counts the latest trials that did not start.
 	refusals int
 	// revisions counts the latest claims that returned another configuration than the search had suggested.
@@ -111,11 +113,15 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 		case t := <-r.ended:
 			r.running = without(r.running, t)
 			r.fail(r.settle(ctx, t))
+			r.fail(r.reconsiderSkipped(ctx))
 			r.renewLimits()
 			end = r.fill(ctx)
 		case s := <-r.signals:
 			r.forward(s)
 		}
+	}
+	if r.neverStarted != nil && r.signal == nil {
+		r.fail(r.neverStarted)
 	}
 	result := Result{State: r.state, End: end, Signal: r.signal, Best: r.best(), Spent: r.Spent()}
 	if r.signal != nil {
@@ -221,6 +227,7 @@ func (r *Runner) begun() int { return r.Spent().Trials + len(r.running) }
 // startNext claims the suggestion and starts its trial. An unavailable configuration stays claimed
 // without one, which makes the search suggest another.
 func (r *Runner) startNext(ctx context.Context) error {
+	expected := r.state.GetNext()
 	t, err := r.claim(ctx)
 	if err != nil || t == nil || !r.available(t.Configuration) || r.interrupted() {
 		return err
@@ -228,6 +235,9 @@ func (r *Runner) startNext(ctx context.Context) error {
 	launch := r.Launch
 	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
 	launch.StopAfterSeconds = r.stopAfter(t)
+	if expected.GetRepeat() {
+		r.Note("%s", expected.GetReason())
+	}
 	r.announce(t, launch.StopAfterSeconds)
 	if err := t.Start(ctx, launch); err != nil {
 		return fmt.Errorf("start a trial: %w", err)
@@ -265,6 +275,15 @@ func (r *Runner) claim(ctx context.Context) (*trial, error) {
 		err = errors.New("the search's suggestion keeps changing; repeat the command when nobody else is reporting to it")
 	}
 	return nil, cmp.Or(err, r.forget(t), r.refresh(ctx))
+}
+
+// reconsiderSkipped releases the sizes that were skipped only because the command had never worked, once it has.
+func (r *Runner) reconsiderSkipped(ctx context.Context) error {
+	if r.neverStarted == nil || r.Spent().Trials == 0 {
+		return nil
+	}
+	r.neverStarted = nil
+	return r.releaseSkipped(ctx)
 }
 
 // releaseSkipped releases the claims for which no trial was started.

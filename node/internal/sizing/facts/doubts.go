@@ -35,6 +35,13 @@ func (j *Job) Doubts() (clauses []string) {
 	if len(doubted) > namedDoubts {
 		clauses = append(clauses, fmt.Sprintf("the job has %d implausible runs in all", len(doubted)))
 	}
+	for _, r := range j.Disturbed() {
+		what := "took " + finding.Seconds(r.RuntimeSeconds)
+		if r.Outcome != model.OK {
+			what = "did not complete"
+		}
+		clauses = append(clauses, fmt.Sprintf("a trial on %s %s, which its repeat and the other sizes contradict, so it is ignored", r.Configuration, what))
+	}
 	return clauses
 }
 

@@ -15,7 +15,7 @@ func (j *Job) findSpells() []history.Spell {
 	if slices.ContainsFunc(j.Window, func(r *history.Run) bool { return r.Chosen }) {
 		return nil
 	}
-	return history.Spells(j.Window)
+	return history.Spells(history.Production(j.Window))
 }
 
 // AllocatedAsNow reports whether a run held and released its workers under the same policy as [Job.Latest].

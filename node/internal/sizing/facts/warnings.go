@@ -62,7 +62,7 @@ func (j *Job) Failures() (out []finding.Finding) {
 // memory have other remedies.
 func (j *Job) LostWork() (runs int, usd float64) {
 	for _, r := range j.recentFailures() {
-		otherRemedy := r.Chosen || r.RanOutOfMemory()
+		otherRemedy := r.Chosen || r.Trial || r.RanOutOfMemory()
 		if otherRemedy || r.Log.Stages == 0 || r.Log.Kind() != sparklog.KindBatch {
 			continue
 		}
@@ -90,7 +90,7 @@ func (j *Job) Warnings() []finding.Finding {
 }
 
 func (j *Job) failing() []finding.Finding {
-	runs, streak := history.Chronological(slices.Concat(j.Window, j.Killed())), 0
+	runs, streak := history.Chronological(slices.Concat(history.Production(j.Window), j.Killed())), 0
 	for streak < len(runs) && runs[len(runs)-1-streak].Outcome != model.OK {
 		streak++
 	}

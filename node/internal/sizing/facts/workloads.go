@@ -21,7 +21,7 @@ func (j *Job) excludeUnrelated(runs []*history.Run) {
 	if j.Latest.Log == nil {
 		return
 	}
-	logged := seq.Filter(history.Completed(j.Window), func(r *history.Run) bool { return r.Logged() && !r.Chosen })
+	logged := seq.Filter(history.Completed(j.Window), func(r *history.Run) bool { return r.Logged() && !r.Chosen && !r.Trial })
 	var unrelated func(model.Configuration) bool
 	if j.Latest.Log.Interactive {
 		unrelated = j.unrelatedSessions(logged)
@@ -32,7 +32,7 @@ func (j *Job) excludeUnrelated(runs []*history.Run) {
 		}
 	}
 	exclude(seq.Filter(history.Completed(runs), func(r *history.Run) bool {
-		return r.Configuration != j.Current() && !r.Chosen && unrelated(r.Configuration)
+		return r.Configuration != j.Current() && !r.Chosen && !r.Trial && unrelated(r.Configuration)
 	}))
 }
 

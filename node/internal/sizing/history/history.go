@@ -32,16 +32,35 @@ type History struct {
 	Deadline, Overhead float64
 	// Timeout is when the job's scheduler stops a run, in seconds; 0 is never.
 	Timeout float64
+	// Search is zero unless the job has trials and a search with a result.
+	Search Search
 }
 
-// Latest returns the latest completed run, else the latest run, else an empty one.
+// Search is the best size that a job's search has found, and the goal that it is best for.
+type Search struct {
+	Size model.Configuration
+	// Stopped is true if the search advises no further trial.
+	Stopped bool
+	// Deadline is in seconds. As with the other limits and the input, 0 is none.
+	Deadline, BudgetUSD, InputBytes float64
+	// ByCost is true if the search minimised only cost, or core hours.
+	ByCost bool
+}
+
+// Latest returns the run that shows the job as it is: the latest completed one in production. Without any, it
+// is the latest completed trial, preferably on the search's best size; else the latest run, else an empty one.
 func (h History) Latest() *Run { return Latest(Chronological(h.Runs)) }
 
 // Latest is [History.Latest] of chronological runs.
 func Latest(runs []*Run) *Run {
-	for _, r := range slices.Backward(runs) {
-		if r.Completed() {
-			return r
+	inProduction := func(r *Run) bool { return !r.Trial }
+	onBestSize := func(r *Run) bool { return r.OnSearchedSize }
+	anyTrial := func(r *Run) bool { return r.Trial }
+	for _, preferred := range []func(*Run) bool{inProduction, onBestSize, anyTrial} {
+		for _, r := range slices.Backward(runs) {
+			if preferred(r) && r.Completed() {
+				return r
+			}
 		}
 	}
 	if len(runs) == 0 {
@@ -117,3 +136,15 @@ func MergePeaks(runs []*Run) {
 		r.Run = plain[i]
 	}
 }
+
+// WithSearch returns the history with the result of the job's search. It changes the runs.
+func (h History) WithSearch(s Search) History {
+	h.Search = s
+	for _, r := range h.Runs {
+		r.OnSearchedSize = r.Configuration == s.Size
+	}
+	return h
+}
+
+// Production returns the runs that were no trials of a search.
+func Production(runs []*Run) []*Run { return seq.Filter(runs, func(r *Run) bool { return !r.Trial }) }

@@ -26,6 +26,10 @@ type Run struct {
 	Archived bool
 	// Doubt is set by [History.Screened]. A doubted run is ignored.
 	Doubt model.Doubt
+	// Disturbed is true for a trial that a repeat has contradicted. It is ignored.
+	Disturbed bool
+	// OnSearchedSize is true if the run has the size of [History.Search].
+	OnSearchedSize bool
 	// storedID is set if the run was changed in a way that changes its ID.
 	storedID string
 	// Adjusted is the runtime at the input to plan for, under the job's present code. Package facts sets it.
@@ -67,7 +71,7 @@ func (r *Run) Completed() bool { return r.Outcome == model.OK && !r.Ignored() }
 // Ignored reports whether the run counts neither for nor against its configuration.
 func (r *Run) Ignored() bool {
 	didNoWork := r.Incomplete && r.Outcome == model.OK
-	return r.Excluded || didNoWork || r.Doubt != model.NoDoubt
+	return r.Excluded || didNoWork || r.Disturbed || r.Doubt != model.NoDoubt
 }
 
 // StoredID returns the ID under which the run is stored.

@@ -2,6 +2,8 @@ package policy
 
 import (
 	"cmp"
+	"fmt"
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -66,7 +68,7 @@ func (p *Planner) Backtest(a Advice) *backtest.Result {
 // fewer executors each hold more data, so the measured peak would no longer apply.
 func (p *Planner) Advise(candidates []model.Configuration) Advice {
 	harmful := p.harmfulChange()
-	if harmful == nil {
+	if _, searched := p.searched(candidates); harmful == nil || searched {
 		return p.improve(candidates)
 	}
 	former := harmful.Former.Configuration
@@ -96,6 +98,9 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 	case j.Obstacle().Exists():
 		return advise(None, now, j.Obstacle().Finding())
 	}
+	if result, searched := p.searched(candidates); searched {
+		return advise(actionTo(now, result), result, p.whySearched(result))
+	}
 	advice := p.resize(candidates)
 	switch {
 	case p.rules.Inadequate(now) || !slices.Contains(candidates, now):
@@ -118,17 +123,44 @@ func (p *Planner) lessMemoryIsCheaper(smaller, resized model.Configuration) bool
 func (p *Planner) resize(candidates []model.Configuration) Advice {
 	now, chosen := p.job.Current(), p.choose(candidates)
 	switch {
-	case chosen.MachineType != now.MachineType:
-		return advise(Switch, chosen, p.whyChange(chosen))
-	case cluster.Smaller(chosen, now):
-		return advise(Shrink, chosen, p.whyChange(chosen))
 	case chosen != now:
-		return advise(Grow, chosen, p.whyChange(chosen))
+		return advise(actionTo(now, chosen), chosen, p.whyChange(chosen))
 	case p.rules.Inadequate(now):
 		best := p.closest(candidates)
 		return advise(None, now, finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.forecasts.Of(best).High))
 	}
 	return p.keep(candidates)
+}
+
+// actionTo returns the action that leads from one configuration to another.
+func actionTo(now, chosen model.Configuration) Action {
+	switch {
+	case chosen == now:
+		return Keep
+	case chosen.MachineType != now.MachineType:
+		return Switch
+	case cluster.Smaller(chosen, now):
+		return Shrink
+	}
+	return Grow
+}
+
+// searched returns the size on which the job's search has stopped, if that is still the answer.
+func (p *Planner) searched(candidates []model.Configuration) (_ model.Configuration, applies bool) {
+	result, applies := p.job.SearchResult()
+	return result, applies && slices.Contains(candidates, result) && p.rules.Check(result, rules.Veto) == nil
+}
+
+// Searched is the reason for the size on which the job's search has stopped.
+const Searched finding.Kind = "searched"
+
+func (p *Planner) whySearched(result model.Configuration) finding.Finding {
+	text := "It is the result of the job's search"
+	if p.job.Deadline > 0 {
+		percent := min(99, math.Round(100*p.rules.Chance(result)))
+		text += fmt.Sprintf(", and %.0f%% likely to finish within %s", percent, finding.Seconds(p.job.Deadline))
+	}
+	return finding.New(Searched).With(text + ".")
 }
 
 func (p *Planner) whyChange(chosen model.Configuration) finding.Finding {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
-	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -34,7 +33,7 @@ type Trial struct {
 
 // Follow returns the trial that a search method chooses among the open candidates. Its improvement
 // and the decision to stop are the method's too.
-func Follow(e *search.Evaluation, open []int) Trial {
+func Follow(problem *search.Problem, e *search.Evaluation, open []int) Trial {
 	t := firstOf(open, e, func(i int) float64 {
 		if i == e.Next {
 			return math.Inf(1)
@@ -48,8 +47,9 @@ func Follow(e *search.Evaluation, open []int) Trial {
 	t.Improvement = q.Improvement
 	improvesIncumbent := e.Incumbent >= 0 && len(e.Front) == 0 && e.Reason != search.InitialDesign
 	if t.Next != e.Next && improvesIncumbent { // the method decided about a candidate that is not open
-		t.Stop = t.Stop || gain(q.Acquisition) < params.MinTrialGain
-		t.Reason = search.ExplainTrial(q, t.Stop)
+		if repays, reason := problem.Repays(e.Predictions, t.Next, e.Incumbent, q.Acquisition); !t.Stop {
+			t.Stop, t.Reason = !repays, reason
+		}
 	}
 	return t
 }
@@ -64,14 +64,13 @@ func (p *Planner) Explore(problem *search.Problem, e *search.Evaluation, open []
 	t := firstOf(open, e, func(i int) float64 { return improvement[i] })
 	t.Improvement = improvement[t.Next]
 	if t.Next >= 0 && e.Incumbent >= 0 {
-		t.Stop = gain(t.Improvement) < params.MinTrialGain
-		t.Reason = search.ExplainTrial(&search.Prediction{Acquisition: t.Improvement, Improvement: t.Improvement}, t.Stop)
+		forecasts := slices.Clone(e.Predictions)
+		forecasts[t.Next].Improvement = t.Improvement
+		repays, reason := problem.Repays(forecasts, t.Next, e.Incumbent, t.Improvement)
+		t.Stop, t.Reason = !repays, reason
 	}
 	return t
 }
-
-// gain converts an improvement in log units to a share of the objective.
-func gain(improvement float64) float64 { return -math.Expm1(-improvement) }
 
 // firstOf returns the two candidates with the highest scores, and the method's decision to stop.
 func firstOf(candidates []int, e *search.Evaluation, score func(int) float64) Trial {

@@ -33,6 +33,27 @@ func (k *Checker) repeatedFailures(c model.Configuration) string {
 	return fmt.Sprintf("the job failed %d times with about as much memory or more", failures)
 }
 
+// oversized rules out a size that is as large as several on which the job failed, although it has
+// completed only on smaller ones. Its program probably cannot use that many processes.
+func (k *Checker) oversized(c model.Configuration) string {
+	j := k.job
+	if j.InProduction() || j.Tried(c) > 0 {
+		return ""
+	}
+	worked := slices.Max(seq.Map(j.TriedSizes, j.Cores))
+	above := seq.Filter(j.Counted, func(r *history.Run) bool {
+		return r.Outcome == model.Failed && j.Cores(r.Configuration) > worked && k.hadAnotherCause(r)
+	})
+	if len(above) < params.ConclusiveFailures {
+		return ""
+	}
+	smallest := seq.MinBy(above, func(r *history.Run) float64 { return j.Cores(r.Configuration) }).Configuration
+	if j.Cores(c) < j.Cores(smallest) {
+		return ""
+	}
+	return fmt.Sprintf("the job failed on %s and on larger sizes, and has completed only on smaller ones", smallest)
+}
+
 // setbacks returns the unfinished profiling runs that predict the same end on a configuration.
 func (k *Checker) setbacks(c model.Configuration) []*history.Run {
 	j := k.job

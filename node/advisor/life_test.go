@@ -1,0 +1,220 @@
+package advisor_test
+
+import (
+	"fmt"
+	"log/slog"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/analyze"
+	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/importer"
+	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/tuning"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// These laws follow one generated job through its import, its search and its first production run.
+
+var searchable = []history{noRuns, profilingRuns}
+
+// searchToTheEnd runs a world's search on its program, with a change to the nth trial if disturb is not nil.
+func (w world) searchToTheEnd(t *testing.T, f fixture, s *karasuv1.SearchSettings, disturb func(n int) float64) (*karasuv1.SearchState, []string) {
+	t.Helper()
+	workload := w.workload
+	workload.Job = s.GetWorkload().GetJob()
+	return f.follow(t, s, 30, func(n int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
+		size := succeeded(wire.ToConfiguration(c))
+		noise := rand.New(rand.NewPCG(w.seed, uint64(size.ScaleOut*100+len(size.MachineType)))) // the same in every search
+		r := w.program.run(noise, workload, size)
+		if disturb != nil {
+			r.RuntimeSeconds *= disturb(n)
+		}
+		return r.RuntimeSeconds, wire.FromOutcome(r.Outcome)
+	})
+}
+
+// firstProductionRun returns what karasu run would get for a job whose command states no size.
+func (f fixture) firstProductionRun(t *testing.T, job string) *karasuv1.BeginRunResponse {
+	t.Helper()
+	logs := succeeded(importer.New(config.Home{}, config.Config{}, f.Catalog, f.runs, slog.New(slog.DiscardHandler)))
+	tuner := succeeded(tuning.New(t.Context(), f.runs, f.Advisor, logs))
+	return succeeded(tuner.BeginRun(t.Context(), connect.NewRequest(&karasuv1.BeginRunRequest{Job: job, RunId: "first", VaryMachineType: true}))).Msg
+}
+
+func (f fixture) analysis(t *testing.T, job string) *karasuv1.JobAnalysis {
+	t.Helper()
+	return succeeded(analyze.New(f.runs, f.Catalog, f.Advisor).Job(t.Context(), &karasuv1.AnalyzeJobRequest{Job: job}))
+}
+
+// named is a size with the runtime that a command states for it.
+type named struct {
+	size    string
+	seconds float64
+}
+
+func namedBy(p *karasuv1.Prediction) named { return named{nameOf(p), p.GetRuntimeSeconds()} }
+
+func TestAllCommandsNameOneSizeAfterASearch(t *testing.T) {
+	eachWorld(t, 12, searchable, func(t *testing.T, w world) {
+		f, ctx, target := w.open(t), t.Context(), w.question.GetTargetSeconds()
+		state, _ := w.searchToTheEnd(t, f, w.ask(), nil)
+		if state.GetIncumbent() == nil {
+			return
+		}
+		want := namedBy(state.GetIncumbent())
+		got := map[string]named{"recommend": namedBy(firstOf(f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "job"}})))}
+		if target > 0 {
+			c := succeeded(f.Sweep(ctx, &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "job"}, DeadlineSeconds: target})).GetAnswer().GetChoice()
+			got["predict sweep"] = named{fmt.Sprintf("%dx%s", c.GetNodes(), c.GetMachineType()), c.GetRuntimeSeconds()}
+		}
+		if hasTrials := len(state.GetSteps()) > len(w.runs); hasTrials {
+			analysis := f.analysis(t, "job")
+			p := analysis.GetAdvice().GetProposed()
+			got["analyze"] = named{fmt.Sprintf("%dx%s", p.GetScaleOut(), p.GetMachineType()), p.GetRuntimeSeconds()}
+			if changes := analysis.GetFollowUps(); len(w.runs) == 0 && len(changes) > 0 {
+				t.Errorf("analyze lists trials as changes: %v", changes)
+			}
+		}
+		got["search list"] = named{nameOf(succeeded(f.List(ctx))[0].GetIncumbent()), want.seconds}
+		begun := f.firstProductionRun(t, "job")
+		got["run"] = named{nameOf(&karasuv1.Prediction{Configuration: begun.GetConfiguration()}), want.seconds}
+		if target > 0 && begun.GetTargetSeconds() != target {
+			t.Errorf("production has a target of %g s, and the search %g s", begun.GetTargetSeconds(), target)
+		}
+		for command, answer := range got {
+			if answer.size != want.size || math.Abs(answer.seconds/want.seconds-1) > 1e-6 {
+				t.Errorf("%s names %v, and the search %v", command, answer, want)
+			}
+		}
+	})
+}
+
+func TestAnalyzeAndPredictStateOneCurve(t *testing.T) {
+	eachWorld(t, 6, []history{profilingRuns}, func(t *testing.T, w world) {
+		random := w.random()
+		w.others = slices.Concat(w.relatedJob(random, "one"), w.relatedJob(random, "two"))
+		f := w.open(t)
+		for _, p := range f.analysis(t, "job").GetScaling() {
+			request := &karasuv1.PredictRequest{Target: &karasuv1.PredictionTarget{Job: "job"}, MachineType: p.GetMachineType(), Nodes: p.GetScaleOut()}
+			if got := succeeded(f.Predict(t.Context(), request)).GetPrediction().GetRuntimeSeconds(); math.Abs(got/p.GetRuntimeSeconds()-1) > 1e-6 {
+				t.Fatalf("on %d nodes, predict states %g s and analyze %g s", p.GetScaleOut(), got, p.GetRuntimeSeconds())
+			}
+		}
+	})
+}
+
+func TestSearchingAnotherJobKeepsAFinishedSearch(t *testing.T) {
+	eachWorld(t, 10, []history{noRuns}, func(t *testing.T, w world) {
+		f := w.open(t)
+		before, _ := w.searchToTheEnd(t, f, w.ask(), nil)
+		// The other job scales far better, so it suggests that larger sizes deserve a trial.
+		other, question := w, w.ask()
+		other.program, question.Workload.Job = program{serial: 1, work: w.program.work, cliffGiB: 400, slowdown: 4}, "other"
+		other.searchToTheEnd(t, f, question, nil)
+		after := succeeded(f.Get(t.Context(), "job"))
+		if !after.GetNext().GetStop() || nameOf(after.GetIncumbent()) != nameOf(before.GetIncumbent()) {
+			t.Errorf("the search had stopped on %s; now it is on %s, with the stop %t", nameOf(before.GetIncumbent()), nameOf(after.GetIncumbent()), after.GetNext().GetStop())
+		}
+	})
+}
+
+func TestMoreVCPUsNeverCostLessBeyondTheTriedSizes(t *testing.T) {
+	for seed := range uint64(30) {
+		random, runs := rand.New(rand.NewPCG(seed, 3)), &table{job: "new", inputBytes: 100e9}
+		seconds := 4000.0
+		for _, nodes := range []int{2, 4, 8} {
+			runs.ok(fmt.Sprintf("%dxm5.xlarge", nodes), seconds)
+			seconds *= math.Pow(2, -0.4-random.Float64()*1.8) // up to far better than linear
+		}
+		f := world{runs: runs.runs}.open(t)
+		sweep := succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{8, 12, 16, 32, 64}}))
+		largestTried := sweep.GetPredictions()[0].GetCostUsd()
+		for _, p := range sweep.GetPredictions()[1:] {
+			if p.GetCostUsd() < 0.99*largestTried {
+				t.Errorf("seed %d: %d nodes cost $%.3f, and 8 nodes $%.3f", seed, p.GetNodes(), p.GetCostUsd(), largestTried)
+			}
+		}
+	}
+}
+
+// smoothSeconds is the runtime of a job on which 2 nodes are cheapest, and 8 within 20 minutes.
+func smoothSeconds(c *karasuv1.Configuration) float64 {
+	nodes := float64(c.GetScaleOut())
+	return 60 + 8000/nodes + 4*nodes
+}
+
+func smoothSearch(target float64) *karasuv1.SearchSettings {
+	s := newJob("solver", 0, target)
+	s.Workload.Framework, s.MachineTypes, s.Solo = "mpi", []string{"m5.8xlarge"}, true
+	return s
+}
+
+// saving returns the share that a search's result saves over its first plausible completed run.
+func saving(s *karasuv1.SearchState) float64 {
+	i := slices.IndexFunc(s.GetSteps(), func(step *karasuv1.SearchStep) bool {
+		return step.GetRun().GetOutcome() == ok && !step.GetImplausible()
+	})
+	return 1 - s.GetIncumbent().GetCostUsd()/s.GetSteps()[i].GetCostUsd()
+}
+
+func TestOneDisturbedTrialChangesNeitherTheResultNorItsSaving(t *testing.T) {
+	trueCost := func(c *karasuv1.Configuration) float64 { return float64(c.GetScaleOut()) * smoothSeconds(c) }
+	for _, target := range []float64{900, 1200, 1800} {
+		calm, trials := world{}.open(t).follow(t, smoothSearch(target), 15, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
+			return smoothSeconds(c), ok
+		})
+		for disturbed := range min(len(trials), 3) {
+			for _, factor := range []float64{0.55, 2.2} {
+				state, tried := world{}.open(t).follow(t, smoothSearch(target), 15, func(n int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
+					if n == disturbed {
+						return factor * smoothSeconds(c), ok
+					}
+					return smoothSeconds(c), ok
+				})
+				result := state.GetIncumbent().GetConfiguration()
+				first := state.GetSteps()[slices.IndexFunc(state.GetSteps(), func(s *karasuv1.SearchStep) bool { return !s.GetImplausible() })]
+				trueSaving := 1 - trueCost(result)/trueCost(first.GetRun().GetConfiguration())
+				isDear := trueCost(result) > 1.1*trueCost(calm.GetIncumbent().GetConfiguration())
+				if smoothSeconds(result) > target || isDear || math.Abs(saving(state)-trueSaving) > 0.05 {
+					t.Errorf("target %g s, trial %d takes %g times as long: %v end on %s instead of %s, with a saving of %.2f instead of %.2f",
+						target, disturbed+1, factor, tried, nameOf(state.GetIncumbent()), nameOf(calm.GetIncumbent()), saving(state), trueSaving)
+				}
+			}
+		}
+	}
+}
+
+func TestSearchesOfEarlierReleasesGetAResult(t *testing.T) {
+	f, ctx := world{}.open(t), t.Context()
+	s := smoothSearch(1200)
+	s.Objective, s.Method, s.ScaleOuts = "cost", advisor.DefaultMethod, []uint32{4, 8, 24}
+	stored, runs := &karasuv1.Search{Settings: s, CreatedUnixMillis: wire.FromTime(worldDay(0))}, []model.Run{}
+	for day, nodes := range []uint32{8, 4, 24} {
+		c := &karasuv1.Configuration{MachineType: "m5.8xlarge", ScaleOut: nodes}
+		r := model.Run{Workload: succeeded(wire.ToWorkload(s.GetWorkload())), Configuration: jobs.Configuration(c), RuntimeSeconds: smoothSeconds(c), Outcome: model.OK, Start: worldDay(day + 1)}
+		stored.Runs, runs = append(stored.Runs, wire.FromRun(r)), append(runs, r)
+	}
+	if err := f.runs.PutSearch(ctx, stored, runs...); err != nil {
+		t.Fatal(err)
+	}
+	if begun := f.firstProductionRun(t, "new"); begun.GetConfiguration().GetScaleOut() != 8 || begun.GetTargetSeconds() != 1200 {
+		t.Errorf("production begins with %v", begun)
+	}
+	if err := f.Delete(ctx, "new"); err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range succeeded(f.runs.Runs(ctx, private.Filter{Job: "new"})) {
+		if !r.Trial {
+			t.Errorf("the report on %s is no trial", r.Configuration)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package advisor
+
+import (
+	"context"
+	"sync"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// jobLocks has one lock for each job, so that the searches of different jobs do not wait for each other.
+// The zero value is ready for use.
+type jobLocks struct {
+	mu sync.Mutex
+	// held has a channel for each locked job, which is closed when it is unlocked.
+	held map[string]chan struct{}
+}
+
+// lock waits for a job's lock, or until the context ends.
+func (l *jobLocks) lock(ctx context.Context, job string) (unlock func(), err error) {
+	job = model.NormalizeName(job)
+	for ctx.Err() == nil {
+		released, acquired := l.try(job)
+		if acquired {
+			return func() { l.release(job) }, nil
+		}
+		select {
+		case <-released:
+		case <-ctx.Done():
+		}
+	}
+	return nil, ctx.Err()
+}
+
+func (l *jobLocks) try(job string) (released <-chan struct{}, acquired bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if released, isHeld := l.held[job]; isHeld {
+		return released, false
+	}
+	if l.held == nil {
+		l.held = map[string]chan struct{}{}
+	}
+	l.held[job] = make(chan struct{})
+	return nil, true
+}
+
+func (l *jobLocks) release(job string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.held[job])
+	delete(l.held, job)
+}

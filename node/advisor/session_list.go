@@ -1,0 +1,63 @@
+package advisor
+
+import (
+	"context"
+
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// List returns all searches without predictions, by job.
+func (a *Advisor) List(ctx context.Context) ([]*karasuv1.SearchState, error) {
+	all, err := a.Runs.ListSearches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]*karasuv1.SearchState, 0, len(all))
+	for _, s := range all {
+		t, err := a.resume(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		state, err := a.listed(ctx, t)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if err != nil { // it must not hide the others
+			state = &karasuv1.SearchState{Settings: t.settings, Problem: err.Error()}
+			for _, r := range t.runs {
+				state.Steps = append(state.Steps, &karasuv1.SearchStep{Run: wire.FromRun(r)})
+			}
+		}
+		out = append(out, state)
+	}
+	return out, nil
+}
+
+// listed returns the steps of a search and its number of candidates. Its incumbent has no prediction.
+func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState, error) {
+	e, err := a.assess(ctx, t.request, t.jobRuns)
+	if err != nil {
+		return nil, err
+	}
+	listed, err := a.candidates(e.request, e.runs, a.jobTariff(e))
+	if err != nil {
+		return nil, err
+	}
+	p := &search.Problem{Candidates: listed.all}
+	known := &search.Evaluation{Incumbent: candidateIndex(p, t.result.size)}
+	if needsForecasts := e.confidence() > 0 || t.result.basis != basisOf(t.runs); needsForecasts {
+		ev, err := a.evaluateSearch(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		p, known = ev.problem, ev.result
+	}
+	state := &karasuv1.SearchState{Settings: t.settings, Candidates: uint32(len(p.Candidates)), Problem: withoutGone(a.gone(t.request, t.runs))}
+	state.Steps, _ = a.steps(e, p, known)
+	if known.Incumbent >= 0 {
+		state.Incumbent = option{Candidate: p.Candidates[known.Incumbent]}.message()
+	}
+	return state, nil
+}

@@ -1,0 +1,167 @@
+package advisor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	predict "github.com/karasu-project/karasu/model/runtime"
+	"github.com/karasu-project/karasu/node/internal/choice"
+	"github.com/karasu-project/karasu/optimizer/deadline"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// Sweep predicts a job's runtime on many configurations and, with a deadline, says which is the best.
+// For a stored job, that is what [Advisor.Recommend] answers. Errors are those of [Advisor.Predict].
+func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karasuv1.SweepResponse, error) {
+	seconds := req.GetDeadlineSeconds()
+	switch {
+	case seconds == 0 && req.GetConfidence() != 0:
+		return nil, badInput("confidence", "needs a deadline")
+	case seconds != 0:
+		if err := deadline.Validate(seconds, cmp.Or(req.GetConfidence(), confident)); err != nil {
+			return nil, err
+		}
+	}
+	nodes, err := sweepNodes(req.GetNodes())
+	if err != nil {
+		return nil, err
+	}
+	f, err := a.forecast(ctx, req.GetTarget(), req.GetMachineTypes(), nodes, seconds)
+	if err != nil {
+		return nil, err
+	}
+	if seconds == 0 {
+		return &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Predictions: f.predictions}, nil
+	}
+	picked, err := a.pickInSweep(ctx, req, f)
+	if err != nil {
+		return nil, err
+	}
+	chosen := f.predictions[picked.choice]
+	if veto := chosen.GetVeto(); veto != "" {
+		f.basis.Notes = append(f.basis.Notes, "the job's history rules out all of these configurations: "+veto)
+	} else if f.job != nil {
+		f.basis.Notes = append(f.basis.Notes, f.job.backtestNote(f.options[picked.choice].Configuration)...)
+	}
+	isSure := func(p *karasuv1.RuntimePrediction) bool {
+		return p.GetVeto() == "" && p.GetProbabilityOfMeetingDeadline() >= picked.confidence
+	}
+	answer := &karasuv1.DeadlineAnswer{DeadlineSeconds: seconds, Confidence: picked.confidence, Met: isSure(chosen), Choice: chosen}
+	for _, p := range f.predictions {
+		if isSure(p) {
+			answer.Qualified++
+		}
+	}
+	if picked.safe >= 0 {
+		answer.Safe = f.predictions[picked.safe]
+	}
+	return &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Predictions: f.predictions, Answer: answer}, nil
+}
+
+// pick is the answer of a sweep, as indices of its predictions. safe is -1 if the choice is safe enough.
+type pick struct {
+	choice, safe int
+	// confidence is the probability from which a size counts as meeting the deadline.
+	confidence float64
+}
+
+// pickInSweep chooses among a sweep's predictions. It adds the recommended sizes to a default sweep that lacks them.
+func (a *Advisor) pickInSweep(ctx context.Context, req *karasuv1.SweepRequest, f *predictions) (pick, error) {
+	allowed := slices.DeleteFunc(indices(len(f.options)), func(i int) bool { return f.predictions[i].GetVeto() != "" })
+	if f.job == nil || f.target.GetMethod() != "" || len(allowed) == 0 {
+		return f.pickByForecast(req, allowed), nil
+	}
+	found, err := a.recommendInSweep(ctx, req, f, allowed)
+	if err != nil {
+		return pick{}, err
+	}
+	if len(found.ranking.options) == 0 || found.ranking.options[0].forecast == nil {
+		return f.pickByForecast(req, allowed), nil
+	}
+	picked := pick{safe: -1, confidence: found.model.requiredConfidence()}
+	if picked.choice, err = f.indexOf(found.ranking.options[0], req.GetDeadlineSeconds()); err != nil || found.safe == nil {
+		return picked, err
+	}
+	picked.safe, err = f.indexOf(*found.safe, req.GetDeadlineSeconds())
+	return picked, err
+}
+
+// recommendInSweep answers a sweep's question as a recommendation: among the allowed sizes if the user
+// listed any, and else among the default ones.
+func (a *Advisor) recommendInSweep(ctx context.Context, req *karasuv1.SweepRequest, f *predictions, allowed []int) (*answer, error) {
+	ask := func(among []*karasuv1.Configuration) (*answer, error) {
+		q, err := a.newQuestion(ctx, &karasuv1.SearchSettings{
+			Workload: f.job.settings.GetWorkload(), Solo: f.job.settings.GetSolo(), Configurations: among,
+			TargetSeconds: req.GetDeadlineSeconds(), Confidence: req.GetConfidence(),
+		}, nil)
+		if err != nil {
+			return nil, err
+		}
+		q.firstOnly = true
+		return a.answer(ctx, q)
+	}
+	if listsNone := len(req.GetMachineTypes())+len(req.GetNodes()) == 0; listsNone {
+		// An infrastructure may have no default candidates. Any other error recurs below.
+		if found, err := ask(nil); err == nil {
+			return found, nil
+		}
+	}
+	var swept []*karasuv1.Configuration
+	for _, i := range allowed {
+		swept = append(swept, wire.FromConfiguration(f.options[i].Configuration))
+	}
+	return ask(swept)
+}
+
+// indexOf returns the index of an option's prediction, which it adds if there is none.
+func (f *predictions) indexOf(o option, limit float64) (int, error) {
+	if i := slices.IndexFunc(f.options, func(x deadline.Option) bool { return x.Configuration == o.Configuration }); i >= 0 {
+		return i, nil
+	}
+	return len(f.options), f.addOption(o, limit)
+}
+
+// pickByForecast chooses among the allowed predictions, or among all if none is allowed.
+func (f *predictions) pickByForecast(req *karasuv1.SweepRequest, allowed []int) pick {
+	seconds, confidence := req.GetDeadlineSeconds(), cmp.Or(req.GetConfidence(), confident)
+	objective := search.CoreHours
+	if slices.ContainsFunc(f.options, func(o deadline.Option) bool { return o.USDPerHour > 0 }) {
+		objective = search.Cost
+	}
+	offers := make([]choice.Offer, len(f.options))
+	for i := range f.options {
+		o, p := &f.options[i], f.predictions[i]
+		c := search.Candidate{
+			Configuration: o.Configuration, Resources: model.Resources{VCPUs: o.VCPUs},
+			USDPerHour: o.USDPerHour, DriverUSDPerHour: o.DriverUSDPerHour, MinimumSeconds: o.MinimumSeconds,
+		}
+		offers[i] = choice.Offer{
+			LogObjective: c.ExpectedLogObjective(objective, &search.Prediction{LogMean: o.Runtime.LogMedian, LogSD: o.Runtime.Scale}),
+			Chance:       o.Probability(seconds), Bar: cmp.Or(req.GetConfidence(), likelierThanNot), Overrun: p.GetRuntimeSeconds() / seconds,
+		}
+	}
+	if len(allowed) == 0 {
+		fastest := slices.MinFunc(indices(len(offers)), func(i, k int) int { return cmp.Compare(offers[i].Overrun, offers[k].Overrun) })
+		return pick{choice: fastest, safe: -1, confidence: confidence}
+	}
+	best := choice.Rank(offers, allowed)[0]
+	return pick{choice: best, safe: choice.Safe(offers, allowed, offers[best].Chance, confidence), confidence: confidence}
+}
+
+// sweepNodes are the scale-outs of a sweep, rising.
+func sweepNodes(asked []uint32) ([]int, error) {
+	out := make([]int, 0, len(asked))
+	for _, n := range asked {
+		if err := predict.ValidateScaleOut(int(n)); err != nil {
+			return nil, badInput("nodes", fmt.Sprintf("must be between 1 and %d: %d", model.MaxScaleOut, n))
+		}
+		out = append(out, int(n))
+	}
+	slices.Sort(out)
+	return slices.Compact(out), nil
+}

@@ -1,0 +1,39 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// SearchResult returns the size on which the job's search has stopped, if that answers the goal.
+func (j *Job) SearchResult() (_ model.Configuration, applies bool) {
+	s := j.History.Search
+	sameInput := j.InputBytes == 0 || j.InputBytes == s.InputBytes
+	sameGoal := s.ByCost && s.Deadline == j.Deadline && s.BudgetUSD == j.BudgetUSD && sameInput
+	return s.Size, s.Stopped && sameGoal && j.Reliable(s.Size) && !j.HasOutgrownSearch()
+}
+
+// HasOutgrownSearch reports whether production says more than the job's search: since the last trial, the
+// job has recurred on the search's size, or tuning has moved it.
+func (j *Job) HasOutgrownSearch() bool {
+	if j.History.Search.Size == (model.Configuration{}) {
+		return false
+	}
+	since := j.Counted
+	for i, r := range j.Counted {
+		if r.Trial {
+			since = j.Counted[i+1:]
+		}
+	}
+	wasMoved := slices.ContainsFunc(since, func(r *history.Run) bool { return r.Chosen && !r.OnSearchedSize })
+	return wasMoved || seq.Count(since, func(r *history.Run) bool { return r.OnSearchedSize }) > params.MinRepeats
+}
+
+// Disturbed returns the trials that a repeat has contradicted.
+func (j *Job) Disturbed() []*history.Run {
+	return seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Disturbed })
+}

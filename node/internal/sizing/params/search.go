@@ -1,0 +1,13 @@
+package params
+
+// The trials of a search.
+const (
+	// DisturbedFactor is the ratio of runtimes from which a trial disagrees with another on its size, or
+	// with the job's curve. It is four times the usual noise of 6%.
+	DisturbedFactor = 1.27
+	// SurprisingWidth is how far outside a forecast a trial disagrees with it, in half-widths of the 80% interval.
+	SurprisingWidth = 1.3
+	// DeepCliffRisk is the probability of failure, and DeepCliffSlowdown the slowdown beyond linear
+	// scaling, from which a size is far below a cliff.
+	DeepCliffRisk, DeepCliffSlowdown = 0.5, 1.5
+)
