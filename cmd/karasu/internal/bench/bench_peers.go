@@ -18,20 +18,25 @@ const (
 	simulatedJobs = 200
 )
 
-type benchPeersCmd struct {
+// communityFlags describe synthetic communities over a run table.
+type communityFlags struct {
 	Runs []string `help:"Run table (CSV); repeat it for a table in several files. Without one, jobs are simulated." placeholder:"FILE" type:"path" sep:"none"`
 	cmdutil.TableFlags
 	Catalog       []string `help:"Catalog file that extends the built-in one; repeatable." placeholder:"FILE" type:"path" sep:"none"`
 	PeersRun      string   `help:"What the peers have run: other-jobs of the program, the same-job, or other-programs under its label." enum:"other-jobs,same-job,other-programs" default:"other-jobs"`
-	PeerJobs      []int    `help:"Numbers of peers' jobs, in ascending order." default:"0,1,3,10,100,1000"`
 	JobsPerMember int      `help:"Jobs that each organisation publishes." default:"1"`
 	Clean         bool     `help:"Omit the mislabelled, noisy, stale and wrongly sized records."`
 	Label         string   `help:"Give every job this algorithm label, such as sql." placeholder:"NAME"`
 	Communities   int      `help:"Maximum number of communities, each for one program or job; 0 for all." placeholder:"N"`
 	Rounds        int      `help:"How often each community is drawn." default:"2"`
-	SearchRounds  int      `help:"In how many of the rounds one job per community is also searched." default:"1"`
 	Seed          uint64   `help:"Seed of the draws." default:"1"`
-	SVG           string   `name:"svg" help:"Also draw the first answer's excess against the number of peers' jobs." placeholder:"FILE" type:"path"`
+}
+
+type benchPeersCmd struct {
+	communityFlags
+	PeerJobs     []int  `help:"Numbers of peers' jobs, in ascending order." default:"0,1,3,10,100,1000"`
+	SearchRounds int    `help:"In how many of the rounds one job per community is also searched." default:"1"`
+	SVG          string `name:"svg" help:"Also draw the first answer's excess against the number of peers' jobs." placeholder:"FILE" type:"path"`
 	cmdutil.JSONFlag
 }
 
@@ -57,28 +62,21 @@ REGRESSION    the excess of one robust regression over the same records; PRICE L
 
 const searchesLegend = `
 Searches have a target that half of the configurations meet, and perturbed candidates.
-NAMED   excess of the size that recommend names when the search stops; MISSED is how often it is late or fails
-SPENT   cost until then, including failed runs, in runs on the best size
+SPENT   cost until the search stops, including failed runs, in runs on the best size
 AUC     mean excess of the truly best size so far over the first ten runs, as a fraction
+For what the search and production cost together, see karasu bench bill.
 `
 
 // Run measures and prints the tables.
 func (c benchPeersCmd) Run(a *cmdutil.App) (err error) {
-	if err := c.validate(); err != nil {
-		return err
+	if c.SearchRounds < 0 || c.Communities < 0 {
+		return cmdutil.Usagef("--search-rounds and --communities must be 0 or more")
 	}
-	b := consortium.NetworkEffect{
-		Population: consortium.Population(c.PeersRun), PeerJobs: c.PeerJobs, JobsPerMember: c.JobsPerMember, Clean: c.Clean, Algorithm: c.Label,
-		Communities: c.Communities, Rounds: c.Rounds, SearchRounds: c.SearchRounds, Seed: c.Seed, Progress: cmdutil.Progress(a, "communities"),
-	}
-	if len(c.Runs) == 0 {
-		b.Table, err = consortium.SimulatedTable(simulatedJobs, c.Seed)
-	} else {
-		b.Table, err = newJobsTable(a, c.TableFlags, c.Catalog, "--runs", c.Runs)
-	}
+	b, err := c.draw(a, c.PeerJobs)
 	if err != nil {
 		return err
 	}
+	b.SearchRounds = c.SearchRounds
 	rows, err := b.Run(a.Ctx)
 	if err != nil {
 		return err
@@ -94,32 +92,50 @@ func (c benchPeersCmd) Run(a *cmdutil.App) (err error) {
 	return chart.WritePeersSVG(c.SVG, peersCurves(rows))
 }
 
-func (c benchPeersCmd) validate() error {
-	ascending := slices.IsSorted(c.PeerJobs) && len(slices.Compact(slices.Clone(c.PeerJobs))) == len(c.PeerJobs)
-	inRange := len(c.PeerJobs) > 0 && slices.Min(c.PeerJobs) >= 0 && slices.Max(c.PeerJobs) <= maxPeerJobs
+// draw returns the benchmark of communities with some numbers of peers' jobs.
+func (c communityFlags) draw(a *cmdutil.App, peerJobs []int) (b consortium.NetworkEffect, err error) {
+	if err := c.validate(peerJobs); err != nil {
+		return b, err
+	}
+	b = consortium.NetworkEffect{
+		Population: consortium.Population(c.PeersRun), PeerJobs: peerJobs, JobsPerMember: c.JobsPerMember, Clean: c.Clean, Algorithm: c.Label,
+		Communities: c.Communities, Rounds: c.Rounds, Seed: c.Seed, Progress: cmdutil.Progress(a, "communities"),
+	}
+	if len(c.Runs) == 0 {
+		b.Table, err = consortium.SimulatedTable(simulatedJobs, c.Seed)
+	} else {
+		b.Table, err = newJobsTable(a, c.TableFlags, c.Catalog, "--runs", c.Runs)
+	}
+	return b, err
+}
+
+func (c communityFlags) validate(peerJobs []int) error {
+	ascending := slices.IsSorted(peerJobs) && len(slices.Compact(slices.Clone(peerJobs))) == len(peerJobs)
+	inRange := len(peerJobs) > 0 && slices.Min(peerJobs) >= 0 && slices.Max(peerJobs) <= maxPeerJobs
 	switch {
 	case !ascending || !inRange:
-		return cmdutil.Usagef("--peer-jobs must ascend from 0 or more to at most %d: %v", maxPeerJobs, c.PeerJobs)
+		return cmdutil.Usagef("--peer-jobs must ascend from 0 or more to at most %d: %v", maxPeerJobs, peerJobs)
 	case c.Rounds < 1:
 		return cmdutil.Usagef("--rounds must be 1 or more: %d", c.Rounds)
 	case c.JobsPerMember < 1:
 		return cmdutil.Usagef("--jobs-per-member must be 1 or more: %d", c.JobsPerMember)
-	case c.SearchRounds < 0 || c.Communities < 0:
-		return cmdutil.Usagef("--search-rounds and --communities must be 0 or more")
+	case c.Communities < 0:
+		return cmdutil.Usagef("--communities must be 0 or more: %d", c.Communities)
 	case len(c.Runs) == 0 && len(c.Given())+len(c.Catalog) > 0:
 		return cmdutil.Usagef("table options and --catalog require --runs FILE")
 	}
 	return nil
 }
 
+func percent(g consortium.Gain) string { return fmt.Sprintf("%.0f ± %.0f", 100*g.Mean, 100*g.SE) }
+
 func printPeers(w *bytes.Buffer, rows []consortium.PeersRow) {
-	percent := func(g consortium.Gain) string { return fmt.Sprintf("%.0f ± %.0f", 100*g.Mean, 100*g.SE) }
 	first := report.NewTable(">PEERS' JOBS", ">FIRST ANSWER", ">GAIN", ">PERTURBED", ">REGRESSION", ">PRICE LIST")
-	searches := report.NewTable(">PEERS' JOBS", ">NAMED", ">MISSED", ">RUNS", ">SPENT", ">AUC")
+	searches := report.NewTable(">PEERS' JOBS", ">RUNS", ">SPENT", ">AUC")
 	for _, r := range rows {
 		first.Add(fmt.Sprint(r.PeerJobs), percent(r.FirstAnswer), percent(r.Gain), percent(r.Perturbed), percent(r.Regression), percent(r.PriceList))
 		if s := r.Search; s != nil {
-			searches.Add(fmt.Sprint(r.PeerJobs), percent(s.Named), fmt.Sprintf("%.0f%%", 100*s.Missed.Mean), fmt.Sprintf("%.1f", s.Runs.Mean),
+			searches.Add(fmt.Sprint(r.PeerJobs), fmt.Sprintf("%.1f", s.Runs.Mean),
 				fmt.Sprintf("%.1f ± %.1f", s.Spent.Mean, s.Spent.SE), fmt.Sprintf("%.2f ± %.2f", s.AUC.Mean, s.AUC.SE))
 		}
 	}

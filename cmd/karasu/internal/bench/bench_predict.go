@@ -9,7 +9,10 @@ import (
 )
 
 type benchPredictCmd struct {
-	Data      string   `help:"Folder with c3o/*.tsv and bell/*.csv." placeholder:"DIR" type:"path" required:""`
+	Data string   `help:"Folder with c3o/*.tsv and bell/*.csv, on which the runtime models are compared." placeholder:"DIR" type:"path"`
+	Runs []string `help:"Run table (CSV) on which a real node's answers are scored; repeat it for a table in several files." placeholder:"FILE" type:"path" sep:"none"`
+	cmdutil.TableFlags
+	Catalog   []string `help:"Catalog file that extends the built-in one; repeatable." placeholder:"FILE" type:"path" sep:"none"`
 	Models    []string `help:"Models to evaluate in addition to the default model. Default: all." placeholder:"NAME"`
 	Protocols []string `help:"Protocols to run: c3o-full, c3o-filtered, c3o-shared, c3o-peers, bell, c3o-splits and c3o-points. Default: all." placeholder:"NAME"`
 	Contexts  int      `help:"Maximum number of contexts per table; 0 for all." default:"0"`
@@ -19,17 +22,28 @@ type benchPredictCmd struct {
 
 // Help implements kong's interface for examples.
 func (benchPredictCmd) Help() string {
-	return `Evaluates every model on held-out contexts, given n runs from the context.
+	return `With --runs, scores what karasu predict answers on a real node, for the untried sizes of jobs with one or three runs.
+
+With --data, evaluates every model on held-out contexts, given n runs from the context.
 Errors are percentages of the runtime.
 
 Examples:
 
+  karasu bench predict --runs measurements/scout/scout.csv
   karasu bench predict --data measurements
   karasu bench predict --data measurements --protocols c3o-full --models ernest,bell --contexts 10`
 }
 
 // Run replays and prints the tables.
 func (c benchPredictCmd) Run(a *cmdutil.App) error {
+	switch {
+	case (c.Data == "") == (len(c.Runs) == 0):
+		return cmdutil.Usagef("give either --data DIR or --runs FILE")
+	case c.Data == "":
+		return c.scoreNode(a)
+	case len(c.Given())+len(c.Catalog) > 0:
+		return cmdutil.Usagef("table options and --catalog require --runs FILE")
+	}
 	config, err := c.config(a)
 	if err != nil {
 		return err

@@ -97,13 +97,16 @@ func (t *Table) optimum(w *workload, target float64) float64 {
 	return optimum
 }
 
+// typicalSlope is that of log runtime in log vCPUs, for baselines that know nothing of a job.
+const typicalSlope = -0.7
+
 // byPriceList is the baseline without a network: the cheapest configuration if twice the vCPUs save
 // 38% of the runtime. It prefers those with a minimum of memory per vCPU.
 func (t *Table) byPriceList(w *workload, minGiBPerVCPU float64) model.Configuration {
-	const slope, lastResort = -0.7, 1e6
+	const lastResort = 1e6
 	cost := func(c model.Configuration) float64 {
 		r, nodes := t.resources[c.MachineType], float64(c.ScaleOut)
-		usd := t.usdPerHour[c.MachineType] * nodes * math.Pow(nodes*r.VCPUs, slope)
+		usd := t.usdPerHour[c.MachineType] * nodes * math.Pow(nodes*r.VCPUs, typicalSlope)
 		if r.MemoryGiB < minGiBPerVCPU*r.VCPUs {
 			return lastResort * usd
 		}

@@ -167,14 +167,19 @@ func (t *Table) settings(w *workload, target float64) *karasuv1.SearchSettings {
 
 // ask scores a node's recommendation.
 func (t *Table) ask(ctx context.Context, d *daemon, w *workload, target float64) (score, error) {
-	request := connect.NewRequest(&karasuv1.RecommendRequest{Settings: t.settings(w, target)})
+	c, err := d.recommend(ctx, t.settings(w, target))
+	return t.score(w, c, target), err
+}
+
+// recommend returns the size that a node names first.
+func (d *daemon) recommend(ctx context.Context, s *karasuv1.SearchSettings) (model.Configuration, error) {
+	request := connect.NewRequest(&karasuv1.RecommendRequest{Settings: s})
 	answer, err := client.Service(d.conn, karasuv1connect.NewKarasuServiceClient).Recommend(ctx, request)
 	if err != nil {
-		return score{}, err
+		return model.Configuration{}, err
 	}
 	if len(answer.Msg.GetPredictions()) == 0 {
-		return score{}, errors.New("no configuration was recommended")
+		return model.Configuration{}, errors.New("no configuration was recommended")
 	}
-	c, err := wire.ToConfiguration(answer.Msg.GetPredictions()[0].GetConfiguration())
-	return t.score(w, c, target), err
+	return wire.ToConfiguration(answer.Msg.GetPredictions()[0].GetConfiguration())
 }

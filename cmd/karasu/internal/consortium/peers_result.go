@@ -46,9 +46,11 @@ func (s *samples) add(group int, value float64) {
 }
 
 func (s *samples) means() []float64 {
-	out := make([]float64, len(*s))
-	for i, values := range *s {
-		out[i] = stat.Mean(values, nil)
+	var out []float64
+	for _, values := range *s {
+		if len(values) > 0 {
+			out = append(out, stat.Mean(values, nil))
+		}
 	}
 	return out
 }

@@ -46,7 +46,7 @@ func (t *Table) search(ctx context.Context, d *daemon, w *workload, random *rand
 			if !stopped {
 				out.runs, out.spent = out.runs+1, out.spent+t.charge(w, c)/t.optimum(w, target)
 			}
-			if next, err = report(ctx, api, w, c, random); err != nil {
+			if next, err = report(ctx, api, w.name, noisyRun{c, w.seconds(c) * math.Exp(noiseSD*random.NormFloat64())}); err != nil {
 				return out, err
 			}
 		}
@@ -70,9 +70,9 @@ func (t *Table) charge(w *workload, c model.Configuration) float64 {
 }
 
 // report tells a search of a noisy run, and returns its next suggestion.
-func report(ctx context.Context, api karasuv1connect.KarasuServiceClient, w *workload, c model.Configuration, random *rand.Rand) (*karasuv1.Suggestion, error) {
-	request := &karasuv1.ReportRunRequest{Job: w.name, Configuration: wire.FromConfiguration(c), Outcome: karasuv1.Outcome_OUTCOME_OK}
-	if request.RuntimeSeconds = w.seconds(c) * math.Exp(noiseSD*random.NormFloat64()); request.GetRuntimeSeconds() == 0 {
+func report(ctx context.Context, api karasuv1connect.KarasuServiceClient, job string, run noisyRun) (*karasuv1.Suggestion, error) {
+	request := &karasuv1.ReportRunRequest{Job: job, Configuration: wire.FromConfiguration(run.on), Outcome: karasuv1.Outcome_OUTCOME_OK}
+	if request.RuntimeSeconds = run.seconds; request.GetRuntimeSeconds() == 0 {
 		request.Outcome, request.RuntimeSeconds = karasuv1.Outcome_OUTCOME_FAILED, failedSeconds
 	}
 	response, err := api.ReportRun(ctx, connect.NewRequest(request))
