@@ -22,6 +22,7 @@ type suggestion struct {
 	} `json:"prediction"`
 	Exhausted bool `json:"exhausted"`
 	Stop      bool `json:"stop"`
+	Repeat    bool `json:"repeat"`
 }
 
 func (s suggestion) configuration() string {
@@ -79,7 +80,7 @@ func (p player) state() state {
 // is exhausted, and returns what was suggested.
 func (p player) play(n int, runtime func(i int) string) []string {
 	p.t.Helper()
-	seen := map[string]bool{}
+	seen := map[string]int{}
 	var tried []string
 	for i := range n {
 		s := p.state()
@@ -87,10 +88,10 @@ func (p player) play(n int, runtime func(i int) string) []string {
 			break
 		}
 		c := s.Next.configuration()
-		if seen[c] {
-			p.t.Fatalf("%s is suggested twice", c)
+		if isFirstRepeat := s.Next.Repeat && seen[c] == 1; seen[c] > 0 && !isFirstRepeat {
+			p.t.Fatalf("%s is suggested again", c)
 		}
-		seen[c] = true
+		seen[c]++
 		tried = append(tried, c)
 		p.report(c, "--runtime", runtime(i))
 	}
@@ -143,7 +144,7 @@ func TestReplays(t *testing.T) {
 	})
 	t.Run("one observation, then next", func(t *testing.T) {
 		p := search(t, "one")
-		p.start("--configs", smallSpace)
+		p.start("--configs", smallSpace, "--solo") // the jobs above do not scale, which would end the search
 		p.play(1, func(int) string { return "321s" })
 		if s := p.state(); s.Next.Prediction == nil || s.Next.Stop {
 			t.Errorf("next %+v", s.Next)

@@ -29,12 +29,14 @@ func TestTuningOnSpark(t *testing.T) {
 	t.Setenv("SPARK_SCALA_VERSION", "2.13")
 	dir, logs, o := t.TempDir(), t.TempDir(), newHome(t, "acme")
 	const jvm = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+	unsized := "spark.ui.enabled false\nspark.scheduler.minRegisteredResourcesRatio 1\nspark.scheduler.maxRegisteredResourcesWaitingTime 5m\n" +
+		"spark.executor.extraJavaOptions " + jvm + "\nspark.eventLog.enabled true\nspark.eventLog.dir " + logs
 	for name, text := range map[string]string{
 		"job.py": oversizedJob,
 		// As in cluster mode on Kubernetes, the exit code is not the driver's.
 		"spark-submit": "#!/bin/sh\n'" + filepath.Join(bin, "spark-submit") + "' \"$@\"\nexit 0\n",
-		"site.conf": "spark.ui.enabled false\nspark.scheduler.minRegisteredResourcesRatio 1\nspark.scheduler.maxRegisteredResourcesWaitingTime 5m\n" +
-			"spark.executor.extraJavaOptions " + jvm + "\nspark.cores.max 2\nspark.eventLog.enabled true\nspark.eventLog.dir " + logs,
+		"site.conf":    unsized + "\nspark.cores.max 2",
+		"unsized.conf": unsized,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
 			t.Fatal(err)
@@ -65,4 +67,12 @@ func TestTuningOnSpark(t *testing.T) {
 	run("crash", "--detached", dir, `\(trial\).*the driver failed.*run failed .*usual work`)
 	expect(`next run on 2xexec-1c-1g \(fallback\).*1 failure`, "tune", "status", "--job", "crash")
 	expect(`Keep as is.*failed on 1xexec-1c-1g`, "analyze", "--job", "crash", "--explain")
+
+	// Without a size, this command takes both executors. Production gets the one that the search found.
+	command := []string{"--", filepath.Join(bin, "spark-submit"), "--master", "local-cluster[2,1,1024]", "--executor-cores", "1", "--executor-memory", "1g",
+		"--driver-java-options", jvm, "--extra-properties-file", filepath.Join(dir, "unsized.conf"), filepath.Join(dir, "job.py"), "searched"}
+	search := []string{"search", "run", "--job", "searched", "--algorithm", "wordcount", "--solo", "--nodes", "1", "--target", "30m"}
+	expect(`Best: 1xexec-1c-1g`, append(search, command...)...)
+	expect(`searched on 1xexec-1c-1g \(baseline\): the result of the job's search.*run succeeded`, append([]string{"run", "--job", "searched", "--no-detached"}, command...)...)
+	expect(`ok +1 x 1c/1g.*ok +1 x 1c/1g`, "analyze", "--job", "searched")
 }

@@ -214,6 +214,9 @@ func noteStep(a *cmdutil.App, state *karasuv1.SearchState, index int) {
 	ranOn := report.Configuration(state.GetSteps()[index].GetRun().GetConfiguration())
 	if config != report.Unknown && config != ranOn && !report.Several(state.GetSettings().GetObjective()) {
 		text += fmt.Sprintf("; the best so far is %s at %s", config, value)
+		if undercutsIncumbent(state, state.GetSteps()[index]) {
+			text += ", " + allowance(state.GetSettings())
+		}
 	}
 	a.Note("%s", text)
 }

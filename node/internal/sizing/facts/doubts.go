@@ -40,7 +40,7 @@ func (j *Job) Doubts() (clauses []string) {
 		if r.Outcome != model.OK {
 			what = "did not complete"
 		}
-		clauses = append(clauses, fmt.Sprintf("a trial on %s %s, which its repeat and the other sizes contradict, so it is ignored", r.Configuration, what))
+		clauses = append(clauses, fmt.Sprintf("a trial on %s %s, which another run there and the other sizes contradict, so it is ignored", r.Configuration, what))
 	}
 	return clauses
 }
