@@ -45,9 +45,14 @@ func (w world) searchToTheEnd(t *testing.T, f fixture, s *karasuv1.SearchSetting
 // firstProductionRun returns what karasu run would get for a job whose command states no size.
 func (f fixture) firstProductionRun(t *testing.T, job string) *karasuv1.BeginRunResponse {
 	t.Helper()
+	return f.begin(t, &karasuv1.BeginRunRequest{Job: job, RunId: "first", VaryMachineType: true})
+}
+
+func (f fixture) begin(t *testing.T, r *karasuv1.BeginRunRequest) *karasuv1.BeginRunResponse {
+	t.Helper()
 	logs := succeeded(importer.New(config.Home{}, config.Config{}, f.Catalog, f.runs, slog.New(slog.DiscardHandler)))
 	tuner := succeeded(tuning.New(t.Context(), f.runs, f.Advisor, logs))
-	return succeeded(tuner.BeginRun(t.Context(), connect.NewRequest(&karasuv1.BeginRunRequest{Job: job, RunId: "first", VaryMachineType: true}))).Msg
+	return succeeded(tuner.BeginRun(t.Context(), connect.NewRequest(r))).Msg
 }
 
 func (f fixture) analysis(t *testing.T, job string) *karasuv1.JobAnalysis {
@@ -215,6 +220,22 @@ func TestSearchesOfEarlierReleasesGetAResult(t *testing.T) {
 	for _, r := range succeeded(f.runs.Runs(ctx, private.Filter{Job: "new"})) {
 		if !r.Trial {
 			t.Errorf("the report on %s is no trial", r.Configuration)
+		}
+	}
+}
+
+// Airflow states its whole goal in every request, and a task has a size of its own.
+func TestASchedulerWithoutATargetGetsThatOfTheSearch(t *testing.T) {
+	f := world{}.open(t)
+	f.follow(t, smoothSearch(1200), 15, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) { return smoothSeconds(c), ok })
+	stated := &karasuv1.Configuration{MachineType: "m5.8xlarge", ScaleOut: 20}
+	for _, c := range []struct {
+		searchTarget bool
+		stated, want float64
+	}{{true, 0, 1200}, {true, 2000, 2000}, {false, 0, 0}} {
+		begun := f.begin(t, &karasuv1.BeginRunRequest{Job: "new", DryRun: true, Baseline: stated, ClearTarget: true, SearchTarget: c.searchTarget, TargetSeconds: c.stated})
+		if begun.GetTargetSeconds() != c.want || begun.GetConfiguration().GetScaleOut() != 20 {
+			t.Errorf("%+v: the run begins with %v", c, begun)
 		}
 	}
 }

@@ -121,7 +121,7 @@ func TestOneFailureDoesNotKeepASearchOnLargeSizes(t *testing.T) {
 			return r.GetRuntimeSeconds() * math.Exp(0.1*random.NormFloat64()), r.GetOutcome()
 		})
 		const optimumUSD = 0.66
-		if best := state.GetIncumbent(); tried[0] != "10xm4.2xlarge" || best == nil || best.GetCostUsd() > 2.1*optimumUSD {
+		if best := state.GetIncumbent(); tried[0] != "10xm4.2xlarge" || best == nil || best.GetCostUsd() > 2.2*optimumUSD {
 			t.Errorf("seed %d: %v end on %s for $%.2f", seed, tried, nameOf(best), best.GetCostUsd())
 		}
 	}

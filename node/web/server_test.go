@@ -133,6 +133,8 @@ func TestSharingPageReportsRetractionsUntilAPeerHasThem(t *testing.T) {
 	d := newDaemon(t, "acme")
 	d.store(t, daily("orders", 0, 5, 600))
 	call(t, client.Service(d.conn, karasuv1connect.NewPublicationServiceClient).PublishPending, &karasuv1.PublishPendingRequest{})
+	// Only the retraction of a record that has been sent or exported is pending.
+	call(t, client.Service(d.conn, karasuv1connect.NewCommonsServiceClient).ExportRecords, &karasuv1.ExportRecordsRequest{})
 	user := login(t, d.Server)
 	isPending := func(page string) bool {
 		_, body := user.fetch(t, page, "")

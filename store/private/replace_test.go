@@ -109,3 +109,17 @@ func TestARunWithALogIsNotReplaced(t *testing.T) {
 		t.Errorf("%+v, %v; want the run to be kept", done, err)
 	}
 }
+
+func TestAReplacedTrialRemainsOne(t *testing.T) {
+	db, ctx, runs := open(t, t.TempDir()), t.Context(), numberedRuns("job", 2)
+	_, _, errAdd := db.AddRuns(ctx, runs)
+	errMark := db.MarkTrials(ctx, []string{runs[0].ID()})
+	_, errReplace := db.ReplaceRuns(ctx, []private.Replacement{slower(runs[0]), slower(runs[1])})
+	stored, errRead := db.Runs(ctx, private.Filter{Job: "job"})
+	if err := errors.Join(errAdd, errMark, errReplace, errRead); err != nil {
+		t.Fatal(err)
+	}
+	if len(stored) != 2 || !stored[0].Trial || stored[1].Trial {
+		t.Errorf("stored: %+v", stored)
+	}
+}

@@ -224,6 +224,9 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	if given.VaryMachineType, given.SizeIsCeiling = r.GetVaryMachineType(), r.GetSizeIsCeiling(); r.GetClearTarget() {
 		given.TargetSeconds = r.GetTargetSeconds()
 	}
+	if err := l.followSearchTarget(ctx, r); err != nil {
+		return err
+	}
 	if changed {
 		before := l.status.GetBaseline()
 		l.state.BaselineFromSearch = false

@@ -605,7 +605,7 @@ type SweepRequest struct {
 	Nodes []uint32 `protobuf:"varint,3,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
 	// 0 is none.
 	DeadlineSeconds float64 `protobuf:"fixed64,4,opt,name=deadline_seconds,json=deadlineSeconds,proto3" json:"deadline_seconds,omitempty"`
-	// Probability, in [0.5, 1), of meeting the deadline; 0 is 0.95.
+	// Probability, in [0.5, 1), of meeting the deadline; 0 chooses as Recommend does.
 	Confidence    float64 `protobuf:"fixed64,5,opt,name=confidence,proto3" json:"confidence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -746,13 +746,12 @@ func (x *SweepResponse) GetAnswer() *DeadlineAnswer {
 	return nil
 }
 
-// DeadlineAnswer is the cheapest configuration that meets a deadline.
+// DeadlineAnswer is the best configuration for a deadline.
 type DeadlineAnswer struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	DeadlineSeconds float64                `protobuf:"fixed64,1,opt,name=deadline_seconds,json=deadlineSeconds,proto3" json:"deadline_seconds,omitempty"`
 	Confidence      float64                `protobuf:"fixed64,2,opt,name=confidence,proto3" json:"confidence,omitempty"`
-	// False where none meets it with the confidence; the choice is then the one that
-	// is most likely to.
+	// False if the choice does not meet it with the confidence.
 	Met    bool               `protobuf:"varint,3,opt,name=met,proto3" json:"met,omitempty"`
 	Choice *RuntimePrediction `protobuf:"bytes,4,opt,name=choice,proto3" json:"choice,omitempty"`
 	// How many of the configurations meet it.

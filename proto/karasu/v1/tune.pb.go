@@ -143,7 +143,9 @@ type BeginRunRequest struct {
 	StatedShape string `protobuf:"bytes,24,opt,name=stated_shape,json=statedShape,proto3" json:"stated_shape,omitempty"`
 	// The user has not stated the size of this Spark job: any baseline is only the cluster's default. The
 	// client applies a baseline from the job's search instead; see BeginRunResponse.baseline_from_search.
-	SizeUnstated  bool `protobuf:"varint,25,opt,name=size_unstated,json=sizeUnstated,proto3" json:"size_unstated,omitempty"`
+	SizeUnstated bool `protobuf:"varint,25,opt,name=size_unstated,json=sizeUnstated,proto3" json:"size_unstated,omitempty"`
+	// With clear_target and without target_seconds: use the target of the job's search, if it has one.
+	SearchTarget  bool `protobuf:"varint,26,opt,name=search_target,json=searchTarget,proto3" json:"search_target,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -349,6 +351,13 @@ func (x *BeginRunRequest) GetStatedShape() string {
 func (x *BeginRunRequest) GetSizeUnstated() bool {
 	if x != nil {
 		return x.SizeUnstated
+	}
+	return false
+}
+
+func (x *BeginRunRequest) GetSearchTarget() bool {
+	if x != nil {
+		return x.SearchTarget
 	}
 	return false
 }
@@ -1859,7 +1868,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xb9\a\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xde\a\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -1891,7 +1900,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
 	"first_size\x18\x17 \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSize\x12!\n" +
 	"\fstated_shape\x18\x18 \x01(\tR\vstatedShape\x12#\n" +
-	"\rsize_unstated\x18\x19 \x01(\bR\fsizeUnstatedB\x0e\n" +
+	"\rsize_unstated\x18\x19 \x01(\bR\fsizeUnstated\x12#\n" +
+	"\rsearch_target\x18\x1a \x01(\bR\fsearchTargetB\x0e\n" +
 	"\f_tune_memory\"\xa7\x05\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +

@@ -225,6 +225,7 @@ def test_a_backfill_makes_no_trial(dags: Any) -> None:
     begins = [c.args[2] for c in call.call_args_list if c.args[1].endswith("BeginRun")]
     (begin,) = [request for request in begins if not request.get("dryRun")]
     assert (begin["noTrial"], begin["scheduledUnixMillis"]) == (True, day.timestamp() * 1000)
+    assert begin["searchTarget"]
 
 
 def test_installing_changes_no_other_package() -> None:

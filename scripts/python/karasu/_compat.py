@@ -8,25 +8,29 @@ from ._errors import KarasuError
 from ._messages import Message
 from ._transport import Transport
 
-# The fields of BeginRunRequest and FinishRunRequest that release 0.3.0 lacks.
-_NEWER_FIELDS = ("limitSeconds", "observeOnly", "pricing", "billedSeconds")
+# The fields of BeginRunRequest and FinishRunRequest that earlier releases lack, newest first.
+_LACKED_BY_0_5 = ("searchTarget",)
+_LACKED_BY_0_3 = (*_LACKED_BY_0_5, "limitSeconds", "observeOnly", "pricing", "billedSeconds")
 
 
 def call(transport: Transport, method: str, request: Message, timeout: float) -> Message:
     """Call a method, and repeat the call without the newer fields if the daemon rejects one."""
     deadline = time.monotonic() + timeout
-    try:
-        return transport.call(method, request, timeout)
-    except KarasuError as error:
-        if not any(f'unknown field "{name}"' in str(error) for name in _NEWER_FIELDS):
-            raise
-    return transport.call(method, _without_newer_fields(request), deadline - time.monotonic())
+    for lacked in (_LACKED_BY_0_5, _LACKED_BY_0_3):
+        try:
+            return transport.call(method, request, deadline - time.monotonic())
+        except KarasuError as error:
+            rejected = [name for name in _LACKED_BY_0_3 if f'unknown field "{name}"' in str(error)]
+            if not rejected:
+                raise
+        request = _without(request, lacked if rejected[0] in lacked else _LACKED_BY_0_3)
+    return transport.call(method, request, deadline - time.monotonic())
 
 
-def _without_newer_fields(request: Message) -> Message:
-    older = {key: value for key, value in request.items() if key not in _NEWER_FIELDS}
-    if request.get("limitSeconds") and "run" not in request:
+def _without(request: Message, fields: tuple[str, ...]) -> Message:
+    older = {key: value for key, value in request.items() if key not in fields}
+    if "limitSeconds" in fields and request.get("limitSeconds") and "run" not in request:
         older["noTrial"] = True  # The daemon could choose a size that runs into the limit.
     if "run" in older:
-        older["run"] = _without_newer_fields(older["run"])
+        older["run"] = _without(older["run"], fields)
     return older

@@ -12,7 +12,7 @@ from unittest import mock
 import pytest
 
 from conftest import BASELINE, LABELS, Daemon, broken_server, running_daemon
-from karasu import Client, Configuration, KarasuError
+from karasu import Client, Configuration, KarasuError, _compat
 from karasu._transport import Transport
 
 
@@ -179,6 +179,17 @@ def test_a_limit_reaches_the_daemon(client: Client, job: str) -> None:
         run.runtime_seconds = 900
     assert run.state == "baseline"
     assert call.call_args_list[0].args[2]["limitSeconds"] == 3600
+
+
+def test_a_daemon_loses_only_the_fields_that_it_lacks() -> None:
+    def answer(_method: str, request: Any, _timeout: float) -> Any:
+        if "searchTarget" in request:
+            raise KarasuError("invalid_argument", 'proto: (line 1:9): unknown field "searchTarget"')
+        return request
+
+    request = {"searchTarget": True, "limitSeconds": 60}
+    sent = _compat.call(mock.Mock(call=answer), "TuneService/BeginRun", request, 1)
+    assert sent == {"limitSeconds": 60}
 
 
 def test_an_older_daemon_makes_no_trial_under_a_limit(client: Client, job: str) -> None:

@@ -202,6 +202,7 @@ class Attempt:
         """Return a BeginRunRequest without a size."""
         dag_run = self.context["dag_run"]
         run = {"job": job, "runId": self._run_id, "clearTarget": True, "targetSeconds": 0}
+        run["searchTarget"] = True
         run["noTrial"] = dag_run.run_type == "backfill"
         with suppress(ValueError):  # An invalid target is reported as an obstacle.
             run["targetSeconds"] = settings.target_seconds(self.task)
