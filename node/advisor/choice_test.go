@@ -1,9 +1,11 @@
 package advisor_test
 
 import (
+	"math"
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -116,5 +118,26 @@ func TestAChanceFailureIsRepeatedIfItsSizeMayBeTheBest(t *testing.T) {
 	}
 	if nameOf(state.GetIncumbent()) != "8xm5.8xlarge" || !state.GetNext().GetStop() {
 		t.Errorf("the search is on %s, and goes on with %v", nameOf(state.GetIncumbent()), state.GetNext())
+	}
+}
+
+func TestARunThatAgreesWithAPeersModelKeepsItsCurve(t *testing.T) {
+	for _, tried := range []int{2, 4, 8, 12} {
+		f := newFixture(t)
+		f.RuntimeModels = sharedModels{shared(t, "globex", grepRuns("x", 10, 20, 40))}
+		meanError := func(target *karasuv1.PredictionTarget) (sum float64) {
+			request := &karasuv1.SweepRequest{Target: target, MachineTypes: []string{"m4.xlarge"}, Nodes: []uint32{2, 4, 8, 12}}
+			for _, p := range succeeded(f.Sweep(t.Context(), request)).GetPredictions() {
+				sum += math.Abs(math.Log(p.GetRuntimeSeconds() / grepSeconds(4, 30, 100, int(p.GetNodes()))))
+			}
+			return sum / 4
+		}
+		before, run := meanError(grep(nil)), grepRuns("own", 30)[0]
+		run.Workload.Arguments[0].Number = 100
+		run.Configuration, run.RuntimeSeconds = model.Configuration{MachineType: "m4.xlarge", ScaleOut: tried}, grepSeconds(4, 30, 100, tried)
+		f.add(t, []model.Run{run})
+		if after := meanError(&karasuv1.PredictionTarget{Job: "own"}); after > before {
+			t.Errorf("a run on %d nodes raises the error from %.3f to %.3f", tried, before, after)
+		}
 	}
 }

@@ -117,7 +117,7 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 		return r, err
 	}
 	r = r.onOwnShape()
-	all, err := a.billedSpace(r, nil, a.listTariff(r))
+	all, err := a.billedSpace(ctx, r, nil, a.listTariff(r))
 	if err != nil {
 		return r, err
 	}

@@ -61,7 +61,7 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 	if t.soloSettings, err = a.soloSettings(ctx, settings); err != nil {
 		return nil, err
 	}
-	if t.jobRuns, err = a.adopt(t.request); err != nil {
+	if t.jobRuns, err = a.adopt(ctx, t.request); err != nil {
 		return nil, err
 	}
 	// Evaluate before anything is written: a search that cannot work is refused.

@@ -41,7 +41,7 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 	if err != nil {
 		return nil, err
 	}
-	listed, err := a.candidates(e.request, e.runs, a.jobTariff(e))
+	listed, err := a.candidates(ctx, e.request, e.runs, a.jobTariff(e))
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -131,5 +132,31 @@ func TestASlowSearchHoldsUpOnlyItsOwnJob(t *testing.T) {
 	close(method.gate)
 	if err := <-done; err != nil {
 		t.Error(err)
+	}
+}
+
+// expiring is a context that is cancelled after some checks.
+type expiring struct {
+	context.Context
+	checks *atomic.Int64
+}
+
+func (c expiring) Err() error {
+	if c.checks.Add(-1) < 0 {
+		return context.Canceled
+	}
+	return nil
+}
+
+func TestACancelledRequestStopsBetweenCandidates(t *testing.T) {
+	f := world{runs: (&table{job: "new"}).ok("4xm5.xlarge", 900).runs}.open(t)
+	s := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "new"}, MachineTypes: []string{"m5.xlarge"}}
+	for nodes := range uint32(400) {
+		s.ScaleOuts = append(s.ScaleOuts, 1+nodes)
+	}
+	ctx := expiring{t.Context(), &atomic.Int64{}}
+	ctx.checks.Store(200)
+	if _, err := f.Recommend(ctx, s, nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("the request ends with %v", err)
 	}
 }
