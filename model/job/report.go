@@ -20,6 +20,9 @@ const (
 	launchOverhead = 4
 )
 
+// ProductionOrigin begins the origin of a run that karasu run, or another client of tuning, has reported.
+const ProductionOrigin = "karasu-run/"
+
 // SameRun reports whether a reported run, whose Start is the time of the report, and an
 // imported run are the same execution. Job, configuration and success must be equal, and
 // one of these must hold:
@@ -39,9 +42,11 @@ func SameRun(reported, imported *model.Run) bool {
 		return difference <= 1 || unknown && reported.Outcome == imported.Outcome
 	}
 	sinceStart := reported.Start.Sub(imported.Start)
+	// Production often follows a search at once, on the size and with the runtime of its best trial.
+	followsInProduction := sinceStart < 0 && strings.HasPrefix(imported.Origin, ProductionOrigin)
 	sinceMidpoint, sinceEnd := sinceStart-imported.Runtime()/2, sinceStart-imported.Runtime()
 	switch {
-	case sinceStart < -clockSkew || sinceEnd > sameWeek:
+	case followsInProduction || sinceStart < -clockSkew || sinceEnd > sameWeek:
 		return false
 	case difference <= 1 && !unknown:
 		return true

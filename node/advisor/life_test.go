@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -78,7 +79,7 @@ func TestAllCommandsNameOneSizeAfterASearch(t *testing.T) {
 		want := namedBy(state.GetIncumbent())
 		got := map[string]named{"recommend": namedBy(firstOf(f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "job"}})))}
 		if target > 0 {
-			c := succeeded(f.Sweep(ctx, &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "job"}, DeadlineSeconds: target})).GetAnswer().GetChoice()
+			c := succeeded(f.Sweep(ctx, &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "job"}})).GetAnswer().GetChoice()
 			got["predict sweep"] = named{fmt.Sprintf("%dx%s", c.GetNodes(), c.GetMachineType()), c.GetRuntimeSeconds()}
 		}
 		if hasTrials := len(state.GetSteps()) > len(w.runs); hasTrials {
@@ -238,4 +239,35 @@ func TestASchedulerWithoutATargetGetsThatOfTheSearch(t *testing.T) {
 			t.Errorf("%+v: the run begins with %v", c, begun)
 		}
 	}
+}
+
+func TestAProductionRunDoesNotReplaceTheTrialBeforeIt(t *testing.T) {
+	f := world{}.open(t)
+	state, _ := f.follow(t, smoothSearch(1200), 15, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) { return smoothSeconds(c), ok })
+	trials := succeeded(f.runs.Runs(t.Context(), private.Filter{Job: "new"}))
+	run := trials[slices.IndexFunc(trials, func(r model.Run) bool { return r.Configuration.String() == nameOf(state.GetIncumbent()) })]
+	run.Start, run.Origin, run.Trial = run.Start.Add(time.Minute), advisor.ReportOrigin+"first", false
+	f.add(t, []model.Run{run})
+	stored := succeeded(f.runs.Runs(t.Context(), private.Filter{Job: "new"}))
+	if production := slices.DeleteFunc(slices.Clone(stored), func(r model.Run) bool { return r.Trial }); len(stored) != len(trials)+1 || len(production) != 1 {
+		t.Errorf("%d trials and a production run are stored as %d runs, of which %d are in production", len(trials), len(stored), len(production))
+	}
+}
+
+func TestAReportAndTheNextQuestionSuggestTheSame(t *testing.T) {
+	eachWorld(t, 6, searchable, func(t *testing.T, w world) {
+		f, random := w.open(t), w.random()
+		state := succeeded(f.Start(t.Context(), w.ask()))
+		for n := 0; n < 6 && !state.GetNext().GetStop(); n++ {
+			size := state.GetNext().GetPrediction().GetConfiguration()
+			r := w.program.run(random, w.workload, succeeded(wire.ToConfiguration(size)))
+			state = succeeded(f.Report(t.Context(), report("job", size.GetMachineType(), size.GetScaleOut(), r.RuntimeSeconds, wire.FromOutcome(r.Outcome))))
+			told, asked := state.GetNext(), succeeded(f.Get(t.Context(), "job")).GetNext()
+			sameGain := math.Abs(told.GetExpectedImprovement()-asked.GetExpectedImprovement()) < 1e-6
+			if nameOf(told.GetPrediction()) != nameOf(asked.GetPrediction()) || told.GetStop() != asked.GetStop() || !sameGain {
+				t.Fatalf("after trial %d, the report suggests %s (%s), and the next question %s (%s)",
+					n+1, nameOf(told.GetPrediction()), told.GetAdvice(), nameOf(asked.GetPrediction()), asked.GetAdvice())
+			}
+		}
+	})
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/internal/choice"
@@ -18,6 +20,10 @@ import (
 // Sweep predicts a job's runtime on many configurations and, with a deadline, says which is the best.
 // For a stored job, that is what [Advisor.Recommend] answers. Errors are those of [Advisor.Predict].
 func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karasuv1.SweepResponse, error) {
+	req, err := a.withSearchTarget(ctx, req)
+	if err != nil {
+		return nil, err
+	}
 	seconds := req.GetDeadlineSeconds()
 	switch {
 	case seconds == 0 && req.GetConfidence() != 0:
@@ -61,6 +67,20 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 		answer.Safe = f.predictions[picked.safe]
 	}
 	return &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Predictions: f.predictions, Answer: answer}, nil
+}
+
+// withSearchTarget gives a request without a deadline that of its job's search, as in a recommendation.
+func (a *Advisor) withSearchTarget(ctx context.Context, req *karasuv1.SweepRequest) (*karasuv1.SweepRequest, error) {
+	if req.GetDeadlineSeconds() != 0 {
+		return req, nil
+	}
+	q, err := a.newQuestion(ctx, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: req.GetTarget().GetJob()}, Confidence: req.GetConfidence()}, nil)
+	if err != nil || q.settings.GetTargetSeconds() == 0 {
+		return req, err
+	}
+	out := proto.CloneOf(req)
+	out.DeadlineSeconds, out.Confidence = q.settings.GetTargetSeconds(), q.settings.GetConfidence()
+	return out, nil
 }
 
 // pick is the answer of a sweep, as indices of its predictions. safe is -1 if the choice is safe enough.

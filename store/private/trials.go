@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -69,13 +71,14 @@ func answersClaim(s *karasuv1.Search, imported *model.Run) bool {
 	claims := slices.Concat(s.GetClaims(), s.GetRepeatClaims(), s.GetResult().GetSpareClaims())
 	isClaimed := slices.ContainsFunc(claims, func(c *karasuv1.Configuration) bool { return proto.Equal(c, size) })
 	endedSince := wire.FromTime(imported.Start.Add(imported.Runtime())) >= s.GetCreatedUnixMillis()
-	return isClaimed && (imported.Start.IsZero() || endedSince)
+	isProduction := strings.HasPrefix(imported.Origin, job.ProductionOrigin)
+	return isClaimed && !isProduction && (imported.Start.IsZero() || endedSince)
 }
 
-// touchLatest gives a search's job a new revision, because what is known of the job includes the search's result.
+// touchLatest gives a search's job a new revision, because what is known of the job includes the search's goal and result.
 func touchLatest(ctx context.Context, d *DB, t *indexTxn, s *karasuv1.Search) error {
 	latest, err := d.Runs(ctx, Filter{Job: s.GetSettings().GetWorkload().GetJob(), Latest: 1})
-	if len(latest) > 0 && s.GetResult().GetConfiguration() != nil {
+	if len(latest) > 0 {
 		t.touch(latest[0].Workload)
 	}
 	return err

@@ -3,6 +3,7 @@ package advice
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -174,7 +175,18 @@ func proposal(j *sizing.Assessment, a policy.Advice, executors *karasuv1.MemoryA
 		out.Settings, out.ClusterChange = sizeSettings(j, p)
 	}
 	out.SizeSettings = proposedSize(j, p)
+	addChance(j, a, out)
 	return out
+}
+
+// addChance states how likely the proposed size is to meet the deadline, where the forecast can say.
+func addChance(j *sizing.Assessment, a policy.Advice, out *karasuv1.SizingAdvice) {
+	if j.Deadline == 0 || j.Runs() == 0 || a.Release != nil || a.Action == policy.None {
+		return
+	}
+	chance := j.Prediction(a.Size).MeetsTarget
+	out.ProbabilityOfMeetingDeadline = &chance
+	out.Reason.Text = strings.TrimSpace(fmt.Sprintf("%s A run is %s likely to finish within %s.", out.GetReason().GetText(), report.Chance(chance), report.Seconds(j.Deadline)))
 }
 
 // minLostUSD is the cost of failed runs from which checkpoints are suggested.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -17,7 +18,7 @@ import (
 )
 
 // ReportOrigin starts the origin of a tuned run that is known only from its client's report.
-const ReportOrigin = "karasu-run/"
+const ReportOrigin = job.ProductionOrigin
 
 // UnknownFramework labels a tuned command of which nothing else is known.
 const UnknownFramework = "command"

@@ -25,7 +25,7 @@ func (l *Loader) withSearch(ctx context.Context, h history.History) (history.His
 	if errors.Is(err, private.ErrNotFound) {
 		return h, nil
 	}
-	if err != nil || stored.GetResult().GetConfiguration() == nil {
+	if err != nil {
 		return h, err
 	}
 	s, objective := stored.GetSettings(), search.Objective(stored.GetSettings().GetObjective())

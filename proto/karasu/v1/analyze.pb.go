@@ -1633,6 +1633,8 @@ type SizingAdvice struct {
 	RuledOut []*RuledOut `protobuf:"bytes,12,rep,name=ruled_out,json=ruledOut,proto3" json:"ruled_out,omitempty"`
 	// With the actions autoscale and idle-timeout: a change of size that saves less, if there is one.
 	Alternative *SizingAdvice `protobuf:"bytes,13,opt,name=alternative,proto3" json:"alternative,omitempty"`
+	// That a run on the proposed size meets the deadline. Absent without one, and if idle executors are to be released.
+	ProbabilityOfMeetingDeadline *float64 `protobuf:"fixed64,14,opt,name=probability_of_meeting_deadline,json=probabilityOfMeetingDeadline,proto3,oneof" json:"probability_of_meeting_deadline,omitempty"`
 	// Absent unless peers' records changed the advice.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1758,6 +1760,13 @@ func (x *SizingAdvice) GetAlternative() *SizingAdvice {
 		return x.Alternative
 	}
 	return nil
+}
+
+func (x *SizingAdvice) GetProbabilityOfMeetingDeadline() float64 {
+	if x != nil && x.ProbabilityOfMeetingDeadline != nil {
+		return *x.ProbabilityOfMeetingDeadline
+	}
+	return 0
 }
 
 func (x *SizingAdvice) GetPeers() *PeerEffect {
@@ -2326,7 +2335,7 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\tscale_out\x18\a \x01(\rR\bscaleOut\x12\x12\n" +
 	"\x04runs\x18\b \x01(\rR\x04runs\x12\x16\n" +
 	"\x06pareto\x18\t \x01(\bR\x06paretoB\v\n" +
-	"\t_cost_usd\"\xc9\x05\n" +
+	"\t_cost_usd\"\xb9\x06\n" +
 	"\fSizingAdvice\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12\x14\n" +
 	"\x05trial\x18\x02 \x01(\bR\x05trial\x123\n" +
@@ -2342,9 +2351,11 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	" \x03(\v2\x18.karasu.v1.SizingSettingR\fsizeSettings\x12/\n" +
 	"\bbacktest\x18\v \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\f \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x129\n" +
-	"\valternative\x18\r \x01(\v2\x17.karasu.v1.SizingAdviceR\valternative\x12+\n" +
+	"\valternative\x18\r \x01(\v2\x17.karasu.v1.SizingAdviceR\valternative\x12J\n" +
+	"\x1fprobability_of_meeting_deadline\x18\x0e \x01(\x01H\x01R\x1cprobabilityOfMeetingDeadline\x88\x01\x01\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peersB\x15\n" +
-	"\x13_monthly_saving_usd\"7\n" +
+	"\x13_monthly_saving_usdB\"\n" +
+	" _probability_of_meeting_deadline\"7\n" +
 	"\rSizingSetting\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\x8a\x02\n" +

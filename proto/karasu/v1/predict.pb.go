@@ -603,7 +603,7 @@ type SweepRequest struct {
 	MachineTypes []string `protobuf:"bytes,2,rep,name=machine_types,json=machineTypes,proto3" json:"machine_types,omitempty"`
 	// Empty: 2 to 32.
 	Nodes []uint32 `protobuf:"varint,3,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
-	// 0 is none.
+	// 0 is the target of the job's search, or none.
 	DeadlineSeconds float64 `protobuf:"fixed64,4,opt,name=deadline_seconds,json=deadlineSeconds,proto3" json:"deadline_seconds,omitempty"`
 	// Probability, in [0.5, 1), of meeting the deadline; 0 chooses as Recommend does.
 	Confidence    float64 `protobuf:"fixed64,5,opt,name=confidence,proto3" json:"confidence,omitempty"`

@@ -32,12 +32,13 @@ type History struct {
 	Deadline, Overhead float64
 	// Timeout is when the job's scheduler stops a run, in seconds; 0 is never.
 	Timeout float64
-	// Search is zero unless the job has trials and a search with a result.
+	// Search is zero unless the job has trials and a search.
 	Search Search
 }
 
 // Search is the best size that a job's search has found, and the goal that it is best for.
 type Search struct {
+	// Size is zero while no run has met the limits.
 	Size model.Configuration
 	// Stopped is true if the search advises no further trial.
 	Stopped bool
@@ -140,8 +141,21 @@ func MergePeaks(runs []*Run) {
 // WithSearch returns the history with the result of the job's search. It changes the runs.
 func (h History) WithSearch(s Search) History {
 	h.Search = s
+	best := s.Size
+	if completed := Completed(h.Runs); best == (model.Configuration{}) && len(completed) > 0 {
+		best = seq.MinBy(completed, func(r *Run) float64 { return r.RuntimeSeconds }).Configuration
+	}
 	for _, r := range h.Runs {
-		r.OnSearchedSize = r.Configuration == s.Size
+		r.OnSearchedSize = r.Configuration == best
+	}
+	return h
+}
+
+// WithoutSearch undoes [History.WithSearch].
+func (h History) WithoutSearch() History {
+	h.Search = Search{}
+	for _, r := range h.Runs {
+		r.OnSearchedSize = false
 	}
 	return h
 }

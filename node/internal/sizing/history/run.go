@@ -28,7 +28,7 @@ type Run struct {
 	Doubt model.Doubt
 	// Disturbed is true for a trial that a repeat has contradicted. It is ignored.
 	Disturbed bool
-	// OnSearchedSize is true if the run has the size of [History.Search].
+	// OnSearchedSize is true if the run has the size of [History.Search] or, if that has none, the fastest size.
 	OnSearchedSize bool
 	// storedID is set if the run was changed in a way that changes its ID.
 	storedID string

@@ -2,8 +2,6 @@ package policy
 
 import (
 	"cmp"
-	"fmt"
-	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -99,7 +97,7 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, j.Obstacle().Finding())
 	}
 	if result, searched := p.searched(candidates); searched {
-		return advise(actionTo(now, result), result, p.whySearched(result))
+		return advise(actionTo(now, result), result, finding.New(Searched).With("It is the result of the job's search."))
 	}
 	advice := p.resize(candidates)
 	switch {
@@ -153,15 +151,6 @@ func (p *Planner) searched(candidates []model.Configuration) (_ model.Configurat
 
 // Searched is the reason for the size on which the job's search has stopped.
 const Searched finding.Kind = "searched"
-
-func (p *Planner) whySearched(result model.Configuration) finding.Finding {
-	text := "It is the result of the job's search"
-	if p.job.Deadline > 0 {
-		percent := min(99, math.Round(100*p.rules.Chance(result)))
-		text += fmt.Sprintf(", and %.0f%% likely to finish within %s", percent, finding.Seconds(p.job.Deadline))
-	}
-	return finding.New(Searched).With(text + ".")
-}
 
 func (p *Planner) whyChange(chosen model.Configuration) finding.Finding {
 	now := p.job.Current()
