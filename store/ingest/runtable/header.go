@@ -166,10 +166,17 @@ func (p *plan) notes(spelling map[string]string) []string {
 		}
 		read = append(read, text)
 	}
-	if len(read) == 0 {
-		return nil
+	var notes []string
+	if len(read) > 0 {
+		notes = append(notes, "reading "+strings.Join(read, ", "))
 	}
-	return []string{"reading " + strings.Join(read, ", ")}
+	if p.rate != nil {
+		notes = append(notes, p.rate.note())
+	}
+	if p.counted != nil && !p.counted.mappedToNodes {
+		notes = append(notes, p.counted.note())
+	}
+	return notes
 }
 
 // knownColumn reports whether a cell could be the name of a column that is used.

@@ -24,6 +24,10 @@ const maxLayoutSetups = 1000
 // layoutSetup is what rows must have in common for their processes per node to be comparable.
 type layoutSetup struct{ workload, arguments, machineType string }
 
+func setupOf(r model.Run) layoutSetup {
+	return layoutSetup{r.Workload.Identity(), r.Workload.Arguments.Key(), r.Configuration.MachineType}
+}
+
 // layouts reports how counts such as 2x36 were read, since a run does not store the 36.
 type layouts struct {
 	// first has the first count of each setup.
@@ -41,7 +45,7 @@ func (l *layouts) see(count string, r model.Run) (note string) {
 		l.first = map[layoutSetup]string{}
 		note = fmt.Sprintf("reading counts such as %q as nodes x processes per node: nodes is %s, and the second number is not stored", model.Clip(count), nodes)
 	}
-	setup := layoutSetup{r.Workload.Identity(), r.Workload.Arguments.Key(), r.Configuration.MachineType}
+	setup := setupOf(r)
 	first, seen := l.first[setup]
 	if !seen {
 		if len(l.first) < maxLayoutSetups {

@@ -83,6 +83,10 @@ type plan struct {
 	formatted bool
 	// latest is the latest plausible start.
 	latest time.Time
+	// rate and counted are set if the runtimes or the nodes are computed from another quantity.
+	rate    *rateColumn
+	counted *countColumn
+	checked []checkedColumn
 }
 
 // newPlan matches a header with the documented columns.
@@ -124,11 +128,17 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	if strings.Contains(opts.Name, ".") {
 		p.file = stem(opts.Name)
 	}
-	if err := p.place(names, given, m); err != nil {
+	if err := p.place(names, given, m, opts.Ignore); err != nil {
 		return nil, err
 	}
 	p.recognise(opts.Ignore)
-	return p, p.complete(names)
+	if err := p.planNodes(header, opts); err != nil {
+		return nil, err
+	}
+	if err := p.planRate(header, m, opts.Work); err != nil {
+		return nil, err
+	}
+	return p, p.complete(header, names)
 }
 
 // choose returns the mapping of a table: the one given, the preset named or
@@ -167,7 +177,7 @@ func choose(names []string, opts Options, presets []*Mapping) (*Mapping, error) 
 
 // place finds the position of every column. What the user gave goes before what the
 // mapping says, which goes before a column's own name.
-func (p *plan) place(names []string, given map[string]string, m *Mapping) error {
+func (p *plan) place(names []string, given map[string]string, m *Mapping, excluded []string) error {
 	taken := slices.Collect(maps.Values(given))
 	asked := make(map[string]bool)
 	for _, r := range m.Rows {
@@ -202,7 +212,8 @@ func (p *plan) place(names []string, given map[string]string, m *Mapping) error 
 			uses = []string{ours}
 			p.applyUnitInName(name, ours)
 		}
-		if len(uses) == 0 && documented(name) {
+		replaced := slices.Contains(taken, name) && slices.Contains(excluded, name)
+		if len(uses) == 0 && documented(name) && !replaced {
 			uses = []string{name}
 		}
 		if len(uses) == 0 && !argument && !asked[name] && name != "" && !slices.Contains(m.Ignored, name) {
@@ -233,7 +244,7 @@ func (p *plan) use(ours string, i int, names []string) error {
 }
 
 // complete checks that nothing required is missing.
-func (p *plan) complete(names []string) error {
+func (p *plan) complete(header, names []string) error {
 	var missing []string
 	for _, c := range Columns() {
 		_, inFile := p.at[c.Name]
@@ -244,6 +255,13 @@ func (p *plan) complete(names []string) error {
 		if c.Required && !inFile && !is {
 			missing = append(missing, c.Name)
 		}
+	}
+	lacksNodes, lacksRuntime := slices.Contains(missing, "nodes"), slices.Contains(missing, "runtime_s")
+	if err := wideTableError(header); err != nil && lacksNodes {
+		return err
+	}
+	if err := onlyRateError(header); err != nil && lacksRuntime {
+		return err
 	}
 	if len(missing) > 0 {
 		return fmt.Errorf("%w: %s missing; the header is %s: rename a column, map one (such as node_count=nodes), or give one value for all rows%s",

@@ -89,7 +89,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if r.Workload.InputBytes, err = p.size(get("input_bytes")); err != nil {
 		return r, field("input_bytes", err)
 	}
-	if r.Configuration.ScaleOut, err = p.count(get("nodes")); err != nil {
+	if r.Configuration.ScaleOut, err = p.nodes(record, r); err != nil {
 		return r, field("nodes", err)
 	}
 	if r.Start, err = p.start(get("start")); err != nil {

@@ -32,6 +32,9 @@ func field(column string, err error) error {
 
 // runtime parses a runtime in seconds, or derives it from an end time.
 func (p *plan) runtime(s string, start time.Time) (float64, error) {
+	if p.rate != nil {
+		return p.rate.seconds(s, p.locale)
+	}
 	if p.units["runtime_s"] != unitEnd || units.IsNull(s) {
 		return p.seconds(s)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
 // machineCheck looks up the machine types of tables, and collects catalog rows for unknown ones.
@@ -25,6 +26,15 @@ func (m *machineCheck) check(infrastructure, machineType string) error {
 		m.rows = append(m.rows, row)
 	}
 	return err
+}
+
+// nodeSize is zero for an unknown machine type, which check reports.
+func (m *machineCheck) nodeSize(infrastructure, machineType string) runtable.NodeSize {
+	machine, err := m.catalog.Lookup(infrastructure, machineType)
+	if err != nil {
+		return runtable.NodeSize{}
+	}
+	return runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs)}
 }
 
 // note prints the rows that were collected since the last call.

@@ -1,0 +1,130 @@
+// Package heading infers from the name of a table's column what the column holds. It knows
+// general English terms and units, and no particular tool.
+package heading
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/karasu-project/karasu/model/units"
+)
+
+// Kind is what a column holds.
+type Kind int
+
+// The kinds of columns.
+const (
+	// Unknown columns may hold anything.
+	Unknown Kind = iota
+	// Incidental columns identify a run or follow from it, such as an ID, a speed-up or a cost.
+	Incidental
+	// Throughput columns hold work per time.
+	Throughput
+	// Work columns hold the size of the problem.
+	Work
+	// WorkPerNode columns hold the part of the problem on each node, core or GPU.
+	WorkPerNode
+	// Allocation columns count the cores, GPUs, ranks or threads that a run was given.
+	Allocation
+	// Resource columns describe the cluster in another way, and may be measurements or names.
+	Resource
+	// Program columns name what was run.
+	Program
+)
+
+// The words of each kind. [KindOf] states their precedence.
+const (
+	incidentalWords = `id ids uuid jobid runid index idx no nr seq seed rep repeat repetition replicate trial attempt run
+		speedup speed efficiency eff scaling ideal ratio percent pct % score accuracy acc loss error errors residual
+		cost price usd eur gbp dollars charge billing credits energy power watts joules kwh wh
+		time runtime walltime elapsed duration wait date timestamp day week month year start end submit
+		memory mem rss heap disk io network net bandwidth shuffle spill spilled gc util utilisation utilization usage load
+		output written sent received halo ghost file files log path url comment note notes list nodelist hostname
+		retries retry restarts failures failed exit status state result std stddev stdev variance`
+	resourceWords = `gpu gpus ngpus core cores ncores cpu cpus ncpus vcpus thread threads nthreads omp rank ranks nranks
+		tasks ntasks procs nprocs processes ppn executors workers nodes slots partitions
+		cluster pool fleet instance instances machine machines vm node`
+	workWords = `cells ncells atoms natoms particles elements points gridpoints unknowns dof dofs vertices edges bodies
+		rows records samples images tokens events steps nsteps timesteps iterations epochs
+		size problem problemsize grid mesh resolution nx ny nz input work`
+	// tuningWords turn a size into a setting that leaves the total work unchanged.
+	tuningWords  = `batch block chunk tile buffer cache page message split partition job world comm`
+	programWords = `program application app solver benchmark module executable binary kernel testcase case workload query`
+	unitOfNode   = `node rank core gpu process proc`
+)
+
+// KindOf classifies a column. A word that makes it incidental takes precedence, so "GPU time"
+// is no resource and "USD per hour" is no throughput.
+func KindOf(name string) Kind {
+	subject := name
+	rate, isRate := RateOf(name)
+	if isRate {
+		subject = rate.subject
+	}
+	w := words(subject)
+	switch {
+	case isRate && (rate.PerNode || containsAny(without(w, "speed"), incidentalWords)):
+		return Incidental
+	case isRate, slices.Equal(w, []string{"performance"}):
+		return Throughput
+	case isAllocation(name):
+		return Allocation
+	case containsAny(w, incidentalWords), slices.ContainsFunc(without(w, "m"), isDurationUnit): // M is also a million
+		return Incidental
+	}
+	return kindOfWords(w)
+}
+
+func isAllocation(name string) bool {
+	unit := cmp.Or(CountOf(name), PerNodeOf(name))
+	return unit != "" && unit != Machines || strings.EqualFold(name, "gpu")
+}
+
+// dividedByNodes reports whether the words contain a phrase such as "per node" or "per GPU".
+func dividedByNodes(w []string) bool {
+	per := slices.Index(w, "per")
+	return per > 0 && containsAny(w[per+1:], unitOfNode)
+}
+
+func kindOfWords(w []string) Kind {
+	isWork := containsAny(w, workWords) && !containsAny(w, tuningWords)
+	switch {
+	case isWork && dividedByNodes(w):
+		return WorkPerNode
+	case containsAny(w, resourceWords):
+		return Resource
+	case isWork:
+		return Work
+	case len(w) > 0 && containsAny(w[:1], programWords) && len(without(w, "name")) == 1:
+		return Program
+	}
+	return Unknown
+}
+
+// camelCase matches the boundary in "gpusPerNode", but not in "nCPUs" or "GiB".
+var camelCase = regexp.MustCompile(`(\p{Ll})(\p{Lu}\p{Ll})`)
+
+// words splits a name into lower-case words. A slash becomes "per".
+func words(name string) []string {
+	name = camelCase.ReplaceAllString(name, "$1 $2")
+	name = strings.NewReplacer("/", " per ", "%", " % ").Replace(strings.ToLower(name))
+	return strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '%' })
+}
+
+func containsAny(w []string, vocabulary string) bool {
+	known := strings.Fields(vocabulary)
+	return slices.ContainsFunc(w, func(word string) bool { return slices.Contains(known, word) })
+}
+
+func without(w []string, vocabulary string) []string {
+	known := strings.Fields(vocabulary)
+	return slices.DeleteFunc(slices.Clone(w), func(word string) bool { return slices.Contains(known, word) })
+}
+
+func isDurationUnit(word string) bool {
+	_, ok := units.DurationUnit(word)
+	return ok
+}

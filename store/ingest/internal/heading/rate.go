@@ -1,0 +1,101 @@
+package heading
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/karasu-project/karasu/model/units"
+)
+
+// Rate is the unit of a column that relates work to time.
+type Rate struct {
+	// Work is the unit of work, such as "ns" or "images"; empty if the name states no unit.
+	Work string
+	// Period is the unit of time; 0 if the name states no unit.
+	Period time.Duration
+	// Inverse is set for time per work, such as hours/ns.
+	Inverse bool
+	// PerNode is set for the rate of one node, core or GPU.
+	PerNode bool
+	// subject is the name without its unit of time.
+	subject string
+}
+
+// Seconds returns how long an amount of work takes at a positive value of the rate.
+func (r Rate) Seconds(work, value float64) float64 {
+	if r.Inverse {
+		return work * value * r.Period.Seconds()
+	}
+	return work / value * r.Period.Seconds()
+}
+
+const (
+	timeWords = `t time times runtime runtimes walltime wallclock wall clock duration elapsed`
+	// workUnits are units of work that are neither plurals nor units of time or size.
+	workUnits = `it iter step op img tok req tau flop mflop gflop tflop pflop`
+)
+
+// perSecond matches the abbreviations that end in "per second".
+var perSecond = regexp.MustCompile(`^([kmgtp]?flop)s$|^([mg]f?lup)s$|^([fqt])ps$`)
+
+// abbreviatedWork spells out the units of work that perSecond abbreviates to a letter.
+var abbreviatedWork = map[string]string{"f": "frames", "q": "queries", "t": "transactions"}
+
+// bracketedRatio matches a slash inside brackets.
+var bracketedRatio = regexp.MustCompile(`[(\[][^)\]]*[^\s(\[/] */`)
+
+// RateOf reads the unit of a name such as "Performance (ns/day)" or "images_per_sec".
+// A quantity that is divided by its unit, as in "Time/s" or "Solver/min", is no rate.
+func RateOf(name string) (Rate, bool) {
+	w := words(name)
+	rate, ok := spelledRate(name, w)
+	if !ok {
+		rate, ok = abbreviatedRate(w)
+	}
+	rate.PerNode = dividedByNodes(w)
+	return rate, ok
+}
+
+func spelledRate(name string, w []string) (Rate, bool) {
+	slashOnly := !strings.Contains(strings.ToLower(name), "per") && !bracketedRatio.MatchString(name)
+	for i := 1; i+1 < len(w); i++ {
+		period, isPeriod := units.DurationUnit(w[i+1])
+		work := w[i-1]
+		if w[i] != "per" || !isPeriod || containsAny([]string{work}, timeWords) {
+			continue
+		}
+		if slashOnly && (!isWorkUnit(work) || containsAny(w[:i], timeWords)) {
+			continue
+		}
+		subject := strings.Join(slices.Concat(w[:i], w[i+2:]), " ")
+		if simulated, ok := units.DurationUnit(work); ok && simulated >= time.Second && period < time.Millisecond {
+			return Rate{Work: w[i+1], Period: simulated, Inverse: true, subject: subject}, true
+		}
+		return Rate{Work: work, Period: period, subject: subject}, true
+	}
+	return Rate{}, false
+}
+
+func abbreviatedRate(w []string) (Rate, bool) {
+	if containsAny(w, timeWords) || slices.ContainsFunc(w, isDurationUnit) {
+		return Rate{}, false
+	}
+	subject := strings.Join(w, " ")
+	for _, word := range w {
+		m := perSecond.FindStringSubmatch(word)
+		if m == nil {
+			continue
+		}
+		work := m[1] + m[2] + abbreviatedWork[m[3]]
+		return Rate{Work: work, Period: time.Second, subject: subject}, true
+	}
+	return Rate{subject: subject}, slices.Contains(w, "throughput")
+}
+
+func isWorkUnit(word string) bool {
+	_, isSize := units.SizeUnit(word)
+	isPlural := strings.HasSuffix(word, "s") && !strings.HasSuffix(word, "ss") && !strings.HasSuffix(word, "is")
+	return isSize || isPlural || isDurationUnit(word) || containsAny([]string{word}, workUnits)
+}

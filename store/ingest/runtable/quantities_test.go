@@ -1,0 +1,81 @@
+package runtable_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/store/ingest/runtable"
+)
+
+type studyCase struct {
+	name, text, runs, message string
+	options                   runtable.Options
+}
+
+func checkStudies(t *testing.T, cases []studyCase) {
+	t.Helper()
+	for _, tt := range cases {
+		runs, messages := outline(t, study(tt.text, tt.options))
+		if strings.Join(runs, "|") != tt.runs || !strings.Contains(strings.Join(messages, "\n"), tt.message) {
+			t.Errorf("%s: %q, %q; want %q, %q", tt.name, runs, messages, tt.runs, tt.message)
+		}
+	}
+}
+
+func rate(column string, work float64, ignore ...string) runtable.Options {
+	return runtable.Options{Map: map[string]string{column: "runtime_s"}, Work: work, Ignore: ignore}
+}
+
+func TestRates(t *testing.T) {
+	const performance = "Nodes,Performance (ns/day)\n1,10\n2,20"
+	asTime := mapping(t, "[columns]\nruntime_s = { from = \"steps/s\", unit = \"s\" }")
+	checkStudies(t, []studyCase{
+		{name: "mapped", text: performance, message: "is a rate, not a time", options: rate("Performance (ns/day)", 0)},
+		{name: "alone", text: performance, message: `--map "Performance (ns/day)=runtime_s" --work N, where N is the work of one run in ns`},
+		{name: "with work", text: performance, runs: "1x 43200s ok|2x 21600s ok", message: "the time for 5 ns", options: rate("Performance (ns/day)", 5)},
+		{name: "beside a limit", text: "nodes,ns/day,run time [min]\n1,40,15\n2,80,15", runs: "1x 21600s ok|2x 10800s ok", options: rate("ns/day", 10)},
+		{name: "replaces runtime_s", text: "nodes,ns/day,runtime_s\n1,40,900", runs: "1x 21600s ok", options: rate("ns/day", 10, "runtime_s")},
+		{name: "per", text: "nodes,images_per_sec\n1,50", runs: "1x 20s ok", options: rate("images_per_sec", 1000)},
+		{name: "abbreviated", text: "nodes,GFLOPS\n1,50", runs: "1x 20s ok", options: rate("GFLOPS", 1000)},
+		{name: "inverse", text: "nodes,hours/ns\n1,0.5", runs: "1x 3600s ok", options: rate("hours/ns", 2)},
+		{name: "decimal comma", text: "nodes;ns/day\n1;2,5", runs: "1x 172800s ok", options: rate("ns/day", 5)},
+		{name: "zero", text: "nodes,ns/day\n1,0", message: "must be above zero", options: rate("ns/day", 5)},
+		{name: "failed", text: "nodes,ns/day,outcome\n1,,failed", runs: "1x 0s failed", options: rate("ns/day", 5)},
+		{name: "a duration is no rate", text: "nodes,ns/day\n1,5 min", message: "needs a positive rate", options: rate("ns/day", 5)},
+		{name: "per GPU", text: "nodes,images/s/GPU\n1,5", message: "rate of the whole job", options: rate("images/s/GPU", 5)},
+		{name: "no unit", text: "nodes,throughput\n1,5", message: "put its unit in its name", options: rate("throughput", 5)},
+		{name: "work without a rate", text: "nodes,runtime_s\n1,5", message: "--work needs a rate", options: runtable.Options{Work: 5}},
+		{name: "negative work", text: performance, message: "must be a positive number", options: rate("Performance (ns/day)", -1)},
+		{name: "a time over its unit", text: "nodes,Wall time/min\n1,2", runs: "1x 120s ok", options: rate("Wall time/min", 0)},
+		{name: "a phase over its unit", text: "nodes,Solver/h\n1,2", runs: "1x 7200s ok", options: rate("Solver/h", 0)},
+		{name: "stated as a time", text: "nodes,steps/s\n1,2", runs: "1x 2s ok", options: runtable.Options{Mapping: asTime}},
+	})
+}
+
+func TestCounts(t *testing.T) {
+	const cores = "CPU cores,Time to solution (s)\n32,1400\n256,360"
+	withGPUs := runtable.Options{NodeSize: nodesWith(32, 4)}
+	asNodes := map[string]string{"CPU cores": "nodes"}
+	unknown := runtable.Options{NodeSize: nodesWith(0, 0), CheckMachine: func(string, string) error { return errors.New("is unknown") }}
+	checkStudies(t, []studyCase{
+		{name: "cores", text: cores, runs: "1x 1400s ok|8x 360s ok", message: `"CPU cores" divided by the machine type's vCPUs`},
+		{name: "cores as nodes", text: cores, message: "add --per-node 32", options: runtable.Options{Map: asNodes}},
+		{name: "mapped and divided", text: cores, runs: "2x 1400s ok|16x 360s ok", options: runtable.Options{Map: asNodes, PerNode: 16}},
+		{name: "one core per node", text: cores, runs: "32x 1400s ok|256x 360s ok", options: runtable.Options{Map: asNodes, NodeSize: nodesWith(1, 0)}},
+		{name: "core nodes", text: "core_count,runtime_s\n4,9", runs: "4x 9s ok", options: mapped("core_count", "nodes")},
+		{name: "nodes come first", text: "nodes,cores,runtime_s\n2,16,9", runs: "2x 9s ok"},
+		{name: "nodes are not divided", text: "nodes,runtime_s\n32,9", message: "already has nodes", options: runtable.Options{PerNode: 32}},
+		{name: "part of a node", text: "cores,runtime_s\n8,30\n32,9", runs: "1x 9s ok", message: `"cores" is 8 with 32 per node`},
+		{name: "GPUs", text: "# GPUs,runtime_s\n8,9", runs: "2x 9s ok", options: withGPUs},
+		{name: "no GPUs in the catalog", text: "num_gpus,runtime_s\n8,9", message: "GPUs per node are unknown"},
+		{name: "ranks", text: "MPI ranks,runtime_s\n64,9", runs: "2x 9s ok", message: "--per-node"},
+		{name: "ranks with threads", text: "ranks,threads,runtime_s\n16,4,9", runs: "2x 9s ok"},
+		{name: "ranks per node", text: "ranks,ranks_per_node,runtime_s\n16,4,9", runs: "4x 9s ok"},
+		{name: "ranks beside GPUs", text: "ranks,runtime_s\n32,9", message: "ranks per node are unknown", options: withGPUs},
+		{name: "cores of executors", text: "executors,cores,runtime_s\n4,32,9", message: "nodes missing"},
+		{name: "unknown machine type", text: cores, message: "machine_type is unknown", options: unknown},
+		{name: "wide", text: "machine,1 node,2 nodes,4 nodes\nstd,3600,1900,1050", message: "one column per size (1 node, 2 nodes, 4 nodes)"},
+		{name: "wide with numbers", text: "job,32,64,128\nj,3600,1900,990", message: "one column per size"},
+	})
+}
