@@ -175,3 +175,18 @@ func FuzzStudy(f *testing.F) {
 		}
 	})
 }
+
+// Among hundreds of noisy jobs, an unrelated column separates the runs of a few by chance.
+func TestChanceAmongManyJobsDoesNotStop(t *testing.T) {
+	for seed := range uint64(5) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var text strings.Builder
+		text.WriteString("job,nodes,zone,runtime_s\n")
+		for i := range 2000 {
+			fmt.Fprintf(&text, "j%d,2,z%d,%.1f\n", i/4, random.IntN(2), 100*math.Exp(0.4*random.NormFloat64()))
+		}
+		if _, err := ingest.Collect(t.Context(), study(text.String(), runtable.Options{})); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}

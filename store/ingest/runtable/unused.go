@@ -1,11 +1,9 @@
 package runtable
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
@@ -27,24 +25,32 @@ type setup struct {
 	inputBytes float64
 }
 
-// series is one unused column in the rows of one setup.
-type series struct {
-	column, job string
-	kind        heading.Kind
+// unusedColumn holds the values of one column, as one series of rows per setup.
+type unusedColumn struct {
+	name string
+	kind heading.Kind
 	// hasDataset is set if the table has a column of datasets.
 	hasDataset bool
-	rows       []equalwork.Row
+	series     [][]equalwork.Row
+	// jobs has the job of each series, and index the series of each setup.
+	jobs  []string
+	index map[setup]int
 }
 
-type seriesKey struct {
-	setup
-	column string
+func (c *unusedColumn) add(of setup, job string, row equalwork.Row) {
+	i, seen := c.index[of]
+	if !seen {
+		i = len(c.series)
+		c.index[of] = i
+		c.series, c.jobs = append(c.series, nil), append(c.jobs, job)
+	}
+	c.series[i] = append(c.series[i], row)
 }
 
 // unusedColumns collects the values that the runs of a table or folder do not store.
 type unusedColumns struct {
-	series      []*series
-	index       map[seriesKey]*series
+	columns     []*unusedColumn
+	byName      map[string]*unusedColumn
 	runs, cells int
 }
 
@@ -90,14 +96,13 @@ func (u *unusedColumns) see(p *plan, record []string, r model.Run) {
 		if units.IsNull(text) || len(text) > maxCheckedText || p.isStateOrTime(text) {
 			continue
 		}
-		key := seriesKey{of, c.name}
-		s := u.index[key]
-		if s == nil {
-			s = &series{column: c.name, job: r.Workload.Job, kind: c.kind, hasDataset: hasDataset}
-			u.index[key] = s
-			u.series = append(u.series, s)
+		column := u.byName[c.name]
+		if column == nil {
+			column = &unusedColumn{name: c.name, kind: c.kind, hasDataset: hasDataset, index: map[setup]int{}}
+			u.byName[c.name] = column
+			u.columns = append(u.columns, column)
 		}
-		s.rows = append(s.rows, equalwork.Row{
+		column.add(of, r.Workload.Job, equalwork.Row{
 			Nodes: r.Configuration.ScaleOut, Seconds: r.RuntimeSeconds, Start: r.Start, Text: strings.Clone(text), Number: p.amount(text),
 		})
 		u.cells++
@@ -134,68 +139,4 @@ func (p *plan) amount(text string) float64 {
 		product *= v
 	}
 	return product
-}
-
-// checkEqualWork returns an error that names every column which certainly contradicts equal work,
-// and adds a note for each one that may.
-func (t *Table) checkEqualWork() error {
-	var certain, stopped, doubted []string
-	for _, s := range t.unused.series {
-		if slices.Contains(stopped, s.column) {
-			continue
-		}
-		finding, found := equalwork.Check(s.kind, s.rows)
-		switch {
-		case finding.Certain:
-			stopped, certain = append(stopped, s.column), append(certain, s.describe(finding))
-		case found && !slices.Contains(doubted, s.column):
-			doubted = append(doubted, s.column)
-			t.note("the rows may not do equal work: %s", s.describe(finding))
-		}
-	}
-	if len(certain) == 0 {
-		return nil
-	}
-	return fmt.Errorf("%w: %s", ErrUnequalWork, strings.Join(certain, ". Also, "))
-}
-
-// describe states a finding, its evidence, and how to use or ignore the column.
-func (s *series) describe(f equalwork.Finding) string {
-	var claim, use string
-	switch f.Reason {
-	case equalwork.RateChanges:
-		claim, use = "is a rate that changes with the nodes while the runtime does not fall, as under a time limit or in weak scaling",
-			"if the problem is the same in all rows, then "+rateAdvice(s.column)
-	case equalwork.WorkGrows:
-		claim, use = "shows work that grows with the nodes while the runtime does not fall, as in weak scaling", s.separation()
-	case equalwork.SecondFactor:
-		claim, use = "explains different runtimes on one size", s.separation()
-	}
-	if f.Reason == equalwork.WorkGrows && s.kind == heading.WorkPerNode {
-		use = "to keep the problems apart, name each in a column dataset"
-	}
-	name := model.Clip(s.column)
-	return fmt.Sprintf("in job %q, the column %q %s (%s; %s); %s; if it does not matter, add --ignore %[2]q",
-		model.Clip(s.job), name, claim, evidence(f.A), evidence(f.B), use)
-}
-
-// separation says how to keep the values of a column apart.
-func (s *series) separation() string {
-	name := model.Clip(s.column)
-	switch {
-	case s.kind == heading.Program:
-		return fmt.Sprintf("to keep its values apart, add --map %q, and give different programs their own algorithm", name+"=job")
-	case s.hasDataset:
-		return "to keep its values apart, add them to the column dataset"
-	}
-	return fmt.Sprintf("to keep its values apart, add --map %q", name+"=dataset")
-}
-
-func evidence(r equalwork.Row) string {
-	took := time.Duration(r.Seconds * float64(time.Second))
-	nodes := fmt.Sprint(r.Nodes, " nodes")
-	if r.Nodes == 1 {
-		nodes = "1 node"
-	}
-	return fmt.Sprintf("%s on %s took %s", model.Clip(r.Text), nodes, took.Round(time.Millisecond))
 }

@@ -2,7 +2,7 @@
 // labels are not one job doing equal work.
 //
 // Values alone cannot decide that: cells and cores both grow with the nodes. A finding is
-// therefore [Finding.Certain] only if the column's name supports it or the pattern repeats.
+// therefore [Weak] unless the column's name supports it or the pattern repeats.
 package equalwork
 
 import (
@@ -37,23 +37,59 @@ type Row struct {
 	Number float64
 }
 
+// Evidence is what supports a finding, in ascending order of strength.
+type Evidence int
+
+// The kinds of evidence.
+const (
+	// Weak evidence also occurs in tables that are right.
+	Weak Evidence = iota + 1
+	// Repeated evidence is a difference that was measured at least twice.
+	Repeated
+	// Named evidence is a pattern in a column whose name says that it matters.
+	Named
+)
+
 // Finding is a contradiction, with two rows that show it.
 type Finding struct {
-	Reason Reason
-	A, B   Row
-	// Certain is false if the table may well be right.
-	Certain bool
+	Reason   Reason
+	A, B     Row
+	Evidence Evidence
+	// Series is the index of the series that has the rows.
+	Series int
 }
 
-// Check examines one column in rows that share their workload, arguments, input size and
-// machine type.
-func Check(kind heading.Kind, rows []Row) (Finding, bool) {
+// Check returns the strongest finding about one column. The rows of each series share their
+// workload, arguments, input size and machine type.
+func Check(kind heading.Kind, series [][]Row) (Finding, bool) {
+	var strongest Finding
+	testable, repeated := 0, 0
+	for i, rows := range series {
+		sizes := groupBy(rows, func(r Row) int { return r.Nodes })
+		if canRepeat(sizes) {
+			testable++
+		}
+		found, _ := checkSeries(kind, sizes)
+		if found.Evidence == Repeated {
+			repeated++
+		}
+		if found.Evidence > strongest.Evidence {
+			strongest, strongest.Series = found, i
+		}
+	}
+	// Among many jobs, any column separates the runs of a few by chance.
+	if strongest.Evidence == Repeated && 2*repeated < testable {
+		strongest.Evidence = Weak
+	}
+	return strongest, strongest.Evidence != 0
+}
+
+func checkSeries(kind heading.Kind, sizes [][]Row) (Finding, bool) {
 	if kind == heading.Incidental {
 		return Finding{}, false
 	}
-	sizes := groupBy(rows, func(r Row) int { return r.Nodes })
 	growth, grows := findGrowth(kind, sizes)
-	if growth.Certain || kind == heading.Throughput {
+	if growth.Evidence == Named || kind == heading.Throughput {
 		return growth, grows
 	}
 	if factor, found := findFactor(kind, sizes); found {

@@ -39,16 +39,19 @@ func findFactor(kind heading.Kind, sizes [][]Row) (Finding, bool) {
 	followsAmount := isAmount && explainedByAmount(sizes) >= minExplained
 	var doubtful Finding
 	for _, c := range contrasts {
-		found := Finding{Reason: SecondFactor, A: c.fast[0], B: c.slow[0], Certain: true}
+		found := Finding{Reason: SecondFactor, A: c.fast[0], B: c.slow[0]}
 		isSetting := kind == heading.Allocation || kind == heading.Program && !looksLikeID(found.B.Text)
 		switch {
 		case isSetting, followsAmount && found.B.Number >= minGap*found.A.Number:
+			found.Evidence = Named
 			return found, true
 		case !c.repeats(sizes):
 		case c.successive(sizes):
 			// A job that changes over time, as with a new version, is still one job.
-			doubtful = Finding{Reason: SecondFactor, A: found.A, B: found.B}
+			found.Evidence = Weak
+			doubtful = found
 		default:
+			found.Evidence = Repeated
 			return found, true
 		}
 	}
@@ -78,6 +81,18 @@ func clearContrasts(sizes [][]Row) []contrast {
 		}
 	}
 	return contrasts
+}
+
+// canRepeat reports whether the rows could show a contrast twice: that takes two sizes with
+// several values, or one with four rows.
+func canRepeat(sizes [][]Row) bool {
+	pairs := 0
+	for _, rows := range sizes {
+		if len(groupBy(rows, text)) > 1 {
+			pairs += len(rows) / 2
+		}
+	}
+	return pairs >= 2
 }
 
 // repeats reports whether the contrast was measured twice, on its own size or another, and is

@@ -37,7 +37,10 @@ func findGrowth(kind heading.Kind, sizes [][]Row) (Finding, bool) {
 	case heading.Throughput:
 		return findRateChange(sizes, typical, speedup)
 	case heading.Work, heading.WorkPerNode, heading.Unknown:
-		found := Finding{Reason: WorkGrows, A: typical[0], B: typical[len(typical)-1], Certain: kind != heading.Unknown}
+		found := Finding{Reason: WorkGrows, A: typical[0], B: typical[len(typical)-1], Evidence: Named}
+		if kind == heading.Unknown {
+			found.Evidence = Weak
+		}
 		if growsWithNodes(kind, sizes, typical) {
 			return found, true
 		}
@@ -51,13 +54,13 @@ func findRateChange(sizes [][]Row, typical []Row, speedup float64) (Finding, boo
 	lowest, highest := slices.MinFunc(typical, byRate), slices.MaxFunc(typical, byRate)
 	shortest, longest := bounds(slices.Concat(sizes...), seconds)
 	if longest/shortest <= maxLimitSpread && highest.Number/lowest.Number >= minGrowth {
-		return Finding{Reason: RateChanges, A: lowest, B: highest, Certain: true}, true
+		return Finding{Reason: RateChanges, A: lowest, B: highest, Evidence: Named}, true
 	}
 	// Repeats whose rates overlap differ by noise.
 	_, firstHigh := bounds(sizes[0], number)
 	peakLow, _ := bounds(sizes[slices.Index(typical, highest)], number)
 	if peakLow/firstHigh >= minGrowth*speedup {
-		return Finding{Reason: RateChanges, A: typical[0], B: highest, Certain: true}, true
+		return Finding{Reason: RateChanges, A: typical[0], B: highest, Evidence: Named}, true
 	}
 	return Finding{}, false
 }

@@ -1,0 +1,86 @@
+package runtable
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/internal/equalwork"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
+)
+
+// maxDescribed bounds the columns that an error or the notes describe in full.
+const maxDescribed = 3
+
+// checkEqualWork returns an error that names the columns which contradict equal work. If there
+// are none, it adds notes about those that may.
+func (t *Table) checkEqualWork() error {
+	var described, others, doubts []string
+	for _, c := range t.unused.columns {
+		finding, found := equalwork.Check(c.kind, c.series)
+		switch {
+		case !found:
+		case finding.Evidence == equalwork.Weak:
+			doubts = append(doubts, c.describe(finding))
+		case len(described) < maxDescribed:
+			described = append(described, c.describe(finding))
+		default:
+			others = append(others, model.Clip(c.name))
+		}
+	}
+	if len(others) > 0 {
+		described = append(described, "these columns contradict it: "+headerText(others))
+	}
+	if len(described) > 0 {
+		return fmt.Errorf("%w: %s", ErrUnequalWork, strings.Join(described, ". Also, "))
+	}
+	for _, doubt := range doubts[:min(len(doubts), maxDescribed)] {
+		t.note("the rows may not do equal work: %s", doubt)
+	}
+	if more := len(doubts) - maxDescribed; more > 0 {
+		t.note("the same may be true of %d more of the ignored columns", more)
+	}
+	return nil
+}
+
+// describe states a finding, its evidence, and how to use or ignore the column.
+func (c *unusedColumn) describe(f equalwork.Finding) string {
+	var claim, use string
+	switch f.Reason {
+	case equalwork.RateChanges:
+		claim, use = "is a rate that changes with the nodes while the runtime does not fall, as under a time limit or in weak scaling",
+			"if the problem is the same in all rows, then "+rateAdvice(c.name)
+	case equalwork.WorkGrows:
+		claim, use = "shows work that grows with the nodes while the runtime does not fall, as in weak scaling", c.separation()
+	case equalwork.SecondFactor:
+		claim, use = "explains different runtimes on one size", c.separation()
+	}
+	if f.Reason == equalwork.WorkGrows && c.kind == heading.WorkPerNode {
+		use = "to keep the problems apart, name each in a column dataset"
+	}
+	name := model.Clip(c.name)
+	return fmt.Sprintf("in job %q, the column %q %s (%s; %s); %s; if it does not matter, add --ignore %[2]q",
+		model.Clip(c.jobs[f.Series]), name, claim, evidence(f.A), evidence(f.B), use)
+}
+
+// separation says how to keep the values of a column apart.
+func (c *unusedColumn) separation() string {
+	name := model.Clip(c.name)
+	switch {
+	case c.kind == heading.Program:
+		return fmt.Sprintf("to keep its values apart, add --map %q, and give different programs their own algorithm", name+"=job")
+	case c.hasDataset:
+		return "to keep its values apart, add them to the column dataset"
+	}
+	return fmt.Sprintf("to keep its values apart, add --map %q", name+"=dataset")
+}
+
+func evidence(r equalwork.Row) string {
+	took := time.Duration(r.Seconds * float64(time.Second))
+	nodes := fmt.Sprint(r.Nodes, " nodes")
+	if r.Nodes == 1 {
+		nodes = "1 node"
+	}
+	return fmt.Sprintf("%s on %s took %s", model.Clip(r.Text), nodes, took.Round(time.Millisecond))
+}
