@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -8,13 +9,15 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // csvRows reads delimited text.
 type csvRows struct{ in *delimited.Reader }
 
-func (t *Table) openCSV(text io.Reader) (rows, error) {
-	in, err := delimited.Open(text, delimited.Options{Known: t.knownColumn()})
+// openCSV reads text that begins with head.
+func (t *Table) openCSV(text io.Reader, head []byte) (rows, error) {
+	in, err := delimited.Open(text, delimited.Options{Known: t.headerNames(head)})
 	var syntax *csv.ParseError
 	switch {
 	case errors.Is(err, io.EOF):
@@ -30,6 +33,20 @@ func (t *Table) openCSV(text io.Reader) (rows, error) {
 	}
 	t.noteHeaderLine(in.HeaderLine)
 	return &csvRows{in}, nil
+}
+
+// headerNames returns the test for the names that identify the header. Counts and rates help only
+// if the usual names identify none, since lines above a header often describe the hardware.
+func (t *Table) headerNames(head []byte) func(string) bool {
+	known := t.knownColumn()
+	trial, err := delimited.Open(bytes.NewReader(head), delimited.Options{Known: known})
+	if err != nil || delimited.Score(trial.Header, known) >= 2 {
+		return known
+	}
+	return func(cell string) bool {
+		_, isRate := heading.RateOf(cell)
+		return known(cell) || isRate || heading.CountOf(cell) != ""
+	}
 }
 
 func (t *Table) noteHeaderLine(line int) {

@@ -256,12 +256,15 @@ func (p *plan) complete(header, names []string) error {
 			missing = append(missing, c.Name)
 		}
 	}
-	lacksNodes, lacksRuntime := slices.Contains(missing, "nodes"), slices.Contains(missing, "runtime_s")
-	if err := wideTableError(header); err != nil && lacksNodes {
-		return err
+	if slices.Contains(missing, "nodes") {
+		if err := wideTableError(header); err != nil {
+			return err
+		}
 	}
-	if err := onlyRateError(header); err != nil && lacksRuntime {
-		return err
+	if slices.Contains(missing, "runtime_s") {
+		if err := onlyRateError(header); err != nil {
+			return err
+		}
 	}
 	if len(missing) > 0 {
 		return fmt.Errorf("%w: %s missing; the header is %s: rename a column, map one (such as node_count=nodes), or give one value for all rows%s",

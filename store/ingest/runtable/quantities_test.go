@@ -60,6 +60,9 @@ func TestCounts(t *testing.T) {
 	unknown := runtable.Options{NodeSize: nodesWith(0, 0), CheckMachine: func(string, string) error { return errors.New("is unknown") }}
 	checkStudies(t, []studyCase{
 		{name: "cores", text: cores, runs: "1x 1400s ok|8x 360s ok", message: `"CPU cores" divided by the machine type's vCPUs`},
+		{name: "below a title", text: "Scaling study\n\n" + cores, runs: "1x 1400s ok|8x 360s ok", message: "header is in line 3"},
+		{name: "a rate below a title", text: "Study\ncores,ns/day\n32,9", message: "--work N"},
+		{name: "hardware above the header", text: "cores,gpus,ranks\n32,4,8\nnodes,runtime_s\n2,9", runs: "2x 9s ok"},
 		{name: "cores as nodes", text: cores, message: "add --per-node 32", options: runtable.Options{Map: asNodes}},
 		{name: "mapped and divided", text: cores, runs: "2x 1400s ok|16x 360s ok", options: runtable.Options{Map: asNodes, PerNode: 16}},
 		{name: "one core per node", text: cores, runs: "32x 1400s ok|256x 360s ok", options: runtable.Options{Map: asNodes, NodeSize: nodesWith(1, 0)}},

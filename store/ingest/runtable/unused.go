@@ -52,6 +52,21 @@ type unusedColumns struct {
 	columns     []*unusedColumn
 	byName      map[string]*unusedColumn
 	runs, cells int
+	// kinds is a cache, since a JSON table is planned again for every new key.
+	kinds map[string]heading.Kind
+}
+
+func newUnusedColumns() *unusedColumns {
+	return &unusedColumns{byName: map[string]*unusedColumn{}, kinds: map[string]heading.Kind{}}
+}
+
+func (u *unusedColumns) kindOf(name string) heading.Kind {
+	kind, cached := u.kinds[name]
+	if !cached {
+		kind = heading.KindOf(name)
+		u.kinds[name] = kind
+	}
+	return kind
 }
 
 // checkedColumn is an unused column that may contradict equal work.
@@ -72,7 +87,7 @@ func (t *Table) checkedColumns(p *plan, in *partitioned) []checkedColumn {
 	var columns []checkedColumn
 	for _, name := range p.ignored {
 		c := checkedColumn{name: strings.TrimSpace(header[p.raw[name]]), at: p.raw[name]}
-		c.kind = heading.KindOf(c.name)
+		c.kind = t.unused.kindOf(c.name)
 		dismissed := slices.ContainsFunc(t.opts.Ignore, func(ignored string) bool { return lower(ignored) == name })
 		undecoded := isParquet && c.at >= len(in.names) && c.kind == heading.Unknown
 		if !dismissed && !undecoded && c.kind != heading.Incidental {
