@@ -48,7 +48,8 @@ func TestUnequalWorkStopsAnImport(t *testing.T) {
 		{"problem sizes", "nodes,problem_size,runtime_s\n2,10,1\n2,20,7\n2,40,60\n2,80,487", "problem_size", "on one size"},
 		{"any name on two sizes", "nodes,flavour,runtime_s\n1,a,100\n2,a,55\n1,b,300\n2,b,170", "flavour", "on one size"},
 		{"any name with repeats", "nodes,flavour,runtime_s\n2,a,100\n2,a,104\n2,b,300\n2,b,290", "flavour", "on one size"},
-		{"beside a dataset", "dataset,nodes,threads,runtime_s\nd,2,1,900\nd,2,4,300", "threads", "add them to the column dataset"},
+		{"beside a dataset", "dataset,nodes,cells,runtime_s\nd,2,4,900\nd,2,1,300", "cells", "add them to the column dataset"},
+		{"a setting", "nodes,OMP threads,runtime_s\n2,1,900\n2,4,300", "OMP threads", `--map "OMP threads=arg.omp_threads"`},
 	} {
 		_, err := ingest.Collect(t.Context(), study(tt.text, runtable.Options{}))
 		if !errors.Is(err, runtable.ErrUnequalWork) {

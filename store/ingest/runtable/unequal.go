@@ -2,6 +2,7 @@ package runtable
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -52,9 +53,9 @@ func (c *unusedColumn) describe(f equalwork.Finding) string {
 		claim, use = "is a rate that changes with the nodes while the runtime does not fall, as under a time limit or in weak scaling",
 			"if the problem is the same in all rows, then "+rateAdvice(c.name)
 	case equalwork.WorkGrows:
-		claim, use = "shows work that grows with the nodes while the runtime does not fall, as in weak scaling", c.separation()
+		claim, use = "shows work that grows with the nodes while the runtime does not fall, as in weak scaling", c.separation(f.Reason)
 	case equalwork.SecondFactor:
-		claim, use = "explains different runtimes on one size", c.separation()
+		claim, use = "explains different runtimes on one size", c.separation(f.Reason)
 	}
 	if f.Reason == equalwork.WorkGrows && c.kind == heading.WorkPerNode {
 		use = "to keep the problems apart, name each in a column dataset"
@@ -64,16 +65,31 @@ func (c *unusedColumn) describe(f equalwork.Finding) string {
 		model.Clip(c.jobs[f.Series]), name, claim, evidence(f.A), evidence(f.B), use)
 }
 
-// separation says how to keep the values of a column apart.
-func (c *unusedColumn) separation() string {
+// separation says how to keep the values of a column apart. A setting becomes an argument, for
+// which predictions can ask. A problem size that follows the nodes cannot: their effects are confounded.
+func (c *unusedColumn) separation(reason equalwork.Reason) string {
 	name := model.Clip(c.name)
 	switch {
 	case c.kind == heading.Program:
 		return fmt.Sprintf("to keep its values apart, add --map %q, and give different programs their own algorithm", name+"=job")
+	case c.kind != heading.Work && c.kind != heading.WorkPerNode && reason == equalwork.SecondFactor:
+		return fmt.Sprintf("to store it as an argument of the job, add --map %q", name+"="+argumentPrefix+argumentName(c.name))
 	case c.hasDataset:
 		return "to keep its values apart, add them to the column dataset"
 	}
 	return fmt.Sprintf("to keep its values apart, add --map %q", name+"=dataset")
+}
+
+// notInArgumentName matches what the name of an argument cannot contain.
+var notInArgumentName = regexp.MustCompile(`[^a-z0-9._-]+`)
+
+// argumentName derives a valid name of an argument from that of a column.
+func argumentName(column string) string {
+	name := strings.Trim(notInArgumentName.ReplaceAllString(lower(column), "_"), "_")
+	if _, err := model.ParseArgument(name, "0"); err != nil {
+		return "setting"
+	}
+	return name
 }
 
 func evidence(r equalwork.Row) string {
