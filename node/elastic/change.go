@@ -206,8 +206,7 @@ func (s *Service) Plan(ctx context.Context, id string) (elastic.Decision, error)
 		return elastic.Decision{}, err
 	}
 	last := state.LastDecision
-	urgent := state.Workers.Exceeded || state.Servers.Exceeded
-	if !urgent && s.Now().Sub(last.Time) < Interval {
+	if !state.Urgent() && s.Now().Sub(last.Time) < Interval {
 		return last, nil
 	}
 	return s.decide(ctx, id)

@@ -28,7 +28,7 @@ const (
 type Finished struct {
 	At    time.Time        `json:"at"`
 	State elastic.JobState `json:"state"`
-	// Summary is what other jobs can learn; nothing where its Reports are 0.
+	// Summary is what other jobs can learn; nothing unless it is informative.
 	Summary elastic.Summary `json:"summary"`
 }
 
@@ -68,7 +68,7 @@ func (s *Service) Last(id string) (Finished, error) {
 func (s *Service) own() []elastic.Summary {
 	var out []elastic.Summary
 	for _, f := range s.finished {
-		if f.Summary.Reports > 0 {
+		if f.Summary.Informative() && f.Summary.Own {
 			out = append(out, f.Summary)
 		}
 	}

@@ -126,7 +126,7 @@ func (s *Service) restore(ctx context.Context) error {
 	for _, j := range jobs {
 		var f Finished
 		if err := decode(j, &f, func() (string, error) {
-			if f.Summary.Reports == 0 {
+			if !f.Summary.Informative() {
 				return f.State.Job.ID, nil
 			}
 			return f.State.Job.ID, f.Summary.Validate()
@@ -134,7 +134,7 @@ func (s *Service) restore(ctx context.Context) error {
 			return err
 		}
 		f.Summary = f.Summary.WithGPUs(s.unsaidGPUs(f.State.Job))
-		f.Summary.Speeds = f.State.Speeds // which are stored once
+		f.Summary = f.Summary.WithState(f.State)
 		s.finished = append(s.finished, &f)
 	}
 	return nil

@@ -121,7 +121,7 @@ func (d *draft) tooDear(n int) bool {
 		if v.Workers == 1 && !s.Job.Mode.Servers() && s.Job.GlobalBatch == 0 {
 			allowed *= firstHop
 		}
-		return s.Job.allows(v.Workers) && cost-d.logStepCost(v.Workers) > math.Log(allowed)
+		return s.Job.allows(v.Workers) && v.Workers > s.RuledOut && cost-d.logStepCost(v.Workers) > math.Log(allowed)
 	})
 }
 
@@ -171,7 +171,8 @@ func (d *draft) trial(c *candidate) {
 	s, p, from := d.s, d.policy, d.s.Plan.Workers.Replicas
 	rung, ok := d.trialRung(c.at)
 	informed := s.Job.Current.Workers.Replicas == 0 && len(s.Past) == 0 && (s.History == fromOwn || s.History == fromPeers)
-	if !ok || informed || s.Last.Workers != from || s.doubtful() || since(d.now, s.LastChange) < p.Cooldown || len(s.Tried) >= maxTried ||
+	unsteady := s.doubtful() || s.Slowdown < 0
+	if !ok || informed || s.Last.Workers != from || unsteady || since(d.now, s.LastChange) < p.Cooldown || len(s.Tried) >= maxTried ||
 		slices.ContainsFunc(s.Tried, func(t Tried) bool { return t.From == from && t.To < from }) {
 		return
 	}
@@ -185,11 +186,7 @@ func (d *draft) trial(c *candidate) {
 
 // fromPast chooses the first size from the speeds of identical jobs.
 func (d *draft) fromPast() (rung int, why string) {
-	s, maxRung := d.s, len(d.s.sizes)-1
-	// A job that can grow later has no need to start far beyond its measurements.
-	for !s.Job.FixedSize && !d.bounds.hasGoal() && maxRung > 0 && s.rungs().Units[maxRung] > max(d.policy.StartOwn, s.largest()) {
-		maxRung--
-	}
+	s, maxRung := d.s, d.maxFirstRung()
 	rung, grade := d.choose(maxRung)
 	smallest, allowed := slices.BinarySearch(s.sizes, s.known[0].Workers)
 	if d.bounds.hasGoal() {
@@ -208,8 +205,27 @@ func (d *draft) fromPast() (rung int, why string) {
 		return rung, ": predicted to balance speed and cost best"
 	case rung == len(s.sizes)-1:
 		return rung, ", the maximum allowed: no smaller size is known to be better"
+	case rung == maxRung && s.sizes[rung] < s.known[len(s.known)-1].Workers:
+		return rung, " initially: more may help"
 	}
 	return rung, ": " + d.larger(rung)
+}
+
+// maxFirstRung limits the first size of a job that has no goal and can grow later. It has no need to
+// start far beyond its own measurements.
+func (d *draft) maxFirstRung() int {
+	s, rung := d.s, len(d.s.sizes)-1
+	if s.Job.FixedSize || d.bounds.hasGoal() {
+		return rung
+	}
+	maxUnits := d.policy.StartPeers
+	if own := s.ownPast(); len(own) > 0 {
+		maxUnits = max(d.policy.StartOwn, s.Job.units(own[len(own)-1].Workers))
+	}
+	for rung > 0 && s.rungs().Units[rung] > maxUnits {
+		rung--
+	}
+	return rung
 }
 
 // larger says why the job does not take more workers than a rung below the last one has.

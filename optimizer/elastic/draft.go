@@ -26,7 +26,7 @@ func (c *Controller) draft(now time.Time, s *running) *draft {
 func (d *draft) decide(k Kind, reason string, evidence ...Evidence) {
 	s := d.s
 	s.Number++
-	d.out = Decision{Job: s.Job.ID, Number: s.Number, Time: d.now, Kind: k, Plan: d.plan, Before: s.Plan, Reason: reason, Evidence: finite(evidence)}
+	d.out = Decision{Job: s.Job.ID, Number: s.Number, Time: d.now, Kind: k, Plan: d.plan, Before: s.Plan, Reason: reason + s.slowdownText(), Evidence: finite(evidence)}
 	if k != Start && k != Amended { // which say themselves what is chosen
 		s.Chosen = s.Chosen.with(s.Plan, d.plan)
 	}
@@ -46,7 +46,7 @@ func (d *draft) decide(k Kind, reason string, evidence ...Evidence) {
 func (d *draft) none(format string, args ...any) {
 	s := d.s
 	s.Plan = d.plan
-	d.out = Decision{Job: s.Job.ID, Number: s.Number, Time: d.now, Kind: None, Plan: s.Plan.clone(), Before: s.Plan.clone(), Reason: fmt.Sprintf(format, args...)}
+	d.out = Decision{Job: s.Job.ID, Number: s.Number, Time: d.now, Kind: None, Plan: s.Plan.clone(), Before: s.Plan.clone(), Reason: fmt.Sprintf(format, args...) + s.slowdownText()}
 	d.out.Cost = d.cost(s.Plan.Workers.Replicas)
 	s.LastDecision = d.out
 }

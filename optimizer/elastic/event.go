@@ -14,6 +14,8 @@ type EventKind string
 const (
 	// OutOfMemory: a pod was ended because it used more memory than it may.
 	OutOfMemory EventKind = "oom"
+	// OutOfGPUMemory: a worker ran out of GPU memory, which more host memory does not repair.
+	OutOfGPUMemory EventKind = "gpu-oom"
 	// Evicted: pods were taken away; the job goes on with fewer until others come.
 	Evicted EventKind = "evicted"
 	// Pending: pods that the plan asks for do not start for want of room.
@@ -61,11 +63,11 @@ func (e Event) validate() error {
 	switch e.Kind {
 	case OutOfMemory:
 		return e.Role.validate()
-	case Evicted, Pending, Restarted:
+	case OutOfGPUMemory, Evicted, Pending, Restarted:
 		if e.Role != "" {
 			return e.Role.validate()
 		}
 		return nil
 	}
-	return fmt.Errorf("kind must be %s, %s, %s or %s: %q: %w", OutOfMemory, Evicted, Pending, Restarted, model.Clip(string(e.Kind)), ErrInvalid)
+	return fmt.Errorf("kind must be %s, %s, %s, %s or %s: %q: %w", OutOfMemory, OutOfGPUMemory, Evicted, Pending, Restarted, model.Clip(string(e.Kind)), ErrInvalid)
 }

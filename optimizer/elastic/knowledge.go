@@ -3,6 +3,7 @@ package elastic
 import (
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/throughput"
@@ -12,8 +13,8 @@ import (
 type Knowledge struct {
 	// Jobs that ran, own ones (oldest first) and peers'.
 	Jobs []Summary `json:"jobs,omitempty"`
-	// Curves are peers' speeds, one summary with Speeds per author and description. They size a job
-	// with a deadline that own jobs have measured no speed for.
+	// Curves are peers' speeds, one summary with Speeds per author and description. They supply the
+	// sizes that own jobs have not run at.
 	Curves []Summary `json:"-"`
 	// Factors of machine types, by which caps carry over from one to the other, one list
 	// an author. Those that the caps of Jobs tell are found without.
@@ -65,6 +66,20 @@ type Summary struct {
 	// Speeds of own jobs, by which [Pooled] finds knee and cap. They stay in the job's state
 	// and are no part of what is told or stored of it twice.
 	Speeds []Speed `json:"-"`
+	// Started and Exhausted are of own jobs, and stay in the job's state as Speeds do.
+	Started   time.Time  `json:"-"`
+	Exhausted Exhaustion `json:"-"`
+}
+
+// WithState returns the summary with the fields that are stored only in its job's state.
+func (s Summary) WithState(state JobState) Summary {
+	s.Speeds, s.Started, s.Exhausted = state.usualSpeeds(), state.Started, state.Exhausted
+	return s
+}
+
+// Informative reports whether later jobs can learn from the job: it reported, or ran out of memory.
+func (s Summary) Informative() bool {
+	return s.Reports > 0 || s.Exhausted.Workers > 0 || s.WorkerMemory > 0 || s.ServerMemory > 0
 }
 
 // TellsGrowth says whether it tells how speed grows with the number of workers.

@@ -1,16 +1,9 @@
 package elastic
 
 import (
-	"maps"
 	"math"
 	"slices"
-
-	"github.com/karasu-project/karasu/model/stats"
 )
-
-// recentRuns at a size determine its speed. The median of three ignores one outlier and follows
-// a lasting change after two runs.
-const recentRuns = 3
 
 // sameSetup reports whether a past job of the same model and mode ran on j's kind of workers and
 // servers. Values that either job leaves unspecified match.
@@ -25,26 +18,8 @@ func (s Summary) sameSetup(j Job, servers int) bool {
 func latestCurve(jobs []Summary) (curve []Speed, used []Summary) {
 	jobs = only(jobs, func(s Summary) bool { return len(s.Speeds) > 0 })
 	used = only(jobs, func(s Summary) bool { return s.description() == jobs[len(jobs)-1].description() })
-	bySize, longest := map[int][]Speed{}, 0.
-	for _, s := range used {
-		for _, v := range s.Speeds {
-			bySize[v.Workers], longest = append(bySize[v.Workers], v), max(longest, v.Minutes)
-		}
-	}
-	for _, n := range slices.Sorted(maps.Keys(bySize)) {
-		// A run that crashed while warming up must not rule out its size.
-		runs := slices.DeleteFunc(bySize[n], func(v Speed) bool { return v.Minutes < min(calm, longest/4) })
-		if len(runs) == 0 || len(curve) == maxSpeeds {
-			continue
-		}
-		var logs []float64
-		var minutes float64
-		for _, v := range runs[max(len(runs)-recentRuns, 0):] {
-			logs, minutes = append(logs, v.Log), minutes+v.Minutes
-		}
-		curve = append(curve, Speed{Workers: n, Servers: runs[0].Servers, Minutes: min(minutes, maxMinutes), Log: stats.Median(logs)})
-	}
-	return curve, used
+	history := newRunHistory(used)
+	return history.curve(), used
 }
 
 // usefulUnits is the size beyond which the latest of the jobs measured no gain, or a cost per
@@ -65,10 +40,11 @@ func usefulUnits(jobs []Summary, maxCostRatio float64) float64 {
 }
 
 // unfinished summarises the tracked fixed-size runs of j's topic. A run that its scheduler
-// killed never reports its end, but its speed is still valid.
+// killed never reports its end, but its speed and its lack of memory are still valid.
 func (c *Controller) unfinished(j Job) (out []Summary) {
 	for _, s := range c.ordered() {
-		if s.Job.FixedSize && s.Job.Topic == j.Topic && len(s.Speeds) > 0 {
+		informative := len(s.Speeds) > 0 || s.Exhausted.Workers > 0
+		if s.Job.FixedSize && s.Job.Topic == j.Topic && informative {
 			out = append(out, s.summary())
 		}
 	}
@@ -76,9 +52,14 @@ func (c *Controller) unfinished(j Job) (out []Summary) {
 }
 
 // measured returns the job's speeds, and past speeds at the other sizes, by ascending size.
+// They include the current slowdown.
 func (s *JobState) measured() []Speed {
 	past := slices.DeleteFunc(slices.Clone(s.Past), func(v Speed) bool { return otherServers(v.Servers, s.servers()) })
-	return fillIn(s.Speeds, past)
+	speeds := fillIn(s.Speeds, past)
+	for i := range speeds {
+		speeds[i].Log += s.Slowdown
+	}
+	return speeds
 }
 
 // fillIn returns speeds, and older speeds at the other sizes, by ascending size. The older ones are
@@ -157,8 +138,8 @@ func (s *running) lowLogSpeed(n int) float64 {
 // setSizes lists the sizes to consider, including the given ones and those of past runs.
 func (s *running) setSizes(planned ...int) {
 	j, usual := s.Job, s.Job.Current.Workers.Replicas
-	if j.FixedSize && len(s.Past) > 0 && !s.usesPeerSpeeds() {
-		usual = max(usual, s.Past[len(s.Past)-1].Workers)
+	if own := s.ownPast(); j.FixedSize && len(own) > 0 {
+		usual = max(usual, own[len(own)-1].Workers)
 	}
 	if j.Bounds.MaxWorkers == 0 && j.units(usual) > maxUnits && j.allows(usual) {
 		j.Bounds.MaxWorkers = usual // the default maximum must not cut a job that is known to be larger
@@ -169,6 +150,7 @@ func (s *running) setSizes(planned ...int) {
 			s.sizes = slices.Insert(s.sizes, i, v.Workers)
 		}
 	}
+	s.sizes = s.withEnoughMemory(s.sizes)
 	if n := s.Plan.Workers.Replicas; s.Job.FixedSize && n > 0 {
 		s.sizes = []int{n}
 	}

@@ -157,6 +157,9 @@ func (s *running) notice(now time.Time, e Event) {
 	switch e.Kind {
 	case OutOfMemory:
 		s.outOfMemory(e)
+		s.exhaust(e)
+	case OutOfGPUMemory:
+		s.exhaust(e)
 	case Evicted:
 		if e.Time.After(s.Evicted) {
 			s.Evicted = e.Time

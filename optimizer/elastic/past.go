@@ -1,12 +1,9 @@
 package elastic
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
-
-	"github.com/dustin/go-humanize/english"
 )
 
 // SpeedSource says where a past speed was measured, if not by an identical job of the organisation.
@@ -88,7 +85,16 @@ func (c pastCurve) basis(j Job) string {
 	if len(c.identical) > 0 && len(c.similar) > 0 {
 		text += fmt.Sprintf(", %d", len(c.similar))
 	}
-	return text + c.otherBatch()
+	return text + c.otherBatch() + c.latestChange()
+}
+
+// latestChange reports that the last identical job ran at another speed than was expected.
+func (c pastCurve) latestChange() string {
+	log := newRunHistory(c.identical).latestChange
+	if log == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; the latest run was %s than earlier ones of its size", relativeSpeed(log))
 }
 
 func (c pastCurve) otherBatch() string {
@@ -103,58 +109,6 @@ func (s *running) usePast(speeds []Speed) {
 	s.Past = speeds
 	s.setSizes()
 }
-
-// fromPeerCurves chooses the first size of a job with a deadline from the speeds that peers measured.
-// Each organisation's curve proposes a size, and the median one is used, so that a malicious peer
-// beside two honest ones cannot move the size beyond theirs. Of two, the larger size is used.
-func (d *draft) fromPeerCurves(curves []Summary) (rung int, why string, found bool) {
-	s, j := d.s, d.s.Job
-	type proposal struct {
-		pastCurve
-		workers int
-	}
-	// Unlike among own jobs, an unspecified machine type or batch matches nothing.
-	described := func(c Summary) bool {
-		sameMachines := c.MachineType != "" && c.MachineType == j.MachineType
-		batchesKnown := c.job().batch() > 0 && j.batch() > 0
-		return c.Mode == j.Mode && sameMachines && batchesKnown
-	}
-	var proposals []proposal
-	for _, organisation := range voices(only(curves, described)) {
-		c := curveFor(j, d.plan.Servers.Replicas, organisation)
-		if len(c.speeds) == 0 {
-			continue
-		}
-		for i := range c.speeds {
-			c.speeds[i].Source = Peer
-		}
-		s.usePast(c.speeds)
-		rung, _ := d.fromPast()
-		proposals = append(proposals, proposal{c, s.sizes[rung]})
-	}
-	if len(proposals) == 0 {
-		return 0, "", false
-	}
-	slices.SortStableFunc(proposals, func(a, b proposal) int { return cmp.Compare(a.workers, b.workers) })
-	median := proposals[len(proposals)/2]
-	s.usePast(median.speeds)
-	rung, why = d.fromPast()
-	why += fmt.Sprintf(", based on speeds of %s on %s that %s measured", j.Topic.Algorithm, j.MachineType, english.Plural(len(proposals), "other organisation", ""))
-	if len(median.identical) == 0 {
-		why += median.otherBatch()
-	}
-	return rung, why, true
-}
-
-// forgetPeerSpeeds is called when the job has measured its own speed. Peers' speeds cannot be
-// checked at the sizes that the job does not run at, so they choose only its first size.
-func (s *running) forgetPeerSpeeds() {
-	if s.usesPeerSpeeds() {
-		s.Past = nil
-	}
-}
-
-func (s *JobState) usesPeerSpeeds() bool { return len(s.Past) > 0 && s.Past[0].Source == Peer }
 
 // Curve is the speed by size that an organisation's jobs of one description measured.
 type Curve struct {

@@ -44,10 +44,16 @@ func Pooled(jobs []Summary) []Summary {
 func pool(jobs []*Summary) {
 	points := make([][]throughput.Point, len(jobs))
 	sizes := map[int]bool{}
+	runs := make([]Summary, len(jobs))
 	for i, s := range jobs {
+		runs[i] = *s
+	}
+	history := newRunHistory(runs)
+	for i, s := range jobs {
+		shift := history.level() - history.offsets[i]
 		for _, v := range s.Speeds {
 			sizes[v.Workers] = true
-			points[i] = append(points[i], throughput.Measured(s.units(v.Workers), v.Log, v.Minutes))
+			points[i] = append(points[i], throughput.Measured(s.units(v.Workers), v.Log+shift, v.Minutes))
 		}
 	}
 	if len(sizes) < minSizes {

@@ -27,17 +27,30 @@ func (s *running) speed(r Report, minutes float64) {
 	}
 	s.forgetPeerSpeeds()
 	s.Speeds = slices.DeleteFunc(s.Speeds, func(v Speed) bool { return otherServers(v.Servers, r.Servers) })
+	if len(s.Speeds) == 0 {
+		s.Slowdown, s.Deviation = 0, Deviation{}
+	}
+	if s.Deviation.Workers != r.Workers {
+		s.Deviation = Deviation{}
+	}
+	if s.Slowdown == 0 {
+		s.Speeds = s.usualSpeeds()
+	}
 	log := math.Log(s.pushes(r))
 	if v := s.speedOf(r.Workers); v != nil {
 		v.Servers = cmp.Or(r.Servers, v.Servers)
-		v.add(log, minutes)
+		if established := v.Minutes >= establishedMinutes && v.Against == 0; established {
+			s.track(v, r.Time, log, minutes)
+		} else {
+			v.add(log-s.Slowdown, minutes)
+		}
 		return
 	}
 	if len(s.Speeds) >= maxSpeeds { // the size that was measured least tells least
 		least := slices.MinFunc(s.Speeds, func(a, b Speed) int { return cmp.Compare(a.Minutes, b.Minutes) })
 		s.Speeds = slices.DeleteFunc(s.Speeds, func(v Speed) bool { return v == least })
 	}
-	s.Speeds = append(s.Speeds, Speed{Workers: r.Workers, Servers: r.Servers, Minutes: minutes, Log: log})
+	s.Speeds = append(s.Speeds, Speed{Workers: r.Workers, Servers: r.Servers, Minutes: minutes, Log: log - s.Slowdown, Slowed: s.Slowdown < 0})
 }
 
 // add a log speed to the mean. The first ones after a start may be all wrong, as while a
@@ -77,7 +90,8 @@ func (s *JobState) speedOf(workers int) *Speed {
 // measured, or the last reports contradict the others.
 func (s *running) doubtful() bool {
 	v := s.speedOf(s.Last.Workers)
-	return v != nil && (v.Minutes < calm || math.Abs(v.Against) >= calm)
+	deviates := s.Deviation.Minutes >= calm
+	return v != nil && (v.Minutes < calm || math.Abs(v.Against) >= calm || deviates)
 }
 
 // pushes a second of a report; rounds a second where workers share a kept batch.

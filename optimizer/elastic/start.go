@@ -46,6 +46,9 @@ func (c *Controller) Start(now time.Time, j Job, k Knowledge, cluster Cluster) (
 	k.Jobs = append(c.unfinished(j), k.Jobs...)
 	p := c.prior(j, k)
 	s := &running{JobState: JobState{Job: j, Started: now, LastChange: now, Prior: p.weights, History: p.history, Cap: p.cap, Unconfirmed: p.unconfirmed, Price: k.Price}}
+	if err := s.avoidExhausted(p.own); err != nil {
+		return Decision{}, err
+	}
 	if err := c.add(s); err != nil {
 		return Decision{}, err
 	}
@@ -131,27 +134,34 @@ func (d *draft) start(p prior, peerCurves []Summary, free Cluster) {
 	if p.cap != nil {
 		evidence = append(evidence, Evidence{"cap of one parameter server", math.Exp(p.cap.Log), "pushes/s"})
 	}
-	d.decide(Start, workers(s.sizes[best])+why+pods.words+room, append(evidence, s.measurements()...)...)
+	d.decide(Start, workers(s.sizes[best])+why+s.exhaustedText()+pods.words+room, append(evidence, s.measurements()...)...)
 }
 
-// fromSpeeds sets the job's past speeds, and chooses the first size from them if they suffice. Own
-// jobs' speeds come first. Peers' serve only a deadline, which cannot be checked without a speed.
+// fromSpeeds sets the job's past speeds, and chooses the first size from them if they suffice.
+// Peers' speeds supply the sizes that own jobs have not run at.
 func (d *draft) fromSpeeds(own, peerCurves []Summary) (rung int, why string, measured bool) {
 	s, j := d.s, d.s.Job
 	curve := curveFor(j, d.plan.Servers.Replicas, own)
-	s.usePast(curve.speeds)
-	oneSizeSuffices := j.FixedSize || j.Bounds.hasGoal()
-	switch {
-	case len(s.Past) >= minSizes || len(s.Past) > 0 && oneSizeSuffices:
-		s.History = fromOwn
-		rung, why = d.fromPast()
-		return rung, why + ", based on " + curve.basis(j), true
-	case j.Bounds.DeadlineSeconds > 0:
-		if rung, why, measured = d.fromPeerCurves(peerCurves); measured {
-			s.History = fromPeers
+	if rung, why, measured = d.fromPeerCurves(curve, peerCurves); measured {
+		s.History = fromPeers
+		if len(curve.speeds) > 0 {
+			s.History = fromOwn
 		}
+		return rung, why, true
 	}
-	return rung, why, measured
+	s.usePast(curve.speeds)
+	if !j.sizedBy(s.Past) {
+		return 0, "", false
+	}
+	s.History = fromOwn
+	rung, why = d.fromPast()
+	return rung, why + ", based on " + curve.basis(j), true
+}
+
+// sizedBy reports whether past speeds suffice to choose the job's first size.
+func (j Job) sizedBy(speeds []Speed) bool {
+	oneSizeSuffices := j.FixedSize || j.Bounds.hasGoal()
+	return len(speeds) >= minSizes || len(speeds) > 0 && oneSizeSuffices
 }
 
 // keeps says why a job that runs already is planned as it is.

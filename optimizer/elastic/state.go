@@ -1,6 +1,7 @@
 package elastic
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -83,6 +84,15 @@ type JobState struct {
 	// Price of the machine type, and the cost up to the last report.
 	Price    Price   `json:"price,omitzero"`
 	SpentUSD float64 `json:"spent_usd,omitempty"`
+	// Slowdown is ln(current speed / speed in Speeds) at every size, at most 0.
+	Slowdown float64 `json:"slowdown,omitempty"`
+	// Deviation is a change of speed that is not confirmed yet, and SpeedChange the last confirmed one.
+	Deviation   Deviation   `json:"deviation,omitzero"`
+	SpeedChange SpeedChange `json:"speed_change,omitzero"`
+	// Exhausted is the size at which this job ran out of memory. Plans have more than RuledOut
+	// workers, which covers earlier jobs' failures too.
+	Exhausted Exhaustion `json:"exhausted,omitzero"`
+	RuledOut  int        `json:"ruled_out,omitempty"`
 }
 
 // KnownCap is the most pushes a second of one server, known from elsewhere: the
@@ -105,6 +115,8 @@ type Speed struct {
 	Against float64 `json:"against,omitempty"`
 	// Source is set for a past speed that no identical own job measured.
 	Source SpeedSource `json:"source,omitempty"`
+	// Slowed marks a size that ran only during a slowdown, for which Log is corrected.
+	Slowed bool `json:"slowed,omitempty"`
 }
 
 func (v Speed) valid() bool {
@@ -184,7 +196,9 @@ func (s *JobState) memory(r Role) *RoleMemory {
 // Same says that nothing happened between two states of one job but decisions that changed
 // nothing.
 func (s *JobState) Same(t *JobState) bool {
-	return s.Started.Equal(t.Started) && s.Job.Told == t.Job.Told && s.Reports == t.Reports && s.Number == t.Number && s.Changes == t.Changes && s.LastChange.Equal(t.LastChange) &&
+	sameSlowdown := s.Slowdown == t.Slowdown && s.Deviation == t.Deviation && s.SpeedChange == t.SpeedChange
+	sameExhaustion := s.Exhausted == t.Exhausted && s.RuledOut == t.RuledOut
+	return sameSlowdown && sameExhaustion && s.Started.Equal(t.Started) && s.Job.Told == t.Job.Told && s.Reports == t.Reports && s.Number == t.Number && s.Changes == t.Changes && s.LastChange.Equal(t.LastChange) &&
 		s.Pushes == t.Pushes && s.FirstProgress == t.FirstProgress && s.Workers == t.Workers && s.Servers == t.Servers &&
 		s.Wanted == t.Wanted && s.Unconfirmed == t.Unconfirmed && s.Pending.Equal(t.Pending) && s.Ceiling == t.Ceiling && s.CeilingUntil.Equal(t.CeilingUntil) &&
 		s.Evicted.Equal(t.Evicted) && s.Plan.Equal(t.Plan) && slices.Equal(s.Speeds, t.Speeds) && slices.Equal(s.Hot, t.Hot) && s.HotPushes == t.HotPushes &&
@@ -257,5 +271,5 @@ func (s JobState) check() error {
 	if !(s.Pushes >= 0 && s.FirstProgress >= 0 && s.HotPushes >= 0 && s.SpentUSD >= 0) || math.IsInf(s.Pushes+s.FirstProgress+s.HotPushes+s.SpentUSD, 0) {
 		return fmt.Errorf("progress is out of range: %w", ErrInvalid)
 	}
-	return s.Price.validate()
+	return cmp.Or(s.checkSlowdown(), s.checkExhaustion(), s.Price.validate())
 }

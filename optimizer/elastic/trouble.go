@@ -2,6 +2,7 @@ package elastic
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize/english"
@@ -11,7 +12,7 @@ import (
 // pods that do not start, hot servers, stragglers, memory that will run out. It says whether
 // it decided.
 func (d *draft) trouble(r room) bool {
-	if d.keepGPUs() {
+	if d.keepGPUs() || d.leaveExhausted() {
 		return true
 	}
 	for _, role := range []Role{Worker, Server} {
@@ -86,8 +87,17 @@ func (d *draft) replaceStragglers() bool {
 	}
 	s.Slow = nil
 	d.plan.Replace = slow
-	d.decide(Replace, fmt.Sprintf("%d of %d workers are stragglers: rescheduling them", len(slow), s.Last.Workers), evidence...)
+	d.decide(Replace, fmt.Sprintf("%d of %d workers are stragglers: rescheduling %s", len(slow), s.Last.Workers, named(slow)), evidence...)
 	return true
+}
+
+// named lists the first few pods.
+func named(pods []string) string {
+	const maxNames = 3
+	if len(pods) > maxNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(pods[:maxNames], ", "), len(pods)-maxNames)
+	}
+	return english.WordSeries(pods, "and")
 }
 
 // elsewhere says whether workers may start again elsewhere, and counts it. Where some are

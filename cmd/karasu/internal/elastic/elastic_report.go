@@ -24,7 +24,7 @@ type elasticReportCmd struct {
 	Speed   *speed    `help:"Global steps per second; 0 while the job pauses." placeholder:"RATE"`
 	Workers replicas  `help:"Running workers; optional with --speed 0." placeholder:"N"`
 	Servers replicas  `help:"Number of running parameter servers." placeholder:"N"`
-	Event   string    `help:"Report an event instead of progress: oom, evicted, pending or restarted." words:"oom,evicted,pending,restarted" placeholder:"KIND"`
+	Event   string    `help:"Report an event instead of progress: oom, gpu-oom, evicted, pending or restarted." words:"oom,gpu-oom,evicted,pending,restarted" placeholder:"KIND"`
 	Role    string    `help:"Role of the event's pod: worker or ps." words:"worker,ps" placeholder:"NAME"`
 	Pod     string    `help:"Name of the pod that the event concerns." placeholder:"NAME"`
 	Pods    replicas  `help:"Number of evicted or pending pods." placeholder:"N"`

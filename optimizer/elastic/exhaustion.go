@@ -1,0 +1,141 @@
+package elastic
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// Exhaustion is the largest size at which a job's workers ran out of memory that its plan could not
+// raise. Fewer workers would each hold at least as much of the batch and of a sharded model.
+type Exhaustion struct {
+	// Workers is 0 if no size ran out of memory.
+	Workers int `json:"workers"`
+	// Memory is a worker's limit on host memory, in bytes. It is 0 if GPU memory ran out, or if the
+	// limit is unknown.
+	Memory float64 `json:"memory,omitempty"`
+}
+
+// exhaust rules out the running size after an out-of-memory event, unless more memory per pod
+// is the remedy.
+func (s *running) exhaust(e Event) {
+	j, limit := s.Job, s.Plan.Workers.Pod.Memory
+	sizeMatters := !j.Mode.Servers() || j.GlobalBatch > 0
+	atMaximum := j.Bounds.MaxPodMemory > 0 && limit >= j.Bounds.MaxPodMemory
+	canRaise := e.Kind == OutOfMemory && !j.FixedSize && !atMaximum
+	hadLessThanPlanned := e.Kind == OutOfMemory && !j.FixedSize && !s.Workers.Exceeded
+	if e.Role == Server || !sizeMatters || canRaise || hadLessThanPlanned {
+		return
+	}
+	n := s.Plan.Workers.Replicas
+	if s.Last != nil && s.Last.Workers > 0 { // a larger plan may not have been applied yet
+		n = min(n, s.Last.Workers)
+	}
+	if e.Kind == OutOfGPUMemory {
+		limit = 0
+	}
+	if n >= s.Exhausted.Workers {
+		s.Exhausted = Exhaustion{Workers: n, Memory: limit}
+	}
+	s.RuledOut = max(s.RuledOut, n)
+	s.setSizes(s.Plan.Workers.Replicas)
+}
+
+// ruledOut returns the largest number of workers that own jobs show to be too few for j, or 0.
+// A failure no longer counts once a later run with as large a batch has fitted on as few workers.
+func ruledOut(j Job, own []Summary) (largest int) {
+	own = only(own, func(s Summary) bool { return s.sameSetup(j, 0) })
+	for _, failed := range own {
+		n := failed.tooFewFor(j)
+		if n > largest && !slices.ContainsFunc(own, failed.disprovedBy) {
+			largest = n
+		}
+	}
+	return largest
+}
+
+// tooFewFor converts the size at which a past job ran out of memory to j's batch; 0 if the
+// failure does not apply to j.
+func (s Summary) tooFewFor(j Job) int {
+	available := j.Current.Workers.Pod.Memory
+	if !j.FixedSize {
+		available = j.Bounds.withDefaults(j.Mode).MaxPodMemory
+	}
+	hasMoreMemory := s.Exhausted.Memory > 0 && available > (1+raiseSlack)*s.Exhausted.Memory
+	switch {
+	case hasMoreMemory, (s.GlobalBatch > 0) != (j.GlobalBatch > 0):
+		return 0
+	case j.GlobalBatch > 0: // the size with the same batch per worker
+		return min(s.Exhausted.Workers*j.GlobalBatch/s.GlobalBatch, MaxReplicas)
+	case j.Batch > 0 && j.Batch < s.Batch:
+		return 0
+	}
+	return s.Exhausted.Workers
+}
+
+func (s Summary) disprovedBy(other Summary) bool {
+	later := other.Started.After(s.Started)
+	asLargeABatch := other.job().batch() >= s.job().batch()
+	fitted := func(v Speed) bool { return v.Workers <= s.Exhausted.Workers && v.Workers > other.Exhausted.Workers }
+	return later && asLargeABatch && slices.ContainsFunc(other.Speeds, fitted)
+}
+
+// avoidExhausted keeps a new job off the sizes that ran out of memory. A job that is running
+// already keeps its size, and a fixed-size job that has no other size is rejected.
+func (s *running) avoidExhausted(own []Summary) error {
+	j := s.Job
+	s.RuledOut = ruledOut(j, own)
+	if runs := j.Current.Workers.Replicas; runs > 0 {
+		s.RuledOut = min(s.RuledOut, runs-1)
+		return nil
+	}
+	if j.FixedSize && slices.Max(j.sizes()) <= s.RuledOut {
+		return fmt.Errorf("job %q: earlier runs show that %s run out of memory, and its bounds allow no more: "+
+			"raise max_workers, use larger workers or a smaller batch, or forget the failed run: %w", model.Clip(j.ID), workers(s.RuledOut), ErrInvalid)
+	}
+	return nil
+}
+
+// withEnoughMemory removes the sizes that are ruled out. If that is all of them, the largest stays.
+func (s *running) withEnoughMemory(sizes []int) []int {
+	first, _ := slices.BinarySearch(sizes, s.RuledOut+1)
+	return sizes[max(min(first, len(sizes)-1), 0):]
+}
+
+// exhaustedText is the end of a first plan's reason if sizes are ruled out.
+func (s *JobState) exhaustedText() string {
+	switch {
+	case s.RuledOut == 0 || s.Job.Current.Workers.Replicas > 0:
+		return ""
+	case s.RuledOut >= slices.Max(s.Job.sizes()):
+		return "; earlier runs show that every size within the bounds runs out of memory"
+	}
+	return fmt.Sprintf("; earlier runs show that %d or fewer run out of memory", s.RuledOut)
+}
+
+// leaveExhausted grows a job whose size ran out of memory, and reports whether it decided.
+func (d *draft) leaveExhausted() bool {
+	s, from := d.s, d.s.Plan.Workers.Replicas
+	to := s.sizes[0]
+	if s.Job.FixedSize || from > s.RuledOut || to <= s.RuledOut {
+		return false
+	}
+	s.Workers.Exceeded = false
+	d.resize(Memory, to, fmt.Sprintf("%s instead of %d, which ran out of memory", workers(to), from))
+	return true
+}
+
+// Urgent reports whether the job ran out of memory and its plan should be decided without delay.
+func (s *JobState) Urgent() bool {
+	tooSmall := !s.Job.FixedSize && s.Plan.Workers.Replicas <= s.RuledOut
+	return s.Workers.Exceeded || s.Servers.Exceeded || tooSmall
+}
+
+func (s *JobState) checkExhaustion() error {
+	e := s.Exhausted
+	if min(e.Workers, s.RuledOut) < 0 || max(e.Workers, s.RuledOut) > MaxReplicas {
+		return fmt.Errorf("the size that ran out of memory is out of range: %w", ErrInvalid)
+	}
+	return Resources{Memory: e.Memory}.validate("exhausted memory")
+}

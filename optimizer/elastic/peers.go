@@ -1,0 +1,139 @@
+package elastic
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+)
+
+// proposal is the first size that one organisation's curve leads to.
+type proposal struct {
+	// peer is the organisation's curve, and speeds its combination with the own speeds.
+	peer    pastCurve
+	speeds  []Speed
+	workers int
+}
+
+// fromPeerCurves chooses the first size from own speeds and, at the other sizes, those of peers.
+// Each organisation's curve proposes a size, and the median one is used, so that a malicious peer
+// beside two honest ones cannot move the size beyond theirs. Of two, the larger size is used.
+// It finds nothing if the median curve adds no size to the own ones.
+func (d *draft) fromPeerCurves(own pastCurve, curves []Summary) (rung int, why string, found bool) {
+	s, j := d.s, d.s.Job
+	proposals := d.proposals(own.speeds, curves)
+	if len(proposals) == 0 {
+		return 0, "", false
+	}
+	slices.SortStableFunc(proposals, func(a, b proposal) int { return cmp.Compare(a.workers, b.workers) })
+	median := proposals[len(proposals)/2]
+	if len(median.speeds) == len(own.speeds) {
+		return 0, "", false
+	}
+	s.usePast(median.speeds)
+	rung, why = d.fromPast()
+	basis := fmt.Sprintf("speeds of %s on %s that %s measured", j.Topic.Algorithm, j.MachineType, english.Plural(len(proposals), "other organisation", ""))
+	if len(median.peer.identical) == 0 {
+		basis += median.peer.otherBatch()
+	}
+	if len(own.speeds) > 0 {
+		basis += ", scaled to " + own.basis(j)
+	}
+	return rung, why + ", based on " + basis, true
+}
+
+// proposals returns one for each organisation with a usable curve. It overwrites the past speeds.
+func (d *draft) proposals(own []Speed, curves []Summary) (out []proposal) {
+	s, j := d.s, d.s.Job
+	// Unlike among own jobs, an unspecified machine type or batch matches nothing.
+	described := func(c Summary) bool {
+		sameMachines := c.MachineType != "" && c.MachineType == j.MachineType
+		batchesKnown := c.job().batch() > 0 && j.batch() > 0
+		return c.Mode == j.Mode && sameMachines && batchesKnown
+	}
+	for _, organisation := range voices(only(curves, described)) {
+		peer := curveFor(j, d.plan.Servers.Replicas, organisation)
+		speeds, usable := withPeerSizes(own, peer.speeds)
+		if !usable || !j.sizedBy(speeds) {
+			continue
+		}
+		s.usePast(speeds)
+		rung, _ := d.fromPast()
+		out = append(out, proposal{peer, speeds, s.sizes[rung]})
+	}
+	return out
+}
+
+// withPeerSizes adds a peer's other sizes to the own speeds, scaled so that the two curves agree.
+// A peer's single size has no relative speeds to add, and serves only a job without own speeds.
+// A curve that no scale reconciles with the own speeds is not usable.
+func withPeerSizes(own, peer []Speed) (speeds []Speed, usable bool) {
+	if len(peer) == 0 || len(peer) < minSizes && len(own) > 0 {
+		return nil, false
+	}
+	shift, agrees := peerShift(own, peer)
+	speeds = slices.Clone(own)
+	for _, v := range peer {
+		if !slices.ContainsFunc(own, func(o Speed) bool { return o.Workers == v.Workers }) {
+			v.Log += shift
+			v.Source = Peer
+			speeds = append(speeds, v)
+		}
+	}
+	slices.SortFunc(speeds, func(a, b Speed) int { return a.Workers - b.Workers })
+	outOfRange := slices.ContainsFunc(speeds, func(v Speed) bool { return !v.valid() })
+	return speeds, agrees && !outOfRange && len(speeds) <= maxSpeeds
+}
+
+// peerShift is the mean log ratio of the own speeds and a peer's. The curves agree if the ratios
+// are within a factor of about two of each other.
+func peerShift(own, peer []Speed) (shift float64, agrees bool) {
+	lowest, highest := math.Inf(1), math.Inf(-1)
+	for _, v := range own {
+		ratio := v.Log - interpolate(peer, v.Workers)
+		lowest, highest = min(lowest, ratio), max(highest, ratio)
+		shift += ratio / float64(len(own))
+	}
+	return shift, highest-lowest <= wrong
+}
+
+// interpolate returns the log speed of n workers on a curve of at least two ascending sizes, which
+// is taken to be linear in log workers. Beyond its ends, it is between flat and proportional.
+func interpolate(curve []Speed, n int) float64 {
+	i, _ := slices.BinarySearchFunc(curve, n, func(v Speed, n int) int { return v.Workers - n })
+	i = min(max(i, 1), len(curve)-1)
+	below, above := curve[i-1], curve[i]
+	logRatio := func(a, b int) float64 { return math.Log(float64(a) / float64(b)) }
+	slope := (above.Log - below.Log) / logRatio(above.Workers, below.Workers)
+	if n < below.Workers || n > above.Workers {
+		slope = min(max(slope, 0), 1)
+	}
+	if n >= above.Workers {
+		return above.Log + slope*logRatio(n, above.Workers)
+	}
+	return below.Log + slope*logRatio(n, below.Workers)
+}
+
+// forgetPeerSpeeds is called when the job has measured its own speed. Peers' speeds cannot be
+// checked at the sizes that the job does not run at, so they choose only its first size.
+func (s *running) forgetPeerSpeeds() {
+	if s.usesPeerSpeeds() {
+		s.Past = s.ownPast()
+	}
+}
+
+func (s *JobState) usesPeerSpeeds() bool { return slices.ContainsFunc(s.Past, Speed.fromPeer) }
+
+// ownPast returns the past speeds that own jobs measured.
+func (s *JobState) ownPast() (own []Speed) {
+	for _, v := range s.Past {
+		if !v.fromPeer() {
+			own = append(own, v)
+		}
+	}
+	return own
+}
+
+func (v Speed) fromPeer() bool { return v.Source == Peer }

@@ -1,0 +1,134 @@
+package elastic
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/model/stats"
+)
+
+const (
+	// recentRuns determine a speed. The median of three ignores one outlier and follows a lasting
+	// change after two runs.
+	recentRuns = 3
+	// runChange is the log ratio beyond which two runs at one size differ by more than noise: three
+	// standard deviations, where each run has one of 5%.
+	runChange = .2
+)
+
+// runHistory separates the speeds of identical jobs into the relative speeds of the sizes and one
+// offset per run. A run that is slower or faster at a known size therefore changes no other
+// size's rank.
+type runHistory struct {
+	// bySize holds each size's measurements, less their runs' offsets, oldest first.
+	bySize map[int][]Speed
+	// offsets are the runs' log speeds relative to the first run.
+	offsets []float64
+	// latestChange is the log ratio of the last run's speed and the expected one; 0 is noise.
+	latestChange float64
+}
+
+// newRunHistory takes jobs of one description, oldest first.
+func newRunHistory(jobs []Summary) runHistory {
+	var longest float64
+	for _, s := range jobs {
+		for _, v := range s.Speeds {
+			longest = max(longest, v.Minutes)
+		}
+	}
+	// A run that crashed while warming up must not rule out its size.
+	tooShort := func(v Speed) bool { return v.Minutes < min(calm, longest/4) }
+	h := runHistory{bySize: map[int][]Speed{}}
+	for _, s := range jobs {
+		h.add(slices.DeleteFunc(slices.Clone(s.Speeds), tooShort))
+	}
+	return h
+}
+
+func (h *runHistory) add(run []Speed) {
+	level := h.level()
+	for _, v := range run {
+		if h.refutesSlowRun(v, level) {
+			delete(h.bySize, v.Workers)
+		}
+	}
+	h.latestChange = h.change(run, level)
+	offset := level + h.latestChange
+	h.offsets = append(h.offsets, offset)
+	for _, v := range run {
+		v.Log -= offset
+		h.bySize[v.Workers] = append(h.bySize[v.Workers], v)
+	}
+}
+
+// refutesSlowRun reports whether a size ran only once, more slowly than a smaller size, and is now
+// clearly faster. Then its first run was the disturbed one.
+func (h *runHistory) refutesSlowRun(v Speed, level float64) bool {
+	earlier := h.bySize[v.Workers]
+	if len(earlier) != 1 || v.Log-level-earlier[0].Log <= runChange {
+		return false
+	}
+	for n, runs := range h.bySize {
+		if n < v.Workers && typicalLog(runs) > earlier[0].Log {
+			return true
+		}
+	}
+	return false
+}
+
+// change is the smallest log ratio between a run and the expected speeds at the known sizes, or 0
+// if that is noise or the run has no known size.
+func (h *runHistory) change(run []Speed, level float64) float64 {
+	smallest := math.Inf(1)
+	for _, v := range run {
+		earlier, known := h.bySize[v.Workers]
+		if !known {
+			continue
+		}
+		if off := v.Log - level - typicalLog(earlier); math.Abs(off) < math.Abs(smallest) {
+			smallest = off
+		}
+	}
+	if math.IsInf(smallest, 1) || math.Abs(smallest) <= runChange {
+		return 0
+	}
+	return smallest
+}
+
+// level is the offset that the next run is expected to have.
+func (h *runHistory) level() float64 {
+	if len(h.offsets) == 0 {
+		return 0
+	}
+	return upperMedian(recent(h.offsets))
+}
+
+// curve returns the expected speeds by ascending size.
+func (h *runHistory) curve() (speeds []Speed) {
+	sizes := slices.Sorted(maps.Keys(h.bySize))
+	for _, n := range sizes[:min(len(sizes), maxSpeeds)] {
+		runs := h.bySize[n]
+		var minutes float64
+		for _, v := range recent(runs) {
+			minutes += v.Minutes
+		}
+		speeds = append(speeds, Speed{Workers: n, Servers: runs[0].Servers, Minutes: min(minutes, maxMinutes), Log: typicalLog(runs) + h.level()})
+	}
+	return speeds
+}
+
+// typicalLog is the median of a size's recent log speeds. Of two that disagree it is the faster,
+// because disturbances only slow a job down.
+func typicalLog(runs []Speed) float64 {
+	var logs []float64
+	for _, v := range recent(runs) {
+		logs = append(logs, v.Log)
+	}
+	if slices.Max(logs)-slices.Min(logs) > runChange {
+		return upperMedian(logs)
+	}
+	return stats.Median(logs)
+}
+
+func recent[T any](runs []T) []T { return runs[max(len(runs)-recentRuns, 0):] }
