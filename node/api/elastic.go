@@ -32,6 +32,9 @@ func (s *Service) PlanElasticJob(ctx context.Context, req *connect.Request[karas
 		return connect.NewResponse(&karasuv1.PlanElasticJobResponse{Decision: elastic.FromDecision(d), OwnJobs: s.tellingJobs()}), nil
 	}
 	job.Submitted = s.Elastic.Now().UTC()
+	if err := s.Elastic.CheckMachine(job); err != nil {
+		return nil, s.withHint(job.ID, err)
+	}
 	asked, notes := s.Elastic.OnMachine(job)
 	job = s.Elastic.Sized(asked)
 	plan := s.Elastic.Preview

@@ -134,7 +134,7 @@ func (b *Brain) plan(ctx context.Context, a asking, ask part) (*brainv1.JobOptim
 			return nil, fmt.Errorf("job %q: %w at %s", model.Clip(a.id), errEnded, last.At.UTC().Format(time.RFC3339))
 		}
 		// It has not reported yet, and will start as it was told.
-		if decision, err = b.Jobs.Preview(ctx, d.job(a.id, d.planned(), b.Alias)); err != nil {
+		if decision, err = b.Jobs.Preview(ctx, b.Jobs.WithDefaults(d.job(a.id, d.planned(), b.Alias))); err != nil {
 			return nil, err
 		}
 	case err != nil:

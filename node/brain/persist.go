@@ -200,7 +200,7 @@ func (b *Brain) kept(ctx context.Context, id string, at time.Time, name string, 
 	if name != "" {
 		d.Name = name
 	}
-	j := d.job(id, running, b.Alias)
+	j := b.Jobs.WithDefaults(d.job(id, running, b.Alias))
 	j.Submitted = b.Now().UTC()
 	if _, err := b.Jobs.Start(ctx, j); err != nil && !errors.Is(err, optimizer.ErrJobExists) {
 		return state, err

@@ -95,7 +95,7 @@ func TestRecordedClient(t *testing.T) {
 		}
 	}
 	want := []groups{
-		{"job_stage_create", 1, 1, 0, 0},          // nothing is known: sizes are the user's
+		{"job_stage_create", 1, 1, 32, 0},         // nothing is known: pods get the default size
 		{"job_stage_worker_initial", 3, 0, 16, 0}, // beside the chief
 		{"job_stage_ps_running", 0, 2, 0, 0},
 		{"job_stage_worker_running", 4, 0, 16, 0},

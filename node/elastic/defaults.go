@@ -16,7 +16,7 @@ const (
 
 // WithDefaults fills in the sizes of pods that nobody asked for, up to what the machine type has.
 // The job's bounds are for its plans to keep: where these change, sizes are as if they had always
-// been so. Schedulers that know what their pods ask for do without.
+// been so.
 func (s *Service) WithDefaults(j elastic.Job) elastic.Job {
 	most := s.machineOf(j)
 	fill := func(pod *elastic.Resources) {

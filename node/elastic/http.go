@@ -157,6 +157,9 @@ func (s *Service) postJob(r *http.Request, raw []byte) (any, error) {
 	}
 	j := body.Job
 	j.ID, j.Submitted, j.Origin = orName(j.ID, body.Name), s.Now().UTC(), ""
+	if err := s.CheckMachine(j); err != nil {
+		return nil, err
+	}
 	j, _ = s.OnMachine(j)
 	return s.Start(r.Context(), s.Sized(j))
 }

@@ -55,6 +55,22 @@ func (s *Service) OnMachine(j elastic.Job) (bounded elastic.Job, notes []string)
 	return j, notes
 }
 
+// CheckMachine rejects a job whose launch would need a guess: its machine type is not in the
+// catalog, and it does not state its GPUs. A job that is running already passes, so that it can
+// still report. The error wraps elastic.ErrInvalid.
+func (s *Service) CheckMachine(j elastic.Job) error {
+	statesGPUs := j.NoGPU || j.Current.Workers.Pod.GPU > 0
+	running := j.Current.Workers.Replicas > 0
+	if j.MachineType == "" || s.Machine == nil || statesGPUs || running {
+		return nil
+	}
+	if _, err := s.Machine(j.Topic.Infrastructure, j.MachineType); err != nil {
+		return fmt.Errorf("machine type %q is not in the catalog (%s): specify the GPUs per worker with --worker-gpu or the field gpu, 0 for none, "+
+			"or add the type to a catalog file: %w", model.Clip(j.MachineType), err.Error(), elastic.ErrInvalid)
+	}
+	return nil
+}
+
 // unsaidGPUs are those that a worker has by its machine type where nobody said how many, neither
 // the user nor an earlier version of this service; 0 where somebody did. Schedulers know what their
 // pods have.

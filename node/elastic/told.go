@@ -24,12 +24,14 @@ const (
 
 // Tell takes what people and scripts tell, as [Service.Take] does, and reads limits as they
 // are meant. The notes say what of it cannot be right, a sentence each; it was taken all the
-// same.
+// same. They also name new stragglers and changes of speed.
 func (s *Service) Tell(ctx context.Context, n News) (Taken, []string, error) {
 	notes := append(s.doubts(n.Reports), s.processes(n.Reports)...) // by the reports before, so before it is taken
 	events, more := s.meant(n.Events)
 	n.Events, notes = events, append(notes, more...)
+	before := s.reportingJobs(n.Reports)
 	taken, err := s.Take(ctx, n)
+	notes = append(notes, s.warnings(before)...)
 	if err != nil || taken.Taken == 0 { // what is told again was doubted before
 		notes = nil
 	}

@@ -1039,7 +1039,7 @@ type ElasticEvent struct {
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	// Absent is now.
 	Time *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=time,proto3" json:"time,omitempty"`
-	// oom, evicted, pending or restarted.
+	// oom, gpu-oom, evicted, pending or restarted.
 	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
 	// "worker" or "ps".
 	Role string `protobuf:"bytes,4,opt,name=role,proto3" json:"role,omitempty"`
@@ -2026,6 +2026,7 @@ type ReportElasticResponse struct {
 	// What the jobs should run on now, by id.
 	Decisions []*ElasticDecision `protobuf:"bytes,4,rep,name=decisions,proto3" json:"decisions,omitempty"`
 	// What of the reports cannot be right, a sentence each. They were taken all the same.
+	// New stragglers and changes of speed are named here too.
 	Notes         []string `protobuf:"bytes,5,rep,name=notes,proto3" json:"notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
