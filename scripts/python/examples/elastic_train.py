@@ -27,15 +27,25 @@ def new_model() -> torch.nn.Module:
     return torch.nn.Sequential(torch.nn.Linear(8, 32), torch.nn.Tanh(), torch.nn.Linear(32, 1))
 
 
-def train_step(model: torch.nn.Module, step: int, rank: int = 0, workers: int = 1) -> float:
+def train_step(
+    model: torch.nn.Module,
+    step: int,
+    rank: int = 0,
+    workers: int = 1,
+    timer: karasu.StepTimer | None = None,
+) -> float:
     """Take one SGD step on this rank's share of the batch and return its loss."""
     x = torch.randn(GLOBAL_BATCH, 8, generator=torch.Generator().manual_seed(step))[rank::workers]
     loss = torch.nn.functional.mse_loss(model(x), x.sin().sum(dim=1, keepdim=True))
+    if timer:
+        timer.forward_ended()
     model.zero_grad()
     loss.backward()
     with torch.no_grad():
         for parameter in model.parameters():
             parameter.sub_(0.02 * parameter.grad)
+    if timer:
+        timer.step()
     return float(loss.item())
 
 
@@ -58,6 +68,7 @@ def main(directory: Path, steps: int) -> None:
         weights, done = torch.load(checkpoint, weights_only=True)
         model.load_state_dict(weights)
     parallel = torch.nn.parallel.DistributedDataParallel(model)
+    timer = karasu.StepTimer.for_process_group()
     reporter = karasu.Client().training(
         "example",
         infrastructure="local",
@@ -68,12 +79,13 @@ def main(directory: Path, steps: int) -> None:
         global_batch=GLOBAL_BATCH,
         total_steps=steps,
         interval=10,
+        timer=timer,
     )
     if rank == 0:
         print(f"training from step {done} on {workers} worker(s)")
     for step in range(done + 1, steps + 1):
         time.sleep(SECONDS_PER_SAMPLE * GLOBAL_BATCH / workers)
-        train_step(parallel, step, rank, workers)
+        train_step(parallel, step, rank, workers, timer)
         if rank != 0:
             continue
         planned = reporter.step(step)

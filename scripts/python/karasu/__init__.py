@@ -8,6 +8,7 @@ from ._client import Client
 from ._errors import KarasuError
 from ._fixed import launch_size, split_batch
 from ._messages import Configuration, Forecast, Prediction, Recommendation
+from ._step_times import StepTimer
 from ._training import TrainingReporter
 from ._tuning import Run
 
@@ -19,6 +20,7 @@ __all__ = [
     "Prediction",
     "Recommendation",
     "Run",
+    "StepTimer",
     "TrainingReporter",
     "launch_size",
     "split_batch",

@@ -12,6 +12,7 @@ from typing import Literal
 from . import _home
 from ._messages import Configuration, Forecast, Message, Recommendation
 from ._state import State
+from ._step_times import StepTimer
 from ._training import TrainingReporter
 from ._transport import Transport
 from ._tuning import Run, Tuner
@@ -184,6 +185,7 @@ class Client:
         deadline: timedelta | float = 0,
         budget_usd: float = 0,
         fixed_size: bool = False,
+        timer: StepTimer | None = None,
     ) -> TrainingReporter:
         """Return a reporter for a training job, which its first report registers or resumes.
 
@@ -193,6 +195,8 @@ class Client:
         deadline (seconds if a number) counts from the first report. It and budget_usd need
         total_steps and, unless the mode is async, global_batch. A fixed_size job is never
         resized; its speed is used to plan the next run.
+
+        With a timer, reports include each worker's step time, so that stragglers are named.
         """
         description: Message = {
             "id": job,
@@ -213,7 +217,8 @@ class Client:
             description["bounds"].update(deadlineSeconds=_seconds(deadline), budgetUsd=budget_usd)
         if fixed_size:
             description["fixedSize"] = True
-        return TrainingReporter(self._transport, description, _seconds(interval), self._job_timeout)
+        seconds = _seconds(interval)
+        return TrainingReporter(self._transport, description, seconds, self._job_timeout, timer)
 
 
 def _labels(infrastructure: str, framework: str, algorithm: str) -> Message:

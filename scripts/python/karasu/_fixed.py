@@ -6,12 +6,14 @@ import atexit
 import math
 import os
 import re
+import sys
 import uuid
 from contextlib import suppress
 from datetime import timedelta
 
 from ._client import Client
 from ._errors import log, tolerate
+from ._step_times import StepTimer
 from ._training import TrainingReporter
 
 
@@ -101,10 +103,21 @@ class FixedSizeCallback:
         self._interval = interval
         self._client = client
         self._reporter: TrainingReporter | None = None
+        self._timer: StepTimer | None = None
+        self._timed_step = -1
 
     def __getstate__(self) -> dict[str, object]:
         # Frameworks copy and pickle their callbacks, which the reporter's thread would prevent.
-        return {**self.__dict__, "_reporter": None}
+        return {**self.__dict__, "_reporter": None, "_timer": None}
+
+    def _time_steps(self) -> None:
+        """Start timing this process's steps. Every rank calls this, and rank 0 before _begin."""
+        with tolerate("step times are not reported"):
+            self._timer = StepTimer.for_process_group()
+
+    def _forward_ended(self) -> None:
+        if self._timer is not None:
+            self._timer.forward_ended()
 
     def _begin(self, processes: int, node_gpus: int, global_batch: int, total_steps: int) -> None:
         self._end()  # Trainer starts over after running out of memory with auto_find_batch_size.
@@ -121,10 +134,14 @@ class FixedSizeCallback:
             total_steps=total_steps,
             interval=self._interval,
             fixed_size=True,
+            timer=self._timer,
         )
-        atexit.register(self._end)
+        atexit.register(self._exit)
 
     def _step(self, step: int) -> None:
+        if self._timer is not None and step != self._timed_step:  # Accumulation repeats a step.
+            self._timed_step = step
+            self._timer.step()
         # After an error the reporter stays unset, so that it is logged once and not at every step.
         reporter, self._reporter = self._reporter, None
         if reporter is not None:
@@ -132,8 +149,13 @@ class FixedSizeCallback:
                 reporter.step(step)
                 self._reporter = reporter
 
-    def _end(self) -> None:
+    def _exit(self) -> None:
+        """End a run that was interrupted. Python keeps an uncaught error in sys.last_value."""
+        self._end(getattr(sys, "last_value", None))
+
+    def _end(self, error: BaseException | None = None) -> None:
         reporter, self._reporter = self._reporter, None
-        atexit.unregister(self._end)
+        atexit.unregister(self._exit)
         if reporter is not None:
+            reporter.failed(error)
             reporter.finish()

@@ -14,10 +14,22 @@ from ._fixed import FixedSizeCallback
 class KarasuCallback(FixedSizeCallback, TrainerCallback):
     """Reports from rank 0 in the background, and logs errors instead of raising them."""
 
+    _hook: Any = None
+
+    def __getstate__(self) -> dict[str, object]:
+        return {**super().__getstate__(), "_hook": None}
+
     def on_train_begin(
-        self, args: TrainingArguments, state: TrainerState, *_: Any, **__: Any
+        self, args: TrainingArguments, state: TrainerState, *_: Any, model: Any = None, **__: Any
     ) -> None:
         """Describe the run."""
+        self._time_steps()
+        self._unhook()
+        with tolerate("step times are not reported"):
+            # Trainer has no event between the forward and backward passes. A hook would be traced
+            # into a compiled model, so such a model is not timed.
+            if self._timer is not None and not args.torch_compile:
+                self._hook = model.register_forward_hook(self._after_forward)
         with tolerate("training is not reported"):
             if not state.is_world_process_zero:
                 return
@@ -35,4 +47,13 @@ class KarasuCallback(FixedSizeCallback, TrainerCallback):
 
     def on_train_end(self, *_: Any, **__: Any) -> None:
         """Finish the run."""
+        self._unhook()
         self._end()
+
+    def _after_forward(self, *_: Any) -> None:
+        self._forward_ended()
+
+    def _unhook(self) -> None:
+        if self._hook is not None:
+            self._hook.remove()
+            self._hook = None

@@ -22,16 +22,21 @@ class KarasuCallback(FixedSizeCallback, Callback):
 
     def on_train_start(self, trainer: Trainer, *_: Any) -> None:
         """Describe the run."""
+        self._time_steps()
         with tolerate("training is not reported"):
+            self._first_step = trainer.global_step
             if not trainer.is_global_zero:
                 return
-            self._first_step = trainer.global_step
             batch = self._global_batch or _global_batch(trainer)
             gpus = 0 if trainer.strategy.root_device.type == "cpu" else trainer.num_devices
             steps = trainer.estimated_stepping_batches  # Infinite or -1 if unknown.
             # global_step counts the steps of every optimizer, but the estimate does not.
             known = 0 < steps < math.inf and len(trainer.optimizers) == 1
             self._begin(trainer.world_size, gpus, batch, int(steps) if known else 0)
+
+    def on_before_backward(self, *_: Any) -> None:
+        """Record the end of a forward pass."""
+        self._forward_ended()
 
     def on_train_batch_end(self, trainer: Trainer, *_: Any, **__: Any) -> None:
         """Record an optimizer step, if the batch completed one."""
@@ -42,9 +47,9 @@ class KarasuCallback(FixedSizeCallback, Callback):
         """Finish the run."""
         self._end()
 
-    def on_exception(self, *_: Any) -> None:
-        """Finish a failed run, whose speed is still valid."""
-        self._end()
+    def on_exception(self, _trainer: Trainer, _module: Any, exception: BaseException) -> None:
+        """Finish a failed run, whose speed is still valid, and report a lack of memory."""
+        self._end(exception)
 
 
 def _global_batch(trainer: Trainer) -> int:
