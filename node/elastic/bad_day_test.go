@@ -85,3 +85,20 @@ func TestAnUnknownMachineTypeNeedsAGPUCount(t *testing.T) {
 		}
 	}
 }
+
+func TestCurrentGPUMachinesHaveTheirGPUs(t *testing.T) {
+	s := newService(t, service.Options{Store: nowhere{}, Now: (&clock{begin}).Now, Machine: catalog.Builtin().Lookup})
+	for _, c := range []struct {
+		infrastructure, machineType string
+		gpus                        int
+	}{
+		{"aws-ec2", "p5en.48xlarge", 8}, {"aws-ec2", "p6-b200.48xlarge", 8}, {"aws-ec2", "g6e.12xlarge", 4},
+		{"azure-vm", "Standard_ND96isr_H100_v5", 8}, {"gcp-gce", "a4-highgpu-8g", 8}, {"gcp-gce", "g4-standard-96", 2},
+	} {
+		j := allReduce("a", 0)
+		j.Topic.Infrastructure, j.MachineType = c.infrastructure, c.machineType
+		if j, _ = s.OnMachine(j); j.Current.Workers.Pod.GPU != c.gpus {
+			t.Errorf("%s: %d GPUs, want %d", c.machineType, j.Current.Workers.Pod.GPU, c.gpus)
+		}
+	}
+}
