@@ -59,8 +59,9 @@ func TestASizeThatRanOutOfMemoryIsRememberedAfterARestart(t *testing.T) {
 	if _, err := s.Start(t.Context(), allReduce("a", 2)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Notice(t.Context(), elastic.Event{Job: "a", Time: begin, Kind: elastic.OutOfGPUMemory}); err != nil {
-		t.Fatal(err)
+	_, notes, err := s.Tell(t.Context(), service.News{Events: []elastic.Event{{Job: "a", Time: begin, Kind: elastic.OutOfGPUMemory}}})
+	if err != nil || len(notes) != 1 || !strings.Contains(notes[0], "more workers than 2") {
+		t.Fatal(notes, err)
 	}
 	if _, err := s.Finish(t.Context(), "a"); err != nil {
 		t.Fatal(err)

@@ -29,7 +29,7 @@ func (s *Service) Tell(ctx context.Context, n News) (Taken, []string, error) {
 	notes := append(s.doubts(n.Reports), s.processes(n.Reports)...) // by the reports before, so before it is taken
 	events, more := s.meant(n.Events)
 	n.Events, notes = events, append(notes, more...)
-	before := s.reportingJobs(n.Reports)
+	before := s.jobsIn(n)
 	taken, err := s.Take(ctx, n)
 	notes = append(notes, s.warnings(before)...)
 	if err != nil || taken.Taken == 0 { // what is told again was doubted before

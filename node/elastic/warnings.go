@@ -2,28 +2,32 @@ package elastic
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
 
-// reportingJobs returns the running jobs that the reports are of, in the order of their first reports.
-func (s *Service) reportingJobs(reports []elastic.Report) (jobs []elastic.JobState) {
-	seen := map[string]bool{}
-	for _, r := range reports {
-		if seen[r.Job] {
-			continue
-		}
-		seen[r.Job] = true
-		if state, err := s.Job(r.Job); err == nil {
+// jobsIn returns the running jobs that news are of, each once.
+func (s *Service) jobsIn(n News) (jobs []elastic.JobState) {
+	var ids []string
+	for _, r := range n.Reports {
+		ids = append(ids, r.Job)
+	}
+	for _, e := range n.Events {
+		ids = append(ids, e.Job)
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if state, err := s.Job(id); err == nil {
 			jobs = append(jobs, state)
 		}
 	}
 	return jobs
 }
 
-// warnings describes the changes of speed and the stragglers that jobs have confirmed since the
-// given states.
+// warnings describes the changes of speed, stragglers and sizes with too little memory that jobs
+// have confirmed since the given states.
 func (s *Service) warnings(earlier []elastic.JobState) (notes []string) {
 	for _, before := range earlier {
 		after, err := s.Job(before.Job.ID)
@@ -33,6 +37,9 @@ func (s *Service) warnings(earlier []elastic.JobState) (notes []string) {
 		id := model.Clip(after.Job.ID)
 		if after.SpeedChange != before.SpeedChange {
 			notes = append(notes, fmt.Sprintf("job %q: %s", id, after.SpeedChange))
+		}
+		if after.RuledOut > before.RuledOut {
+			notes = append(notes, fmt.Sprintf("job %q: it ran out of memory, so it needs more workers than %d, larger ones or a smaller batch", id, after.RuledOut))
 		}
 		known := map[string]bool{}
 		for _, v := range before.Slow {
