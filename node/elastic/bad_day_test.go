@@ -75,7 +75,7 @@ func TestASizeThatRanOutOfMemoryIsRememberedAfterARestart(t *testing.T) {
 func TestAnUnknownMachineTypeNeedsAGPUCount(t *testing.T) {
 	s := newService(t, service.Options{Store: nowhere{}, Now: (&clock{begin}).Now, Machine: catalog.Builtin().Lookup})
 	for id, c := range map[string]struct{ fields, want string }{
-		"absent":  {``, `machine type \"p9.48xlarge\" is not in the catalog`},
+		"absent":  {``, `the GPUs of a worker are unknown`},
 		"eight":   {`,"current":{"workers":{"pod":{"gpu":8}}}`, `"gpu":8`},
 		"none":    {`,"current":{"workers":{"pod":{"gpu":0}}}`, `"kind":"start"`},
 		"running": {`,"current":{"workers":{"replicas":2}}`, `"replicas":2`},

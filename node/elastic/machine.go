@@ -65,8 +65,8 @@ func (s *Service) CheckMachine(j elastic.Job) error {
 		return nil
 	}
 	if _, err := s.Machine(j.Topic.Infrastructure, j.MachineType); err != nil {
-		return fmt.Errorf("machine type %q is not in the catalog (%s): specify the GPUs per worker with --worker-gpu or the field gpu, 0 for none, "+
-			"or add the type to a catalog file: %w", model.Clip(j.MachineType), err.Error(), elastic.ErrInvalid)
+		return fmt.Errorf("the GPUs of a worker are unknown: specify them with --worker-gpu or the field gpu (0 for none), "+
+			"or add the type to a catalog file: %s: %w", err.Error(), elastic.ErrInvalid)
 	}
 	return nil
 }

@@ -242,6 +242,7 @@ func (c *Controller) drive(ctx context.Context, w *workload, pods []*unstructure
 		job := w.job
 		if _, known := c.remembered(w); w.choose && !known { // else it runs already
 			job.Current.Workers.Replicas = 0
+			job.NoGPU = job.Current.Workers.Pod.GPU == 0 // the pod template requests none
 		}
 		if err := c.Decider.Start(ctx, job); err != nil {
 			return err
