@@ -126,7 +126,7 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 
 // newRequest parses complete settings for a workload with some stored runs.
 func (a *Advisor) newRequest(ctx context.Context, s *karasuv1.SearchSettings, stored []model.Run) (r request, err error) {
-	r = request{settings: s, stance: facts.Speculative}
+	r = request{purpose: forSearch, settings: s, stance: facts.Speculative}
 	if r.workload, err = wire.ToWorkload(s.GetWorkload()); err != nil {
 		return r, err
 	}

@@ -62,7 +62,7 @@ func (d *daemon) SetClock(now time.Time) { d.now = now }
 // Restart implements [years.Daemon].
 func (d *daemon) Restart(ctx context.Context) (err error) {
 	d.stop()
-	d.advisor, err = advisor.New(advisor.Options{
+	d.advisor, err = advisor.New(advisor.Options{ //nolint:contextcheck // its background work ends with Close
 		Organisation: "acme", Self: func() commons.Writer { return commons.Writer{} }, Runs: jobs.Share(d.db), Commons: d.received, RuntimeModels: d.received,
 		Catalog: catalog.Builtin(), Lookup: lookup, Pseudonyms: share.NewPseudonymizer(make([]byte, 32)),
 		Join: func(context.Context, model.Topic) {}, Now: func() time.Time { return d.now },
