@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/joblock"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/internal/prediction"
@@ -102,7 +103,7 @@ type Advisor struct {
 	methods methods
 	jobs    *jobs.Loader
 	// searches serialises the requests of each job's search.
-	searches  jobLocks
+	searches  joblock.Locks
 	known     knowledge
 	index     peerIndex
 	models    *prediction.Models

@@ -23,7 +23,7 @@ func (a *Advisor) DeleteRuns(ctx context.Context, ids []string) (runs, searches 
 		if !holdsAny(s, ids) {
 			continue
 		}
-		unlock, err := a.searches.lock(ctx, s.GetSettings().GetWorkload().GetJob())
+		unlock, err := a.searches.Lock(ctx, s.GetSettings().GetWorkload().GetJob())
 		if err != nil {
 			return 0, 0, err
 		}
@@ -44,7 +44,7 @@ func holdsAny(s *karasuv1.Search, prefixes []string) bool {
 // is claimed again. Runs that were stored before the
 // search began were not reported and stay.
 func (a *Advisor) Undo(ctx context.Context, job string) (*karasuv1.SearchState, model.Run, error) {
-	unlock, err := a.searches.lock(ctx, job)
+	unlock, err := a.searches.Lock(ctx, job)
 	if err != nil {
 		return nil, model.Run{}, err
 	}

@@ -45,7 +45,7 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 		return nil, err
 	}
 	w, t := r.workload, &session{}
-	unlock, err := a.searches.lock(ctx, w.Job)
+	unlock, err := a.searches.Lock(ctx, w.Job)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 // Report records the outcome of a profiling run, in the search and among the
 // private runs.
 func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*karasuv1.SearchState, error) {
-	unlock, err := a.searches.lock(ctx, req.GetJob())
+	unlock, err := a.searches.Lock(ctx, req.GetJob())
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +189,7 @@ func (a *Advisor) save(ctx context.Context, t *session, runs ...model.Run) error
 
 // Get says how a search stands. It stores the search's result if imported runs have changed that.
 func (a *Advisor) Get(ctx context.Context, job string) (*karasuv1.SearchState, error) {
-	unlock, err := a.searches.lock(ctx, job)
+	unlock, err := a.searches.Lock(ctx, job)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +225,7 @@ func (a *Advisor) open(ctx context.Context, job string) (*session, error) {
 
 // Delete forgets a search. Its runs stay among the private runs.
 func (a *Advisor) Delete(ctx context.Context, job string) error {
-	unlock, err := a.searches.lock(ctx, job)
+	unlock, err := a.searches.Lock(ctx, job)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func (a *Advisor) Suggest(ctx context.Context, req *karasuv1.NextConfigurationRe
 		state, err := a.Get(ctx, req.GetJob())
 		return state.GetNext(), err
 	}
-	unlock, err := a.searches.lock(ctx, req.GetJob())
+	unlock, err := a.searches.Lock(ctx, req.GetJob())
 	if err != nil {
 		return nil, err
 	}

@@ -27,7 +27,11 @@ func (s *Service) ListTunings(context.Context, *connect.Request[karasuv1.ListTun
 // GetTuning implements the TuneService.
 func (s *Service) GetTuning(ctx context.Context, req *connect.Request[karasuv1.GetTuningRequest]) (*connect.Response[karasuv1.GetTuningResponse], error) {
 	job := model.NormalizeName(req.Msg.GetJob())
-	defer s.lock(job)()
+	unlock, err := s.locks.Lock(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	if err := s.requireTuned(job); err != nil {
 		return nil, err
 	}
@@ -53,8 +57,12 @@ func (s *Service) GetTuning(ctx context.Context, req *connect.Request[karasuv1.G
 // UpdateTuning implements the TuneService.
 func (s *Service) UpdateTuning(ctx context.Context, req *connect.Request[karasuv1.UpdateTuningRequest]) (*connect.Response[karasuv1.UpdateTuningResponse], error) {
 	job := model.NormalizeName(req.Msg.GetJob())
-	defer s.lock(job)()
-	err := s.requireTuned(job)
+	unlock, err := s.locks.Lock(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	err = s.requireTuned(job)
 	switch {
 	case err != nil:
 	case req.Msg.GetForget():

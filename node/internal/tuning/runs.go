@@ -73,7 +73,11 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if err != nil {
 		return nil, err
 	}
-	defer s.lock(w.Job)()
+	unlock, err := s.locks.Lock(ctx, w.Job)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	l, err := s.open(ctx, w.Job)
 	if err != nil {
 		return nil, err
@@ -171,7 +175,11 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 	if err != nil {
 		return nil, err
 	}
-	defer s.lock(job)()
+	unlock, err := s.locks.Lock(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	logs, err := s.importLogs(ctx, job, r)
 	if err != nil {
 		return nil, err

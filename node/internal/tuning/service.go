@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"github.com/moby/locker"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/importer"
+	"github.com/karasu-project/karasu/node/internal/joblock"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/watchdog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -38,7 +38,7 @@ type Service struct {
 	advisor  *advisor.Advisor
 	importer *importer.Importer
 	// locks serialise the requests of one job.
-	locks locker.Locker
+	locks joblock.Locks
 	jobs  *jobs.Loader
 
 	// passing is held during a pass. It guards refreshes, which has those that outlasted theirs.
@@ -68,11 +68,6 @@ func (r *refresh) ended() bool {
 func New(ctx context.Context, db *private.DB, a *advisor.Advisor, im *importer.Importer) (*Service, error) {
 	s := &Service{db: db, advisor: a, importer: im, jobs: jobs.LoaderOf(a.Runs), refreshes: map[string]*refresh{}, refreshPatience: defaultRefreshPatience}
 	return s, db.EachTuning(ctx, s.jobs.Remember)
-}
-
-func (s *Service) lock(job string) (unlock func()) {
-	s.locks.Lock(job)
-	return func() { _ = s.locks.Unlock(job) } // it fails only if the job is not locked
 }
 
 // Statuses returns all tuned jobs by name, without history. They must not be modified.
@@ -194,7 +189,11 @@ func (s *Service) current(name string, revision uint64) bool {
 }
 
 func (s *Service) refreshJob(ctx context.Context, name string, revision uint64) (trial *model.Topic, _ error) {
-	defer s.lock(name)()
+	unlock, err := s.locks.Lock(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	if s.current(name, revision) { // a request may have updated or forgotten it meanwhile
 		return nil, nil
 	}

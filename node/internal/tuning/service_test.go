@@ -18,7 +18,7 @@ func TestAStuckJobDoesNotEndTheRefreshOfOthers(t *testing.T) {
 	ctx := w.Watch(t.Context())
 	d.refreshPatience = 0
 
-	unlock := d.lock("a-stuck")
+	unlock := must(d.locks.Lock(t.Context(), "a-stuck"))
 	for range 2 {
 		must(0, d.Refresh(ctx))
 		if late := d.refreshes["orders"]; late != nil {

@@ -1,4 +1,5 @@
-package advisor
+// Package joblock serialises the requests of one job, while those of different jobs do not wait for each other.
+package joblock
 
 import (
 	"context"
@@ -7,16 +8,15 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// jobLocks has one lock for each job, so that the searches of different jobs do not wait for each other.
-// The zero value is ready for use.
-type jobLocks struct {
+// Locks has one lock for each job. The zero value is ready for use.
+type Locks struct {
 	mu sync.Mutex
 	// held has a channel for each locked job, which is closed when it is unlocked.
 	held map[string]chan struct{}
 }
 
-// lock waits for a job's lock, or until the context ends.
-func (l *jobLocks) lock(ctx context.Context, job string) (unlock func(), err error) {
+// Lock waits for a job's lock, or until the context ends.
+func (l *Locks) Lock(ctx context.Context, job string) (unlock func(), err error) {
 	job = model.NormalizeName(job)
 	for ctx.Err() == nil {
 		released, acquired := l.try(job)
@@ -31,7 +31,7 @@ func (l *jobLocks) lock(ctx context.Context, job string) (unlock func(), err err
 	return nil, ctx.Err()
 }
 
-func (l *jobLocks) try(job string) (released <-chan struct{}, acquired bool) {
+func (l *Locks) try(job string) (released <-chan struct{}, acquired bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if released, isHeld := l.held[job]; isHeld {
@@ -44,7 +44,7 @@ func (l *jobLocks) try(job string) (released <-chan struct{}, acquired bool) {
 	return nil, true
 }
 
-func (l *jobLocks) release(job string) {
+func (l *Locks) release(job string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.held[job])
