@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
@@ -77,7 +78,8 @@ func TestAllCommandsNameOneSizeAfterASearch(t *testing.T) {
 			return
 		}
 		want := namedBy(state.GetIncumbent())
-		got := map[string]named{"recommend": namedBy(firstOf(f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "job"}})))}
+		recommended := firstOf(f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "job"}}))
+		got := map[string]named{"recommend": namedBy(recommended)}
 		if target > 0 {
 			c := succeeded(f.Sweep(ctx, &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "job"}})).GetAnswer().GetChoice()
 			got["predict sweep"] = named{fmt.Sprintf("%dx%s", c.GetNodes(), c.GetMachineType()), c.GetRuntimeSeconds()}
@@ -95,6 +97,9 @@ func TestAllCommandsNameOneSizeAfterASearch(t *testing.T) {
 		got["run"] = named{nameOf(&karasuv1.Prediction{Configuration: begun.GetConfiguration()}), want.seconds}
 		if target > 0 && begun.GetTargetSeconds() != target {
 			t.Errorf("production has a target of %g s, and the search %g s", begun.GetTargetSeconds(), target)
+		}
+		if after := firstOf(f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "job"}})); len(w.runs) == 0 && !proto.Equal(after, recommended) {
+			t.Errorf("a run that has only begun changes the answer from %v to %v", recommended, after)
 		}
 		for command, answer := range got {
 			if answer.size != want.size || math.Abs(answer.seconds/want.seconds-1) > 1e-6 {
@@ -270,4 +275,17 @@ func TestAReportAndTheNextQuestionSuggestTheSame(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRecommendLeavesATunedJobsTrialsToTuning(t *testing.T) {
+	f := world{runs: (&table{job: "new"}).ok("16xm5.xlarge", 600, 610, 590, 605, 595).runs}.open(t)
+	asked := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "new"}, TargetSeconds: 1800}
+	if untuned := nameOf(firstOf(f.recommend(t, asked))); untuned == "16xm5.xlarge" {
+		t.Fatal("the untuned job gets no trial")
+	}
+	f.begin(t, &karasuv1.BeginRunRequest{Job: "new", RunId: "first", TargetSeconds: 1800})
+	p := f.analysis(t, "new").GetAdvice().GetProposed()
+	if got, want := nameOf(firstOf(f.recommend(t, asked))), fmt.Sprintf("%dx%s", p.GetScaleOut(), p.GetMachineType()); got != want {
+		t.Errorf("recommend names %s, and analyze %s", got, want)
+	}
 }

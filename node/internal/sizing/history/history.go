@@ -160,5 +160,10 @@ func (h History) WithoutSearch() History {
 	return h
 }
 
+// IsTuning reports whether the job is under tuning, and has a run that was no trial of a search.
+func (h History) IsTuning() bool {
+	return h.Baseline != model.Configuration{} && slices.ContainsFunc(h.Runs, func(r *Run) bool { return !r.Trial })
+}
+
 // Production returns the runs that were no trials of a search.
 func Production(runs []*Run) []*Run { return seq.Filter(runs, func(r *Run) bool { return !r.Trial }) }
