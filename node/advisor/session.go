@@ -76,15 +76,11 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 // Report records the outcome of a profiling run, in the search and among the
 // private runs.
 func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*karasuv1.SearchState, error) {
-	unlock, err := a.searches.Lock(ctx, req.GetJob())
+	t, unlock, err := a.openLocked(ctx, req.GetJob())
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	t, err := a.open(ctx, req.GetJob())
-	if err != nil {
-		return nil, err
-	}
 	if req.GetAbandon() {
 		return a.abandon(ctx, t, req)
 	}
@@ -189,15 +185,11 @@ func (a *Advisor) save(ctx context.Context, t *session, runs ...model.Run) error
 
 // Get says how a search stands. It stores the search's result if imported runs have changed that.
 func (a *Advisor) Get(ctx context.Context, job string) (*karasuv1.SearchState, error) {
-	unlock, err := a.searches.Lock(ctx, job)
+	t, unlock, err := a.openLocked(ctx, job)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	t, err := a.open(ctx, job)
-	if err != nil {
-		return nil, err
-	}
 	return a.refreshed(ctx, t)
 }
 
@@ -212,6 +204,18 @@ func (a *Advisor) refreshed(ctx context.Context, t *session) (*karasuv1.SearchSt
 		state.Next.Notes = append(state.Next.Notes, "the search's result could not be stored, so other commands may not use it: "+err.Error())
 	}
 	return state, nil
+}
+
+// openLocked locks a job and loads its search. Unless it fails, the caller must unlock the job.
+func (a *Advisor) openLocked(ctx context.Context, job string) (t *session, unlock func(), err error) {
+	if unlock, err = a.searches.Lock(ctx, job); err != nil {
+		return nil, nil, err
+	}
+	if t, err = a.open(ctx, job); err != nil {
+		unlock()
+		return nil, nil, err
+	}
+	return t, unlock, nil
 }
 
 // open loads a search.

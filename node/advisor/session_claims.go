@@ -21,15 +21,11 @@ func (a *Advisor) Suggest(ctx context.Context, req *karasuv1.NextConfigurationRe
 		state, err := a.Get(ctx, req.GetJob())
 		return state.GetNext(), err
 	}
-	unlock, err := a.searches.Lock(ctx, req.GetJob())
+	t, unlock, err := a.openLocked(ctx, req.GetJob())
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	t, err := a.open(ctx, req.GetJob())
-	if err != nil {
-		return nil, err
-	}
 	state, err := a.state(ctx, t)
 	next := state.GetNext()
 	if err != nil || next.GetExhausted() {

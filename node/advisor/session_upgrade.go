@@ -2,7 +2,6 @@ package advisor
 
 import (
 	"context"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -38,11 +37,17 @@ func (a *Advisor) markEarlierTrials(ctx context.Context, t *session) error {
 	if err != nil {
 		return err
 	}
+	reported := make(map[string]bool, len(t.reports))
+	for _, r := range t.reports {
+		reported[r.ID()] = true
+	}
 	var ids []string
 	for _, r := range stored {
-		isReport := slices.ContainsFunc(t.reports, func(report model.Run) bool { return report.ID() == r.ID() })
-		if !r.Trial && (isReport || t.mayHaveLaunched(&r) && isLoggedTrial(ctx, db, &r)) {
-			ids = append(ids, r.ID())
+		if r.Trial {
+			continue
+		}
+		if id := r.ID(); reported[id] || t.mayHaveLaunched(&r) && isLoggedTrial(ctx, db, &r) {
+			ids = append(ids, id)
 		}
 	}
 	return db.MarkTrials(ctx, ids)

@@ -153,9 +153,10 @@ func (s *JobState) slowdownText() string {
 func (s *JobState) checkSlowdown() error {
 	const maxLog = 200 // twice that of a speed
 	d := s.Deviation
-	logsValid := s.Slowdown <= 0 && s.Slowdown > -maxLog && math.Abs(d.Log) < maxLog && math.Abs(s.SpeedChange.Log) < maxLog
+	slowdownValid := s.Slowdown <= 0 && s.Slowdown > -maxLog
+	logsValid := math.Abs(d.Log) < maxLog && math.Abs(s.SpeedChange.Log) < maxLog
 	deviationValid := d == Deviation{} || d.Reports > 0 && d.Minutes > 0 && d.Minutes <= maxMinutes
-	if !logsValid || !deviationValid {
+	if !slowdownValid || !logsValid || !deviationValid {
 		return fmt.Errorf("a change of speed is out of range: %w", ErrInvalid)
 	}
 	return nil

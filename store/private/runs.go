@@ -68,20 +68,14 @@ func addRuns(t *indexTxn, runs []model.Run) (added int, err error) {
 		if err != nil {
 			return 0, fmt.Errorf("run ID: %w", err)
 		}
-		key := append([]byte{runPrefix}, id...)
-		present, err := t.Has(key)
+		present, err := t.Has(append([]byte{runPrefix}, id...))
 		if err != nil {
 			return 0, err
 		}
 		if present {
 			continue
 		}
-		m.Id = "" // the key holds it
-		value, err := marshal(m)
-		if err != nil {
-			return 0, fmt.Errorf("run %x: %w", id, err)
-		}
-		if err := t.Set(key, value); err != nil {
+		if err := t.setRun(id, m); err != nil {
 			return 0, err
 		}
 		if err := t.indexRun(id, r); err != nil {
@@ -98,6 +92,16 @@ func addRuns(t *indexTxn, runs []model.Run) (added int, err error) {
 		added++
 	}
 	return added, nil
+}
+
+// setRun writes a run without indexing it. It clears the message's ID, which the key holds.
+func (t *indexTxn) setRun(id []byte, m *karasuv1.Run) error {
+	m.Id = ""
+	value, err := marshal(m)
+	if err != nil {
+		return fmt.Errorf("run %x: %w", id, err)
+	}
+	return t.Set(append([]byte{runPrefix}, id...), value)
 }
 
 // order maps the start to a number that sorts alike as big-endian bytes; unknown

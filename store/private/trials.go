@@ -48,13 +48,7 @@ func markTrials(t *indexTxn, ids ...string) error {
 			continue
 		}
 		r.Trial = true
-		m := wire.FromRun(*r)
-		m.Id = "" // the key holds it
-		value, err := marshal(m)
-		if err != nil {
-			return fmt.Errorf("run %s: %w", id, err)
-		}
-		if err := t.Set(append([]byte{runPrefix}, raw...), value); err != nil {
+		if err := t.setRun(raw, wire.FromRun(*r)); err != nil {
 			return err
 		}
 		// The index holds a copy of the run.
@@ -70,9 +64,9 @@ func answersClaim(s *karasuv1.Search, imported *model.Run) bool {
 	size := wire.FromConfiguration(imported.Configuration)
 	claims := slices.Concat(s.GetClaims(), s.GetRepeatClaims(), s.GetResult().GetSpareClaims())
 	isClaimed := slices.ContainsFunc(claims, func(c *karasuv1.Configuration) bool { return proto.Equal(c, size) })
-	endedSince := wire.FromTime(imported.Start.Add(imported.Runtime())) >= s.GetCreatedUnixMillis()
+	endedBefore := !imported.Start.IsZero() && wire.FromTime(imported.Start.Add(imported.Runtime())) < s.GetCreatedUnixMillis()
 	isProduction := strings.HasPrefix(imported.Origin, job.ProductionOrigin)
-	return isClaimed && !isProduction && (imported.Start.IsZero() || endedSince)
+	return isClaimed && !isProduction && !endedBefore
 }
 
 // touchLatest gives a search's job a new revision, because what is known of the job includes the search's goal and result.

@@ -10,13 +10,13 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Origins of models that predictions rest on.
+// Origins of models that predictions are based on.
 const (
 	OwnRuns  = "own runs"
 	PeerRuns = "peer"
 )
 
-// Basis says what the predictions so far rest on.
+// Basis says what the predictions so far are based on.
 func (o *Outlook) Basis() *karasuv1.PredictionBasis {
 	b := &karasuv1.PredictionBasis{}
 	all := &karasuv1.PredictionSource{Origin: OwnRuns, Organisation: o.organisation, Share: o.tally.mean(o.tally.own)}

@@ -38,7 +38,7 @@ type Outlook struct {
 	tally tally
 }
 
-// tally sums up what predictions rest on.
+// tally sums up what predictions are based on.
 type tally struct {
 	predictions int
 	// leastNodes and mostNodes were asked for.
