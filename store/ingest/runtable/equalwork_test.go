@@ -32,7 +32,7 @@ func nodesWith(cores, gpus float64) func(string, string) runtable.NodeSize {
 
 func TestUnequalWorkStopsAnImport(t *testing.T) {
 	for _, tt := range []struct{ name, text, column, advice string }{
-		{"time limit", "module,nodes,ns/day,run time [min]\nmd/1,1,40,15\nmd/1,2,76,15\nmd/1,4,135,15\nmd/1,8,220,15", "ns/day", `--map "ns/day=runtime_s" --work N`},
+		{"time limit", "module,nodes,ns/day,run time [min]\nmd/1,1,40,15\nmd/1,2,76,15\nmd/1,4,135,15\nmd/1,8,220,15", "ns/day", `--map "ns/day=runtime_s"`},
 		{"time limit with a falling rate", "nodes,steps_per_s,runtime_s\n8,90,900\n16,60,901", "steps_per_s", "in steps"},
 		{"rate in weak scaling", "nodes,GFLOPS,runtime_s\n1,900,100\n4,3400,210", "GFLOPS", "--work N"},
 		{"rate without a unit", "nodes,throughput,runtime_s\n1,9,60\n4,33,60", "throughput", "put its unit in its name"},

@@ -48,6 +48,7 @@ func (t *Table) readFolder(ctx context.Context, yield func(model.Run, error) boo
 		part := Open(filepath.Join(t.path, name), t.opts)
 		part.presets, part.partition, part.skipped, part.rows = t.presets, partitionOf(name), t.skipped, t.rows
 		part.spelling, part.unknownMachines, part.unused = t.spelling, t.unknownMachines, t.unused
+		part.unitOfWork = t.unitOfWork
 		err := part.readPath(ctx, func(r model.Run, err error) bool {
 			more, t.rows = yield(r, err), part.rows
 			return more
@@ -56,7 +57,7 @@ func (t *Table) readFolder(ctx context.Context, yield func(model.Run, error) boo
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		t.preset, t.skipped, t.rows, t.allOK = part.preset, part.skipped, part.rows, t.allOK || part.allOK
-		t.noInput = t.noInput || part.noInput
+		t.noInput, t.unitOfWork = t.noInput || part.noInput, part.unitOfWork
 		t.ignored, t.notes = appendNew(t.ignored, part.ignored), appendNew(t.notes, part.notes)
 		if !more {
 			break

@@ -155,6 +155,14 @@ func (p *plan) provides(column string) bool {
 	return inFile || constant
 }
 
+// constantJob returns the name or template that all rows have as their job, or "" if a column has the jobs.
+func (p *plan) constantJob() string {
+	if _, inFile := p.at["job"]; inFile {
+		return ""
+	}
+	return p.constants["job"]
+}
+
 // notes describes every interpretation that the user did not ask for.
 func (p *plan) notes(spelling map[string]string) []string {
 	var read []string
@@ -171,7 +179,7 @@ func (p *plan) notes(spelling map[string]string) []string {
 		notes = append(notes, "reading "+strings.Join(read, ", "))
 	}
 	if p.rate != nil {
-		notes = append(notes, p.rate.note())
+		notes = append(notes, p.rate.note(model.Clip(cmp.Or(p.constantJob(), "NAME"))))
 	}
 	if p.counted != nil && !p.counted.mappedToNodes {
 		notes = append(notes, p.counted.note())

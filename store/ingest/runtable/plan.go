@@ -135,6 +135,9 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	if err := p.planNodes(header, opts); err != nil {
 		return nil, err
 	}
+	if err := p.inferRate(header, opts.Ignore); err != nil {
+		return nil, err
+	}
 	if err := p.planRate(header, m, opts.Work); err != nil {
 		return nil, err
 	}
@@ -258,11 +261,6 @@ func (p *plan) complete(header, names []string) error {
 	}
 	if slices.Contains(missing, "nodes") {
 		if err := wideTableError(header); err != nil {
-			return err
-		}
-	}
-	if slices.Contains(missing, "runtime_s") {
-		if err := onlyRateError(header); err != nil {
 			return err
 		}
 	}

@@ -2,6 +2,8 @@ package runtable_test
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -31,8 +33,18 @@ func TestRates(t *testing.T) {
 	const performance = "Nodes,Performance (ns/day)\n1,10\n2,20"
 	asTime := mapping(t, "[columns]\nruntime_s = { from = \"steps/s\", unit = \"s\" }")
 	checkStudies(t, []studyCase{
-		{name: "mapped", text: performance, message: "is a rate, not a time", options: rate("Performance (ns/day)", 0)},
-		{name: "alone", text: performance, message: `--map "Performance (ns/day)=runtime_s" --work N, where N is the work of one run in ns`},
+		{name: "mapped", text: performance, runs: "a/j-per-ns 1x 8640s ok|a/j-per-ns 2x 4320s ok", options: rate("Performance (ns/day)", 0)},
+		{name: "alone", text: performance, runs: "a/j-per-ns 1x 8640s ok|a/j-per-ns 2x 4320s ok", message: `the time for 1 ns, not that of a real run`},
+		{name: "alone with work", text: performance, runs: "1x 43200s ok|2x 21600s ok", options: runtable.Options{Work: 5}},
+		{name: "a small unit", text: "nodes,images/s\n2,8000\n1,4000", runs: "a/j-per-1000000-images 2x 125s ok|a/j-per-1000000-images 1x 250s ok", message: "1000000 images"},
+		{name: "jobs in a column", text: "job,nodes,hours/ns\nx,1,2", runs: "a/x-per-ns 1x 7200s ok", message: `"NAME-per-ns"`},
+		{name: "two rates", text: "nodes,ns/day,steps/s\n1,10,58", message: `several rates (ns/day, steps/s); choose one, as with --map "ns/day=runtime_s"`},
+		{name: "one of two rates", text: "nodes,ns/day,steps/s\n1,10,58", runs: "a/j-per-ns 1x 8640s ok", options: runtable.Options{Ignore: []string{"steps/s"}}},
+		{name: "an ignored rate", text: performance, message: "runtime_s missing; the header is", options: runtable.Options{Ignore: []string{"Performance (ns/day)"}}},
+		{name: "a price is no rate", text: "nodes,usd/h\n1,10", message: "runtime_s missing; the header is"},
+		{name: "a runtime comes first", text: "nodes,ns/day,runtime\n1,10,90", runs: "1x 90s ok"},
+		{name: "alone without a unit", text: "nodes,throughput\n1,5", message: "put its unit in its name"},
+		{name: "alone per node", text: "nodes,ns/day per node\n1,5", message: "rate of the whole job"},
 		{name: "with work", text: performance, runs: "1x 43200s ok|2x 21600s ok", message: "the time for 5 ns", options: rate("Performance (ns/day)", 5)},
 		{name: "beside a limit", text: "nodes,ns/day,run time [min]\n1,40,15\n2,80,15", runs: "1x 21600s ok|2x 10800s ok", options: rate("ns/day", 10)},
 		{name: "replaces runtime_s", text: "nodes,ns/day,runtime_s\n1,40,900", runs: "1x 21600s ok", options: rate("ns/day", 10, "runtime_s")},
@@ -45,12 +57,27 @@ func TestRates(t *testing.T) {
 		{name: "a duration is no rate", text: "nodes,ns/day\n1,5 min", message: "needs a positive rate", options: rate("ns/day", 5)},
 		{name: "per GPU", text: "nodes,images/s/GPU\n1,5", message: "rate of the whole job", options: rate("images/s/GPU", 5)},
 		{name: "no unit", text: "nodes,throughput\n1,5", message: "put its unit in its name", options: rate("throughput", 5)},
+		{name: "performance", text: "nodes,performance\n1,5", message: "is a rate, not a time", options: rate("performance", 0)},
 		{name: "work without a rate", text: "nodes,runtime_s\n1,5", message: "--work needs a rate", options: runtable.Options{Work: 5}},
 		{name: "negative work", text: performance, message: "must be a positive number", options: rate("Performance (ns/day)", -1)},
 		{name: "a time over its unit", text: "nodes,Wall time/min\n1,2", runs: "1x 120s ok", options: rate("Wall time/min", 0)},
 		{name: "a phase over its unit", text: "nodes,Solver/h\n1,2", runs: "1x 7200s ok", options: rate("Solver/h", 0)},
 		{name: "stated as a time", text: "nodes,steps/s\n1,2", runs: "1x 2s ok", options: runtable.Options{Mapping: asTime}},
 	})
+}
+
+// All parts of a folder are one study, so they need the same unit of work.
+func TestRateAloneInAFolder(t *testing.T) {
+	folder := t.TempDir()
+	for name, row := range map[string]string{"a.csv": "1,10", "b.csv": "8,50"} {
+		if err := os.WriteFile(filepath.Join(folder, name), []byte("nodes,steps/s\n"+row), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	runs, messages := outline(t, runtable.Open(folder, withDefaults(runtable.Options{})))
+	if want := "a/j-per-1000-steps 1x 100s ok|a/j-per-1000-steps 8x 20s ok"; strings.Join(runs, "|") != want {
+		t.Errorf("%q, %q; want %q", runs, messages, want)
+	}
 }
 
 func TestCounts(t *testing.T) {
@@ -61,7 +88,7 @@ func TestCounts(t *testing.T) {
 	checkStudies(t, []studyCase{
 		{name: "cores", text: cores, runs: "1x 1400s ok|8x 360s ok", message: `"CPU cores" divided by the machine type's vCPUs`},
 		{name: "below a title", text: "Scaling study\n\n" + cores, runs: "1x 1400s ok|8x 360s ok", message: "header is in line 3"},
-		{name: "a rate below a title", text: "Study\ncores,ns/day\n32,9", message: "--work N"},
+		{name: "a rate below a title", text: "Study\ncores,ns/day\n32,9", runs: "a/j-per-ns 1x 9600s ok"},
 		{name: "hardware above the header", text: "cores,gpus,ranks\n32,4,8\nnodes,runtime_s\n2,9", runs: "2x 9s ok"},
 		{name: "cores as nodes", text: cores, message: "add --per-node 32", options: runtable.Options{Map: asNodes}},
 		{name: "mapped and divided", text: cores, runs: "2x 1400s ok|16x 360s ok", options: runtable.Options{Map: asNodes, PerNode: 16}},

@@ -4,14 +4,28 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strconv"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
-// A rate gives only relative runtimes, and a run has seconds. A rate is therefore read only
-// together with the amount of work.
+// A rate gives seconds only together with an amount of work. If the user states none, the rows become
+// a job of their own, such as md-per-ns, which does one unit of work. Its seconds thus never mix with
+// those of real runs, and the real job learns only relative runtimes from it, as from any related job.
+
+const (
+	// minUnitSeconds is the minimum time of the slowest row for a unit of work. One image or GFLOP takes
+	// less than [model.MinRuntime], and answers show whole seconds.
+	minUnitSeconds = 60
+	// unitStep is the ratio between the units that are tried. It is large so that the unit, and thus the
+	// job's name, rarely depends on which rows a table has.
+	unitStep = 1000
+	// maxUnit is an exaFLOP for a rate in FLOPS, times unitStep.
+	maxUnit = 1e21
+)
 
 // rateColumn is a rate from which the runtimes are computed.
 type rateColumn struct {
@@ -19,6 +33,38 @@ type rateColumn struct {
 	name string
 	// amount is the work of one run, in the rate's unit.
 	amount float64
+	// perUnit is set if the amount is a unit of work, because the user stated none.
+	perUnit bool
+}
+
+// inferRate takes the runtimes from a table's only rate, if nothing else provides them.
+func (p *plan) inferRate(header, excluded []string) error {
+	if p.provides("runtime_s") {
+		return nil
+	}
+	var usable, unusable []string
+	for _, name := range p.ignored {
+		spelled := header[p.raw[name]]
+		rate, _ := heading.RateOf(spelled)
+		switch {
+		case slices.Contains(excluded, name), !heading.MeasuresProgress(spelled):
+		case rate.GivesSeconds():
+			usable = append(usable, spelled)
+		default:
+			unusable = append(unusable, spelled)
+		}
+	}
+	switch {
+	case len(usable) == 1:
+		p.at["runtime_s"] = p.raw[lower(usable[0])]
+		p.ignored = slices.DeleteFunc(p.ignored, func(name string) bool { return name == lower(usable[0]) })
+	case len(usable) > 1:
+		return fmt.Errorf("%w: runtime_s missing, and the table has several rates (%s); choose one, as with --map %q",
+			ErrHeader, headerText(usable), model.Clip(usable[0])+"=runtime_s")
+	case len(unusable) > 0:
+		return fmt.Errorf("%w: runtime_s missing, and the column %q is a rate; %s", ErrHeader, model.Clip(unusable[0]), rateAdvice(unusable[0]))
+	}
+	return nil
 }
 
 // planRate decides whether the column of the runtimes holds a rate. A unit in a mapping file
@@ -40,10 +86,10 @@ func (p *plan) planRate(header []string, m *Mapping, work float64) error {
 		return fmt.Errorf("%w: --work needs a rate, but the runtimes are read from %q; map a column such as ns/day to runtime_s", ErrOptions, name)
 	case !isRate, statedAsTime:
 		return nil
-	case rate.Period == 0, rate.PerNode, work == 0:
+	case !rate.GivesSeconds():
 		return fmt.Errorf("%w: the column %q is a rate, not a time; %s", ErrHeader, name, rateAdvice(header[i]))
 	}
-	p.rate = &rateColumn{Rate: rate, name: name, amount: work}
+	p.rate = &rateColumn{Rate: rate, name: name, amount: work, perUnit: work == 0}
 	delete(p.units, "runtime_s")
 	delete(p.guessed, "runtime_s")
 	return nil
@@ -53,24 +99,53 @@ func (p *plan) planRate(header []string, m *Mapping, work float64) error {
 func rateAdvice(name string) string {
 	rate, _ := heading.RateOf(name)
 	if rate.PerNode {
-		return "to compute runtimes, add a column with the rate of the whole job, map it to runtime_s, and give the work of one run with --work"
+		return "to compute runtimes, add a column with the rate of the whole job, and map it to runtime_s"
 	}
 	if rate.Period == 0 {
-		return "to compute runtimes from it, put its unit in its name, such as images/s, map it to runtime_s, and give the work of one run with --work"
+		return "to compute runtimes from it, put its unit in its name, such as images/s or ns/day, and map it to runtime_s"
 	}
-	return fmt.Sprintf("to compute runtimes from it, use --map %q --work N, where N is the work of one run in %s",
+	return fmt.Sprintf("to compute runtimes from it, use --map %q, and add --work N if you know the work of a real run in %s",
 		model.Clip(name)+"=runtime_s", model.Clip(rate.Work))
 }
 
-// onlyRateError explains a table that has a rate in place of runtimes. It is nil if there is no rate.
-func onlyRateError(header []string) error {
-	for _, name := range header {
-		if heading.KindOf(name) == heading.Throughput {
-			return fmt.Errorf("%w: runtime_s missing: the column %q is a rate, which gives no seconds by itself; %s", ErrHeader, model.Clip(name), rateAdvice(name))
+// perUnit reports whether the runtimes are those of a unit of work.
+func (p *plan) perUnit() bool { return p.rate != nil && p.rate.perUnit }
+
+// applyUnitOfWork gives a rate without stated work its amount. The first rows of a table or folder decide it.
+func (t *Table) applyUnitOfWork(p *plan, s *sample) {
+	if !p.perUnit() {
+		return
+	}
+	if t.unitOfWork == 0 {
+		t.unitOfWork = p.rate.unitFor(s.column(p.at["runtime_s"]), p.locale)
+	}
+	p.rate.amount = t.unitOfWork
+}
+
+// unitFor returns the smallest power of unitStep for which the slowest rate takes minUnitSeconds.
+func (c *rateColumn) unitFor(rates []string, locale units.Locale) float64 {
+	slowest := 0.0
+	for _, s := range rates {
+		if v, err := locale.Number(s); err == nil && v > 0 {
+			slowest = max(slowest, c.Seconds(1, v))
 		}
 	}
-	return nil
+	unit := 1.0
+	for slowest > 0 && unit*slowest < minUnitSeconds && unit < maxUnit {
+		unit *= unitStep
+	}
+	return unit
 }
+
+// jobPerUnit names the job that does a unit of another's work.
+func (c *rateColumn) jobPerUnit(job string) string {
+	if c.amount == 1 {
+		return job + "-per-" + c.Work
+	}
+	return job + "-per-" + c.amountText() + "-" + c.Work
+}
+
+func (c *rateColumn) amountText() string { return strconv.FormatFloat(c.amount, 'f', -1, 64) }
 
 // seconds computes a runtime. A missing one is 0, which only a failed run may have.
 func (c *rateColumn) seconds(s string, locale units.Locale) (float64, error) {
@@ -91,6 +166,12 @@ func (c *rateColumn) seconds(s string, locale units.Locale) (float64, error) {
 	return seconds, model.ValidateSeconds("", seconds)
 }
 
-func (c *rateColumn) note() string {
-	return fmt.Sprintf("reading %q as a rate: each runtime is the time for %g %s, without any start-up time that the rate excludes", c.name, c.amount, model.Clip(c.Work))
+// note describes the conversion for the rows of a job.
+func (c *rateColumn) note(job string) string {
+	start := fmt.Sprintf("reading %q as a rate: each runtime is the time for %s %s", c.name, c.amountText(), model.Clip(c.Work))
+	if !c.perUnit {
+		return start + ", without any start-up time that the rate excludes"
+	}
+	return fmt.Sprintf("%s, not that of a real run, so the rows are stored as trials of the job %q, whose times and costs apply to that amount; "+
+		"to store them under %q, give the work of a real run with --work", start, c.jobPerUnit(job), job)
 }

@@ -110,6 +110,10 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if units.IsNull(get("runtime_s")) && r.Outcome != model.Failed {
 		return r, &model.FieldError{Field: "runtime_s", Problem: "is missing: only a failed run may omit it"}
 	}
+	if p.perUnit() {
+		// Like a search's trials, these runs are evidence, but show neither a size in production nor its spend.
+		r.Workload.Job, r.Trial = p.rate.jobPerUnit(r.Workload.Job), true
+	}
 	return r, r.Validate()
 }
 

@@ -37,7 +37,7 @@ type importTable struct {
 	Files          []string `arg:"" name:"file" help:"Files, or folders of part files; - is standard input." placeholder:"FILE"`
 	Map            []string `help:"Assign a column of the file to a documented one, such as secs=runtime_s." placeholder:"THEIRS=OURS"`
 	Ignore         []string `help:"Do not recognise these columns by their names, or check them for unequal work." placeholder:"COLUMN"`
-	Work           float64  `help:"Work of one run, in the unit of a rate that is mapped to runtime_s: 10 with ns/day is 10 ns." placeholder:"AMOUNT"`
+	Work           float64  `help:"Work of one run, if the table gives a rate: 10 with ns/day is 10 ns. Default: one unit, stored as a job such as NAME-per-ns." placeholder:"AMOUNT"`
 	PerNode        int      `help:"Cores, ranks or GPUs per node, if the table counts those. Default: from the table or the catalog." placeholder:"N"`
 	Preset         string   `help:"Read a known public table: scout, c3o, bell, tensorflow or none. Default: detected from the header." placeholder:"NAME" xor:"mapping"`
 	Mapping        string   `help:"Read the meaning of the columns from a TOML file." placeholder:"FILE" type:"path" xor:"mapping"`

@@ -59,16 +59,12 @@ const (
 // KindOf classifies a column. A word that makes it incidental takes precedence, so "GPU time"
 // is no resource and "USD per hour" is no throughput.
 func KindOf(name string) Kind {
-	subject := name
 	rate, isRate := RateOf(name)
-	if isRate {
-		subject = rate.subject
-	}
-	w := words(subject)
+	w := words(name)
 	switch {
-	case isRate && (rate.PerNode || containsAny(without(w, "speed"), incidentalWords)):
+	case isRate && (rate.PerNode || !MeasuresProgress(name)):
 		return Incidental
-	case isRate, slices.Equal(w, []string{"performance"}):
+	case isRate:
 		return Throughput
 	case isAllocation(name):
 		return Allocation

@@ -23,6 +23,9 @@ type Rate struct {
 	subject string
 }
 
+// GivesSeconds reports whether the rate is that of a whole job and has a unit, as [Rate.Seconds] needs.
+func (r Rate) GivesSeconds() bool { return r.Period > 0 && !r.PerNode }
+
 // Seconds returns how long an amount of work takes at a positive value of the rate.
 func (r Rate) Seconds(work, value float64) float64 {
 	if r.Inverse {
@@ -58,6 +61,12 @@ func RateOf(name string) (Rate, bool) {
 	return rate, ok
 }
 
+// MeasuresProgress reports whether a column is a rate of work, unlike "USD per hour" or "disk MB/s".
+func MeasuresProgress(name string) bool {
+	rate, isRate := RateOf(name)
+	return isRate && !containsAny(without(words(rate.subject), "speed"), incidentalWords)
+}
+
 func spelledRate(name string, w []string) (Rate, bool) {
 	slashOnly := !strings.Contains(strings.ToLower(name), "per") && !bracketedRatio.MatchString(name)
 	for i := 1; i+1 < len(w); i++ {
@@ -91,7 +100,7 @@ func abbreviatedRate(w []string) (Rate, bool) {
 		work := m[1] + m[2] + abbreviatedWork[m[3]]
 		return Rate{Work: work, Period: time.Second, subject: subject}, true
 	}
-	return Rate{subject: subject}, slices.Contains(w, "throughput")
+	return Rate{subject: subject}, slices.Contains(w, "throughput") || subject == "performance"
 }
 
 func isWorkUnit(word string) bool {
