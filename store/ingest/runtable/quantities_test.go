@@ -38,6 +38,8 @@ func TestRates(t *testing.T) {
 		{name: "alone with work", text: performance, runs: "1x 43200s ok|2x 21600s ok", options: runtable.Options{Work: 5}},
 		{name: "a small unit", text: "nodes,images/s\n2,8000\n1,4000", runs: "a/j-per-1000000-images 2x 125s ok|a/j-per-1000000-images 1x 250s ok", message: "1000000 images"},
 		{name: "jobs in a column", text: "job,nodes,hours/ns\nx,1,2", runs: "a/x-per-ns 1x 7200s ok", message: `"NAME-per-ns"`},
+		{name: "no start without a real run", text: "nodes,ns/day,start\n1,10,2026-03-01", runs: "a/j-per-ns 1x 8640s ok", message: "without start times"},
+		{name: "a start with work", text: "nodes,ns/day,start\n1,10,2026-03-01", runs: "1x 8640s ok 2026-03-01 00:00:00", options: rate("ns/day", 1)},
 		{name: "two rates", text: "nodes,ns/day,steps/s\n1,10,58", message: `several rates (ns/day, steps/s); choose one, as with --map "ns/day=runtime_s"`},
 		{name: "one of two rates", text: "nodes,ns/day,steps/s\n1,10,58", runs: "a/j-per-ns 1x 8640s ok", options: runtable.Options{Ignore: []string{"steps/s"}}},
 		{name: "an ignored rate", text: performance, message: "runtime_s missing; the header is", options: runtable.Options{Ignore: []string{"Performance (ns/day)"}}},

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
@@ -137,6 +138,15 @@ func (c *rateColumn) unitFor(rates []string, locale units.Locale) float64 {
 	return unit
 }
 
+// runPerUnit marks a run whose runtime is that of a unit of work. Like a search's trial, it is evidence
+// but not the size in production. It has no start, since a run with one counts as spend.
+func (c *rateColumn) runPerUnit(r model.Run) model.Run {
+	r.Workload.Job = c.jobPerUnit(r.Workload.Job)
+	r.Trial = true
+	r.Start = time.Time{}
+	return r
+}
+
 // jobPerUnit names the job that does a unit of another's work.
 func (c *rateColumn) jobPerUnit(job string) string {
 	if c.amount == 1 {
@@ -172,6 +182,6 @@ func (c *rateColumn) note(job string) string {
 	if !c.perUnit {
 		return start + ", without any start-up time that the rate excludes"
 	}
-	return fmt.Sprintf("%s, not that of a real run, so the rows are stored as trials of the job %q, whose times and costs apply to that amount; "+
-		"to store them under %q, give the work of a real run with --work", start, c.jobPerUnit(job), job)
+	return fmt.Sprintf("%s, not that of a real run, so the rows are stored without start times as trials of the job %q, "+
+		"whose times and costs apply to that amount; to store them under %q, give the work of a real run with --work", start, c.jobPerUnit(job), job)
 }

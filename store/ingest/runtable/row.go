@@ -111,8 +111,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 		return r, &model.FieldError{Field: "runtime_s", Problem: "is missing: only a failed run may omit it"}
 	}
 	if p.perUnit() {
-		// Like a search's trials, these runs are evidence, but show neither a size in production nor its spend.
-		r.Workload.Job, r.Trial = p.rate.jobPerUnit(r.Workload.Job), true
+		r = p.rate.runPerUnit(r)
 	}
 	return r, r.Validate()
 }
