@@ -58,7 +58,7 @@ func (c *unusedColumn) describe(f equalwork.Finding) string {
 		claim, use = "explains different runtimes on one size", c.separation(f.Reason)
 	}
 	if f.Reason == equalwork.WorkGrows && c.kind == heading.WorkPerNode {
-		use = "to keep the problems apart, name each in a column dataset"
+		use = "to keep the problems apart, give each its own name in a column job"
 	}
 	name := model.Clip(c.name)
 	return fmt.Sprintf("in job %q, the column %q %s (%s; %s); %s; if it does not matter, add --ignore %[2]q",
@@ -67,6 +67,7 @@ func (c *unusedColumn) describe(f equalwork.Finding) string {
 
 // separation says how to keep the values of a column apart. A setting becomes an argument, for
 // which predictions can ask. A problem size that follows the nodes cannot: their effects are confounded.
+// Nor can it be a dataset, since advice pools the datasets of a job that occur only once.
 func (c *unusedColumn) separation(reason equalwork.Reason) string {
 	name := model.Clip(c.name)
 	switch {
@@ -74,10 +75,10 @@ func (c *unusedColumn) separation(reason equalwork.Reason) string {
 		return fmt.Sprintf("to keep its values apart, add --map %q, and give different programs their own algorithm", name+"=job")
 	case c.kind != heading.Work && c.kind != heading.WorkPerNode && reason == equalwork.SecondFactor:
 		return fmt.Sprintf("to store it as an argument of the job, add --map %q", name+"="+argumentPrefix+argumentName(c.name))
-	case c.hasDataset:
-		return "to keep its values apart, add them to the column dataset"
+	case c.constantJob == "":
+		return "to keep its values apart, add them to the names of the jobs"
 	}
-	return fmt.Sprintf("to keep its values apart, add --map %q", name+"=dataset")
+	return fmt.Sprintf("to make each value a job, use --job %q", model.Clip(c.constantJob)+"-{"+name+"}")
 }
 
 // notInArgumentName matches what the name of an argument cannot contain.

@@ -29,9 +29,9 @@ type setup struct {
 type unusedColumn struct {
 	name string
 	kind heading.Kind
-	// hasDataset is set if the table has a column of datasets.
-	hasDataset bool
-	series     [][]equalwork.Row
+	// constantJob is the table's [plan.constantJob].
+	constantJob string
+	series      [][]equalwork.Row
 	// jobs has the job of each series, and index the series of each setup.
 	jobs  []string
 	index map[setup]int
@@ -105,7 +105,6 @@ func (u *unusedColumns) see(p *plan, record []string, r model.Run) {
 	}
 	u.runs++
 	of := setup{setupOf(r), r.Workload.InputBytes}
-	_, hasDataset := p.at["dataset"]
 	for _, c := range p.checked {
 		text := plainName(value(record, c.at))
 		if units.IsNull(text) || len(text) > maxCheckedText || p.isStateOrTime(text) {
@@ -113,7 +112,7 @@ func (u *unusedColumns) see(p *plan, record []string, r model.Run) {
 		}
 		column := u.byName[c.name]
 		if column == nil {
-			column = &unusedColumn{name: c.name, kind: c.kind, hasDataset: hasDataset, index: map[setup]int{}}
+			column = &unusedColumn{name: c.name, kind: c.kind, constantJob: p.constantJob(), index: map[setup]int{}}
 			u.byName[c.name] = column
 			u.columns = append(u.columns, column)
 		}
