@@ -19,7 +19,7 @@ const maxDescribed = 3
 func (t *Table) checkEqualWork() error {
 	var described, others, doubts []string
 	for _, c := range t.unused.columns {
-		finding, found := equalwork.Check(c.kind, c.series)
+		finding, found := equalwork.Check(c.kind, c.timing, c.series)
 		switch {
 		case !found:
 		case finding.Evidence == equalwork.Weak:
@@ -54,6 +54,11 @@ func (c *unusedColumn) describe(f equalwork.Finding) string {
 			"if the problem is the same in all rows, then "+rateAdvice(c.name)
 	case equalwork.WorkGrows:
 		claim, use = "shows work that grows with the nodes while the runtime does not fall, as in weak scaling", c.separation(f.Reason)
+		if c.timing == equalwork.FromRate {
+			claim = "shows work that grows with the nodes, as in weak scaling, so the rates are those of different problems"
+		}
+	case equalwork.DeclaredWeak:
+		claim, use = "says that the problem grows with the nodes", "import only the rows of strong scaling, or give each problem its own name in a column job"
 	case equalwork.SecondFactor:
 		claim, use = "explains different runtimes on one size", c.separation(f.Reason)
 	}

@@ -31,6 +31,7 @@ type unusedColumn struct {
 	kind heading.Kind
 	// constantJob is the table's [plan.constantJob].
 	constantJob string
+	timing      equalwork.Timing
 	series      [][]equalwork.Row
 	// jobs has the job of each series, and index the series of each setup.
 	jobs  []string
@@ -90,11 +91,22 @@ func (t *Table) checkedColumns(p *plan, in *partitioned) []checkedColumn {
 		c.kind = t.unused.kindOf(c.name)
 		dismissed := slices.ContainsFunc(t.opts.Ignore, func(ignored string) bool { return lower(ignored) == name })
 		undecoded := isParquet && c.at >= len(in.names) && c.kind == heading.Unknown
+		// Beside a rate, more steps may be a larger problem or only the progress within a time limit.
+		if p.rate != nil && c.kind == heading.Work && heading.CountsProgress(c.name) {
+			c.kind = heading.Unknown
+		}
 		if !dismissed && !undecoded && c.kind != heading.Incidental {
 			columns = append(columns, c)
 		}
 	}
 	return columns
+}
+
+func (p *plan) timing() equalwork.Timing {
+	if p.rate != nil {
+		return equalwork.FromRate
+	}
+	return equalwork.Measured
 }
 
 // see records the unused values of a valid row.
@@ -112,7 +124,7 @@ func (u *unusedColumns) see(p *plan, record []string, r model.Run) {
 		}
 		column := u.byName[c.name]
 		if column == nil {
-			column = &unusedColumn{name: c.name, kind: c.kind, constantJob: p.constantJob(), index: map[setup]int{}}
+			column = &unusedColumn{name: c.name, kind: c.kind, constantJob: p.constantJob(), timing: p.timing(), index: map[setup]int{}}
 			u.byName[c.name] = column
 			u.columns = append(u.columns, column)
 		}

@@ -20,10 +20,23 @@ type Reason int
 const (
 	// RateChanges means that a rate changes with the nodes although the runtime does not fall.
 	RateChanges Reason = iota + 1
-	// WorkGrows means that the problem grows with the nodes and the runtime does not fall.
+	// WorkGrows means that the problem grows with the nodes, and no measured runtime falls.
 	WorkGrows
 	// SecondFactor means that the column explains different runtimes on one size.
 	SecondFactor
+	// DeclaredWeak means that the column calls runs on several sizes weak scaling.
+	DeclaredWeak
+)
+
+// Timing is the source of the rows' runtimes.
+type Timing int
+
+// The sources of runtimes.
+const (
+	// Measured runtimes are those of whole runs.
+	Measured Timing = iota
+	// FromRate runtimes are computed for a fixed amount of work, so they fall in weak scaling too.
+	FromRate
 )
 
 // Row is a completed run and its value in one column.
@@ -61,7 +74,7 @@ type Finding struct {
 
 // Check returns the strongest finding about one column. The rows of each series share their
 // workload, arguments, input size and machine type.
-func Check(kind heading.Kind, series [][]Row) (Finding, bool) {
+func Check(kind heading.Kind, timing Timing, series [][]Row) (Finding, bool) {
 	var strongest Finding
 	testable, repeated := 0, 0
 	for i, rows := range series {
@@ -69,7 +82,7 @@ func Check(kind heading.Kind, series [][]Row) (Finding, bool) {
 		if canRepeat(sizes) {
 			testable++
 		}
-		found, _ := checkSeries(kind, sizes)
+		found, _ := checkSeries(kind, timing, sizes)
 		if found.Evidence == Repeated {
 			repeated++
 		}
@@ -84,11 +97,17 @@ func Check(kind heading.Kind, series [][]Row) (Finding, bool) {
 	return strongest, strongest.Evidence != 0
 }
 
-func checkSeries(kind heading.Kind, sizes [][]Row) (Finding, bool) {
+func checkSeries(kind heading.Kind, timing Timing, sizes [][]Row) (Finding, bool) {
 	if kind == heading.Incidental {
 		return Finding{}, false
 	}
-	growth, grows := findGrowth(kind, sizes)
+	if kind == heading.Design && namesStudies(sizes) {
+		return findDeclaredWeak(sizes)
+	}
+	if kind == heading.Design && allNumbers(sizes) {
+		return Finding{}, false // speed-ups or IDs
+	}
+	growth, grows := findGrowth(kind, timing, sizes)
 	if growth.Evidence == Named || kind == heading.Throughput {
 		return growth, grows
 	}

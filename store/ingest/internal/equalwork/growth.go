@@ -21,7 +21,7 @@ const (
 
 // findGrowth looks for work that changes with the nodes while the runtime does not fall.
 // The sizes are in ascending order.
-func findGrowth(kind heading.Kind, sizes [][]Row) (Finding, bool) {
+func findGrowth(kind heading.Kind, timing Timing, sizes [][]Row) (Finding, bool) {
 	if len(sizes) < 2 || !allNumbers(sizes) {
 		return Finding{}, false
 	}
@@ -30,7 +30,8 @@ func findGrowth(kind heading.Kind, sizes [][]Row) (Finding, bool) {
 		typical[i] = median(rows, number)
 	}
 	speedup := bestSpeedup(sizes)
-	if speedup >= maxFlatSpeedup {
+	fallShowsEqualWork := timing == Measured || kind == heading.Throughput
+	if fallShowsEqualWork && speedup >= maxFlatSpeedup {
 		return Finding{}, false
 	}
 	switch kind {
@@ -47,6 +48,24 @@ func findGrowth(kind heading.Kind, sizes [][]Row) (Finding, bool) {
 	default:
 	}
 	return Finding{}, false
+}
+
+// namesStudies reports whether every value is a kind of study. Otherwise "weak" may be a verdict.
+func namesStudies(sizes [][]Row) bool {
+	return !slices.ContainsFunc(slices.Concat(sizes...), func(r Row) bool { return heading.StudyOf(r.Text) == "" })
+}
+
+// findDeclaredWeak looks for rows of weak scaling on several sizes.
+func findDeclaredWeak(sizes [][]Row) (Finding, bool) {
+	weak := slices.DeleteFunc(slices.Concat(sizes...), func(r Row) bool { return heading.StudyOf(r.Text) != heading.WeakScaling })
+	if len(weak) == 0 {
+		return Finding{}, false
+	}
+	smallest, largest := weak[0], weak[len(weak)-1]
+	if smallest.Nodes == largest.Nodes {
+		return Finding{}, false
+	}
+	return Finding{Reason: DeclaredWeak, A: smallest, B: largest, Evidence: Named}, true
 }
 
 func findRateChange(sizes [][]Row, typical []Row, speedup float64) (Finding, bool) {

@@ -33,6 +33,17 @@ const (
 	Resource
 	// Program columns name what was run.
 	Program
+	// Design columns may say whether a study is one of strong or weak scaling.
+	Design
+)
+
+// Study is a kind of scaling study.
+type Study string
+
+// The kinds of studies.
+const (
+	StrongScaling Study = "strong"
+	WeakScaling   Study = "weak"
 )
 
 // The words of each kind. [KindOf] states their precedence.
@@ -47,9 +58,11 @@ const (
 	resourceWords = `gpu gpus ngpus core cores ncores cpu cpus ncpus vcpus thread threads nthreads omp rank ranks nranks
 		tasks ntasks procs nprocs processes ppn executors workers nodes slots partitions
 		cluster pool fleet instance instances machine machines vm node`
-	workWords = `cells ncells atoms natoms particles elements points gridpoints unknowns dof dofs vertices edges bodies
-		rows records samples images tokens events steps nsteps timesteps iterations epochs
-		size problem problemsize grid mesh resolution nx ny nz input work`
+	// progressWords count work that is done piece by piece, so a time limit may decide their number.
+	progressWords = `rows records samples images tokens events steps nsteps timesteps iterations epochs`
+	workWords     = progressWords + ` cells ncells atoms natoms particles elements points gridpoints unknowns dof dofs
+		vertices edges bodies size problem problemsize grid mesh resolution nx ny nz input work`
+	designWords = `scaling study experiment mode type kind`
 	// tuningWords turn a size into a setting that leaves the total work unchanged.
 	tuningWords  = `batch block chunk tile buffer cache page message split partition job world comm`
 	programWords = `program application app solver benchmark module executable binary kernel testcase case workload query`
@@ -68,10 +81,24 @@ func KindOf(name string) Kind {
 		return Throughput
 	case isAllocation(name):
 		return Allocation
+	case containsAny(w, "scaling study") && len(without(w, designWords)) == 0:
+		return Design
 	case containsAny(w, incidentalWords), slices.ContainsFunc(without(w, "m"), isDurationUnit): // M is also a million
 		return Incidental
 	}
 	return kindOfWords(w)
+}
+
+// CountsProgress reports whether a column counts steps or items, as opposed to the size of a problem.
+func CountsProgress(name string) bool { return containsAny(words(name), progressWords) }
+
+// StudyOf returns the kind of study that a cell of a [Design] column names, or "".
+func StudyOf(cell string) Study {
+	study := Study(strings.Join(without(words(cell), designWords), " "))
+	if study != StrongScaling && study != WeakScaling {
+		return ""
+	}
+	return study
 }
 
 func isAllocation(name string) bool {
