@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model/delimited"
-	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // csvRows reads delimited text.
@@ -35,18 +34,18 @@ func (t *Table) openCSV(text io.Reader, head []byte) (rows, error) {
 	return &csvRows{in}, nil
 }
 
+// minHeaderNames is the number of known names that identify a header.
+const minHeaderNames = 2
+
 // headerNames returns the test for the names that identify the header. Counts and rates help only
 // if the usual names identify none, since lines above a header often describe the hardware.
 func (t *Table) headerNames(head []byte) func(string) bool {
 	known := t.knownColumn()
 	trial, err := delimited.Open(bytes.NewReader(head), delimited.Options{Known: known})
-	if err != nil || delimited.Score(trial.Header, known) >= 2 {
+	if err != nil || delimited.Score(trial.Header, known) >= minHeaderNames {
 		return known
 	}
-	return func(cell string) bool {
-		_, isRate := heading.RateOf(cell)
-		return known(cell) || isRate || heading.CountOf(cell) != ""
-	}
+	return orStudyColumn(known)
 }
 
 func (t *Table) noteHeaderLine(line int) {

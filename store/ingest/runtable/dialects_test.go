@@ -133,6 +133,11 @@ func TestDeltaTablesAreRejected(t *testing.T) {
 // workbook has the columns nodes and runtime_s, followed by the given XML.
 func workbook(t *testing.T, rows string) *runtable.Table {
 	t.Helper()
+	return workbookOf(t, `<row><c t="s"><v>0</v></c><c t="inlineStr"><is><t>runtime_s</t></is></c></row>`+rows)
+}
+
+func workbookOf(t *testing.T, sheet string) *runtable.Table {
+	t.Helper()
 	var file bytes.Buffer
 	archive := zip.NewWriter(&file)
 	for name, text := range map[string]string{
@@ -140,7 +145,7 @@ func workbook(t *testing.T, rows string) *runtable.Table {
 		"xl/workbook.xml":            `<sheet name="s" r:id="1"/>`,
 		"xl/styles.xml":              `<cellXfs><xf/><xf numFmtId="46"/></cellXfs>`,
 		"xl/sharedStrings.xml":       `<si><r><t>no</t></r><r><t>des</t></r><rPh><t>x</t></rPh></si>`,
-		"xl/s.xml":                   `<row><c t="s"><v>0</v></c><c t="inlineStr"><is><t>runtime_s</t></is></c></row>` + rows,
+		"xl/s.xml":                   sheet,
 	} {
 		w, err := archive.CreateHeader(&zip.FileHeader{Name: name})
 		if err == nil {
@@ -154,6 +159,15 @@ func workbook(t *testing.T, rows string) *runtable.Table {
 		t.Fatal(err)
 	}
 	return runtable.New(&file, withDefaults(runtable.Options{}))
+}
+
+func TestWorkbookWithARateBelowATitle(t *testing.T) {
+	const sheet = `<row><c t="inlineStr"><is><t>Study</t></is></c></row>
+		<row><c t="s"><v>0</v></c><c t="inlineStr"><is><t>ns/day</t></is></c></row>
+		<row><c><v>2</v></c><c><v>20</v></c></row>`
+	if runs, messages := outline(t, workbookOf(t, sheet)); strings.Join(runs, "|") != "a/j-per-ns 2x 4320s ok" {
+		t.Errorf("%q, %q", runs, messages)
+	}
 }
 
 func TestWorkbookErrors(t *testing.T) {

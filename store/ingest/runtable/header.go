@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // Pseudo-units of columns that are recognised by an alias.
@@ -93,6 +94,9 @@ func unitInName(name, column string) string {
 		if checkUnit(column, m[1]) == nil {
 			return m[1]
 		}
+	}
+	if unit := heading.TimeUnitPerStep(name); unit != "" && checkUnit(column, unit) == nil {
+		return unit
 	}
 	words := strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune(" _-.()[]/", r) })
 	if len(words) == 0 {
@@ -185,6 +189,14 @@ func (p *plan) notes(spelling map[string]string) []string {
 		notes = append(notes, p.counted.note())
 	}
 	return notes
+}
+
+// orStudyColumn extends a test for column names to counts and rates.
+func orStudyColumn(known func(string) bool) func(string) bool {
+	return func(cell string) bool {
+		_, isRate := heading.RateOf(cell)
+		return known(cell) || isRate || heading.CountOf(cell) != ""
+	}
 }
 
 // knownColumn reports whether a cell could be the name of a column that is used.

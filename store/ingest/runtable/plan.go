@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // Names for [Options.Preset], beside those of [Presets].
@@ -265,10 +267,25 @@ func (p *plan) complete(header, names []string) error {
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("%w: %s missing; the header is %s: rename a column, map one (such as node_count=nodes), or give one value for all rows%s",
-			ErrHeader, strings.Join(missing, ", "), headerText(names), exampleFlags(missing))
+		return fmt.Errorf("%w: %s missing; the header is %s: rename a column, map one (such as %s), or give one value for all rows%s",
+			ErrHeader, strings.Join(missing, ", "), headerText(names), p.exampleMap(missing), exampleFlags(missing))
 	}
 	return nil
+}
+
+// exampleMap shows a value of --map, for the runtimes if they alone need a column.
+func (p *plan) exampleMap(missing []string) string {
+	if slices.Contains(missing, "nodes") || !slices.Contains(missing, "runtime_s") {
+		return "node_count=nodes"
+	}
+	i := slices.IndexFunc(p.ignored, func(name string) bool {
+		_, isRate := heading.RateOf(name)
+		return heading.MentionsTime(name) && !isRate
+	})
+	if i < 0 {
+		return "secs=runtime_s"
+	}
+	return strconv.Quote(model.Clip(p.ignored[i]) + "=runtime_s")
 }
 
 // exampleFlags shows the flags that can replace missing columns; it is empty if none can.

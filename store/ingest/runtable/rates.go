@@ -83,6 +83,8 @@ func (p *plan) planRate(header []string, m *Mapping, work float64) error {
 	stated := m.Columns["runtime_s"]
 	statedAsTime := stated.Unit != "" && stated.Column == lower(header[i])
 	switch {
+	case heading.IsSpeedup(header[i]) && !statedAsTime:
+		return fmt.Errorf("%w: the column %q holds ratios, not times; add a column with the runtimes or with a rate such as ns/day", ErrHeader, name)
 	case (!isRate || statedAsTime) && work > 0:
 		return fmt.Errorf("%w: --work needs a rate, but the runtimes are read from %q; map a column such as ns/day to runtime_s", ErrOptions, name)
 	case !isRate, statedAsTime:
@@ -157,20 +159,19 @@ func (c *rateColumn) jobPerUnit(job string) string {
 
 func (c *rateColumn) amountText() string { return strconv.FormatFloat(c.amount, 'f', -1, 64) }
 
-// seconds computes a runtime. A missing one is 0, which only a failed run may have.
-func (c *rateColumn) seconds(s string, locale units.Locale) (float64, error) {
-	if units.IsNull(s) {
-		return 0, nil
-	}
+// seconds computes a runtime. That of a failed run without a rate is 0.
+func (c *rateColumn) seconds(s string, outcome model.Outcome, locale units.Locale) (float64, error) {
 	v, err := locale.Number(s)
-	if errors.Is(err, units.ErrAmbiguous) {
-		return 0, err
-	}
-	if err != nil || v < 0 {
-		return 0, fmt.Errorf("needs a positive rate in the column %q: %q", c.name, model.Clip(s))
-	}
-	if v == 0 {
+	unmeasured := units.IsNull(s) || err == nil && v == 0
+	switch {
+	case unmeasured && outcome == model.Failed:
 		return 0, nil
+	case unmeasured:
+		return 0, fmt.Errorf("needs a positive rate in the column %q: %q; if the run failed, say so in a column outcome", c.name, model.Clip(s))
+	case errors.Is(err, units.ErrAmbiguous):
+		return 0, err
+	case err != nil || v < 0:
+		return 0, fmt.Errorf("needs a positive rate in the column %q: %q", c.name, model.Clip(s))
 	}
 	seconds := c.Seconds(c.amount, v)
 	return seconds, model.ValidateSeconds("", seconds)

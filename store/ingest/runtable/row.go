@@ -95,7 +95,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if r.Start, err = p.start(get("start")); err != nil {
 		return r, field("start", err)
 	}
-	if r.RuntimeSeconds, err = p.runtime(get("runtime_s"), r.Start); err != nil {
+	if r.RuntimeSeconds, err = p.runtime(get("runtime_s"), r.Start, r.Outcome); err != nil {
 		return r, field("runtime_s", err)
 	}
 	if err := p.provenance(record, &r); err != nil {

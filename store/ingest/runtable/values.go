@@ -31,9 +31,9 @@ func field(column string, err error) error {
 }
 
 // runtime parses a runtime in seconds, or derives it from an end time.
-func (p *plan) runtime(s string, start time.Time) (float64, error) {
+func (p *plan) runtime(s string, start time.Time, outcome model.Outcome) (float64, error) {
 	if p.rate != nil {
-		return p.rate.seconds(s, p.locale)
+		return p.rate.seconds(s, outcome, p.locale)
 	}
 	if p.units["runtime_s"] != unitEnd || units.IsNull(s) {
 		return p.seconds(s)

@@ -49,7 +49,10 @@ func (t *Table) openXLSX(file io.ReaderAt, size int64) (rows, error) {
 	if len(book.sheets) == 0 || len(book.sheets) > maxSheets {
 		return nil, fmt.Errorf("%w: a workbook must have 1 to %d sheets", ErrDamaged, maxSheets)
 	}
-	known := t.knownColumn()
+	known, err := book.headerNames(t.opts.Sheet, t.knownColumn())
+	if err != nil {
+		return nil, err
+	}
 	chosen, err := t.chooseSheet(book, known)
 	if err != nil {
 		return nil, err
@@ -66,6 +69,30 @@ func (t *Table) openXLSX(file io.ReaderAt, size int64) (rows, error) {
 	return x, nil
 }
 
+// headerNames is [Table.headerNames] for the named sheet, or for all if the name is empty.
+func (b *workbook) headerNames(name string, known func(string) bool) (func(string) bool, error) {
+	for _, s := range b.sheets {
+		if name != "" && !strings.EqualFold(s.name, name) {
+			continue
+		}
+		score, err := b.headerScore(s, known)
+		if err != nil || score >= minHeaderNames {
+			return known, err
+		}
+	}
+	return orStudyColumn(known), nil
+}
+
+// headerScore counts the known names in a sheet's header.
+func (b *workbook) headerScore(s sheet, known func(string) bool) (int, error) {
+	x, _, err := b.openSheet(s, known)
+	if err != nil {
+		return 0, err
+	}
+	_ = x.part.Close() // only read
+	return delimited.Score(x.names, known), nil
+}
+
 func (t *Table) chooseSheet(book *workbook, known func(string) bool) (sheet, error) {
 	names := make([]string, len(book.sheets))
 	for i, s := range book.sheets {
@@ -78,12 +105,11 @@ func (t *Table) chooseSheet(book *workbook, known func(string) bool) (sheet, err
 	}
 	scores := make([]int, len(names))
 	for i, s := range book.sheets {
-		x, _, err := book.openSheet(s, known)
+		score, err := book.headerScore(s, known)
 		if err != nil {
 			return sheet{}, err
 		}
-		scores[i] = delimited.Score(x.names, known)
-		_ = x.part.Close() // only read
+		scores[i] = score
 	}
 	i, _ := delimited.HeaderRow(scores)
 	if len(names) > 1 {

@@ -36,6 +36,7 @@ func (r Rate) Seconds(work, value float64) float64 {
 
 const (
 	timeWords = `t time times runtime runtimes walltime wallclock wall clock duration elapsed`
+	stepWords = `step timestep it iter iteration epoch batch cycle`
 	// workUnits are units of work that are neither plurals nor units of time or size.
 	workUnits = `it iter step op img tok req tau flop mflop gflop tflop pflop`
 )
@@ -67,6 +68,30 @@ func MeasuresProgress(name string) bool {
 	return isRate && !containsAny(without(words(rate.subject), "speed"), incidentalWords)
 }
 
+// IsSpeedup reports whether a column holds speed-ups or efficiencies.
+func IsSpeedup(name string) bool {
+	w := words(name)
+	namesRatio := containsAny(w, "speedup speedups efficiency") || strings.Contains(strings.Join(w, " "), "speed up")
+	return namesRatio && !MentionsTime(name)
+}
+
+// MentionsTime reports whether a name has a word for time or a unit of it.
+func MentionsTime(name string) bool { return mentionsTime(words(name)) }
+
+func mentionsTime(w []string) bool {
+	return containsAny(w, timeWords) || slices.ContainsFunc(w, isDurationUnit)
+}
+
+// TimeUnitPerStep returns the unit of time in a name such as "ms/step", or "".
+func TimeUnitPerStep(name string) string {
+	w := words(name)
+	per := slices.Index(w, "per")
+	if per < 1 || per+1 == len(w) || !isDurationUnit(w[per-1]) || !containsAny(w[per+1:per+2], stepWords) {
+		return ""
+	}
+	return w[per-1]
+}
+
 func spelledRate(name string, w []string) (Rate, bool) {
 	slashOnly := !strings.Contains(strings.ToLower(name), "per") && !bracketedRatio.MatchString(name)
 	for i := 1; i+1 < len(w); i++ {
@@ -88,7 +113,7 @@ func spelledRate(name string, w []string) (Rate, bool) {
 }
 
 func abbreviatedRate(w []string) (Rate, bool) {
-	if containsAny(w, timeWords) || slices.ContainsFunc(w, isDurationUnit) {
+	if mentionsTime(w) {
 		return Rate{}, false
 	}
 	subject := strings.Join(w, " ")
