@@ -57,8 +57,9 @@ func (c *Controller) unfinished(j Job) (out []Summary) {
 func (s *JobState) measured() []Speed {
 	past := slices.DeleteFunc(slices.Clone(s.Past), func(v Speed) bool { return otherServers(v.Servers, s.servers()) })
 	speeds := fillIn(s.Speeds, past)
+	lag := s.lag()
 	for i := range speeds {
-		speeds[i].Log += s.Slowdown
+		speeds[i].Log += lag
 	}
 	return speeds
 }

@@ -1,6 +1,7 @@
 package elastic
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ func (s *running) observe(p Policy, r Report) {
 	// Where the size changed since the last report, the window may hold both.
 	steady := first || r.Workers == s.Last.Workers && !otherServers(r.Servers, s.Last.Servers)
 	if r.StepsPerSecond > 0 && steady && s.Processes(r.Workers) == "" {
-		s.speed(r, min(window, minutes, maxWindow))
+		s.speed(r, min(window, minutes, maxWindow), s.straggling(p, r))
 	}
 	s.pace(r, min(minutes, maxWindow)*60)
 	s.spend(r)
@@ -114,23 +115,50 @@ func (s *running) suspect(p Policy, r Report) {
 	if len(r.Pods) == 0 {
 		return
 	}
+	before := s.Slow
+	s.Slow = nil
+	slow, median := stragglers(p, r)
+	for _, u := range slow {
+		s.Slow = append(s.Slow, counted(before, u.Name, u.StepSeconds/median))
+	}
+	slices.SortFunc(s.Slow, func(a, b Suspect) int { return strings.Compare(a.Pod, b.Pod) })
+}
+
+// stragglers returns the workers of a report that are too slow, and the median worker's step time in seconds.
+func stragglers(p Policy, r Report) (slow []PodUsage, median float64) {
 	var steps []float64
 	for _, u := range r.Pods {
 		if u.Role == Worker && u.StepSeconds > 0 {
 			steps = append(steps, u.StepSeconds)
 		}
 	}
-	slices.Sort(steps)
-	slow := s.Slow
-	s.Slow = nil
+	if len(steps) < minStragglers {
+		return nil, 0
+	}
+	median = upperMedian(steps)
 	for _, u := range r.Pods {
-		if len(steps) >= minStragglers && u.Role == Worker {
-			if times := u.StepSeconds / steps[len(steps)/2]; times >= p.StragglerFactor {
-				s.Slow = append(s.Slow, counted(slow, u.Name, times))
-			}
+		if u.Role == Worker && u.StepSeconds/median >= p.StragglerFactor {
+			slow = append(slow, u)
 		}
 	}
-	slices.SortFunc(s.Slow, func(a, b Suspect) int { return strings.Compare(a.Pod, b.Pod) })
+	return slow, median
+}
+
+// straggling estimates the log speed that a report lost to a straggler. A synchronous step waits for
+// the slowest worker, so without it the step is shorter by that worker's excess over the median.
+func (s *running) straggling(p Policy, r Report) float64 {
+	if s.Job.Mode == Async {
+		return 0
+	}
+	const maxFactor = 100 // bounds the effect of a wrong step time
+	factor := 1.
+	slow, median := stragglers(p, r)
+	for _, u := range slow {
+		waitingShare := (u.StepSeconds - median) * r.StepsPerSecond
+		remainingShare := max(1-waitingShare, median/u.StepSeconds)
+		factor = max(factor, 1/remainingShare)
+	}
+	return math.Log(min(factor, maxFactor))
 }
 
 // minStragglers: with fewer workers the median says little.

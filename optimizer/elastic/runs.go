@@ -1,6 +1,7 @@
 package elastic
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -25,6 +26,8 @@ type runHistory struct {
 	bySize map[int][]Speed
 	// offsets are the runs' log speeds relative to the first run.
 	offsets []float64
+	// stragglerOffsets are what stragglers cost each run, as log speeds of at most 0.
+	stragglerOffsets []float64
 	// latestChange is the log ratio of the last run's speed and the expected one; 0 is noise.
 	latestChange float64
 }
@@ -56,6 +59,10 @@ func (h *runHistory) add(run []Speed) {
 	h.latestChange = h.change(run, level)
 	offset := level + h.latestChange
 	h.offsets = append(h.offsets, offset)
+	if len(run) > 0 {
+		longest := slices.MaxFunc(run, func(a, b Speed) int { return cmp.Compare(a.Minutes, b.Minutes) })
+		h.stragglerOffsets = append(h.stragglerOffsets, -longest.Straggling)
+	}
 	for _, v := range run {
 		v.Log -= offset
 		h.bySize[v.Workers] = append(h.bySize[v.Workers], v)
@@ -104,7 +111,8 @@ func (h *runHistory) level() float64 {
 	return upperMedian(recent(h.offsets))
 }
 
-// curve returns the expected speeds by ascending size.
+// curve returns the expected speeds by ascending size. Stragglers that most recent runs had are
+// expected again, at every size.
 func (h *runHistory) curve() (speeds []Speed) {
 	sizes := slices.Sorted(maps.Keys(h.bySize))
 	for _, n := range sizes[:min(len(sizes), maxSpeeds)] {
@@ -113,7 +121,8 @@ func (h *runHistory) curve() (speeds []Speed) {
 		for _, v := range recent(runs) {
 			minutes += v.Minutes
 		}
-		speeds = append(speeds, Speed{Workers: n, Servers: runs[0].Servers, Minutes: min(minutes, maxMinutes), Log: typicalLog(runs) + h.level()})
+		expected := typicalLog(runs) + h.level() + upperMedian(recent(h.stragglerOffsets))
+		speeds = append(speeds, Speed{Workers: n, Servers: runs[0].Servers, Minutes: min(minutes, maxMinutes), Log: expected})
 	}
 	return speeds
 }

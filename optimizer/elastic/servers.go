@@ -136,5 +136,5 @@ func (r room) holds(before, after Plan) bool {
 // forgetSpeeds that were measured while servers held the workers up.
 func (s *running) forgetSpeeds() {
 	s.Speeds, s.Past, s.believed = nil, nil, 0
-	s.Slowdown, s.Deviation = 0, Deviation{}
+	s.forgetSlowdown()
 }

@@ -19,16 +19,19 @@ const (
 	calm = 2
 )
 
+// sample is a log speed as it was reported for some minutes, and the part of it that a straggler cost.
+type sample struct{ log, minutes, straggling float64 }
+
 // speed adds a measured speed to those of its size. What was measured with another number
 // of servers says nothing any more.
-func (s *running) speed(r Report, minutes float64) {
+func (s *running) speed(r Report, minutes, straggling float64) {
 	if minutes <= 0 {
 		return
 	}
 	s.forgetPeerSpeeds()
 	s.Speeds = slices.DeleteFunc(s.Speeds, func(v Speed) bool { return otherServers(v.Servers, r.Servers) })
 	if len(s.Speeds) == 0 {
-		s.Slowdown, s.Deviation = 0, Deviation{}
+		s.forgetSlowdown()
 	}
 	if s.Deviation.Workers != r.Workers {
 		s.Deviation = Deviation{}
@@ -36,13 +39,13 @@ func (s *running) speed(r Report, minutes float64) {
 	if s.Slowdown == 0 {
 		s.Speeds = s.usualSpeeds()
 	}
-	log := math.Log(s.pushes(r))
+	x := sample{log: math.Log(s.pushes(r)), minutes: minutes, straggling: straggling}
 	if v := s.speedOf(r.Workers); v != nil {
 		v.Servers = cmp.Or(r.Servers, v.Servers)
-		if established := v.Minutes >= establishedMinutes && v.Against == 0; established {
-			s.track(v, r.Time, log, minutes)
+		if known := v.Minutes >= calm && v.Against == 0; known {
+			s.track(v, r.Time, x)
 		} else {
-			v.add(log-s.Slowdown, minutes)
+			v.add(s.withoutSlowdown(x))
 		}
 		return
 	}
@@ -50,14 +53,25 @@ func (s *running) speed(r Report, minutes float64) {
 		least := slices.MinFunc(s.Speeds, func(a, b Speed) int { return cmp.Compare(a.Minutes, b.Minutes) })
 		s.Speeds = slices.DeleteFunc(s.Speeds, func(v Speed) bool { return v == least })
 	}
-	s.Speeds = append(s.Speeds, Speed{Workers: r.Workers, Servers: r.Servers, Minutes: minutes, Log: log - s.Slowdown, Slowed: s.Slowdown < 0})
+	v := Speed{Workers: r.Workers, Servers: r.Servers, Slowed: s.Slowdown < 0}
+	v.restart(s.withoutSlowdown(x))
+	s.Speeds = append(s.Speeds, v)
+}
+
+// reported is the mean log speed before the correction for stragglers.
+func (v *Speed) reported() float64 { return v.Log - v.Straggling }
+
+// restart replaces the measurement by one sample.
+func (v *Speed) restart(x sample) {
+	v.Minutes, v.Against = x.minutes, 0
+	v.Log, v.Straggling = x.log+x.straggling, x.straggling
 }
 
 // add a log speed to the mean. The first ones after a start may be all wrong, as while a
 // graph compiles or a checkpoint is loaded: a mean gives way to reports in a row that
 // contradict it once they are half of all (as in Boyer and Moore's majority vote).
-func (v *Speed) add(log, minutes float64) {
-	off := log - v.Log
+func (v *Speed) add(x sample) {
+	off, minutes := x.log-v.reported(), x.minutes
 	switch {
 	case math.Abs(off) <= wrong:
 		v.Against = 0
@@ -67,14 +81,16 @@ func (v *Speed) add(log, minutes float64) {
 		v.Against += math.Copysign(minutes, off)
 	}
 	if 2*math.Abs(v.Against) >= v.Minutes+minutes {
-		v.Minutes, v.Log, v.Against = minutes, log, 0
+		v.restart(x)
 		return
 	}
 	if v.Minutes >= calm {
 		off = min(max(off, -spike), spike)
 	}
 	v.Minutes = min(v.Minutes+minutes, maxMinutes)
-	v.Log += off * minutes / v.Minutes
+	moreStraggling := (x.straggling - v.Straggling) * minutes / v.Minutes
+	v.Log += off*minutes/v.Minutes + moreStraggling
+	v.Straggling = max(v.Straggling+moreStraggling, 0)
 }
 
 // speedOf so many workers; nil if it was not measured.

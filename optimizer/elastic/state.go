@@ -86,6 +86,8 @@ type JobState struct {
 	SpentUSD float64 `json:"spent_usd,omitempty"`
 	// Slowdown is ln(current speed / speed in Speeds) at every size, at most 0.
 	Slowdown float64 `json:"slowdown,omitempty"`
+	// LostShare is the recent share of speed, from 0 to below 1, lost in bursts too short to be a Slowdown.
+	LostShare float64 `json:"lost_share,omitempty"`
 	// Deviation is a change of speed that is not confirmed yet, and SpeedChange the last confirmed one.
 	Deviation   Deviation   `json:"deviation,omitzero"`
 	SpeedChange SpeedChange `json:"speed_change,omitzero"`
@@ -117,11 +119,14 @@ type Speed struct {
 	Source SpeedSource `json:"source,omitempty"`
 	// Slowed marks a size that ran only during a slowdown, for which Log is corrected.
 	Slowed bool `json:"slowed,omitempty"`
+	// Straggling is the mean log speed that was lost by waiting for a straggler. Log is corrected for it.
+	Straggling float64 `json:"straggling,omitempty"`
 }
 
 func (v Speed) valid() bool {
 	return v.Workers >= 1 && max(v.Workers, v.Servers) <= MaxReplicas && v.Servers >= 0 &&
-		v.Minutes > 0 && v.Minutes <= maxMinutes && math.Abs(v.Against) <= maxMinutes && math.Abs(v.Log) < 100
+		v.Minutes > 0 && v.Minutes <= maxMinutes && math.Abs(v.Against) <= maxMinutes && math.Abs(v.Log) < 100 &&
+		v.Straggling >= 0 && v.Straggling < 100
 }
 
 // RoleMemory is what is known of one role's memory.
@@ -196,7 +201,7 @@ func (s *JobState) memory(r Role) *RoleMemory {
 // Same says that nothing happened between two states of one job but decisions that changed
 // nothing.
 func (s *JobState) Same(t *JobState) bool {
-	sameSlowdown := s.Slowdown == t.Slowdown && s.Deviation == t.Deviation && s.SpeedChange == t.SpeedChange
+	sameSlowdown := s.Slowdown == t.Slowdown && s.LostShare == t.LostShare && s.Deviation == t.Deviation && s.SpeedChange == t.SpeedChange
 	sameExhaustion := s.Exhausted == t.Exhausted && s.RuledOut == t.RuledOut
 	return sameSlowdown && sameExhaustion && s.Started.Equal(t.Started) && s.Job.Told == t.Job.Told && s.Reports == t.Reports && s.Number == t.Number && s.Changes == t.Changes && s.LastChange.Equal(t.LastChange) &&
 		s.Pushes == t.Pushes && s.FirstProgress == t.FirstProgress && s.Workers == t.Workers && s.Servers == t.Servers &&

@@ -35,7 +35,7 @@ func (s *running) posterior() *throughput.Belief {
 	}
 	s.belief, s.believed = throughput.Posterior(s.Job.law(), prior, points), s.Reports+1
 	if known != nil {
-		s.belief.Tell(known.Log+s.Slowdown+math.Log(float64(max(s.servers(), 1))), known.SD)
+		s.belief.Tell(known.Log+s.lag()+math.Log(float64(max(s.servers(), 1))), known.SD)
 	}
 	s.curve(points)
 	return &s.belief
