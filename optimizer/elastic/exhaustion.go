@@ -131,15 +131,20 @@ func (s *running) withEnoughMemory(sizes []int) []int {
 	return sizes[max(min(first, len(sizes)-1), 0):]
 }
 
-// exhaustedText is the end of a first plan's reason if sizes are ruled out.
-func (s *JobState) exhaustedText() string {
+// exhaustedText is the end of a first plan's reason if own jobs rule out sizes. For a job that
+// states its size, it is a warning if that size is among them, and empty otherwise.
+func exhaustedText(j Job, own []Summary) string {
+	tooFew, stated := ruledOut(j, own), j.Current.Workers.Replicas
+	finding := fmt.Sprintf("earlier runs show that %d or fewer run out of memory", tooFew)
 	switch {
-	case s.RuledOut == 0 || s.Job.Current.Workers.Replicas > 0:
+	case tooFew == 0, stated > tooFew:
 		return ""
-	case s.RuledOut >= slices.Max(s.Job.sizes()):
+	case stated > 0:
+		return "; warning: " + finding + ", so use more workers, larger ones or a smaller batch"
+	case tooFew >= slices.Max(j.sizes()):
 		return "; earlier runs show that every size within the bounds runs out of memory"
 	}
-	return fmt.Sprintf("; earlier runs show that %d or fewer run out of memory", s.RuledOut)
+	return "; " + finding
 }
 
 // otherGPUsText is the end of a first plan's reason if the model ran out of GPU memory on another

@@ -156,3 +156,18 @@ func TestAPlanMentionsALackOfGPUMemoryOnAnotherMachineType(t *testing.T) {
 		t.Error(d.Reason)
 	}
 }
+
+func TestStartingOnASizeThatRanOutOfMemoryWarns(t *testing.T) {
+	const warning = "warning: earlier runs show that 4 or fewer run out of memory"
+	for _, j := range []Job{nightly(), ddp(0)} {
+		k := runsAt(j)
+		k.Jobs = append(k.Jobs, died(t, j, 4, OutOfGPUMemory).finish())
+		for n, warns := range map[int]bool{2: true, 4: true, 8: false} {
+			j.Current.Workers.Replicas = n
+			d := start(t, newController(t), j, k)
+			if d.Plan.Workers.Replicas != n || strings.Contains(d.Reason, warning) != warns {
+				t.Errorf("%d workers, fixed size %t: %s", n, j.FixedSize, d.Reason)
+			}
+		}
+	}
+}

@@ -94,7 +94,7 @@ func (d *draft) start(p prior, peerCurves []Summary, free Cluster) {
 	d.plan.Workers.Replicas = s.sizes[wanted]
 	if runs > 0 {
 		s.Chosen.Workers.Replicas = runs
-		d.decide(Start, keeps(j, runs, s.sizes[wanted])+pods.words, evidence...)
+		d.decide(Start, keeps(j, runs, s.sizes[wanted])+exhaustedText(j, p.own)+pods.words, evidence...)
 		return
 	}
 	best, room := 0, ""
@@ -134,7 +134,7 @@ func (d *draft) start(p prior, peerCurves []Summary, free Cluster) {
 	if p.cap != nil {
 		evidence = append(evidence, Evidence{"cap of one parameter server", math.Exp(p.cap.Log), "pushes/s"})
 	}
-	failures := s.exhaustedText() + otherGPUsText(j, p.own)
+	failures := exhaustedText(j, p.own) + otherGPUsText(j, p.own)
 	d.decide(Start, workers(s.sizes[best])+why+failures+pods.words+room, append(evidence, s.measurements()...)...)
 }
 
