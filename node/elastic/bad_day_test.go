@@ -95,6 +95,8 @@ func TestCurrentGPUMachinesHaveTheirGPUs(t *testing.T) {
 	}{
 		{"aws-ec2", "p5en.48xlarge", 8}, {"aws-ec2", "p6-b200.48xlarge", 8}, {"aws-ec2", "g6e.12xlarge", 4},
 		{"azure-vm", "Standard_ND96isr_H100_v5", 8}, {"gcp-gce", "a4-highgpu-8g", 8}, {"gcp-gce", "g4-standard-96", 2},
+		{"azure-vm", "Standard_NC64as_T4_v3", 4}, {"azure-vm", "Standard_NV72ads_A10_v5", 2},
+		{"azure-vm", "Standard_NC12s_v3", 2}, {"azure-vm", "Standard_ND96isr_MI300X_v5", 8},
 	} {
 		j := allReduce("a", 0)
 		j.Topic.Infrastructure, j.MachineType = c.infrastructure, c.machineType
