@@ -57,9 +57,9 @@ func (p *Plan) nodeProperties() (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	shape, fits := p.target.NodeExecutor(m)
-	if !fits {
-		return nil, fmt.Errorf("a node of type %s is too small for a Spark executor beside the system's own processes; choose larger ones with --machine-types", m.Name)
+	shape, err := p.nodeExecutor(m)
+	if err != nil {
+		return nil, err
 	}
 	granted := p.target.Grant(m).MemoryGiB
 	assumption := fmt.Sprintf("assuming one executor with %d of the %g vCPUs of each %s node, and that %s grants %.0f MiB (%.0f%%) of its memory",

@@ -22,7 +22,7 @@ func (p *Plan) Format(name string) (string, error) {
 		return "", err
 	}
 	p.target = p.targetOf(name)
-	if err := p.checkLimits(); err != nil {
+	if err := p.checkLimits(name); err != nil {
 		return "", err
 	}
 	switch name {

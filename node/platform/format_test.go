@@ -87,3 +87,48 @@ func TestKeepingLeavesAnAutoscalersLimits(t *testing.T) {
 		}
 	}
 }
+
+// firstSize is a plan for four nodes of a job without logs.
+func firstSize(t *testing.T, infrastructure, machineType string) *Plan {
+	t.Helper()
+	first := &karasuv1.Prediction{Configuration: &karasuv1.Configuration{MachineType: machineType, ScaleOut: 4}}
+	p, err := NewPlan(&karasuv1.RecommendResponse{Predictions: []*karasuv1.Prediction{first}}, catalog.Builtin())
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Infrastructure = infrastructure
+	return p
+}
+
+func TestAllSparkFormatsAgreeOnWhetherANodeIsTooSmall(t *testing.T) {
+	for _, c := range []struct {
+		infrastructure, format, machineType string
+		tooSmall                            bool
+	}{
+		{"gcp-dataproc", "dataproc", "e2-highcpu-2", true},
+		{"gcp-dataproc", "dataproc", "e2-highcpu-4", false},
+		{"aws-emr", "emr", "c4.large", true},
+		{"aws-emr", "emr", "m4.large", false},
+		{"aws-databricks", "databricks", "c5.large", true},
+		{"aws-databricks", "databricks", "c5.xlarge", false},
+	} {
+		for _, format := range []string{"spark-conf", c.format} {
+			_, err := firstSize(t, c.infrastructure, c.machineType).Format(format)
+			rejected := err != nil
+			if rejected != c.tooSmall || rejected && !strings.Contains(err.Error(), "too small") {
+				t.Errorf("%s as %s: %v", c.machineType, format, err)
+			}
+		}
+	}
+}
+
+func TestOnlySparkNeedsCapacityForAnExecutor(t *testing.T) {
+	p := firstSize(t, "aws-emr", "c4.large")
+	if _, err := p.Format("env"); err != nil {
+		t.Errorf("env: %v", err)
+	}
+	p.Framework = "hadoop"
+	if _, err := p.Format("emr"); err != nil {
+		t.Errorf("Hadoop on EMR: %v", err)
+	}
+}

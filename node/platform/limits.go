@@ -3,6 +3,7 @@ package platform
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
@@ -34,7 +35,7 @@ func (p *Plan) checkFormat(name string) error {
 }
 
 // checkLimits rejects a size that the target platform would refuse.
-func (p *Plan) checkLimits() error {
+func (p *Plan) checkLimits(format string) error {
 	if p.keepsLimits {
 		return nil
 	}
@@ -45,7 +46,34 @@ func (p *Plan) checkLimits() error {
 	if shape, isShape := model.ParseExecutorShape(c.MachineType); isShape {
 		return p.checkShape(shape)
 	}
-	return p.checkMachineType()
+	if err := p.checkMachineType(); err != nil {
+		return err
+	}
+	return p.checkExecutorFits(format)
+}
+
+// checkExecutorFits rejects nodes for Spark that are too small for an executor, also if the format
+// leaves the executors to the platform. Advice from the job's logs brings its own executors.
+func (p *Plan) checkExecutorFits(format string) error {
+	describesCluster := format != "env" && format != "sbatch"
+	runsSpark := p.Framework == "" || strings.Contains(p.Framework, "spark")
+	isAdvised := len(p.advised()) > 0
+	m, err := p.machine(p.machines.Clouds()...)
+	memoryKnown := err == nil && m.MemoryGiB > 0
+	if !describesCluster || !runsSpark || isAdvised || !memoryKnown {
+		return nil
+	}
+	_, err = p.nodeExecutor(m)
+	return err
+}
+
+// nodeExecutor returns the largest executor that the target platform fits on a node.
+func (p *Plan) nodeExecutor(m catalog.MachineType) (model.ExecutorShape, error) {
+	shape, fits := p.target.NodeExecutor(m)
+	if !fits {
+		return shape, fmt.Errorf("a node of type %s is too small for a Spark executor beside the system's own processes; choose larger ones with --machine-types", m.Name)
+	}
+	return shape, nil
 }
 
 func (p *Plan) checkShape(shape model.ExecutorShape) error {

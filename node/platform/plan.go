@@ -21,6 +21,8 @@ type Plan struct {
 	Notes []string
 	// Infrastructure is the job's, if it is known. Some services accept only their own settings.
 	Infrastructure string
+	// Framework is the job's. If it is empty, Spark is assumed.
+	Framework string
 
 	configuration *karasuv1.Configuration
 	machines      *catalog.Catalog

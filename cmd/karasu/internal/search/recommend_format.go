@@ -81,6 +81,9 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if plan.Infrastructure, err = newjob.InfrastructureOf(a, w.GetJob(), w.GetInfrastructure()); err != nil {
 		return err
 	}
+	if plan.Framework, err = frameworkOf(a, w); err != nil {
+		return err
+	}
 	text, err := plan.Format(c.Format)
 	if err != nil {
 		return err
@@ -95,6 +98,15 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	}
 	_, err = fmt.Fprintln(a.Stdout, text)
 	return err
+}
+
+// frameworkOf returns the framework that was given, or else that of the job's latest run.
+func frameworkOf(a *cmdutil.App, w *karasuv1.Workload) (string, error) {
+	if w.GetFramework() != "" || w.GetJob() == "" {
+		return w.GetFramework(), nil
+	}
+	latest, err := newjob.LatestRun(a, w.GetJob())
+	return latest.GetWorkload().GetFramework(), err
 }
 
 // printPlatformNotes says what the first answer for a new job means on its platform. No platform accepts

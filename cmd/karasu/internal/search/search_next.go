@@ -120,7 +120,8 @@ func (c searchNextCmd) format(a *cmdutil.App, next *karasuv1.Suggestion) (string
 	if err != nil {
 		return "", err
 	}
-	plan.Infrastructure = res.GetState().GetSettings().GetWorkload().GetInfrastructure()
+	workload := res.GetState().GetSettings().GetWorkload()
+	plan.Infrastructure, plan.Framework = workload.GetInfrastructure(), workload.GetFramework()
 	text, err := plan.Format(c.Format)
 	for _, note := range plan.Notes {
 		a.Note("%s", note)
