@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
@@ -29,6 +30,26 @@ func SizeUnit(name string) (float64, bool) {
 		}
 	}
 	return 0, false
+}
+
+// FormatMemory writes bytes in binary units up to GiB, rounded to three digits or a whole number and
+// without trailing zeros: 512 MiB, 7.5 GiB, 384 GiB, 1900 GiB.
+func FormatMemory(bytes float64) string {
+	value, unit := bytes, "B"
+	for _, larger := range []string{"KiB", "MiB", "GiB"} {
+		if math.Round(value) >= 1024 {
+			value, unit = value/1024, larger
+		}
+	}
+	scale := 1.
+	switch {
+	case value < 10:
+		scale = 100
+	case value < 100:
+		scale = 10
+	}
+	rounded := math.Round(value*scale) / scale
+	return strconv.FormatFloat(rounded, 'f', -1, 64) + " " + unit
 }
 
 // ParseBytes parses a size in a flag or setting into whole bytes. 1,5GB is 1.5 GB, and

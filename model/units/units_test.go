@@ -94,3 +94,15 @@ func FuzzDuration(f *testing.F) {
 		}
 	})
 }
+
+func TestFormatMemory(t *testing.T) {
+	const gib = 1 << 30
+	for bytes, want := range map[float64]string{
+		0: "0 B", 512 << 20: "512 MiB", gib - 1: "1 GiB", 3.75 * gib: "3.75 GiB", 8 * gib: "8 GiB",
+		30.52 * gib: "30.5 GiB", 384 * gib: "384 GiB", 1900 * gib: "1900 GiB",
+	} {
+		if got := units.FormatMemory(bytes); got != want {
+			t.Errorf("%g bytes: %q, want %q", bytes, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
 
@@ -44,7 +45,7 @@ func (s *Service) Assumed(asked, filled elastic.Job, plan elastic.Plan) string {
 			sizes = append(sizes, fmt.Sprintf("%g cores", planned.CPU))
 		}
 		if asked.Memory == 0 && planned.Memory == filled.Memory {
-			sizes = append(sizes, fmt.Sprintf("%.3g GiB", planned.Memory/(1<<30)))
+			sizes = append(sizes, units.FormatMemory(planned.Memory))
 		}
 		if len(sizes) > 0 {
 			pods = append(pods, fmt.Sprintf("a %s (%s)", what, strings.Join(sizes, ", ")))

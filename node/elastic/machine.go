@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
@@ -28,7 +29,7 @@ func (s *Service) OnMachine(j elastic.Job) (bounded elastic.Job, notes []string)
 	most := elastic.Resources{CPU: m.VCPUs, Memory: memory}
 	for i, pod := range pods {
 		if pod.CPU > m.VCPUs || pod.Memory > memory || m.GPUs > 0 && pod.GPU > m.GPUs { // others may have some attached
-			has := fmt.Sprintf("%g cores and %.4g GiB", m.VCPUs, m.MemoryGiB)
+			has := fmt.Sprintf("%g cores and %s", m.VCPUs, units.FormatMemory(memory))
 			if m.GPUs > 0 {
 				has = fmt.Sprintf("%d GPUs, %s", m.GPUs, has)
 			}

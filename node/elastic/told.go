@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
 
@@ -56,7 +57,8 @@ func (s *Service) meant(events []elastic.Event) (out []elastic.Event, notes []st
 		case e.Memory >= (1-sameLimit)*limit:
 			events[i].Memory = limit
 		default:
-			note := fmt.Sprintf("job %q: a %s ran out of %.3g GiB, but the plan already allocates %.3g", model.Clip(e.Job), role, e.Memory/(1<<30), limit/(1<<30))
+			note := fmt.Sprintf("job %q: a %s ran out of %s, but the plan already allocates %s",
+				model.Clip(e.Job), role, units.FormatMemory(e.Memory), units.FormatMemory(limit))
 			if !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}

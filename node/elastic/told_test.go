@@ -106,7 +106,7 @@ func TestLimitInPowersOfTen(t *testing.T) {
 		notes []string
 	}{
 		{16e9, elastic.Memory, nil}, {16 * gib, elastic.Memory, nil},
-		{8 * gib, elastic.Start, []string{`job "a": a worker ran out of 8 GiB, but the plan already allocates 16`}},
+		{8 * gib, elastic.Start, []string{`job "a": a worker ran out of 8 GiB, but the plan already allocates 16 GiB`}},
 	} {
 		s, clock, _ := fresh(t)
 		job := training("a")

@@ -28,7 +28,7 @@ func TestEvidenceInWords(t *testing.T) {
    speed-up from 10% more workers at the new size                4.9%                   -
    diminishing returns from                                  32 cores  19.2 to 53.4 cores
    measured at 2 workers over 7 min                    18.42 pushes/s                   -
-   growth                                            3.0 MiB per step                   -
+   growth                                              3 MiB per step                   -
    CPU utilisation of ps-0                                        97%                   -
    step time of w-3 / median                                   x 2.30                   -
    a figure of tomorrow                                            12                   -

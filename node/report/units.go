@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/karasu-project/karasu/model/units"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -206,12 +207,12 @@ func Instant(s float64) string {
 	return Seconds(s)
 }
 
-// BinarySize prints bytes as clusters count them: 8.0 GiB; 0 is unknown.
+// BinarySize prints bytes as clusters count them: 8 GiB; 0 is unknown.
 func BinarySize(bytes float64) string {
 	if !(bytes > 0 && bytes < math.MaxUint64) {
 		return Unknown
 	}
-	return humanize.IBytes(uint64(bytes))
+	return units.FormatMemory(bytes)
 }
 
 // Amount prints bytes of which there may be none.

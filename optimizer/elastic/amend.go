@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
 )
 
 // Amend gives a job that runs other bounds or another length: j is the job as it should be
@@ -92,7 +93,6 @@ func (j Job) keeps(k Job) error {
 // changes says in words which bounds and lengths differ; empty is none.
 func (j Job) changes(k Job) string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-	memory := func(v float64) string { return fmt.Sprintf("%.4g GiB", v/gib) }
 	b, n := j.Bounds, k.Bounds
 	var out []string
 	for _, f := range []struct {
@@ -104,7 +104,7 @@ func (j Job) changes(k Job) string {
 		{"worker_multiple", float64(b.WorkerMultiple), float64(n.WorkerMultiple), number},
 		{"min_servers", float64(b.MinServers), float64(n.MinServers), number}, {"max_servers", float64(b.MaxServers), float64(n.MaxServers), number},
 		{"max_gpus", float64(b.MaxGPUs), float64(n.MaxGPUs), number}, {"max_pod_cpu", b.MaxPodCPU, n.MaxPodCPU, number},
-		{"max_pod_memory", b.MaxPodMemory, n.MaxPodMemory, memory},
+		{"max_pod_memory", b.MaxPodMemory, n.MaxPodMemory, units.FormatMemory},
 		{"deadline_seconds", b.DeadlineSeconds, n.DeadlineSeconds, number}, {"budget_usd", b.BudgetUSD, n.BudgetUSD, number},
 		{"total_steps", float64(j.TotalSteps), float64(k.TotalSteps), number}, {"total_samples", j.TotalSamples, k.TotalSamples, number},
 	} {

@@ -30,8 +30,8 @@ func TestStartDependsOnWhatIsKnown(t *testing.T) {
 		{"nobody", nil, 1, 8 * gibibyte, 1, "1 worker initially: no history of related jobs; it is reconsidered after 5 minutes of reports"},
 		{"others", []Summary{other}, 1, 8 * gibibyte, 1, "no history of related jobs"},
 		{"another mode only", []Summary{sync}, 1, 8 * gibibyte, 1, "no history of related jobs"},
-		{"peers", []Summary{peer, other}, 4, 3 * gibibyte, 1, "4 workers initially: more may help, based on jobs of cnn of 1 other organisation; 3.00 GiB each, as similar workers used up to 2.00"},
-		{"own before peers", []Summary{peer, own}, 6, 3 * gibibyte, 1, "6 workers: more would gain little, based on 1 own job of cnn on t2.2xlarge; 3.00 GiB each"},
+		{"peers", []Summary{peer, other}, 4, 3 * gibibyte, 1, "4 workers initially: more may help, based on jobs of cnn of 1 other organisation; 3 GiB each, as similar workers used up to 2 GiB"},
+		{"own before peers", []Summary{peer, own}, 6, 3 * gibibyte, 1, "6 workers: more would gain little, based on 1 own job of cnn on t2.2xlarge; 3 GiB each"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := start(t, newController(t), training("a"), Knowledge{Jobs: c.known})

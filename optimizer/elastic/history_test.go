@@ -176,7 +176,7 @@ func TestBoundsOnPeersWordAreSaid(t *testing.T) {
 	peer := told("b", "t2.2xlarge", 3, 3)
 	peer.WorkerMemory = 5 * gibibyte
 	d := start(t, newController(t), j, Knowledge{Jobs: []Summary{peer}})
-	if d.Plan.Workers.Pod.Memory != 8*gibibyte || !strings.Contains(d.Reason, "8.00 GiB each, as similar workers used up to 5.00; peer data lowers memory to 1/4 of the usual at most") {
+	if d.Plan.Workers.Pod.Memory != 8*gibibyte || !strings.Contains(d.Reason, "8 GiB each, as similar workers used up to 5 GiB; peer data lowers memory to 1/4 of the usual at most") {
 		t.Errorf("%.1f GiB: %s", d.Plan.Workers.Pod.Memory/gibibyte, d.Reason)
 	}
 }

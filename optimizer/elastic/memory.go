@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/karasu-project/karasu/model/units"
 )
 
 // Bounds of memory predictions.
@@ -105,7 +107,7 @@ func (d *draft) repairMemory(role Role, r room) bool {
 	have := s.Plan.Workers.Replicas
 	fewest := min(s.sizes[0], have)
 	target := min(wanted, d.bounds.MaxPodMemory, d.memoryFor(role, fewest, r))
-	reason := fmt.Sprintf("a %s ran out of %.2f GiB", role.name(), limit/gib)
+	reason := fmt.Sprintf("a %s ran out of %s", role.name(), units.FormatMemory(limit))
 	switch {
 	case target-limit > bytesRounded:
 	case limit >= d.bounds.MaxPodMemory:
@@ -119,7 +121,7 @@ func (d *draft) repairMemory(role Role, r room) bool {
 		d.none("%s and the cluster has no spare memory: reduce the job's memory use, or free capacity", reason)
 		return true
 	}
-	reason += fmt.Sprintf(": raising the limit to %.2f", target/gib)
+	reason += ": raising the limit to " + units.FormatMemory(target)
 	evidence := []Evidence{{"limit exceeded", limit, "bytes"}, {"most used", m.Use.Most, "bytes"},
 		{"predicted need", need, "bytes"}, {"growth", growth, s.growthUnit()}}
 	n := have
@@ -170,14 +172,15 @@ func (d *draft) foreseeMemory(role Role, r room) bool {
 	default:
 		return false
 	}
-	reason := fmt.Sprintf("%ss will need %.2f GiB and have %.2f: setting the limit to %.2f", role.name(), need/gib, limit/gib, target/gib)
+	reason := fmt.Sprintf("%ss will need %s and have %s: setting the limit to %s",
+		role.name(), units.FormatMemory(need), units.FormatMemory(limit), units.FormatMemory(target))
 	switch {
 	case target < wanted && target == foreseen:
 		reason += ", to be raised further only after an out-of-memory failure"
 	case target < wanted:
 		reason += ", limited by available capacity"
 	case target > d.policy.MemoryMargin*need:
-		reason += fmt.Sprintf(", as %.2f was insufficient", m.Floor/gib)
+		reason += fmt.Sprintf(", as %s was insufficient", units.FormatMemory(m.Floor))
 	}
 	evidence := []Evidence{{"limit", limit, "bytes"}, {"most used", m.Use.Most, "bytes"},
 		{"predicted need", need, "bytes"}, {"growth", growth, s.growthUnit()}}

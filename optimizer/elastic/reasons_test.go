@@ -137,7 +137,7 @@ func TestMistypedLimit(t *testing.T) {
 		return []PodUsage{{Name: "w", Role: Worker, Memory: 2 * gibibyte}}
 	})
 	for _, d := range later {
-		if d.Kind == Memory && !strings.Contains(d.Reason, ", as 32.00 was insufficient") {
+		if d.Kind == Memory && !strings.Contains(d.Reason, ", as 32 GiB was insufficient") {
 			t.Error(d.Reason)
 		}
 	}

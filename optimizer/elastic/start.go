@@ -11,6 +11,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/throughput"
+	"github.com/karasu-project/karasu/model/units"
 )
 
 // Start plans a job and keeps it. A job whose current plan has workers runs already: it
@@ -251,8 +252,8 @@ func (j Job) possible(least Plan, cluster Cluster) error {
 		return fmt.Errorf("job %q: it needs at least %g GPUs (%s), but cluster capacity is %g: request smaller or fewer pods: %w",
 			model.Clip(j.ID), least.load().gpus, pods, cluster.GPU, ErrInvalid)
 	case cluster.Memory > 0 && least.memory() > cluster.Memory:
-		return fmt.Errorf("job %q: it needs at least %.3g GiB of memory (%s), but cluster capacity is %.3g: request smaller or fewer pods: %w",
-			model.Clip(j.ID), least.memory()/gib, pods, cluster.Memory/gib, ErrInvalid)
+		return fmt.Errorf("job %q: it needs at least %s of memory (%s), but cluster capacity is %s: request smaller or fewer pods: %w",
+			model.Clip(j.ID), units.FormatMemory(least.memory()), pods, units.FormatMemory(cluster.Memory), ErrInvalid)
 	}
 	return nil
 }

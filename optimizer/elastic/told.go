@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize/english"
+
+	"github.com/karasu-project/karasu/model/units"
 )
 
 // who are the jobs that a size rests on.
@@ -102,7 +104,8 @@ func (d *draft) startPods(p prior, rung int) advice {
 		}
 		pod.Memory = memory
 		if role == Worker {
-			t.words = fmt.Sprintf("; %.2f GiB each, as similar workers used up to %.2f", min(memory, d.bounds.MaxPodMemory)/gib, used/gib)
+			planned := min(memory, d.bounds.MaxPodMemory)
+			t.words = fmt.Sprintf("; %s each, as similar workers used up to %s", units.FormatMemory(planned), units.FormatMemory(used))
 		}
 		t.evidence = append(t.evidence, Evidence{fmt.Sprintf("most memory that a similar job's %s used", role), used, "bytes"})
 	}

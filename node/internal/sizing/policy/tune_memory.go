@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
@@ -50,8 +51,8 @@ func (t tuner) memoryTrial() {
 		return
 	}
 	d.Memory = m.Next
-	t.run(c, search.TuningTrial, fmt.Sprintf("trial with less memory, to save %.0f%%: the heap peaked at %.1f of %.1f GiB",
-		100*saving, m.Peak.HeapBytes/params.GiB, m.Latest.Cluster.ExecutorMemory.HeapBytes/params.GiB))
+	t.run(c, search.TuningTrial, fmt.Sprintf("trial with less memory, to save %.0f%%: the heap peaked at %s of %s",
+		100*saving, units.FormatMemory(m.Peak.HeapBytes), units.FormatMemory(m.Latest.Cluster.ExecutorMemory.HeapBytes)))
 }
 
 // triedInVain reports whether smaller executors have failed, or were too slow to become the incumbent.

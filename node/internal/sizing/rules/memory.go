@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
@@ -54,7 +55,7 @@ func (k *Checker) starvesCores(c model.Configuration) bool {
 func exceedsHeap(r *history.Run, lowered *sparklog.Log) string {
 	comparable := lowered != nil && r.Log.Cluster.ExecutorCores == lowered.Cluster.ExecutorCores
 	if comparable && r.Log.Peak.HeapBytes > lowered.Cluster.ExecutorMemory.HeapBytes {
-		return fmt.Sprintf("%s used %.1f GiB of heap", r.Name(), r.Log.Peak.HeapBytes/params.GiB)
+		return fmt.Sprintf("%s used %s of heap", r.Name(), units.FormatMemory(r.Log.Peak.HeapBytes))
 	}
 	return ""
 }
@@ -75,7 +76,7 @@ func (k *Checker) neededMore(r *history.Run, c model.Configuration) string {
 	cached := v.Peak.StorageBytes * calc.Ratio(j.InputBytes, r.Input()) / share
 	capacity := (now.HeapBytes - sparklog.ReservedBytes) * v.MemoryFraction
 	if cachesMore && params.MemoryHeadroom*cached > capacity && !j.Proven(c) {
-		return fmt.Sprintf("%s would cache %.1f GiB per executor, of at most %.1f GiB", r.Name(), cached/params.GiB, capacity/params.GiB)
+		return fmt.Sprintf("%s would cache %s per executor, of at most %s", r.Name(), units.FormatMemory(cached), units.FormatMemory(capacity))
 	}
 	return ""
 }
