@@ -93,6 +93,7 @@ func TestEqualWorkImports(t *testing.T) {
 		{name: "two jobs", text: "job,nodes,cells,runtime_s\na,1,10,60\nb,2,20,61"},
 		{name: "steps within a time limit", text: "nodes,steps,ns/day\n1,1000,20\n4,3500,70", doubted: true},
 		{name: "one problem beside a rate", text: "nodes,atoms,cores,speedup,ns/day\n1,500,32,1,20\n4,500,128,3.5,70"},
+		{name: "a limit on a size", text: "nodes,maxSizeInFlight,runtime_s\n5,36,10\n6,68,10", doubted: true},
 		{name: "declared strong", text: "scaling,nodes,runtime_s\nstrong,1,100\nstrong,2,99"},
 		{name: "a speed-up called scaling", text: "scaling,nodes,runtime_s\n1,1,100\n1,1,101\n2,1,50\n2,1,51\n3,2,33"},
 		{name: "a verdict called scaling", text: "scaling,nodes,runtime_s\ngood,1,100\nweak,2,90\nweak,4,85"},
@@ -198,6 +199,29 @@ func TestChanceAmongManyJobsDoesNotStop(t *testing.T) {
 		}
 		if _, err := ingest.Collect(t.Context(), study(text.String(), runtable.Options{})); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
+// A meaningful name does not rule out chance either, but one odd job among constant ones is no chance.
+func TestNamedColumnAmongManyJobs(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		threads int
+		stops   bool
+	}{
+		{name: "varies without effect in the other jobs", threads: 2},
+		{name: "constant in the other jobs", threads: 1, stops: true},
+	} {
+		var text strings.Builder
+		text.WriteString("job,nodes,threads,runtime_s\nodd,2,1,100\nodd,2,2,180\n")
+		for job := range 50 {
+			fmt.Fprintf(&text, "j%d,2,1,100\nj%[1]d,2,%d,103\n", job, tt.threads)
+		}
+		runs, messages := outline(t, study(text.String(), runtable.Options{}))
+		stopped := len(runs) == 0
+		if stopped != tt.stops || !strings.Contains(strings.Join(messages, "\n"), `in job "odd", the column "threads"`) {
+			t.Errorf("%s: %d runs, %q", tt.name, len(runs), messages)
 		}
 	}
 }

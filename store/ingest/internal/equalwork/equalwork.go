@@ -76,25 +76,44 @@ type Finding struct {
 // workload, arguments, input size and machine type.
 func Check(kind heading.Kind, timing Timing, series [][]Row) (Finding, bool) {
 	var strongest Finding
-	testable, repeated := 0, 0
+	var repeated, named tally
 	for i, rows := range series {
 		sizes := groupBy(rows, func(r Row) int { return r.Nodes })
-		if canRepeat(sizes) {
-			testable++
-		}
 		found, _ := checkSeries(kind, timing, sizes)
-		if found.Evidence == Repeated {
-			repeated++
-		}
+		repeated.add(canRepeat(sizes), found.Evidence == Repeated)
+		named.add(len(groupBy(rows, text)) > 1, found.Evidence == Named)
 		if found.Evidence > strongest.Evidence {
 			strongest, strongest.Series = found, i
 		}
 	}
 	// Among many jobs, any column separates the runs of a few by chance.
-	if strongest.Evidence == Repeated && 2*repeated < testable {
-		strongest.Evidence = Weak
+	beyondChance := repeated.reaches(minRepeatedShare) || named.reaches(minNamedShare) || strongest.Reason == DeclaredWeak
+	if !beyondChance {
+		strongest.Evidence = min(strongest.Evidence, Weak)
 	}
 	return strongest, strongest.Evidence != 0
+}
+
+// The shares of the series that must have a finding, among those that could, for it to be no chance.
+const (
+	minRepeatedShare = 0.5
+	minNamedShare    = 0.1
+)
+
+// tally counts the series that could have a kind of evidence, and those that have it.
+type tally struct{ possible, found int }
+
+func (t *tally) add(possible, found bool) {
+	if possible {
+		t.possible++
+	}
+	if found {
+		t.found++
+	}
+}
+
+func (t *tally) reaches(share float64) bool {
+	return t.found > 0 && float64(t.found) >= share*float64(t.possible)
 }
 
 func checkSeries(kind heading.Kind, timing Timing, sizes [][]Row) (Finding, bool) {

@@ -64,7 +64,7 @@ const (
 		vertices edges bodies size problem problemsize grid mesh resolution nx ny nz input work`
 	designWords = `scaling study experiment mode type kind`
 	// tuningWords turn a size into a setting that leaves the total work unchanged.
-	tuningWords  = `batch block chunk tile buffer cache page message split partition job world comm`
+	tuningWords  = `batch block chunk tile buffer cache page message split partition job world comm max min limit threshold`
 	programWords = `program application app solver benchmark module executable binary kernel testcase case workload query`
 	unitOfNode   = `node rank core gpu process proc`
 )
