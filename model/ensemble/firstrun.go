@@ -32,7 +32,10 @@ type NewJob struct {
 type FirstRunForecast struct {
 	// LogRuntime is the expected log runtime, minus its mean over the candidates.
 	LogRuntime []float64
-	// Variance is the variance of that centred log runtime.
+	// TypicalLogRuntime is the same for the likely case alone, if that is a job that follows the pool's program.
+	// It is near the median, which a small chance of being another program does not move.
+	TypicalLogRuntime []float64
+	// Variance is the variance of the centred log runtime.
 	Variance []float64
 	// Risk is the probability of failure.
 	Risk []float64
@@ -86,9 +89,11 @@ func (p *Pool) Forecast(job NewJob) (*FirstRunForecast, error) {
 		inputBytes = bytesAt(rungOf(inputBytes))
 	}
 	o := q.outlookAt(inputBytes)
-	out := &FirstRunForecast{Excess: q.expectedExcess(o), NeededGiB: o.neededGiB(), Credits: p.credits(o.related)}
+	likely := o.likelyCase()
+	out := &FirstRunForecast{Excess: q.expectedExcess(o), NeededGiB: likely.neededGiB(), Credits: p.credits(o.related)}
 	out.Choice = q.choose(inputBytes, o)
 	out.LogRuntime, out.Variance, out.Risk = o.moments(len(job.Candidates))
+	out.TypicalLogRuntime, _, _ = likely.moments(len(job.Candidates))
 	return out, nil
 }
 
@@ -108,15 +113,24 @@ func (o outlook) moments(candidates int) (mean, variance, risk []float64) {
 	return mean, variance, risk
 }
 
-// neededGiB returns the median location of the memory cliff, where a scenario without one counts as 0. If the
-// job probably follows the program, it is the median of that case.
-func (o outlook) neededGiB() float64 {
-	draws, total, cumulative := o.draws, 1.0, 0.0
-	if o.related > 0.5 {
-		draws, total = draws[o.unrelatedDraws:], o.related
+// likelyCase returns the outlook given that the job follows the program, if it probably does. Otherwise it
+// returns the whole outlook.
+func (o outlook) likelyCase() outlook {
+	if o.related <= 0.5 {
+		return o
 	}
-	for _, d := range slices.SortedFunc(slices.Values(draws), func(a, b draw) int { return cmp.Compare(a.need, b.need) }) {
-		if cumulative += d.weight; cumulative >= total/2 {
+	draws := slices.Clone(o.draws[o.unrelatedDraws:])
+	for i := range draws {
+		draws[i].weight /= o.related
+	}
+	return outlook{draws: draws, related: 1}
+}
+
+// neededGiB returns the median location of the memory cliff, where a scenario without one counts as 0.
+func (o outlook) neededGiB() float64 {
+	cumulative := 0.0
+	for _, d := range slices.SortedFunc(slices.Values(o.draws), func(a, b draw) int { return cmp.Compare(a.need, b.need) }) {
+		if cumulative += d.weight; cumulative >= 0.5 {
 			return math.Exp(d.need)
 		}
 	}

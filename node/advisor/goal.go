@@ -30,6 +30,9 @@ func normalizeGoal(s *karasuv1.SearchSettings, region, infrastructure string) er
 	case c != 0 && !isLimited(s):
 		return badInput("confidence", "needs a target or a budget")
 	}
+	if err := checkEfficiency(s); err != nil {
+		return err
+	}
 	found, err := catalog.LookupRegion(infrastructure, region)
 	if err != nil {
 		if region == "" && !slices.Contains(objectives, search.Carbon) {

@@ -53,6 +53,7 @@ func (a *Advisor) Predict(ctx context.Context, req *karasuv1.PredictRequest) (*k
 type predictions struct {
 	// job is nil for a job without runs.
 	job         *evidence
+	workload    model.Workload
 	target      *karasuv1.PredictionTarget
 	basis       *karasuv1.PredictionBasis
 	options     []deadline.Option
@@ -72,14 +73,12 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 	if t != nil && len(types) == 0 {
 		types = a.ownTypes(*t)
 	}
-	if len(nodes) == 0 {
-		if nodes = catalog.DefaultScaleOuts(); t != nil {
-			nodes = t.ownScaleOuts()
-		}
-	}
 	w, machines, err := a.asked(ctx, target, types)
 	if err != nil {
 		return nil, err
+	}
+	if len(nodes) == 0 {
+		nodes = a.defaultSweepNodes(w, machines, t)
 	}
 	if n := len(machines) * len(nodes); n > search.MaxCandidates {
 		return nil, badInput("configurations", fmt.Sprintf("exceed the limit of %d: %d machine types at %d node counts", search.MaxCandidates, len(machines), len(nodes)))
@@ -97,6 +96,7 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 	if err != nil {
 		return nil, err
 	}
+	f.workload = w
 	if hasLabelNotes := t != nil && !method.Bellamy; !hasLabelNotes {
 		notes, err := a.labelNotes(ctx, w, target.GetSolo())
 		if err != nil {
@@ -267,4 +267,31 @@ func (f *predictions) add(o deadline.Option, low, high, seconds float64) {
 		out.ProbabilityOfMeetingDeadline = new(o.Probability(seconds))
 	}
 	f.options, f.predictions = append(f.options, o), append(f.predictions, out)
+}
+
+// defaultSweepNodes returns the sizes around a known job's with those of its completed trials, and else the
+// default ones. It omits those that no machine type allows. known may be nil.
+func (a *Advisor) defaultSweepNodes(w model.Workload, machines []catalog.MachineType, known *request) []int {
+	names := make([]string, len(machines))
+	for i, m := range machines {
+		names[i] = m.Name
+	}
+	nodes := a.Catalog.ScaleOutsOf(w.Infrastructure, names)
+	if known == nil {
+		return nodes
+	}
+	own := known.ownScaleOuts()
+	for _, r := range known.past.doubts.plausible(known.past.runs) {
+		if r.Trial && r.Outcome == model.OK {
+			own = append(own, r.Configuration.ScaleOut)
+		}
+	}
+	own = slices.DeleteFunc(own, func(n int) bool {
+		return !slices.ContainsFunc(machines, func(m catalog.MachineType) bool { return m.Allows(n) })
+	})
+	if len(own) == 0 {
+		return nodes
+	}
+	slices.Sort(own)
+	return slices.Compact(own)
 }

@@ -146,7 +146,7 @@ func addCurve(out *karasuv1.PooledProgram, pool *search.Pool, clusters []ensembl
 	out.MachineType, out.InputBytes = clusters[0].Configuration.MachineType, inputBytes
 	z90 := distuv.UnitNormal.Quantile(0.9)
 	for i, c := range clusters {
-		relative, margin := forecast.LogRuntime[i]-forecast.LogRuntime[0], z90*math.Sqrt(forecast.Variance[i])
+		relative, margin := forecast.TypicalLogRuntime[i]-forecast.TypicalLogRuntime[0], z90*math.Sqrt(forecast.Variance[i])
 		out.Curve = append(out.Curve, &karasuv1.PooledPoint{
 			Nodes: uint32(c.Configuration.ScaleOut), Vcpus: c.Resources.VCPUs * float64(c.Configuration.ScaleOut),
 			RelativeRuntime: math.Exp(relative), Low: math.Exp(relative - margin), High: math.Exp(relative + margin),

@@ -108,7 +108,7 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 		Method:    cmp.Or(s.GetMethod(), DefaultMethod),
 		Solo:      s.GetSolo(), Seed: s.GetSeed(),
 		MachineTypes: s.GetMachineTypes(), ScaleOuts: s.GetScaleOuts(), Configurations: s.GetConfigurations(),
-		Confidence: s.GetConfidence(), BudgetUsd: s.GetBudgetUsd(), ProductionRuns: s.GetProductionRuns(),
+		Confidence: s.GetConfidence(), BudgetUsd: s.GetBudgetUsd(), ProductionRuns: s.GetProductionRuns(), MinEfficiency: s.GetMinEfficiency(),
 	}
 	if err := normalizeGoal(out, s.GetRegion(), w.Infrastructure); err != nil {
 		return r, err
@@ -116,10 +116,13 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 	if r, err = a.newRequest(ctx, out, stored); err != nil {
 		return r, err
 	}
-	r = r.onOwnShape()
+	r = a.aimedAtStudy(r.onOwnShape())
 	all, err := a.billedSpace(ctx, r, nil, a.listTariff(r))
 	if err != nil {
 		return r, err
+	}
+	if r.isStudy() && !haveOneType(all) {
+		return r, badInput("efficiency", "compares sizes of one machine type; name it with --machine-types")
 	}
 	return r.withKnownObjective(all), nil
 }

@@ -47,14 +47,19 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 	}
 	p := &search.Problem{Candidates: listed.all}
 	known := &search.Evaluation{Incumbent: candidateIndex(p, t.result.size)}
-	if needsForecasts := e.confidence() > 0 || t.result.basis != basisOf(t.runs); needsForecasts {
+	var scaling *karasuv1.Scaling
+	if needsForecasts := e.confidence() > 0 || e.isStudy() || t.result.basis != basisOf(t.runs); needsForecasts {
 		ev, err := a.evaluateSearch(ctx, t)
 		if err != nil {
 			return nil, err
 		}
 		p, known = ev.problem, ev.result
+		if e.isStudy() {
+			scaling = ev.ownScaling(ev.curveOf(p, known.Predictions), ev.incumbentSize())
+		}
 	}
 	state := &karasuv1.SearchState{Settings: t.settings, Candidates: uint32(len(p.Candidates)), Problem: withoutGone(a.gone(t.request, t.runs))}
+	state.Scaling = scaling
 	state.Steps, _ = a.steps(e, p, known)
 	if known.Incumbent >= 0 {
 		state.Incumbent = option{Candidate: p.Candidates[known.Incumbent]}.message()

@@ -41,9 +41,21 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 	if err != nil {
 		return nil, err
 	}
-	if seconds == 0 {
-		return &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Predictions: f.predictions}, nil
+	var answer *karasuv1.DeadlineAnswer
+	if seconds != 0 {
+		if answer, err = a.answerDeadline(ctx, req, f); err != nil {
+			return nil, err
+		}
 	}
+	scaling, err := a.sweepScaling(ctx, req, f, answer)
+	if err != nil {
+		return nil, err
+	}
+	return &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Predictions: f.predictions, Answer: answer, Scaling: scaling}, nil
+}
+
+// answerDeadline chooses among a sweep's predictions, and adds what is to be known of the choice to its notes.
+func (a *Advisor) answerDeadline(ctx context.Context, req *karasuv1.SweepRequest, f *predictions) (*karasuv1.DeadlineAnswer, error) {
 	picked, err := a.pickInSweep(ctx, req, f)
 	if err != nil {
 		return nil, err
@@ -57,7 +69,7 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 	isSure := func(p *karasuv1.RuntimePrediction) bool {
 		return p.GetVeto() == "" && p.GetProbabilityOfMeetingDeadline() >= picked.confidence
 	}
-	answer := &karasuv1.DeadlineAnswer{DeadlineSeconds: seconds, Confidence: picked.confidence, Met: isSure(chosen), Choice: chosen}
+	answer := &karasuv1.DeadlineAnswer{DeadlineSeconds: req.GetDeadlineSeconds(), Confidence: picked.confidence, Met: isSure(chosen), Choice: chosen}
 	for _, p := range f.predictions {
 		if isSure(p) {
 			answer.Qualified++
@@ -66,7 +78,7 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 	if picked.safe >= 0 {
 		answer.Safe = f.predictions[picked.safe]
 	}
-	return &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Predictions: f.predictions, Answer: answer}, nil
+	return answer, nil
 }
 
 // withSearchTarget gives a request without a deadline that of its job's search, as in a recommendation.

@@ -56,7 +56,7 @@ func idealLine(through chart.Point, curve []chart.Point) (line []chart.Point) {
 func alignedPoints(curve *karasuv1.TopicCurve, title string, pooled []chart.Point) (points []chart.Point) {
 	shift := 0.0
 	for _, p := range curve.GetPoints() {
-		shift += (logRuntimeAt(pooled, p.GetVcpus()) - math.Log(p.GetRelativeRuntime())) / float64(len(curve.GetPoints()))
+		shift += (logValueAt(pooled, p.GetVcpus()) - math.Log(p.GetRelativeRuntime())) / float64(len(curve.GetPoints()))
 	}
 	for _, p := range curve.GetPoints() {
 		value := report.Percent(p.GetRelativeRuntime()) + " of the runtime on its smallest size"
@@ -72,8 +72,8 @@ func alignedPoints(curve *karasuv1.TopicCurve, title string, pooled []chart.Poin
 	return points
 }
 
-// logRuntimeAt interpolates a curve of at least two points on logarithmic axes. Beyond its ends it is flat.
-func logRuntimeAt(curve []chart.Point, x float64) float64 {
+// logValueAt interpolates a curve of at least two points on logarithmic axes. Beyond its ends it is flat.
+func logValueAt(curve []chart.Point, x float64) float64 {
 	i, _ := slices.BinarySearchFunc(curve, x, func(p chart.Point, x float64) int { return cmp.Compare(p.X, x) })
 	i = min(max(i, 1), len(curve)-1)
 	below, above := curve[i-1], curve[i]

@@ -190,7 +190,7 @@ func (s *state) forecastFirstRun(params *ensemble.Params, pool *Pool) (e *Evalua
 	runSD := p.runSD(params.NoiseSD)
 	for i := range p.Candidates {
 		sd := math.Sqrt(levelSD*levelSD + forecast.Variance[i] + runSD*runSD)
-		y := distuv.Normal{Mu: level + forecast.LogRuntime[i], Sigma: sd}
+		y := distuv.Normal{Mu: level + forecast.TypicalLogRuntime[i], Sigma: sd}
 		ranks.logTargets = append(ranks.logTargets, y.Quantile(min(p.firstRunConfidence()/(1-forecast.Risk[i]), 1)))
 		e.Predictions = append(e.Predictions, Prediction{
 			LogMean: y.Mu, LogSD: sd, MeetsTarget: (1 - forecast.Risk[i]) * y.CDF(s.limit[i]),

@@ -106,7 +106,7 @@ func (l *Loader) History(ctx context.Context, runs []model.Run) (history.History
 	sameUnit := cluster.InExecutors(Configuration(state.GetStatus().GetBaseline())) == cluster.InExecutors(history.History{Runs: logged}.Latest().Configuration)
 	h := Assemble(logged, state, sameUnit)
 	if err == nil {
-		h, err = l.withSearch(ctx, h)
+		h, err = l.WithSearch(ctx, h)
 	}
 	if err == nil && len(runs) > 0 {
 		h.Killed, err = l.Killed(ctx, runs[0].Workload.Job)

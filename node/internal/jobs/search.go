@@ -15,8 +15,8 @@ type searches interface {
 	GetSearch(ctx context.Context, job string) (*karasuv1.Search, error)
 }
 
-// withSearch adds the stored result of the job's search to a history that has trials.
-func (l *Loader) withSearch(ctx context.Context, h history.History) (history.History, error) {
+// WithSearch adds the stored result of the job's search to a history that has trials.
+func (l *Loader) WithSearch(ctx context.Context, h history.History) (history.History, error) {
 	db, ok := l.from.(searches)
 	if !ok || !slices.ContainsFunc(h.Runs, func(r *history.Run) bool { return r.Trial }) {
 		return h, nil
@@ -28,10 +28,20 @@ func (l *Loader) withSearch(ctx context.Context, h history.History) (history.His
 	if err != nil {
 		return h, err
 	}
-	s, objective := stored.GetSettings(), search.Objective(stored.GetSettings().GetObjective())
+	s := stored.GetSettings()
 	return h.WithSearch(history.Search{
 		Size: Configuration(stored.GetResult().GetConfiguration()), Stopped: stored.GetResult().GetStopped(),
 		Deadline: s.GetTargetSeconds(), BudgetUSD: s.GetBudgetUsd(), InputBytes: s.GetWorkload().GetInputBytes(),
-		ByCost: objective == search.Cost || objective == search.CoreHours,
+		Goal: goalOf(s),
 	}), nil
+}
+
+func goalOf(s *karasuv1.SearchSettings) history.SearchGoal {
+	switch objective := search.Objective(s.GetObjective()); {
+	case s.GetMinEfficiency() > 0:
+		return history.LargestEfficient
+	case objective == search.Cost || objective == search.CoreHours:
+		return history.LowestCost
+	}
+	return history.OtherGoal
 }

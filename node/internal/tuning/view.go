@@ -50,6 +50,9 @@ func (l *ledger) viewOf(ctx context.Context, selected []model.Run) (*view, error
 	if v.all.Killed, err = l.jobs.Killed(ctx, l.status.GetJob()); err != nil {
 		return nil, err
 	}
+	if v.all, err = l.jobs.WithSearch(ctx, v.all); err != nil {
+		return nil, err
+	}
 	for i := range selected {
 		v.stored[selected[i].ID()] = v.all.Runs[i]
 	}

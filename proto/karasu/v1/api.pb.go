@@ -1149,8 +1149,11 @@ type SearchSettings struct {
 	// The number of production runs within which a trial must pay for itself; 0 is 30. Only the
 	// method evidence uses it, and only for one objective.
 	ProductionRuns uint32 `protobuf:"varint,14,opt,name=production_runs,json=productionRuns,proto3" json:"production_runs,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// If above 0, the goal is the largest size with at least this parallel efficiency, at most 1. It needs
+	// candidates of one machine type, and excludes a target, a budget and objectives other than the default.
+	MinEfficiency float64 `protobuf:"fixed64,15,opt,name=min_efficiency,json=minEfficiency,proto3" json:"min_efficiency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchSettings) Reset() {
@@ -1277,6 +1280,13 @@ func (x *SearchSettings) GetPricing() *Pricing {
 func (x *SearchSettings) GetProductionRuns() uint32 {
 	if x != nil {
 		return x.ProductionRuns
+	}
+	return 0
+}
+
+func (x *SearchSettings) GetMinEfficiency() float64 {
+	if x != nil {
+		return x.MinEfficiency
 	}
 	return 0
 }
@@ -1857,7 +1867,9 @@ type SearchState struct {
 	// What the costs include; empty without a price.
 	CostBasis string `protobuf:"bytes,12,opt,name=cost_basis,json=costBasis,proto3" json:"cost_basis,omitempty"`
 	// As in RecommendResponse, for the incumbent.
-	Safe          *Prediction `protobuf:"bytes,13,opt,name=safe,proto3" json:"safe,omitempty"`
+	Safe *Prediction `protobuf:"bytes,13,opt,name=safe,proto3" json:"safe,omitempty"`
+	// Absent unless the candidates have one machine type.
+	Scaling       *Scaling `protobuf:"bytes,14,opt,name=scaling,proto3" json:"scaling,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1979,6 +1991,13 @@ func (x *SearchState) GetCostBasis() string {
 func (x *SearchState) GetSafe() *Prediction {
 	if x != nil {
 		return x.Safe
+	}
+	return nil
+}
+
+func (x *SearchState) GetScaling() *Scaling {
+	if x != nil {
+		return x.Scaling
 	}
 	return nil
 }
@@ -2782,7 +2801,9 @@ type RecommendResponse struct {
 	Sources *Sources `protobuf:"bytes,91,opt,name=sources,proto3" json:"sources,omitempty"`
 	// The best configuration that meets the limits with the confidence, if the first prediction does
 	// not. If none does, the most likely one, provided that it is clearly more likely than the first.
-	Safe          *Prediction `protobuf:"bytes,25,opt,name=safe,proto3" json:"safe,omitempty"`
+	Safe *Prediction `protobuf:"bytes,25,opt,name=safe,proto3" json:"safe,omitempty"`
+	// Present if the goal is a parallel efficiency, which may be that of the job's search.
+	Scaling       *Scaling `protobuf:"bytes,26,opt,name=scaling,proto3" json:"scaling,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3002,6 +3023,13 @@ func (x *RecommendResponse) GetSources() *Sources {
 func (x *RecommendResponse) GetSafe() *Prediction {
 	if x != nil {
 		return x.Safe
+	}
+	return nil
+}
+
+func (x *RecommendResponse) GetScaling() *Scaling {
+	if x != nil {
+		return x.Scaling
 	}
 	return nil
 }
@@ -4559,7 +4587,7 @@ var File_karasu_v1_api_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x17karasu/v1/pricing.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
+	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x17karasu/v1/pricing.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x17karasu/v1/scaling.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
 	"\bWorkload\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x1c\n" +
 	"\tframework\x18\x02 \x01(\tR\tframework\x12\x1c\n" +
@@ -4658,7 +4686,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x02 \x01(\tR\x03job\"J\n" +
 	"\x12DeleteRunsResponse\x12\x18\n" +
 	"\adeleted\x18\x01 \x01(\rR\adeleted\x12\x1a\n" +
-	"\bsearches\x18\x02 \x01(\rR\bsearches\"\xfa\x03\n" +
+	"\bsearches\x18\x02 \x01(\rR\bsearches\"\xa1\x04\n" +
 	"\x0eSearchSettings\x12/\n" +
 	"\bworkload\x18\x01 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12%\n" +
 	"\x0etarget_seconds\x18\x02 \x01(\x01R\rtargetSeconds\x12\x1c\n" +
@@ -4678,7 +4706,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"budget_usd\x18\v \x01(\x01R\tbudgetUsd\x12\x16\n" +
 	"\x06region\x18\f \x01(\tR\x06region\x12,\n" +
 	"\apricing\x18\r \x01(\v2\x12.karasu.v1.PricingR\apricing\x12'\n" +
-	"\x0fproduction_runs\x18\x0e \x01(\rR\x0eproductionRuns\"\x9c\x05\n" +
+	"\x0fproduction_runs\x18\x0e \x01(\rR\x0eproductionRuns\x12%\n" +
+	"\x0emin_efficiency\x18\x0f \x01(\x01R\rminEfficiency\"\x9c\x05\n" +
 	"\n" +
 	"Prediction\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -4758,7 +4787,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB\v\n" +
 	"\t_carbon_gB\x14\n" +
 	"\x12_typical_objectiveB\r\n" +
-	"\v_core_hours\"\xa7\x04\n" +
+	"\v_core_hours\"\xd5\x04\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -4776,7 +4805,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\tjob_model\x18\v \x01(\v2\x13.karasu.v1.JobModelR\bjobModel\x12\x1d\n" +
 	"\n" +
 	"cost_basis\x18\f \x01(\tR\tcostBasis\x12)\n" +
-	"\x04safe\x18\r \x01(\v2\x15.karasu.v1.PredictionR\x04safe\"K\n" +
+	"\x04safe\x18\r \x01(\v2\x15.karasu.v1.PredictionR\x04safe\x12,\n" +
+	"\ascaling\x18\x0e \x01(\v2\x12.karasu.v1.ScalingR\ascaling\"K\n" +
 	"\x12StartSearchRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\"C\n" +
 	"\x13StartSearchResponse\x12,\n" +
@@ -4818,7 +4848,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14DeleteSearchResponse\"}\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xe0\b\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\x8e\t\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -4853,7 +4883,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\rsearch_result\x18\x18 \x01(\bR\fsearchResult\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12,\n" +
 	"\asources\x18[ \x01(\v2\x12.karasu.v1.SourcesR\asources\x12)\n" +
-	"\x04safe\x18\x19 \x01(\v2\x15.karasu.v1.PredictionR\x04safeB\a\n" +
+	"\x04safe\x18\x19 \x01(\v2\x15.karasu.v1.PredictionR\x04safe\x12,\n" +
+	"\ascaling\x18\x1a \x01(\v2\x12.karasu.v1.ScalingR\ascalingB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +
@@ -5135,77 +5166,78 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*WatchedFolder)(nil),                // 55: karasu.v1.WatchedFolder
 	(*Pricing)(nil),                      // 56: karasu.v1.Pricing
 	(*JobModel)(nil),                     // 57: karasu.v1.JobModel
-	(*JobAnalysis)(nil),                  // 58: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 59: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 60: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 61: karasu.v1.PeerEffect
-	(*Refusal)(nil),                      // 62: karasu.v1.Refusal
-	(*Record)(nil),                       // 63: karasu.v1.Record
-	(*RunSummary)(nil),                   // 64: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 65: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 66: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 67: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 68: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 69: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 70: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 71: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 72: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 73: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 74: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 75: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 76: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 77: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 78: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 79: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 80: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 81: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 82: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 83: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 84: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 85: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 86: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 87: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 88: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 89: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 90: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 91: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 92: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 93: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 94: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 95: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 96: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 97: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 98: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 99: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 100: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 101: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 102: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 103: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 104: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 105: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 106: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 107: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 108: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 109: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 110: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 111: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 112: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 113: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 114: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 115: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 116: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 117: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 118: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 119: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 120: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 121: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 122: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 123: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 124: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 125: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 126: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 127: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 128: karasu.v1.BackupResponse
+	(*Scaling)(nil),                      // 58: karasu.v1.Scaling
+	(*JobAnalysis)(nil),                  // 59: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 60: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 61: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 62: karasu.v1.PeerEffect
+	(*Refusal)(nil),                      // 63: karasu.v1.Refusal
+	(*Record)(nil),                       // 64: karasu.v1.Record
+	(*RunSummary)(nil),                   // 65: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 66: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 67: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 68: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 69: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 70: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 71: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 72: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 73: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 74: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 75: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 76: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 77: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 78: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 79: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 80: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 81: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 82: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 83: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 84: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 85: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 86: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 87: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 88: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 89: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 90: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 91: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 92: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 93: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 94: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 95: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 96: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 97: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 98: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 99: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 100: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 101: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 102: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 103: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 104: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 105: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 106: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 107: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 108: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 109: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 110: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 111: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 112: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 113: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 114: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 115: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 116: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 117: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 118: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 119: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 120: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 121: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 122: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 123: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 124: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 125: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 126: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 127: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 128: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 129: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
 	53,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
@@ -5235,148 +5267,150 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	2,   // 24: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
 	57,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
 	14,  // 26: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	13,  // 27: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	18,  // 28: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 29: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	2,   // 30: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 31: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	18,  // 32: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	14,  // 33: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	18,  // 34: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 35: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	18,  // 36: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	18,  // 37: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	13,  // 38: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	2,   // 39: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	14,  // 40: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	15,  // 41: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	14,  // 42: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	14,  // 43: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	16,  // 44: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	58,  // 45: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	57,  // 46: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	2,   // 47: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	14,  // 48: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	59,  // 49: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	60,  // 50: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	14,  // 51: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	61,  // 52: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	35,  // 53: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	14,  // 54: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	50,  // 55: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	51,  // 56: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	62,  // 57: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	37,  // 58: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	40,  // 59: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	63,  // 60: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	64,  // 61: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	65,  // 62: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	66,  // 63: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	67,  // 64: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	68,  // 65: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	69,  // 66: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	70,  // 67: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	71,  // 68: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	72,  // 69: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	44,  // 70: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	45,  // 71: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	43,  // 72: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	44,  // 73: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	52,  // 74: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	48,  // 75: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	47,  // 76: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	49,  // 77: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	5,   // 78: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 79: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 80: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 81: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	73,  // 82: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	74,  // 83: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	75,  // 84: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	76,  // 85: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	77,  // 86: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 87: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 88: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 89: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 90: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 91: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 92: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 93: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 94: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	78,  // 95: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	79,  // 96: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	80,  // 97: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	81,  // 98: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	82,  // 99: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	83,  // 100: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	84,  // 101: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	85,  // 102: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	86,  // 103: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	87,  // 104: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	88,  // 105: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	89,  // 106: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	36,  // 107: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	90,  // 108: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	91,  // 109: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	39,  // 110: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	92,  // 111: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	93,  // 112: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	94,  // 113: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	95,  // 114: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	96,  // 115: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	42,  // 116: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	97,  // 117: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	98,  // 118: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	99,  // 119: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	100, // 120: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 121: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 122: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 123: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 124: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	101, // 125: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	102, // 126: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	103, // 127: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	104, // 128: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	105, // 129: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 130: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 131: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 132: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 133: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 134: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 135: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 136: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 137: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	106, // 138: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	107, // 139: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	108, // 140: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	109, // 141: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	110, // 142: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	111, // 143: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	112, // 144: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	113, // 145: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	114, // 146: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	115, // 147: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	116, // 148: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	117, // 149: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	38,  // 150: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	118, // 151: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	119, // 152: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	41,  // 153: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	120, // 154: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	121, // 155: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	122, // 156: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	123, // 157: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	124, // 158: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	46,  // 159: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	125, // 160: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	126, // 161: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	127, // 162: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	128, // 163: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	121, // [121:164] is the sub-list for method output_type
-	78,  // [78:121] is the sub-list for method input_type
-	78,  // [78:78] is the sub-list for extension type_name
-	78,  // [78:78] is the sub-list for extension extendee
-	0,   // [0:78] is the sub-list for field type_name
+	58,  // 27: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	13,  // 28: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	18,  // 29: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 30: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	2,   // 31: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 32: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	18,  // 33: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	14,  // 34: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	18,  // 35: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	3,   // 36: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	18,  // 37: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	18,  // 38: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	13,  // 39: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	2,   // 40: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	14,  // 41: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	15,  // 42: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	14,  // 43: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	14,  // 44: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	16,  // 45: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	59,  // 46: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	57,  // 47: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	2,   // 48: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	14,  // 49: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	60,  // 50: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	61,  // 51: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	14,  // 52: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	62,  // 53: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	35,  // 54: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	14,  // 55: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	58,  // 56: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	50,  // 57: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	51,  // 58: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	63,  // 59: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	37,  // 60: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	40,  // 61: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	64,  // 62: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	65,  // 63: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	66,  // 64: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	67,  // 65: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	68,  // 66: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	69,  // 67: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	70,  // 68: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	71,  // 69: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	72,  // 70: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	73,  // 71: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	44,  // 72: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	45,  // 73: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	43,  // 74: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	44,  // 75: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	52,  // 76: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	48,  // 77: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	47,  // 78: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	49,  // 79: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	5,   // 80: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 81: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 82: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 83: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	74,  // 84: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	75,  // 85: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	76,  // 86: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	77,  // 87: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	78,  // 88: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 89: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 90: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 91: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 92: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 93: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 94: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 95: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 96: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	79,  // 97: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	80,  // 98: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	81,  // 99: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	82,  // 100: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	83,  // 101: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	84,  // 102: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	85,  // 103: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	86,  // 104: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	87,  // 105: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	88,  // 106: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	89,  // 107: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	90,  // 108: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	36,  // 109: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	91,  // 110: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	92,  // 111: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	39,  // 112: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	93,  // 113: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	94,  // 114: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	95,  // 115: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	96,  // 116: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	97,  // 117: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	42,  // 118: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	98,  // 119: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	99,  // 120: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	100, // 121: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	101, // 122: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 123: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 124: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 125: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 126: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	102, // 127: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	103, // 128: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	104, // 129: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	105, // 130: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	106, // 131: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 132: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 133: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 134: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 135: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 136: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 137: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 138: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 139: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	107, // 140: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	108, // 141: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	109, // 142: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	110, // 143: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	111, // 144: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	112, // 145: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	113, // 146: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	114, // 147: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	115, // 148: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	116, // 149: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	117, // 150: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	118, // 151: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	38,  // 152: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	119, // 153: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	120, // 154: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	41,  // 155: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	121, // 156: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	122, // 157: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	123, // 158: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	124, // 159: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	125, // 160: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	46,  // 161: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	126, // 162: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	127, // 163: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	128, // 164: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	129, // 165: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	123, // [123:166] is the sub-list for method output_type
+	80,  // [80:123] is the sub-list for method input_type
+	80,  // [80:80] is the sub-list for extension type_name
+	80,  // [80:80] is the sub-list for extension extendee
+	0,   // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -5396,6 +5430,7 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_record_proto_init()
 	file_karasu_v1_runtime_proto_init()
+	file_karasu_v1_scaling_proto_init()
 	file_karasu_v1_stage_proto_init()
 	file_karasu_v1_throughput_proto_init()
 	file_karasu_v1_api_proto_msgTypes[13].OneofWrappers = []any{}

@@ -683,7 +683,9 @@ type SweepResponse struct {
 	Predictions []*RuntimePrediction `protobuf:"bytes,2,rep,name=predictions,proto3" json:"predictions,omitempty"`
 	Basis       *PredictionBasis     `protobuf:"bytes,3,opt,name=basis,proto3" json:"basis,omitempty"`
 	// Absent without a deadline.
-	Answer        *DeadlineAnswer `protobuf:"bytes,4,opt,name=answer,proto3" json:"answer,omitempty"`
+	Answer *DeadlineAnswer `protobuf:"bytes,4,opt,name=answer,proto3" json:"answer,omitempty"`
+	// Absent unless the sweep has one machine type and several sizes.
+	Scaling       *Scaling `protobuf:"bytes,5,opt,name=scaling,proto3" json:"scaling,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -742,6 +744,13 @@ func (x *SweepResponse) GetBasis() *PredictionBasis {
 func (x *SweepResponse) GetAnswer() *DeadlineAnswer {
 	if x != nil {
 		return x.Answer
+	}
+	return nil
+}
+
+func (x *SweepResponse) GetScaling() *Scaling {
+	if x != nil {
+		return x.Scaling
 	}
 	return nil
 }
@@ -838,7 +847,7 @@ var File_karasu_v1_predict_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/predict.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/runtime.proto\"\xa2\x02\n" +
+	"\x17karasu/v1/predict.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/runtime.proto\x1a\x17karasu/v1/scaling.proto\"\xa2\x02\n" +
 	"\x10PredictionTarget\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x1c\n" +
 	"\tframework\x18\x02 \x01(\tR\tframework\x12\x1c\n" +
@@ -906,12 +915,13 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\x10deadline_seconds\x18\x04 \x01(\x01R\x0fdeadlineSeconds\x12\x1e\n" +
 	"\n" +
 	"confidence\x18\x05 \x01(\x01R\n" +
-	"confidence\"\xe9\x01\n" +
+	"confidence\"\x97\x02\n" +
 	"\rSweepResponse\x123\n" +
 	"\x06target\x18\x01 \x01(\v2\x1b.karasu.v1.PredictionTargetR\x06target\x12>\n" +
 	"\vpredictions\x18\x02 \x03(\v2\x1c.karasu.v1.RuntimePredictionR\vpredictions\x120\n" +
 	"\x05basis\x18\x03 \x01(\v2\x1a.karasu.v1.PredictionBasisR\x05basis\x121\n" +
-	"\x06answer\x18\x04 \x01(\v2\x19.karasu.v1.DeadlineAnswerR\x06answer\"\xf3\x01\n" +
+	"\x06answer\x18\x04 \x01(\v2\x19.karasu.v1.DeadlineAnswerR\x06answer\x12,\n" +
+	"\ascaling\x18\x05 \x01(\v2\x12.karasu.v1.ScalingR\ascaling\"\xf3\x01\n" +
 	"\x0eDeadlineAnswer\x12)\n" +
 	"\x10deadline_seconds\x18\x01 \x01(\x01R\x0fdeadlineSeconds\x12\x1e\n" +
 	"\n" +
@@ -947,6 +957,7 @@ var file_karasu_v1_predict_proto_goTypes = []any{
 	(*DeadlineAnswer)(nil),    // 8: karasu.v1.DeadlineAnswer
 	(*Argument)(nil),          // 9: karasu.v1.Argument
 	(*JobModel)(nil),          // 10: karasu.v1.JobModel
+	(*Scaling)(nil),           // 11: karasu.v1.Scaling
 }
 var file_karasu_v1_predict_proto_depIdxs = []int32{
 	9,  // 0: karasu.v1.PredictionTarget.arguments:type_name -> karasu.v1.Argument
@@ -961,13 +972,14 @@ var file_karasu_v1_predict_proto_depIdxs = []int32{
 	1,  // 9: karasu.v1.SweepResponse.predictions:type_name -> karasu.v1.RuntimePrediction
 	3,  // 10: karasu.v1.SweepResponse.basis:type_name -> karasu.v1.PredictionBasis
 	8,  // 11: karasu.v1.SweepResponse.answer:type_name -> karasu.v1.DeadlineAnswer
-	1,  // 12: karasu.v1.DeadlineAnswer.choice:type_name -> karasu.v1.RuntimePrediction
-	1,  // 13: karasu.v1.DeadlineAnswer.safe:type_name -> karasu.v1.RuntimePrediction
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	11, // 12: karasu.v1.SweepResponse.scaling:type_name -> karasu.v1.Scaling
+	1,  // 13: karasu.v1.DeadlineAnswer.choice:type_name -> karasu.v1.RuntimePrediction
+	1,  // 14: karasu.v1.DeadlineAnswer.safe:type_name -> karasu.v1.RuntimePrediction
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_predict_proto_init() }
@@ -977,6 +989,7 @@ func file_karasu_v1_predict_proto_init() {
 	}
 	file_karasu_v1_job_proto_init()
 	file_karasu_v1_runtime_proto_init()
+	file_karasu_v1_scaling_proto_init()
 	file_karasu_v1_predict_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

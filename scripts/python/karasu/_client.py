@@ -71,6 +71,7 @@ class Client:
         *,
         target: timedelta | float = 0,
         objective: Literal["cost", "runtime", "energy", "carbon", "core-hours"] = "cost",
+        efficiency: float = 0,
         input_bytes: float = 0,
         machine_types: Sequence[str] = (),
         nodes: Sequence[int] = (),
@@ -81,7 +82,8 @@ class Client:
         """Rank configurations for a job. Raises KarasuError.
 
         target is the deadline, in seconds if a number. machine_types and nodes select the
-        candidates. The three labels are only needed for a job without runs.
+        candidates. The three labels are only needed for a job without runs. An efficiency such
+        as 0.7 asks for the largest size with that parallel efficiency instead of an objective.
         """
         labels = _labels(infrastructure, framework, algorithm)
         settings = {
@@ -91,6 +93,8 @@ class Client:
             "machineTypes": list(machine_types),
             "scaleOuts": list(nodes),
         }
+        if efficiency:  # older daemons do not know the field
+            settings["minEfficiency"] = efficiency
         response = self.call("KarasuService/Recommend", {"settings": settings})
         return Recommendation.from_json(response)
 

@@ -26,6 +26,14 @@ def test_recommends_the_cheapest_size_in_time(client: Client, minutes: int, node
     assert answer.runtime_known
 
 
+def test_recommends_the_largest_efficient_size(client: Client) -> None:
+    answer = client.recommend("orders", efficiency=0.7, nodes=[2, 4, 8, 16, 256])
+    points = answer.raw["scaling"]["points"]
+    efficient = [p["nodes"] for p in points if p["efficiency"] >= 0.7]
+    assert answer.best.configuration == Configuration("m5.xlarge", max(efficient))
+    assert max(efficient) < 256
+
+
 def test_predict(client: Client) -> None:
     forecast = client.predict("orders", BASELINE)
     assert forecast.configuration == BASELINE

@@ -45,16 +45,17 @@ var (
 	dashed = draw.LineStyle{Width: 1, Color: color.Gray{120}, Dashes: []vg.Length{3, 2}}
 )
 
-// saveFigures writes figures side by side, on a canvas that is wide enough for two.
+// saveFigures writes figures in rows of two. A single one gets the width of both.
 func saveFigures(path string, figures ...*figure) error {
 	const pad = vg.Centimeter / 4
-	tiles := draw.Tiles{Rows: 1, Cols: len(figures), PadX: 2 * pad, PadTop: pad, PadRight: 2 * pad, PadLeft: pad, PadBottom: pad}
-	canvas, whole := newCanvas(2*svgWidth, svgHeight)
+	columns, rows := min(len(figures), 2), (len(figures)+1)/2
+	tiles := draw.Tiles{Rows: rows, Cols: columns, PadX: 2 * pad, PadY: 2 * pad, PadTop: pad, PadRight: 2 * pad, PadLeft: pad, PadBottom: pad}
+	canvas, whole := newCanvas(2*svgWidth, vg.Length(rows)*svgHeight)
 	for i, f := range figures {
 		if f.err != nil {
 			return fmt.Errorf("--svg: %w", f.err)
 		}
-		f.Draw(tiles.At(whole, i, 0))
+		f.Draw(tiles.At(whole, i%columns, i/columns))
 	}
 	return saveSVG(path, canvas)
 }

@@ -18,9 +18,18 @@ import (
 )
 
 // WriteSweepSVG draws runtime and cost over the number of nodes, a line a machine type
-// with 80% intervals, side by side.
+// with 80% intervals, side by side. Without prices, core hours replace cost. A sweep of one machine type
+// also has speed-up and efficiency.
 func WriteSweepSVG(path string, s *karasuv1.SweepResponse) error {
-	return saveFigures(path, sweepPlot(s, quantities[0]), sweepPlot(s, quantities[1]))
+	expense := coreHours
+	if slices.ContainsFunc(s.GetPredictions(), func(p *karasuv1.RuntimePrediction) bool { return p.CostUsd != nil }) {
+		expense = cost
+	}
+	figures := []*figure{sweepPlot(s, runtime), sweepPlot(s, expense)}
+	if s.GetScaling() != nil {
+		figures = append(figures, scalingPlots(s.GetScaling())...)
+	}
+	return saveFigures(path, figures...)
 }
 
 // titleColumns of a job name fit into the title of a chart.
@@ -37,7 +46,7 @@ func sweepPlot(s *karasuv1.SweepResponse, q quantity) *figure {
 	if name := cmp.Or(s.GetTarget().GetJob(), s.GetTarget().GetAlgorithm()); name != "" {
 		p.Title.Text = report.Shorten(report.Clean(name), titleColumns) + ": " + p.Title.Text
 	}
-	p.Legend.Top, p.Legend.Left = true, q.name == "cost" // where runtimes and costs are not
+	p.Legend.Top, p.Legend.Left = true, q.name != runtime.name // where runtimes and costs are not
 	types := machineTypesOf(s)
 	x := func(r *karasuv1.RuntimePrediction) float64 { // offset by machine type, since intervals overlap
 		return float64(r.GetNodes()) * (1 + .02*(float64(max(0, slices.Index(types, r.GetMachineType())))-float64(len(types)-1)/2))
@@ -65,7 +74,7 @@ func sweepPlot(s *karasuv1.SweepResponse, q quantity) *figure {
 		p.Title.Text += ": unknown"
 		return p
 	}
-	if d := s.GetAnswer().GetDeadlineSeconds(); d > 0 && q.name == "runtime" {
+	if d := s.GetAnswer().GetDeadlineSeconds(); d > 0 && q.name == runtime.name {
 		p.line("deadline", plotter.XYs{{X: p.X.Min, Y: d}, {X: p.X.Max, Y: d}}, plotter.NoStep, dashed)
 		low, high = min(low, d), max(high, d)
 	}
@@ -77,18 +86,17 @@ func sweepPlot(s *karasuv1.SweepResponse, q quantity) *figure {
 	p.Y.Min, p.Y.Max = low, high
 	logarithmic(&p.X)
 	logarithmic(&p.Y)
-	p.X.Tick.Marker = nodeTicks(s)
-	return p
-}
-
-// nodeTicks are the numbers of nodes, labelled as far as there is room.
-func nodeTicks(s *karasuv1.SweepResponse) plot.ConstantTicks {
 	var nodes []uint32
 	for _, r := range s.GetPredictions() {
 		nodes = append(nodes, r.GetNodes())
 	}
-	slices.Sort(nodes)
-	nodes = slices.Compact(nodes)
+	p.X.Tick.Marker = nodeTicks(nodes)
+	return p
+}
+
+// nodeTicks are the numbers of nodes, labelled as far as there is room.
+func nodeTicks(nodes []uint32) plot.ConstantTicks {
+	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
 	const labels = 12 // that fit beside each other
 	apart := math.Log(float64(nodes[len(nodes)-1])/float64(nodes[0])) / labels
 	out, last := plot.ConstantTicks{}, math.Inf(-1)
@@ -127,15 +135,19 @@ type quantity struct {
 	values func(p *karasuv1.RuntimePrediction) (median, low, high float64, known bool)
 }
 
-// quantities of a sweep, a panel each.
-var quantities = []quantity{
-	{"runtime", "seconds", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
+// The quantities of a sweep, a panel each.
+var (
+	runtime = quantity{"runtime", "seconds", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
 		return p.GetRuntimeSeconds(), p.GetRuntimeLowSeconds(), p.GetRuntimeHighSeconds(), true
-	}},
-	{"cost", "USD per run", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
+	}}
+	cost = quantity{"cost", "USD per run", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
 		return p.GetCostUsd(), p.GetCostLowUsd(), p.GetCostHighUsd(), p.CostUsd != nil
-	}},
-}
+	}}
+	coreHours = quantity{"core hours", "core hours per run", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
+		perSecond := p.GetCoreHours() / p.GetRuntimeSeconds()
+		return p.GetCoreHours(), perSecond * p.GetRuntimeLowSeconds(), perSecond * p.GetRuntimeHighSeconds(), p.CoreHours != nil
+	}}
+)
 
 // machineTypesOf lists the machine types of a sweep in its order.
 func machineTypesOf(s *karasuv1.SweepResponse) []string {

@@ -11,8 +11,11 @@ import (
 )
 
 // WriteSearchSVG draws the best value by run, and the runs by two objectives with the
-// Pareto front, side by side.
+// Pareto front, side by side. For the goal of a parallel efficiency, it is [WriteScalingSVG].
 func WriteSearchSVG(path string, s *karasuv1.SearchState) error {
+	if s.GetScaling().GetMinEfficiency() > 0 {
+		return WriteScalingSVG(path, s.GetScaling())
+	}
 	return saveFigures(path, bestPlot(s), scatterPlot(s))
 }
 

@@ -86,6 +86,7 @@ type SettingsFlags struct {
 	Budget       USD        `help:"Maximum cost per run in USD." placeholder:"USD"`
 	Confidence   Share      `help:"Required probability of meeting target and budget: 0.95 or 95%. Default: 90% when recommending for a recurring job, else 80% if the input varies; otherwise a typical run must meet them." placeholder:"SHARE"`
 	Objective    Goals      `help:"Quantity to minimise: cost (USD per run), runtime, energy (Wh), carbon (g CO2e) or core-hours; two or three of them, such as cost,runtime, for their Pareto front. Default: cost, or core-hours if no candidate has a price." words:"cost,runtime,energy,carbon,core-hours" default:"cost"`
+	Efficiency   Efficiency `help:"Choose the largest size with at least this parallel efficiency, such as 70%, relative to the smallest size. It replaces the objective and the limits." placeholder:"SHARE"`
 	Region       string     `help:"Region for carbon intensity, such as eu-west-1. Default: by infrastructure, us-east-1 for AWS." placeholder:"NAME"`
 	Method       string     `help:"evidence: own and others' runs, weighted by how well they explain the job's (the default). karasu: the published ensemble, weighted by ranking; karasu-trees: the same with trees that use utilisation metrics. cherrypick, arrow: both with the job's own runs only. random: a baseline." words:"evidence,karasu,karasu-trees,cherrypick,arrow,random" placeholder:"NAME"`
 	Solo         bool       `help:"Ignore all other jobs, both peers' and your own."`
@@ -99,7 +100,7 @@ type SettingsFlags struct {
 func (f SettingsFlags) Message(a *App, w *karasuv1.Workload) (*karasuv1.SearchSettings, error) {
 	s := &karasuv1.SearchSettings{
 		Workload: w, TargetSeconds: f.Target.Seconds(), Objective: string(f.Objective), Method: f.Method,
-		BudgetUsd: float64(f.Budget), Confidence: float64(f.Confidence), Region: f.Region,
+		BudgetUsd: float64(f.Budget), Confidence: float64(f.Confidence), Region: f.Region, MinEfficiency: float64(f.Efficiency),
 		Solo: f.Solo, Seed: f.Seed, MachineTypes: f.MachineTypes, ScaleOuts: f.Nodes,
 	}
 	if f.Configs == "" {

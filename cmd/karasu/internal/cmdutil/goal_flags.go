@@ -54,3 +54,16 @@ func (s *Share) UnmarshalText(text []byte) error {
 	*s = Share(v)
 	return nil
 }
+
+// Efficiency is a share above 0 and at most 1: 0.7 or 70%.
+type Efficiency float64
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (e *Efficiency) UnmarshalText(text []byte) error {
+	v, err := units.Locale{}.Share(string(text))
+	if err != nil || !(v > 0 && v <= 1) {
+		return fmt.Errorf("must be above 0 and at most 1, such as 0.7 or 70%%: %q", text)
+	}
+	*e = Efficiency(v)
+	return nil
+}

@@ -23,10 +23,23 @@ func bestRows(s *karasuv1.SweepResponse) []*karasuv1.RuntimePrediction {
 		}
 	}
 	cheapestFirst := slices.SortedStableFunc(slices.Values(s.GetPredictions()), byCost)
-	keep(s.GetAnswer().GetChoice(), s.GetAnswer().GetSafe())
+	keep(chosenRow(s), s.GetAnswer().GetSafe())
 	keep(evenSample(paretoFront(cheapestFirst), maxSweepRows-len(kept))...)
 	keep(cheapestFirst...)
 	return slices.DeleteFunc(slices.Clone(s.GetPredictions()), func(p *karasuv1.RuntimePrediction) bool { return !kept[predicted(p)] })
+}
+
+// chosenRow returns the prediction of the size that a sweep names for a deadline or an efficiency, or nil.
+func chosenRow(s *karasuv1.SweepResponse) *karasuv1.RuntimePrediction {
+	if choice := s.GetAnswer().GetChoice(); choice != nil {
+		return choice
+	}
+	for _, p := range s.GetPredictions() {
+		if p.GetMachineType() == s.GetScaling().GetMachineType() && p.GetNodes() == s.GetScaling().GetChosenNodes() {
+			return p
+		}
+	}
+	return nil
 }
 
 // byCost orders predictions by cost, those without a price last and by core hours, and then by runtime.

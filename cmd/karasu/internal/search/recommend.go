@@ -17,7 +17,7 @@ type RecommendCmd struct {
 	cmdutil.WorkloadFlags
 	cmdutil.SettingsFlags
 	Explain    bool   `help:"Also show why cheaper candidates were ruled out, the value of another trial and the model weights."`
-	SVG        string `name:"svg" help:"Plot the Pareto front of several objectives to this file." placeholder:"FILE" type:"path"`
+	SVG        string `name:"svg" help:"Plot the Pareto front of several objectives, or speed-up and efficiency, to this file." placeholder:"FILE" type:"path"`
 	Format     string `help:"Print settings for a platform: ${enum}." enum:"text,spark-conf,emr,databricks,dataproc,spark-operator,env,emr-serverless,glue,sbatch" default:"text"`
 	Definition string `help:"Print this JSON or YAML definition with the recommended size. Needs --format." placeholder:"FILE"`
 	cmdutil.JSONFlag
@@ -37,6 +37,7 @@ Examples:
   karasu recommend --job nightly-orders --format spark-conf
   karasu recommend --job nightly-orders --format emr --definition cluster.json
   karasu recommend --job nightly-orders --objective cost,runtime --svg front.svg
+  karasu recommend --job md --efficiency 70% --svg scaling.svg
   karasu recommend --framework spark --algorithm pagerank --target 15m
   karasu recommend --infrastructure aws-ec2 --framework spark --algorithm join \
       --input 200GB --objective energy --json`
@@ -77,10 +78,8 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	a.NotePrices(settings, res.Msg.GetPredictions()...)
-	if c.SVG != "" {
-		if err := chart.WriteTradeOffSVG(c.SVG, res.Msg); err != nil {
-			return err
-		}
+	if err := c.writeSVG(res.Msg); err != nil {
+		return err
 	}
 	if c.Definition != "" {
 		return c.printDefinition(a, client, settings, res.Msg, definition)
@@ -103,12 +102,22 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	})
 }
 
+func (c RecommendCmd) writeSVG(r *karasuv1.RecommendResponse) error {
+	switch {
+	case c.SVG == "":
+		return nil
+	case r.GetScaling() != nil:
+		return chart.WriteScalingSVG(c.SVG, r.GetScaling())
+	}
+	return chart.WriteTradeOffSVG(c.SVG, r)
+}
+
 func (c RecommendCmd) checkSVG() error {
 	if c.SVG == "" {
 		return nil
 	}
-	if !report.Several(string(c.Objective)) {
-		return cmdutil.Usagef("--svg plots a trade-off, so it needs several objectives, such as --objective cost,runtime")
+	if !report.Several(string(c.Objective)) && c.Efficiency == 0 {
+		return cmdutil.Usagef("--svg plots a trade-off, so it needs several objectives, such as --objective cost,runtime, or --efficiency")
 	}
 	return cmdutil.CanWrite("--svg", c.SVG)
 }

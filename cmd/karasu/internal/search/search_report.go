@@ -95,16 +95,18 @@ func printStep(w *bytes.Buffer, s *karasuv1.SearchState, index int) {
 			fmt.Fprintf(w, ", %s", chart.FormatValue(name, v, step))
 		}
 	}
-	if report.Several(s.GetSettings().GetObjective()) {
+	switch {
+	case isStudy(s.GetSettings()):
+		fmt.Fprint(w, describeEfficiency(s.GetScaling(), step.GetRun()))
+	case report.Several(s.GetSettings().GetObjective()):
 		if chart.OnFront(s, step) {
 			fmt.Fprint(w, ": on the Pareto front")
 		}
-	} else if step.GetValid() && isBest(step) {
-		if equalsBest(s.GetSteps()[:index+1]) {
-			fmt.Fprint(w, ": still the best so far")
-		} else {
-			fmt.Fprint(w, ": the best so far")
-		}
+	case !step.GetValid() || !isBest(step):
+	case equalsBest(s.GetSteps()[:index+1]):
+		fmt.Fprint(w, ": still the best so far")
+	default:
+		fmt.Fprint(w, ": the best so far")
 	}
 	fmt.Fprintln(w)
 }

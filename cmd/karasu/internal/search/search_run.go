@@ -57,7 +57,8 @@ Examples:
 
   karasu search run --job segments --algorithm kmeans --input 80GB --target 30m -- \
       spark-submit segments.py
-  karasu search run --job md --algorithm gromacs -- sbatch md.sh`
+  karasu search run --job md --algorithm gromacs -- sbatch md.sh
+  karasu search run --job md --algorithm gromacs --efficiency 70% -- sbatch md.sh`
 }
 
 // Run runs the trials of a search, which it starts if necessary.
@@ -222,7 +223,8 @@ func noteStep(a *cmdutil.App, state *karasuv1.SearchState, index int) {
 	text := "r" + strings.TrimPrefix(strings.TrimSpace(line.String()), "R")
 	config, value := bestStep(state)
 	ranOn := report.Configuration(state.GetSteps()[index].GetRun().GetConfiguration())
-	if config != report.Unknown && config != ranOn && !report.Several(state.GetSettings().GetObjective()) {
+	hasOneBest := !report.Several(state.GetSettings().GetObjective()) && !isStudy(state.GetSettings())
+	if config != report.Unknown && config != ranOn && hasOneBest {
 		text += fmt.Sprintf("; the best so far is %s at %s", config, value)
 		if undercutsIncumbent(state, state.GetSteps()[index]) {
 			text += ", " + allowance(state.GetSettings())

@@ -66,6 +66,9 @@ func (c searchStartCmd) Run(a *cmdutil.App) error {
 
 // describeGoal is "lowest cost within 15m0s and $2.50, 95% sure".
 func describeGoal(s *karasuv1.SearchSettings) string {
+	if isStudy(s) {
+		return "largest size with a parallel efficiency of at least " + report.Percent(s.GetMinEfficiency())
+	}
 	goal := "lowest " + cmp.Or(s.GetObjective(), "cost")
 	if report.Several(s.GetObjective()) {
 		goal = "Pareto front of " + report.Listed(strings.Split(s.GetObjective(), ","))

@@ -141,7 +141,7 @@ func (r *Runner) stopAfter(t *trial) float64 {
 	if !r.Launch.Launcher.Stoppable {
 		return 0
 	}
-	lost := stopMargin*r.lostAfter(t.Estimate) + r.overheadSeconds()
+	lost := stopMargin*r.lostAfter(t) + r.overheadSeconds()
 	// Several trials may exceed their estimates, so each can use only its share of what is left.
 	share := t.Estimate.Cost + max(r.remainingUSD(t)-t.Estimate.Cost, 0)/float64(r.Limits.Parallel)
 	limit := min(lost, secondsUntil(max(share, spentOutUSD), t.Estimate.CostPerSecond))
@@ -152,10 +152,13 @@ func (r *Runner) stopAfter(t *trial) float64 {
 }
 
 // lostAfter returns the runtime in seconds beyond which a trial cannot be the answer, or +Inf.
-func (r *Runner) lostAfter(e estimate) float64 {
-	settings := r.state.GetSettings()
+func (r *Runner) lostAfter(t *trial) float64 {
+	settings, e := r.state.GetSettings(), t.Estimate
 	seconds := min(secondsUntil(settings.GetTargetSeconds(), 1), secondsUntil(settings.GetBudgetUsd(), e.CostPerSecond))
-	if best := r.best(); best != nil {
+	// In a study of efficiency, a size that loses is part of the answer. A repeat of the best size cannot lose to itself.
+	best := r.best()
+	competes := settings.GetMinEfficiency() == 0 && t.Configuration != configuration(best.GetRun().GetConfiguration())
+	if best != nil && competes {
 		// The typical value is adjusted to the search's input, which may be smaller than the real one.
 		toBeat := max(best.GetTypicalObjective(), best.GetObjective())
 		seconds = min(seconds, secondsUntil(toBeat, e.ObjectivePerSecond))

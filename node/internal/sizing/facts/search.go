@@ -13,8 +13,16 @@ import (
 func (j *Job) SearchResult() (_ model.Configuration, applies bool) {
 	s := j.History.Search
 	sameInput := j.InputBytes == 0 || j.InputBytes == s.InputBytes
-	sameGoal := s.ByCost && s.Deadline == j.Deadline && s.BudgetUSD == j.BudgetUSD && sameInput
-	return s.Size, s.Stopped && sameGoal && j.Reliable(s.Size) && !j.HasOutgrownSearch()
+	sameLimits := s.Deadline == j.Deadline && s.BudgetUSD == j.BudgetUSD && sameInput
+	// A study's size is not meant to be the cheapest, so production runs on it are no reason to leave it.
+	goalHolds := s.Goal == history.LowestCost && !j.HasOutgrownSearch() || s.Goal == history.LargestEfficient && j.Own() == s.Size
+	return s.Size, s.Stopped && sameLimits && goalHolds && j.Reliable(s.Size)
+}
+
+// HasStudiedSize reports whether the job runs on the result of its study of efficiency, and has no other goal.
+func (j *Job) HasStudiedSize() bool {
+	_, applies := j.SearchResult()
+	return applies && j.History.Search.Goal == history.LargestEfficient
 }
 
 // HasOutgrownSearch reports whether production says more than the job's search: since the last trial, the

@@ -44,9 +44,18 @@ type Search struct {
 	Stopped bool
 	// Deadline is in seconds. As with the other limits and the input, 0 is none.
 	Deadline, BudgetUSD, InputBytes float64
-	// ByCost is true if the search minimised only cost, or core hours.
-	ByCost bool
+	Goal                            SearchGoal
 }
+
+// SearchGoal is what a search looked for.
+type SearchGoal int
+
+// The goals. LowestCost includes core hours, and OtherGoal any other objective or several.
+const (
+	OtherGoal SearchGoal = iota
+	LowestCost
+	LargestEfficient
+)
 
 // Latest returns the run that shows the job as it is: the latest completed one in production. Without any, it
 // is the latest completed trial, preferably on the search's best size; else the latest run, else an empty one.

@@ -165,6 +165,8 @@ func (t tuner) decide(obstacle string) {
 		t.run(d.Incumbent, search.TuningFallback, g.Fallback.String())
 	case g.Paused:
 		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
+	case t.job.HasStudiedSize():
+		t.run(baseline, search.TuningSettled, "the job's study chose this size for its parallel efficiency; give a target to tune it")
 	case g.Rerun:
 		t.run(d.Incumbent, search.TuningFallback, "a rerun makes no trial")
 	case g.TrialPending:

@@ -1,0 +1,110 @@
+package report
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// ChosenPoint returns the point of the size that an answer names, or nil.
+func ChosenPoint(s *karasuv1.Scaling) *karasuv1.ScalingSize {
+	return ScalingPointAt(s, s.GetChosenNodes())
+}
+
+// ScalingPointAt returns the point with a number of nodes, or nil.
+func ScalingPointAt(s *karasuv1.Scaling, nodes uint32) *karasuv1.ScalingSize {
+	for _, p := range s.GetPoints() {
+		if p.GetNodes() == nodes {
+			return p
+		}
+	}
+	return nil
+}
+
+// DescribeSpeedUp returns a phrase such as "a speed-up of 6.10 over 1xbatch, which is a parallel efficiency of 76%".
+func DescribeSpeedUp(s *karasuv1.Scaling, p *karasuv1.ScalingSize) string {
+	return fmt.Sprintf("a speed-up of %.2f over %s, which is a parallel efficiency of %s",
+		p.GetSpeedUp(), nameOfPoint(s, s.GetPoints()[0]), Percent(p.GetEfficiency()))
+}
+
+func nameOfPoint(s *karasuv1.Scaling, p *karasuv1.ScalingSize) string {
+	return Configuration(&karasuv1.Configuration{MachineType: s.GetMachineType(), ScaleOut: p.GetNodes()})
+}
+
+// MeasuredPoints returns the points that are based on runs.
+func MeasuredPoints(s *karasuv1.Scaling) []*karasuv1.ScalingSize {
+	return slices.DeleteFunc(slices.Clone(s.GetPoints()), func(p *karasuv1.ScalingSize) bool { return p.GetRuns() == 0 })
+}
+
+// PrintScaling prints some points of a job's curve beside the peers' curve, and marks the chosen size.
+func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.ScalingSize) {
+	t := NewTable("CONFIGURATION", ">RUNS", ">RUNTIME", ">CORE HOURS", ">SPEED-UP", ">EFFICIENCY", ">PEERS", "")
+	for _, p := range points {
+		runs, coreHours, peers, mark := "forecast", Unknown, Unknown, ""
+		if p.GetRuns() > 0 {
+			runs = Number(p.GetRuns())
+		}
+		if p.GetCoreHours() > 0 {
+			coreHours = CoreHours(p.GetCoreHours())
+		}
+		if p.PeersSpeedUp != nil {
+			peers = Percent(PeersEfficiency(s, p))
+		}
+		if p.GetNodes() == s.GetChosenNodes() {
+			mark = "<"
+		}
+		t.Add(nameOfPoint(s, p), runs, Seconds(p.GetRuntimeSeconds()), coreHours, fmt.Sprintf("%.2f", p.GetSpeedUp()), Percent(p.GetEfficiency()), peers, mark)
+	}
+	t.HideUnknown("RUNTIME", "CORE HOURS", "PEERS").Print(w, "")
+	if n := s.GetPeerOrganisations(); n > 0 {
+		fmt.Fprintf(w, "PEERS is the efficiency that the program's other jobs suggest, including those of %s.\n", Counted(n, "other organisation"))
+	}
+}
+
+// PeersEfficiency returns the parallel efficiency of a point's speed-up according to peers.
+func PeersEfficiency(s *karasuv1.Scaling, p *karasuv1.ScalingSize) float64 {
+	return p.GetPeersSpeedUp() * float64(s.GetPoints()[0].GetNodes()) / float64(p.GetNodes())
+}
+
+// studyHeadline is the first sentence of a recommendation whose goal is a parallel efficiency.
+func studyHeadline(r *karasuv1.RecommendResponse) string {
+	s := r.GetScaling()
+	if r.GetNoEvidence() {
+		return fmt.Sprintf("No evidence yet of how this job scales. For a typical program, %s is the largest size with %s.", ChosenSize(s), goalOfStudy(s))
+	}
+	return StudyAdvice(s)
+}
+
+// ChosenSize returns the name of the size that an answer names. There must be one.
+func ChosenSize(s *karasuv1.Scaling) string { return nameOfPoint(s, ChosenPoint(s)) }
+
+func goalOfStudy(s *karasuv1.Scaling) string {
+	return "a parallel efficiency of at least " + Percent(s.GetMinEfficiency())
+}
+
+// StudyAdvice returns the sentence that names the largest size with a curve's minimum efficiency.
+func StudyAdvice(s *karasuv1.Scaling) string {
+	chosen, size, goal := ChosenPoint(s), ChosenSize(s), goalOfStudy(s)
+	switch {
+	case chosen == s.GetPoints()[0]:
+		return fmt.Sprintf("Use %s, the smallest size. No larger one is known or expected to have %s.", size, goal)
+	case chosen.GetRuns() == 0:
+		return fmt.Sprintf("Use %s (trial), the largest size that is expected to have %s.", size, goal)
+	}
+	return fmt.Sprintf("Use %s, the largest size with %s.", size, goal)
+}
+
+func printStudy(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
+	s := r.GetScaling()
+	fmt.Fprintln(w, Clean(studyHeadline(r)))
+	printRemarks(w, slices.Concat(r.GetCaveats(), r.GetNotes()))
+	fmt.Fprintln(w)
+	PrintScaling(w, s, s.GetPoints())
+	fmt.Fprintf(w, "\nBased on %s.\n", Clean(strings.TrimSuffix(r.GetBasis(), ".")))
+	if ChosenPoint(s).GetRuns() == 0 {
+		fmt.Fprintln(w, "To measure the curve, give the same flags and the job's command to karasu search run.")
+	}
+}
