@@ -72,7 +72,7 @@ func (a *Advisor) Tune(ctx context.Context, r TuneRequest) (*TuneResult, error) 
 	j := sizing.Assess(sizing.Request{
 		History:  history.History{Runs: runs, Baseline: r.Baseline, Since: r.Since},
 		Goal:     facts.Goal{InputBytes: w.InputBytes, Deadline: r.TargetSeconds, Confidence: r.Confidence, Stance: facts.Experimental},
-		Machines: jobs.Machines(a.Catalog, w.Infrastructure), Related: related, Style: a.programOf(w).Style(),
+		Machines: jobs.Machines(a.Catalog, w.Infrastructure), Related: related, Labels: a.Labels,
 	})
 	d := j.Tune(g)
 	out := &TuneResult{Decision: d.Decision, TargetSeconds: d.Deadline, PeerWeight: d.PeerWeight, BaselineSeconds: map[string]float64{}}

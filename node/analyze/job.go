@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
@@ -119,7 +118,7 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 		}
 	}
 	if a, ok := s.peers.(*advisor.Advisor); ok {
-		request.Models, request.Style = a.ModelsOf(ctx, w, r.GetSolo()), a.Labels.Program(labels.Of(w.Topic())).Style()
+		request.Models, request.Labels = a.ModelsOf(ctx, w, r.GetSolo()), a.Labels
 	}
 	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}

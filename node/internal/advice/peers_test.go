@@ -10,6 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
@@ -99,6 +100,22 @@ func (s scenario) advice() string {
 	a := j.Advise(j.Candidates())
 	out := Analysis(j, a, history.Plain(j.History.Runs)).GetAdvice()
 	return fmt.Sprint(a.Action, " ", a.Configuration, " | ", PeersInAdvice(j, a).GetText(), " | ", out.GetClusterChange().GetText(), report.ConfFlags(out.GetSettings()), " | ", out.GetWarnings())
+}
+
+// Whoever asks the engine, the job's own labels decide how a peer's curve moves with the input.
+func TestTheEngineTakesTheStyleFromTheJobsLabels(t *testing.T) {
+	peers := organisations(3, peerInput/4, curve("m5.xlarge", 8, below(1, 1.5)))
+	h := scenario{on: "m5.xlarge", algorithm: "solver"}.job(true).History
+	seconds := func(framework string, spellings sizing.Labels) float64 {
+		for _, r := range h.Runs {
+			r.Workload.Framework = framework
+		}
+		j := sizing.Assess(sizing.Request{History: h, Machines: peerMachines, Related: peers, Labels: spellings})
+		return j.Option(model.Configuration{MachineType: "m5.xlarge", ScaleOut: 24}).Seconds
+	}
+	if spark, mpi, slurm := seconds("spark", nil), seconds("mpi", nil), seconds("slurm", labels.Rule{}); mpi == spark || slurm != mpi {
+		t.Errorf("forecasts: %g s for spark, %g for mpi and %g for slurm; want only the last two to be equal", spark, mpi, slurm)
+	}
 }
 
 func TestPeersChangeTheAdvice(t *testing.T) {

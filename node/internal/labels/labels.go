@@ -69,6 +69,9 @@ type Rule struct {
 	separate map[Label]bool
 }
 
+// StyleOf returns the style of a topic's program.
+func (r Rule) StyleOf(t model.Topic) model.Style { return r.Program(Of(t)).Style() }
+
 // New adds the user's settings to the built-in spellings. Each key of aliases, in all its spellings, counts
 // as the program of its value. Each label in separate, in exactly that spelling, is a program of its own,
 // even if an alias covers it. An error starts with the name of the setting.

@@ -52,10 +52,22 @@ type Request struct {
 	Effect facts.ArgumentEffect
 	// Related are other jobs of the same algorithm. An own job's pseudonym is its name.
 	Related []search.Support
-	// Style is that of their framework.
-	Style model.Style
+	// Labels may be nil, if the job's framework has its usual spelling.
+	Labels Labels
 	// Models may be nil.
 	Models Models
+}
+
+// Labels knows the spellings of programs.
+type Labels interface {
+	StyleOf(model.Topic) model.Style
+}
+
+func (r Request) styleOf(topic model.Topic) model.Style {
+	if r.Labels == nil {
+		return model.StyleOf(topic.Framework)
+	}
+	return r.Labels.StyleOf(topic)
 }
 
 // Models supplies the runtime models that take time to fit. Either method may return nil.
@@ -91,7 +103,7 @@ func Assess(r Request) *Assessment {
 
 func assess(r Request) *Assessment {
 	j := facts.New(r.History, r.Goal, r.Machines, r.Effect)
-	known := forecast.Knowledge{Related: r.Related, Style: r.Style}
+	known := forecast.Knowledge{Related: r.Related, Style: r.styleOf(j.Latest.Workload.Topic())}
 	if r.Models != nil {
 		known.Parametric = r.Models.Parametric(j)
 		known.General = func() *forecast.General { return r.Models.General(j) }
