@@ -77,16 +77,31 @@ func summary(b *karasuv1.PredictionBasis) string {
 	if n := b.GetOtherRuns(); n > 0 {
 		parts = append(parts, english.Plural(int(n), "own run", "")+" of the same algorithm")
 	}
+	return strings.Join(append(parts, peerModels(b)...), ", ")
+}
+
+// AsPartOfBasis names the general model in the basis of a job with runs. It gives only the total of the
+// model's runs, because they include the job's own.
+func AsPartOfBasis(b *karasuv1.PredictionBasis) string {
+	var parts []string
+	if n := b.GetContextRuns() + b.GetOtherRuns(); n > 0 {
+		parts = append(parts, english.Plural(int(n), "own run", "")+" in all")
+	}
+	return "a general model of the algorithm (" + strings.Join(append(parts, peerModels(b)...), " and ") + ")"
+}
+
+// peerModels returns a phrase that counts the peers' models with any weight, unless there is none.
+func peerModels(b *karasuv1.PredictionBasis) []string {
 	peers := 0
 	for _, s := range b.GetSources() {
 		if s.GetOrigin() == PeerRuns && s.GetShare() > 0 {
 			peers++
 		}
 	}
-	if peers > 0 {
-		parts = append(parts, english.Plural(peers, "peer model", ""))
+	if peers == 0 {
+		return nil
 	}
-	return strings.Join(parts, ", ")
+	return []string{english.Plural(peers, "peer model", "")}
 }
 
 // notes say what was assumed, and which arguments nobody knows.
