@@ -39,6 +39,9 @@ type Contributor struct {
 	Agreement float64
 }
 
+// Agrees reports whether a job with a [Contributor.Agreement] counts as following the program.
+func Agrees(agreement float64) bool { return agreement >= 0.5 }
+
 // Pool is a hierarchical model of all known jobs of one program. The program has a scenario and an
 // effect. Each job follows them as closely as its kinship says, and the pool learns how common each kinship
 // is. Partial measurements therefore join into one curve, and unlike jobs have little influence. Each
@@ -92,7 +95,7 @@ func NewPool(p FirstRunParams, o PoolOptions, related []RelatedJob) (*Pool, erro
 	}
 	pool.keep(fit)
 	for _, c := range pool.contributors {
-		if likelyFollows := c.Agreement >= 0.5; likelyFollows {
+		if Agrees(c.Agreement) {
 			pool.witnesses = append(pool.witnesses, newWitness(&related[c.Related], &o))
 		}
 	}

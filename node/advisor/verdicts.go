@@ -3,6 +3,7 @@ package advisor
 import (
 	"cmp"
 
+	"github.com/karasu-project/karasu/model/ensemble"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -13,7 +14,7 @@ const maxOutliers = 8
 // WorkloadID identifies a published workload by its organisation's id and its pseudonym.
 type WorkloadID struct{ Organisation, Pseudonym string }
 
-func agrees(j search.PooledJob) bool { return j.Agreement >= likelierThanNot }
+func agrees(j search.PooledJob) bool { return ensemble.Agrees(j.Agreement) }
 
 // agreesOnTheWhole reports whether at least half of an organisation's jobs agree.
 func agreesOnTheWhole(agreeing, all uint32) bool { return 2*agreeing >= all }
