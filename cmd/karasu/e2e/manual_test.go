@@ -12,7 +12,7 @@ import (
 )
 
 // TestManualCommands runs the sh and console blocks of the first pages that a user reads,
-// and compares the output that console blocks show. KARASU_UPDATE=1 rewrites that output.
+// and compares the output that console blocks show.
 func TestManualCommands(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three daemons")
@@ -26,9 +26,6 @@ func TestManualCommands(t *testing.T) {
 			text, err := os.ReadFile(filepath.Join(root, page))
 			if err != nil {
 				t.Fatal(err)
-			}
-			if os.Getenv("KARASU_UPDATE") != "" {
-				text = refreshConsole(t, root, page, text)
 			}
 			script := "trap 'kill $(jobs -p); wait' EXIT\n"
 			want := []string{"--conf spark."}
@@ -60,28 +57,4 @@ func TestManualCommands(t *testing.T) {
 			}
 		})
 	}
-}
-
-// refreshConsole rewrites a page's console blocks of karasu analyze with the beginning of its output.
-func refreshConsole(t *testing.T, root, page string, text []byte) []byte {
-	t.Helper()
-	const maxSteps = 5
-	block := regexp.MustCompile("(?ms)^(```console\n\\$ go run ./cmd/karasu (analyze [^\n]*)\n).*?^```")
-	text = block.ReplaceAllFunc(text, func(old []byte) []byte {
-		m := block.FindSubmatch(old)
-		command := exec.CommandContext(t.Context(), binary, strings.Fields(string(m[2]))...)
-		command.Dir, command.Env = root, append(os.Environ(), "KARASU_HOME="+t.TempDir())
-		out, err := command.Output()
-		paragraphs := strings.Split(string(out), "\n\n")
-		if err != nil || len(paragraphs) < 3 {
-			t.Fatalf("%v\n%s", err, out)
-		}
-		steps := strings.Split(paragraphs[2], "\n")
-		paragraphs[2] = strings.Join(steps[:min(len(steps), maxSteps)], "\n")
-		return []byte(string(m[1]) + strings.Join(paragraphs[:3], "\n\n") + "\n...\n```")
-	})
-	if err := os.WriteFile(filepath.Join(root, page), text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return text
 }
