@@ -10,7 +10,7 @@ import (
 )
 
 // studySeconds is a scaling model by nodes, of a job that gains from the caches of a second node.
-// Within 16 seconds, its cheapest size is 2 nodes.
+// Within 16 seconds, its cheapest size is 2 nodes. The largest with an efficiency of 75% is 4 nodes.
 var studySeconds = map[int]float64{1: 30, 2: 10, 4: 7, 8: 6}
 
 // testPeersAgree gives two organisations one scaling model, and waits of several times the runtime. The
@@ -36,10 +36,10 @@ func testPeersAgree(t *testing.T, c *slurmCluster) {
 			t.Fatal(err)
 		}
 		users = append(users, u)
-		searches = append(searches, u.search("--nodes 1,2,4,8 --min-runs 4 --max-runs 4 --parallel 4 --no-stoppable --solo -- ./sbatch md.sh"))
+		searches = append(searches, u.search("--efficiency 75% --nodes 1,2,4,8 --min-runs 4 --max-runs 4 --parallel 4 --solo -- ./sbatch md.sh"))
 	}
 	for i, u := range users {
-		searches[i].ends(0, "is pending")
+		searches[i].ends(0, "is pending", "Best: 4xbatch")
 		u.hasRuns("ok", "ok", "ok", "ok")
 		u.must("share", "publish")
 		checkPublishedCurve(t, u)
