@@ -9,8 +9,10 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/choice"
+	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -54,6 +56,9 @@ func (a *Advisor) aimedAtStudy(r request) request {
 		for _, n := range a.Catalog.ScaleOutsOf(r.workload.Infrastructure, s.GetMachineTypes()) {
 			s.ScaleOuts = append(s.ScaleOuts, uint32(n))
 		}
+		if m, err := a.Catalog.Lookup(r.workload.Infrastructure, s.GetMachineTypes()[0]); err == nil {
+			s.ScaleOuts = append(s.ScaleOuts, uint32(r.smallestAllowed(m)))
+		}
 		for _, run := range r.past.runs {
 			if namesMachineType(s, run.Configuration.MachineType) {
 				s.ScaleOuts = append(s.ScaleOuts, uint32(run.Configuration.ScaleOut))
@@ -62,6 +67,33 @@ func (a *Advisor) aimedAtStudy(r request) request {
 		slices.Sort(s.ScaleOuts)
 		s.ScaleOuts = slices.Compact(s.ScaleOuts)
 	})
+}
+
+// withReference adds to a study's candidates the size that efficiency is relative to. It is the smallest
+// that is allowed or, if sizes are listed, the smallest on which the job has completed.
+func (r request) withReference(choices []catalog.Choice) []catalog.Choice {
+	if len(choices) == 0 {
+		return choices
+	}
+	smallest := slices.MinFunc(choices, func(x, y catalog.Choice) int { return cmp.Compare(x.Configuration.ScaleOut, y.Configuration.ScaleOut) })
+	reference := smallest
+	if listsNone := len(r.settings.GetScaleOuts())+len(r.settings.GetConfigurations()) == 0; listsNone {
+		reference.Configuration.ScaleOut = r.smallestAllowed(smallest.Machine)
+	}
+	for _, run := range r.past.runs {
+		if c := run.Configuration; run.Outcome == model.OK && c.MachineType == smallest.Configuration.MachineType {
+			reference.Configuration.ScaleOut = min(reference.Configuration.ScaleOut, c.ScaleOut)
+		}
+	}
+	if reference.Configuration.ScaleOut >= smallest.Configuration.ScaleOut {
+		return choices
+	}
+	return append(choices, reference)
+}
+
+// smallestAllowed returns the minimum number of nodes of a machine type and of the job's platform.
+func (r request) smallestAllowed(m catalog.MachineType) int {
+	return max(m.MinNodes, sizing.MinWorkers(r.workload.Infrastructure, model.Configuration{MachineType: m.Name}))
 }
 
 // study is what a job's runs say about its largest efficient size.
@@ -197,7 +229,7 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	if err != nil {
 		return nil, err
 	}
-	if q.listsSizes() { // they may have another reference
+	if q.listsSizes() { // the search had other candidates
 		concluded = nil
 	}
 	ev = cmp.Or(concluded, ev)

@@ -133,3 +133,18 @@ func TestAStudyRejectsOtherGoals(t *testing.T) {
 		}
 	}
 }
+
+func TestListingSizesDoesNotMoveTheReferenceOfAnEfficiency(t *testing.T) {
+	const law = serialShare(0.04)
+	f, goal := newFixture(t), efficiencyGoal(0.7)
+	goal.ScaleOuts = nil
+	if _, tried := f.follow(t, goal, 10, law.run); tried[0] != "1xc5.4xlarge" {
+		t.Errorf("a study with the default sizes runs %v, want one node first", tried)
+	}
+	for _, listed := range [][]uint32{{2, 8, 16}, {4, 8, 16, 32}, {8, 32}} {
+		answer := f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "md"}, ScaleOuts: listed})
+		if s := answer.GetScaling(); s.GetPoints()[0].GetNodes() != 1 || s.GetChosenNodes() != 8 {
+			t.Errorf("among %v, the reference is %d nodes and the answer %d, want 1 and 8", listed, s.GetPoints()[0].GetNodes(), s.GetChosenNodes())
+		}
+	}
+}

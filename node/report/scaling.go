@@ -82,7 +82,7 @@ func studyHeadline(r *karasuv1.RecommendResponse) string {
 func ChosenSize(s *karasuv1.Scaling) string { return nameOfPoint(s, ChosenPoint(s)) }
 
 func goalOfStudy(s *karasuv1.Scaling) string {
-	return "a parallel efficiency of at least " + Percent(s.GetMinEfficiency())
+	return fmt.Sprintf("a parallel efficiency of at least %s relative to %s", Percent(s.GetMinEfficiency()), nameOfPoint(s, s.GetPoints()[0]))
 }
 
 // StudyAdvice returns the sentence that names the largest size with a curve's minimum efficiency.
