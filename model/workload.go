@@ -88,6 +88,19 @@ func (w Workload) Normalize() Workload {
 	return w
 }
 
+// perUnitMark ends the dataset of runs whose runtime is the time for a unit of work.
+const perUnitMark = "per unit of work"
+
+// PerUnit returns the workload of runs that are computed from a rate, without the work of a real run.
+func (w Workload) PerUnit() Workload {
+	w.Dataset = strings.TrimSpace(w.Dataset + " " + perUnitMark)
+	return w
+}
+
+// IsPerUnit reports whether only the ratios of a workload's runtimes apply to other jobs. Its seconds are
+// never published, and no other job's are derived from them.
+func (w Workload) IsPerUnit() bool { return strings.HasSuffix(w.Dataset, perUnitMark) }
+
 // NormalizeName trims spaces and applies Unicode normalisation form C.
 func NormalizeName(s string) string { return norm.NFC.String(strings.TrimSpace(s)) }
 

@@ -37,6 +37,9 @@ func Histories(runs []model.Run, lookup Lookup) ([]History, Skipped) {
 	var skipped Skipped
 	groups := make(map[string]*History)
 	for _, r := range runs {
+		if r.Workload.IsPerUnit() { // it is not a run, so it is not counted as skipped either
+			continue
+		}
 		if r.Outcome != model.OK {
 			skipped.Incomplete++
 			continue

@@ -142,6 +142,10 @@ func Summarize(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary,
 	slices.SortFunc(s.Points, byName)
 	keepMost(&s, func(i int, _ model.Point) bool { return i < model.MaxPoints })
 	center(&s)
+	s.Absolute = !w.IsPerUnit() && slices.ContainsFunc(s.Points, func(p model.Point) bool { return p.Observed() })
+	if !s.Absolute {
+		s.Level = 0
+	}
 	return s, true
 }
 
@@ -201,5 +205,4 @@ func center(s *model.Summary) {
 			p.LogRuntime = min(max(p.LogRuntime-mean, -maxShownDeviation), maxShownDeviation)
 		}
 	}
-	s.Absolute = true
 }

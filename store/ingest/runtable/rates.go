@@ -143,6 +143,7 @@ func (c *rateColumn) unitFor(rates []string, locale units.Locale) float64 {
 // runPerUnit marks a run whose runtime is that of a unit of work. Like a search's trial, it is evidence
 // but not the size in production. It has no start, since a run with one counts as spend.
 func (c *rateColumn) runPerUnit(r model.Run) model.Run {
+	r.Workload = r.Workload.PerUnit()
 	r.Workload.Job = c.jobPerUnit(r.Workload.Job)
 	r.Trial = true
 	r.Start = time.Time{}
