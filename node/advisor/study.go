@@ -241,7 +241,8 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	if concluded != nil {
 		ranked = ranked.ledBy(ev.option(ev.result.Incumbent))
 	}
-	found := &answer{model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), concluded: concluded}
+	wholeCurve := ev.options(indices(len(ev.problem.Candidates))) // the answer shows a forecast for each
+	found := &answer{model: ev, ranking: ranked, credits: a.credits(ev, wholeCurve), concluded: concluded}
 	if len(ranked.options) > 0 {
 		found.scaling, err = a.scaling(ctx, ev, ranked.options[0].Configuration)
 	}

@@ -148,3 +148,16 @@ func TestListingSizesDoesNotMoveTheReferenceOfAnEfficiency(t *testing.T) {
 		}
 	}
 }
+
+func TestAStudyCreditsThePeersBehindItsForecasts(t *testing.T) {
+	const law = serialShare(0.04)
+	c := newCommunity()
+	for i := range 3 {
+		c.publish(fmt.Sprint("org", i), amdahlRuns(labelled("mpi", "gromacs", "theirs", 0), "c5.4xlarge", law.seconds, 1, 2, 4, 8, 16, 32, 64))
+	}
+	f := c.open(t)
+	f.follow(t, efficiencyGoal(0.7), 10, law.run)
+	if basis := f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "md"}}).GetBasis(); !strings.Contains(basis, "3 related jobs") {
+		t.Errorf("the answer is based on %s", basis)
+	}
+}
