@@ -134,6 +134,9 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 		return nil, err
 	}
 	p.recognise(opts.Ignore)
+	if err := p.checkConstantLabels(); err != nil {
+		return nil, err
+	}
 	if err := p.planNodes(header, opts); err != nil {
 		return nil, err
 	}
@@ -144,6 +147,22 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 		return nil, err
 	}
 	return p, p.complete(header, names)
+}
+
+// checkConstantLabels rejects an invalid label that all rows would get, because no row is at fault.
+func (p *plan) checkConstantLabels() error {
+	label := func(name string) string {
+		_, inFile := p.at[name]
+		if value := p.constants[name]; value != "" && !inFile && len(references(value)) == 0 {
+			return value
+		}
+		return "valid"
+	}
+	w := model.Workload{Infrastructure: label("infrastructure"), Framework: label("framework"), Algorithm: label("algorithm")}
+	if err := w.Normalize().Topic().Validate(); err != nil {
+		return fmt.Errorf("%w: %w; in the value for all rows, write '-' for other characters", ErrOptions, err)
+	}
+	return nil
 }
 
 // choose returns the mapping of a table: the one given, the preset named or

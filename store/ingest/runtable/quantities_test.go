@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/store/ingest"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
@@ -119,4 +120,14 @@ func TestCounts(t *testing.T) {
 		{name: "wide", text: "machine,1 node,2 nodes,4 nodes\nstd,3600,1900,1050", message: "one column per size (1 node, 2 nodes, 4 nodes)"},
 		{name: "wide with numbers", text: "job,32,64,128\nj,3600,1900,990", message: "one column per size"},
 	})
+}
+
+func TestAnInvalidLabelForAllRowsIsAFaultOfTheOptions(t *testing.T) {
+	options := runtable.Options{Defaults: map[string]string{
+		"infrastructure": "lab", "framework": "mpi", "algorithm": "LAMMPS/2Aug2023", "job": "md", "machine_type": "box",
+	}}
+	_, err := ingest.Collect(t.Context(), runtable.New(strings.NewReader("nodes,runtime_s\n1,60\n"), options))
+	if !errors.Is(err, runtable.ErrOptions) {
+		t.Errorf("got %v, want an error about the options", err)
+	}
 }
