@@ -223,10 +223,13 @@ func (s *JobState) slowdownText() string {
 func (s *JobState) checkSlowdown() error {
 	const maxLog = 200 // twice that of a speed
 	d := s.Deviation
-	slowdownValid := s.Slowdown <= 0 && s.Slowdown > -maxLog && s.LostShare >= 0 && s.LostShare < 1
+	slowdownValid := s.Slowdown <= 0 && s.Slowdown > -maxLog
+	lostShareValid := s.LostShare >= 0 && s.LostShare < 1
 	logsValid := math.Abs(d.Log) < maxLog && math.Abs(s.SpeedChange.Log) < maxLog
-	deviationValid := d == Deviation{} || d.Reports > 0 && d.Minutes > 0 && d.Minutes <= maxMinutes && d.Straggling >= 0 && d.Straggling < maxLog
-	if !slowdownValid || !logsValid || !deviationValid {
+	lengthValid := d.Reports > 0 && d.Minutes > 0 && d.Minutes <= maxMinutes
+	stragglingValid := d.Straggling >= 0 && d.Straggling < maxLog
+	deviationValid := d == Deviation{} || lengthValid && stragglingValid
+	if !slowdownValid || !lostShareValid || !logsValid || !deviationValid {
 		return fmt.Errorf("a change of speed is out of range: %w", ErrInvalid)
 	}
 	return nil

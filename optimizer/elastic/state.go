@@ -124,9 +124,11 @@ type Speed struct {
 }
 
 func (v Speed) valid() bool {
-	return v.Workers >= 1 && max(v.Workers, v.Servers) <= MaxReplicas && v.Servers >= 0 &&
-		v.Minutes > 0 && v.Minutes <= maxMinutes && math.Abs(v.Against) <= maxMinutes && math.Abs(v.Log) < 100 &&
-		v.Straggling >= 0 && v.Straggling < 100
+	const maxLog = 100
+	sizeValid := v.Workers >= 1 && max(v.Workers, v.Servers) <= MaxReplicas && v.Servers >= 0
+	minutesValid := v.Minutes > 0 && v.Minutes <= maxMinutes && math.Abs(v.Against) <= maxMinutes
+	logsValid := math.Abs(v.Log) < maxLog && v.Straggling >= 0 && v.Straggling < maxLog
+	return sizeValid && minutesValid && logsValid
 }
 
 // RoleMemory is what is known of one role's memory.

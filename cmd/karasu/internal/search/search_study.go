@@ -48,6 +48,5 @@ func bestOfStudy(s *karasuv1.Scaling) (config, value string) {
 	if chosen == nil {
 		return report.Unknown, report.Unknown
 	}
-	size := &karasuv1.Configuration{MachineType: s.GetMachineType(), ScaleOut: chosen.GetNodes()}
-	return report.Configuration(size), report.Percent(chosen.GetEfficiency())
+	return report.ChosenSize(s), report.Percent(chosen.GetEfficiency())
 }

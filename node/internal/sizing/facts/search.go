@@ -14,9 +14,20 @@ func (j *Job) SearchResult() (_ model.Configuration, applies bool) {
 	s := j.History.Search
 	sameInput := j.InputBytes == 0 || j.InputBytes == s.InputBytes
 	sameLimits := s.Deadline == j.Deadline && s.BudgetUSD == j.BudgetUSD && sameInput
-	// A study's size is not meant to be the cheapest, so production runs on it are no reason to leave it.
-	goalHolds := s.Goal == history.LowestCost && !j.HasOutgrownSearch() || s.Goal == history.LargestEfficient && j.Own() == s.Size
-	return s.Size, s.Stopped && sameLimits && goalHolds && j.Reliable(s.Size)
+	return s.Size, s.Stopped && sameLimits && j.searchGoalHolds() && j.Reliable(s.Size)
+}
+
+// searchGoalHolds reports whether the goal of the job's search still decides its size.
+func (j *Job) searchGoalHolds() bool {
+	switch s := j.History.Search; s.Goal {
+	case history.LowestCost:
+		return !j.HasOutgrownSearch()
+	case history.LargestEfficient:
+		// A study's size is not meant to be the cheapest, so production runs on it are no reason to leave it.
+		return j.Own() == s.Size
+	default:
+		return false
+	}
 }
 
 // HasStudiedSize reports whether the job runs on the result of its study of efficiency, and has no other goal.

@@ -86,10 +86,14 @@ func mentionsTime(w []string) bool {
 func TimeUnitPerStep(name string) string {
 	w := words(name)
 	per := slices.Index(w, "per")
-	if per < 1 || per+1 == len(w) || !isDurationUnit(w[per-1]) || !containsAny(w[per+1:per+2], stepWords) {
+	if isBetweenWords := per >= 1 && per+1 < len(w); !isBetweenWords {
 		return ""
 	}
-	return w[per-1]
+	unit, denominator := w[per-1], w[per+1]
+	if !isDurationUnit(unit) || !containsAny([]string{denominator}, stepWords) {
+		return ""
+	}
+	return unit
 }
 
 func spelledRate(name string, w []string) (Rate, bool) {
