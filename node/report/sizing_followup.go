@@ -19,6 +19,8 @@ const (
 	FindingOverLimit     = FindingKind(policy.OverLimit)
 	FindingRuledOut      = FindingKind(policy.RuledOut)
 	FindingSearched      = FindingKind(policy.Searched)
+	FindingStudied       = FindingKind(policy.Studied)
+	FindingOpenStudy     = FindingKind(policy.OpenStudy)
 	FindingTwoWorkloads  = FindingKind(facts.TwoWorkloads)
 )
 

@@ -32,7 +32,7 @@ func (l *Loader) WithSearch(ctx context.Context, h history.History) (history.His
 	return h.WithSearch(history.Search{
 		Size: Configuration(stored.GetResult().GetConfiguration()), Stopped: stored.GetResult().GetStopped(),
 		Deadline: s.GetTargetSeconds(), BudgetUSD: s.GetBudgetUsd(), InputBytes: s.GetWorkload().GetInputBytes(),
-		Goal: goalOf(s),
+		Goal: goalOf(s), MinEfficiency: s.GetMinEfficiency(),
 	}), nil
 }
 

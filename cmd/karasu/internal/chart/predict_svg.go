@@ -35,6 +35,14 @@ func WriteSweepSVG(path string, s *karasuv1.SweepResponse) error {
 // titleColumns of a job name fit into the title of a chart.
 const titleColumns = 28
 
+// titled puts the name of a job or program, if there is one, before a chart's title.
+func titled(name, title string) string {
+	if name == "" {
+		return title
+	}
+	return report.Shorten(report.Clean(name), titleColumns) + ": " + title
+}
+
 // bars are points with the ends of their intervals.
 type bars struct {
 	plotter.XYs
@@ -43,9 +51,7 @@ type bars struct {
 
 func sweepPlot(s *karasuv1.SweepResponse, q quantity) *figure {
 	p := &figure{Plot: NewPlot(q.name+" with 80% intervals", "nodes", q.unit)}
-	if name := cmp.Or(s.GetTarget().GetJob(), s.GetTarget().GetAlgorithm()); name != "" {
-		p.Title.Text = report.Shorten(report.Clean(name), titleColumns) + ": " + p.Title.Text
-	}
+	p.Title.Text = titled(cmp.Or(s.GetTarget().GetJob(), s.GetTarget().GetAlgorithm()), p.Title.Text)
 	p.Legend.Top, p.Legend.Left = true, q.name != runtime.name // where runtimes and costs are not
 	types := machineTypesOf(s)
 	x := func(r *karasuv1.RuntimePrediction) float64 { // offset by machine type, since intervals overlap

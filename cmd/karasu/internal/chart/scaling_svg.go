@@ -12,8 +12,10 @@ import (
 )
 
 // WriteScalingSVG draws a job's speed-up and parallel efficiency side by side, with the peers' curve.
-func WriteScalingSVG(path string, s *karasuv1.Scaling) error {
-	return saveFigures(path, scalingPlots(s)...)
+func WriteScalingSVG(path, job string, s *karasuv1.Scaling) error {
+	figures := scalingPlots(s)
+	figures[0].Title.Text = titled(job, figures[0].Title.Text)
+	return saveFigures(path, figures...)
 }
 
 // scalingPanel is one way to show speed-ups.

@@ -14,7 +14,7 @@ import (
 // Pareto front, side by side. For the goal of a parallel efficiency, it is [WriteScalingSVG].
 func WriteSearchSVG(path string, s *karasuv1.SearchState) error {
 	if s.GetScaling().GetMinEfficiency() > 0 {
-		return WriteScalingSVG(path, s.GetScaling())
+		return WriteScalingSVG(path, s.GetSettings().GetWorkload().GetJob(), s.GetScaling())
 	}
 	return saveFigures(path, bestPlot(s), scatterPlot(s))
 }

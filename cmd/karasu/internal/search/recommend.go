@@ -107,7 +107,7 @@ func (c RecommendCmd) writeSVG(r *karasuv1.RecommendResponse) error {
 	case c.SVG == "":
 		return nil
 	case r.GetScaling() != nil:
-		return chart.WriteScalingSVG(c.SVG, r.GetScaling())
+		return chart.WriteScalingSVG(c.SVG, c.Job, r.GetScaling())
 	}
 	return chart.WriteTradeOffSVG(c.SVG, r)
 }

@@ -9,12 +9,14 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
-// SearchResult returns the size on which the job's search has stopped, if that answers the goal.
+// SearchResult returns the size on which the job's search has stopped, if that answers the goal. An unfinished
+// study also has one, its best size so far, since advice for a lower cost would contradict its goal.
 func (j *Job) SearchResult() (_ model.Configuration, applies bool) {
 	s := j.History.Search
 	sameInput := j.InputBytes == 0 || j.InputBytes == s.InputBytes
 	sameLimits := s.Deadline == j.Deadline && s.BudgetUSD == j.BudgetUSD && sameInput
-	return s.Size, s.Stopped && sameLimits && j.searchGoalHolds() && j.Reliable(s.Size)
+	hasResult := s.Stopped || s.Goal == history.LargestEfficient
+	return s.Size, hasResult && sameLimits && j.searchGoalHolds() && j.Reliable(s.Size)
 }
 
 // searchGoalHolds reports whether the goal of the job's search still decides its size.

@@ -45,6 +45,8 @@ type Search struct {
 	// Deadline is in seconds. As with the other limits and the input, 0 is none.
 	Deadline, BudgetUSD, InputBytes float64
 	Goal                            SearchGoal
+	// MinEfficiency is the parallel efficiency that the goal LargestEfficient requires.
+	MinEfficiency float64
 }
 
 // SearchGoal is what a search looked for.

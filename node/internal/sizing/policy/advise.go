@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/memory"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/rules"
@@ -97,7 +98,7 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, j.Obstacle().Finding())
 	}
 	if result, searched := p.searched(candidates); searched {
-		return advise(actionTo(now, result), result, finding.New(Searched).With("It is the result of the job's search."))
+		return p.adviseSearched(result)
 	}
 	advice := p.resize(candidates)
 	switch {
@@ -149,8 +150,23 @@ func (p *Planner) searched(candidates []model.Configuration) (_ model.Configurat
 	return result, applies && slices.Contains(candidates, result) && p.rules.Check(result, rules.Veto) == nil
 }
 
-// Searched is the reason for the size on which the job's search has stopped.
-const Searched finding.Kind = "searched"
+// The reasons for the size that a job's search has found. Those of a study have its minimum efficiency as a figure.
+const (
+	Searched  finding.Kind = "searched"
+	Studied   finding.Kind = "studied"
+	OpenStudy finding.Kind = "open-study"
+)
+
+func (p *Planner) adviseSearched(result model.Configuration) Advice {
+	s, action := p.job.History.Search, actionTo(p.job.Current(), result)
+	switch {
+	case s.Goal != history.LargestEfficient:
+		return advise(action, result, finding.New(Searched).With("It is the result of the job's search."))
+	case s.Stopped:
+		return advise(action, result, finding.New(Studied, s.MinEfficiency))
+	}
+	return advise(None, p.job.Current(), finding.New(OpenStudy, s.MinEfficiency))
+}
 
 func (p *Planner) whyChange(chosen model.Configuration) finding.Finding {
 	now := p.job.Current()
