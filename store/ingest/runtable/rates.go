@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -98,6 +99,25 @@ func (p *plan) planRate(header []string, m *Mapping, work float64) error {
 	return nil
 }
 
+// repeatsRate reports whether a row of units states the rate that the runtimes are computed from.
+// Any other rate is an error, since its values would be read as seconds.
+func (p *plan) repeatsRate(unitsRow sampledRow, header []string) (bool, error) {
+	i, has := p.at["runtime_s"]
+	if !has {
+		return false, nil
+	}
+	unit := strings.Trim(value(unitsRow.record, i), "()[]")
+	rate, isRate := heading.RateOf(unit)
+	switch {
+	case !isRate:
+		return false, nil
+	case p.rate != nil && p.rate.Work == rate.Work && p.rate.Period == rate.Period && p.rate.Inverse == rate.Inverse:
+		return true, nil
+	}
+	return false, fmt.Errorf("%w: line %d gives the column %q the unit %q, which is a rate; put that unit in the column's name",
+		ErrHeader, unitsRow.place, model.Clip(header[i]), model.Clip(unit))
+}
+
 // rateAdvice says how to compute runtimes from the named rate.
 func rateAdvice(name string) string {
 	rate, _ := heading.RateOf(name)
@@ -171,7 +191,7 @@ func (c *rateColumn) seconds(s string, outcome model.Outcome, locale units.Local
 		return 0, fmt.Errorf("needs a positive rate in the column %q: %q; if the run failed, say so in a column outcome", c.name, model.Clip(s))
 	case errors.Is(err, units.ErrAmbiguous):
 		return 0, err
-	case err != nil || v < 0:
+	case err != nil || v < 0 || math.IsInf(v, 0):
 		return 0, fmt.Errorf("needs a positive rate in the column %q: %q", c.name, model.Clip(s))
 	}
 	seconds := c.Seconds(c.amount, v)

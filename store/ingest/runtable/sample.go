@@ -116,12 +116,15 @@ func (p *plan) allStarts(values []string) bool {
 }
 
 // takeUnitsRow applies and removes a row of units directly below the header.
-func (t *Table) takeUnitsRow(p *plan, s *sample) {
+func (t *Table) takeUnitsRow(p *plan, s *sample, header []string) error {
 	first := s.rows[0]
 	if strings.ContainsAny(strings.Join(first.record, ""), "0123456789") {
-		return
+		return nil
 	}
-	found := false
+	found, err := p.repeatsRate(first, header)
+	if err != nil {
+		return err
+	}
 	for column, i := range p.at {
 		if unit := strings.Trim(value(first.record, i), "()[]"); unit != "" && checkUnit(column, unit) == nil {
 			p.units[column], found = unit, true
@@ -131,6 +134,7 @@ func (t *Table) takeUnitsRow(p *plan, s *sample) {
 		s.rows = s.rows[1:]
 		t.note("using the units in line %d", first.place)
 	}
+	return nil
 }
 
 // inferLocale fills in what the options leave open. Without evidence, ambiguous values
