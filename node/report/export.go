@@ -19,15 +19,16 @@ import (
 // argumentPrefix begins the names of columns with arguments.
 const argumentPrefix = "arg."
 
-// Columns that only runs from logs need.
+// Columns that only runs from logs and searches need.
 const (
 	heldShareColumn = "held_share"
 	autoNamedColumn = "auto_named"
+	trialColumn     = "search_trial"
 )
 
 // ExportColumns returns the fixed columns, followed by the optional ones that a run needs.
 func ExportColumns(runs []*karasuv1.Run) []string {
-	optional := map[string]bool{heldShareColumn: false, autoNamedColumn: false}
+	optional := map[string]bool{heldShareColumn: false, autoNamedColumn: false, trialColumn: false}
 	var names []string
 	for _, c := range runtable.Columns() {
 		if _, is := optional[c.Name]; !is && !strings.HasPrefix(c.Name, argumentPrefix) {
@@ -37,6 +38,7 @@ func ExportColumns(runs []*karasuv1.Run) []string {
 	for _, r := range runs {
 		optional[heldShareColumn] = optional[heldShareColumn] || r.GetHeldShare() > 0
 		optional[autoNamedColumn] = optional[autoNamedColumn] || r.GetAutoNamed()
+		optional[trialColumn] = optional[trialColumn] || r.GetTrial()
 		for _, a := range r.GetWorkload().GetArguments() {
 			optional[argumentPrefix+a.GetName()] = true
 		}
@@ -67,6 +69,9 @@ func exportRow(r *karasuv1.Run) map[string]any {
 	}
 	if r.GetAutoNamed() {
 		row[autoNamedColumn] = true
+	}
+	if r.GetTrial() {
+		row[trialColumn] = true
 	}
 	m := r.GetMetrics()
 	for name, p := range map[string]*karasuv1.Percentiles{"cpu": m.GetCpu(), "memory": m.GetMemory(), "disk": m.GetDisk(), "network": m.GetNetwork()} {

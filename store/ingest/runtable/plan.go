@@ -56,7 +56,8 @@ func Columns() []Column {
 	}
 	cols = append(cols,
 		Column{"held_share", false, "with dynamic allocation, mean nodes divided by peak nodes"},
-		Column{"auto_named", false, "true if the job's labels were inferred, so that it needs approval before publishing"})
+		Column{"auto_named", false, "true if the job's labels were inferred, so that it needs approval before publishing"},
+		Column{"search_trial", false, "true if the run was a trial of a search, and so not the job's size in production"})
 	return append(cols, Column{argumentPrefix + "<name>", false, "a job argument or input property, such as arg.iterations; empty is unknown"})
 }
 

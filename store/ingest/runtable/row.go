@@ -116,7 +116,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 	return r, r.Validate()
 }
 
-// provenance reads the columns that an export adds for runs made from logs.
+// provenance reads the columns that an export adds for runs made from logs and searches.
 func (p *plan) provenance(record []string, r *model.Run) (err error) {
 	if s := p.get(record, "held_share"); !units.IsNull(s) {
 		if r.HeldShare, err = p.share(s, "held_share"); err != nil {
@@ -126,6 +126,11 @@ func (p *plan) provenance(record []string, r *model.Run) (err error) {
 	if s := p.get(record, "auto_named"); !units.IsNull(s) {
 		if r.AutoNamed, err = parseBool(s); err != nil {
 			return field("auto_named", err)
+		}
+	}
+	if s := p.get(record, "search_trial"); !units.IsNull(s) {
+		if r.Trial, err = parseBool(s); err != nil {
+			return field("search_trial", err)
 		}
 	}
 	return nil
