@@ -2,6 +2,7 @@ package elastic
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
@@ -28,7 +29,7 @@ func (s *Service) Sized(j elastic.Job) elastic.Job {
 	agreed := map[sizes]bool{}
 	var last sizes
 	for _, o := range s.before(j) {
-		if o.MachineType == j.MachineType && o.Current.Workers.Pod.GPU == j.Current.Workers.Pod.GPU {
+		if strings.EqualFold(o.MachineType, j.MachineType) && o.Current.Workers.Pod.GPU == j.Current.Workers.Pod.GPU {
 			last = sizes{o.Current.Workers.Pod, o.Current.Servers.Pod}
 			agreed[last] = true
 		}

@@ -72,7 +72,7 @@ func (d *draft) choose(maxRung int) (rung, grade int) {
 	s, best := d.s, math.Inf(-1)
 	s.posterior()
 	for i, n := range s.sizes[:maxRung+1] {
-		if i < maxRung && d.policy.Reach*float64(n) < float64(s.known[0].Workers) || i > 0 && s.Job.units(n) > d.policy.Reach*s.largest() {
+		if i < maxRung && d.policy.Reach*float64(n) < float64(s.known[0].Workers) || i > 0 && d.beyondReach(n) {
 			continue
 		}
 		g, kappa := d.grade(n)
@@ -89,6 +89,28 @@ func (d *draft) choose(maxRung int) (rung, grade int) {
 		}
 	}
 	return rung, grade
+}
+
+// beyondReach reports whether n workers are too many more than any measured size for a plan.
+func (d *draft) beyondReach(n int) bool { return d.s.Job.units(n) > d.policy.Reach*d.s.largest() }
+
+// riskierChoice names an untested size that may serve a fixed-size job's deadline better than the chosen
+// rung, as the end of the reason. A job that can resize finds that out itself.
+func (d *draft) riskierChoice(rung int) string {
+	s, chosen := d.s, d.s.sizes[rung]
+	if !s.Job.FixedSize || d.bounds.DeadlineSeconds == 0 {
+		return ""
+	}
+	grade, _ := d.grade(chosen)
+	for _, n := range s.sizes {
+		switch g, _ := d.grade(n); {
+		case grade == late && g > late && d.beyondReach(n):
+			return fmt.Sprintf("; %s may meet the deadline, but that is over %g times any measured size: to try it, set min_workers", workers(n), d.policy.Reach)
+		case grade == safe && g == likely && d.logStepCost(n) < d.logStepCost(chosen)-untestedPenalty:
+			return fmt.Sprintf("; %s may cost less, but would miss the deadline if they gain less than predicted", workers(n))
+		}
+	}
+	return ""
 }
 
 // goalText says why choose selected a size of this grade under a deadline or budget.

@@ -123,3 +123,9 @@ func (j Job) checkGoal(price Price) error {
 	}
 	return nil
 }
+
+// isWholeMachine reports whether a pod has all GPUs and all memory of a machine with GPUs.
+func (p Price) isWholeMachine(pod Resources) bool {
+	m := p.Machine
+	return m.GPU > 0 && m.Memory > 0 && pod.GPU >= m.GPU && pod.Memory >= m.Memory
+}

@@ -1,6 +1,7 @@
 package elastic
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -56,10 +57,10 @@ func ruledOut(j Job, own []Summary) (largest int) {
 	return largest
 }
 
-// memoryFailures returns the own jobs of j's topic that ran out of memory, oldest first. A failure
+// memoryFailures returns the own jobs of j's model that ran out of memory, oldest first. A failure
 // no longer counts once a later run with as large a batch has fitted on a size that it rules out.
 func memoryFailures(j Job, own []Summary) []Summary {
-	own = only(own, func(s Summary) bool { return s.Topic == j.Topic })
+	own = only(own, func(s Summary) bool { return modelRow(s.Topic) == modelRow(j.Topic) })
 	return only(own, func(s Summary) bool { return s.Exhausted.Workers > 0 && !slices.ContainsFunc(own, s.disprovedBy) })
 }
 
@@ -87,6 +88,9 @@ func (s Summary) tooFewFor(j Job, available float64) int {
 	case smallerBatchPerDevice:
 		return 0
 	}
+	if hasLessPerWorker := available > 0 && available < s.Exhausted.Memory; hasLessPerWorker { // the size with the same total
+		return int(min(float64(tooFew)*s.Exhausted.Memory/available, MaxReplicas))
+	}
 	return min(tooFew/devicesNow, MaxReplicas)
 }
 
@@ -94,11 +98,17 @@ func (s Summary) tooFewFor(j Job, available float64) int {
 func (s Summary) mayHaveHadLessThan(j Job, available float64) bool {
 	switch {
 	case s.lackedGPUMemory():
-		return s.elsewhere(j) // the catalog does not state the memory of GPUs
+		return !s.hadGPUsOf(j)
 	case s.Exhausted.Memory > 0 && available > 0:
 		return available > (1+raiseSlack)*s.Exhausted.Memory
 	}
 	return !s.sameSetup(j, 0)
+}
+
+// hadGPUsOf reports whether a job is taken to have had j's kind of GPUs, whose memory the catalog does not state.
+func (s Summary) hadGPUsOf(j Job) bool {
+	bothNamed := s.MachineType != "" && j.MachineType != ""
+	return !s.elsewhere(j) && (bothNamed || s.Topic.Infrastructure == j.Topic.Infrastructure)
 }
 
 func (s Summary) disprovedBy(other Summary) bool {
@@ -120,7 +130,7 @@ func (s *running) avoidExhausted(own []Summary) error {
 	}
 	if j.FixedSize && slices.Max(j.sizes()) <= s.RuledOut {
 		return fmt.Errorf("job %q: earlier runs show that %s run out of memory, and its bounds allow no more: "+
-			"raise max_workers, use larger workers or a smaller batch, or forget the failed run: %w", model.Clip(j.ID), workers(s.RuledOut), ErrInvalid)
+			"raise max_workers, use larger workers or a smaller batch, or forget the failed run with karasu elastic finish JOB --forget: %w", model.Clip(j.ID), workers(s.RuledOut), ErrInvalid)
 	}
 	return nil
 }
@@ -151,9 +161,9 @@ func exhaustedText(j Job, own []Summary) string {
 // machine type, whose GPUs cannot be compared with j's.
 func otherGPUsText(j Job, own []Summary) string {
 	for _, failed := range slices.Backward(memoryFailures(j, own)) {
-		if failed.lackedGPUMemory() && failed.elsewhere(j) {
+		if failed.lackedGPUMemory() && !failed.hadGPUsOf(j) {
 			gpus := english.Plural(failed.Exhausted.Workers*failed.WorkerGPUs, "GPU", "")
-			return fmt.Sprintf("; an earlier run ran out of GPU memory on %s of %s, so check that this size has more", gpus, failed.MachineType)
+			return fmt.Sprintf("; an earlier run ran out of GPU memory on %s of %s, so check that this size has more", gpus, cmp.Or(failed.MachineType, failed.Topic.Infrastructure))
 		}
 	}
 	return ""

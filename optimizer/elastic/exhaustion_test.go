@@ -119,7 +119,7 @@ func TestALackOfMemoryAppliesToOtherWorkersWithNoMore(t *testing.T) {
 		"GPU memory, more GPUs":           {OutOfGPUMemory, "large", Resources{CPU: 48, Memory: 384 * gibibyte, GPU: 8}, 1},
 		"GPU memory, another type":        {OutOfGPUMemory, "other", Resources{CPU: 48, Memory: 384 * gibibyte, GPU: 4}, 0},
 		"host memory, fewer cores":        {OutOfMemory, "large", Resources{CPU: 40, Memory: 384 * gibibyte, GPU: 4}, 2},
-		"host memory, a type with less":   {OutOfMemory, "other", Resources{CPU: 48, Memory: 192 * gibibyte, GPU: 4}, 2},
+		"host memory, a type with less":   {OutOfMemory, "other", Resources{CPU: 48, Memory: 192 * gibibyte, GPU: 4}, 4},
 		"host memory, a type with more":   {OutOfMemory, "other", Resources{CPU: 48, Memory: 768 * gibibyte, GPU: 4}, 0},
 		"host memory, an undescribed one": {OutOfMemory, "other", Resources{GPU: 4}, 0},
 	} {
@@ -169,5 +169,28 @@ func TestStartingOnASizeThatRanOutOfMemoryWarns(t *testing.T) {
 				t.Errorf("%d workers, fixed size %t: %s", n, j.FixedSize, d.Reason)
 			}
 		}
+	}
+}
+
+func TestALackOfMemorySurvivesOtherLabels(t *testing.T) {
+	for _, kind := range []EventKind{OutOfMemory, OutOfGPUMemory} {
+		k := Knowledge{Jobs: []Summary{died(t, onFourGPUs(), 2, kind).finish()}}
+		spelled, moved := onFourGPUs(), onFourGPUs()
+		spelled.MachineType, moved.Topic.Infrastructure = "LARGE", "aws-eks"
+		for _, next := range []Job{spelled, moved} {
+			if d := start(t, newController(t), next, k); d.Plan.Workers.Replicas <= 2 {
+				t.Errorf("%s on %s of %s: %s", kind, next.MachineType, next.Topic.Infrastructure, d.Reason)
+			}
+		}
+	}
+}
+
+func TestAWorkerWithAllGPUsKeepsAllMemory(t *testing.T) {
+	k := Knowledge{Jobs: []Summary{died(t, onFourGPUs(), 2, OutOfMemory).finish()}}
+	next := onFourGPUs()
+	next.MachineType, next.Current.Workers.Pod = "larger", Resources{CPU: 192, Memory: 2048 * gibibyte, GPU: 8}
+	k.Price = Price{Machine: next.Current.Workers.Pod, USDPerHour: 55}
+	if d := start(t, newController(t), next, k); d.Plan.Workers.Pod.Memory != 2048*gibibyte || strings.Contains(d.Reason, "GiB each") {
+		t.Errorf("%+v: %s", d.Plan.Workers.Pod, d.Reason)
 	}
 }

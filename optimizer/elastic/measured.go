@@ -18,7 +18,7 @@ func (s Summary) sameSetup(j Job, servers int) bool {
 func latestCurve(jobs []Summary) (curve []Speed, used []Summary) {
 	jobs = only(jobs, func(s Summary) bool { return len(s.Speeds) > 0 })
 	used = only(jobs, func(s Summary) bool { return s.description() == jobs[len(jobs)-1].description() })
-	history := newRunHistory(used)
+	history := newRunHistory(withLimitedCorrections(used))
 	return history.curve(), used
 }
 
@@ -39,13 +39,13 @@ func usefulUnits(jobs []Summary, maxCostRatio float64) float64 {
 	return used[0].units(curve[best].Workers)
 }
 
-// unfinished summarises the tracked jobs of j's topic that have a fixed size or ran out of memory.
+// unfinished summarises the tracked jobs of j's model that have a fixed size or ran out of memory.
 // A run that is killed never reports its end, but its speed and its lack of memory are still valid.
 func (c *Controller) unfinished(j Job) (out []Summary) {
 	for _, s := range c.ordered() {
-		measuredItsSize := s.Job.FixedSize && len(s.Speeds) > 0
-		ranOutOfMemory := s.Exhausted.Workers > 0
-		if s.Job.Topic == j.Topic && (measuredItsSize || ranOutOfMemory) {
+		measuredItsSize := s.Job.Topic == j.Topic && s.Job.FixedSize && len(s.Speeds) > 0
+		ranOutOfMemory := modelRow(s.Job.Topic) == modelRow(j.Topic) && s.Exhausted.Workers > 0
+		if measuredItsSize || ranOutOfMemory {
 			out = append(out, s.summary())
 		}
 	}
@@ -55,13 +55,17 @@ func (c *Controller) unfinished(j Job) (out []Summary) {
 // measured returns the job's speeds, and past speeds at the other sizes, by ascending size.
 // They include the current slowdown.
 func (s *JobState) measured() []Speed {
-	past := slices.DeleteFunc(slices.Clone(s.Past), func(v Speed) bool { return otherServers(v.Servers, s.servers()) })
-	speeds := fillIn(s.Speeds, past)
+	speeds := fillIn(s.ownSpeeds(), s.comparablePast())
 	lag := s.lag()
 	for i := range speeds {
 		speeds[i].Log += lag
 	}
 	return speeds
+}
+
+// comparablePast returns the past speeds that were measured with the job's number of servers.
+func (s *JobState) comparablePast() []Speed {
+	return slices.DeleteFunc(slices.Clone(s.Past), func(v Speed) bool { return otherServers(v.Servers, s.servers()) })
 }
 
 // fillIn returns speeds, and older speeds at the other sizes, by ascending size. The older ones are

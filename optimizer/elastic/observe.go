@@ -1,7 +1,6 @@
 package elastic
 
 import (
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -123,46 +122,6 @@ func (s *running) suspect(p Policy, r Report) {
 	}
 	slices.SortFunc(s.Slow, func(a, b Suspect) int { return strings.Compare(a.Pod, b.Pod) })
 }
-
-// stragglers returns the workers of a report that are too slow, and the median worker's step time in seconds.
-func stragglers(p Policy, r Report) (slow []PodUsage, median float64) {
-	var steps []float64
-	for _, u := range r.Pods {
-		if u.Role == Worker && u.StepSeconds > 0 {
-			steps = append(steps, u.StepSeconds)
-		}
-	}
-	if len(steps) < minStragglers {
-		return nil, 0
-	}
-	median = upperMedian(steps)
-	for _, u := range r.Pods {
-		if u.Role == Worker && u.StepSeconds/median >= p.StragglerFactor {
-			slow = append(slow, u)
-		}
-	}
-	return slow, median
-}
-
-// straggling estimates the log speed that a report lost to a straggler. A synchronous step waits for
-// the slowest worker, so without it the step is shorter by that worker's excess over the median.
-func (s *running) straggling(p Policy, r Report) float64 {
-	if s.Job.Mode == Async {
-		return 0
-	}
-	const maxFactor = 100 // bounds the effect of a wrong step time
-	factor := 1.
-	slow, median := stragglers(p, r)
-	for _, u := range slow {
-		waitingShare := (u.StepSeconds - median) * r.StepsPerSecond
-		remainingShare := max(1-waitingShare, median/u.StepSeconds)
-		factor = max(factor, 1/remainingShare)
-	}
-	return math.Log(min(factor, maxFactor))
-}
-
-// minStragglers: with fewer workers the median says little.
-const minStragglers = 3
 
 // counted is the pod with one more time.
 func counted(before []Suspect, pod string, value float64) Suspect {

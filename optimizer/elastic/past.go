@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// SpeedSource says where a past speed was measured, if not by an identical job of the organisation.
+// SpeedSource says what a speed is estimated from, if no identical job of the organisation measured it.
 type SpeedSource string
 
 // Sources of speeds. The zero value is the job itself or an identical own job.
@@ -15,7 +15,14 @@ const (
 	OtherBatch SpeedSource = "other batch"
 	// Peer is another organisation's job.
 	Peer SpeedSource = "peer"
+	// Straggler is an own job that waited for a slow worker.
+	Straggler SpeedSource = "straggler"
 )
+
+// onlyMeasured returns the speeds that are not estimates.
+func onlyMeasured(speeds []Speed) []Speed {
+	return slices.DeleteFunc(slices.Clone(speeds), func(v Speed) bool { return v.Source != "" })
+}
 
 // maxBatchChange is the largest ratio of two batch sizes between which speeds carry over. It also
 // bounds how far [atBatch] can underestimate a speed.
@@ -85,16 +92,8 @@ func (c pastCurve) basis(j Job) string {
 	if len(c.identical) > 0 && len(c.similar) > 0 {
 		text += fmt.Sprintf(", %d", len(c.similar))
 	}
-	return text + c.otherBatch() + c.latestChange()
-}
-
-// latestChange reports that the last identical job ran at another speed than was expected.
-func (c pastCurve) latestChange() string {
-	log := newRunHistory(c.identical).latestChange
-	if log == 0 {
-		return ""
-	}
-	return fmt.Sprintf("; the latest run was %s than earlier ones of its size", relativeSpeed(log))
+	history := newRunHistory(withLimitedCorrections(c.identical))
+	return text + c.otherBatch() + history.caveats()
 }
 
 func (c pastCurve) otherBatch() string {
@@ -118,6 +117,9 @@ type Curve struct {
 	Jobs int
 }
 
+// Measured returns the speeds that are not estimates.
+func (c Curve) Measured() []Speed { return onlyMeasured(c.Speeds) }
+
 // Curves returns one curve for each description among the jobs, which must be oldest first.
 func Curves(jobs []Summary) []Curve {
 	var order []description
@@ -133,7 +135,7 @@ func Curves(jobs []Summary) []Curve {
 	for _, d := range order {
 		speeds, used := latestCurve(groups[d])
 		out = append(out, Curve{Jobs: len(used), Summary: Summary{
-			Topic: d.topic, MachineType: d.machineType, Mode: d.mode, Batch: d.batch, GlobalBatch: d.globalBatch,
+			Topic: d.topic, MachineType: used[len(used)-1].MachineType, Mode: d.mode, Batch: d.batch, GlobalBatch: d.globalBatch,
 			Servers: d.servers, WorkerCores: d.workerCores, WorkerGPUs: d.workerGPUs, Speeds: speeds,
 		}})
 	}

@@ -41,6 +41,9 @@ func (d *draft) fromPeerCurves(own pastCurve, curves []Summary) (rung int, why s
 	if len(own.speeds) > 0 {
 		basis += ", scaled to " + own.basis(j)
 	}
+	if smallest := median.speeds[0]; smallest.fromPeer() && s.sizes[rung] < smallest.Workers {
+		basis += fmt.Sprintf("; no run on fewer than %s is known, so check that this size has enough memory", workers(smallest.Workers))
+	}
 	return rung, why + ", based on " + basis, true
 }
 
@@ -49,7 +52,7 @@ func (d *draft) proposals(own []Speed, curves []Summary) (out []proposal) {
 	s, j := d.s, d.s.Job
 	// Unlike among own jobs, an unspecified machine type or batch matches nothing.
 	described := func(c Summary) bool {
-		sameMachines := c.MachineType != "" && c.MachineType == j.MachineType
+		sameMachines := c.MachineType != "" && sameMachineType(c.MachineType, j.MachineType)
 		batchesKnown := c.job().batch() > 0 && j.batch() > 0
 		return c.Mode == j.Mode && sameMachines && batchesKnown
 	}
@@ -99,13 +102,16 @@ func peerShift(own, peer []Speed) (shift float64, agrees bool) {
 	return shift, highest-lowest <= wrong
 }
 
-// interpolate returns the log speed of n workers on a curve of at least two ascending sizes, which
-// is taken to be linear in log workers. Beyond its ends, it is between flat and proportional.
+// interpolate returns the log speed of n workers on a curve of ascending sizes, which is taken to be
+// linear in log workers. Beyond its ends, it is between flat and proportional. With one size, it is proportional.
 func interpolate(curve []Speed, n int) float64 {
+	logRatio := func(a, b int) float64 { return math.Log(float64(a) / float64(b)) }
+	if len(curve) == 1 {
+		return curve[0].Log + logRatio(n, curve[0].Workers)
+	}
 	i, _ := slices.BinarySearchFunc(curve, n, func(v Speed, n int) int { return v.Workers - n })
 	i = min(max(i, 1), len(curve)-1)
 	below, above := curve[i-1], curve[i]
-	logRatio := func(a, b int) float64 { return math.Log(float64(a) / float64(b)) }
 	slope := (above.Log - below.Log) / logRatio(above.Workers, below.Workers)
 	if n < below.Workers || n > above.Workers {
 		slope = min(max(slope, 0), 1)

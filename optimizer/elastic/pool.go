@@ -2,6 +2,7 @@ package elastic
 
 import (
 	"math"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/throughput"
@@ -18,7 +19,7 @@ type description struct {
 }
 
 func (s Summary) description() description {
-	return description{s.Topic, s.MachineType, s.Mode, s.Batch, s.GlobalBatch, s.Servers, s.WorkerCores, s.WorkerGPUs}
+	return description{s.Topic, strings.ToLower(s.MachineType), s.Mode, s.Batch, s.GlobalBatch, s.Servers, s.WorkerCores, s.WorkerGPUs}
 }
 
 // Pooled returns the jobs with the knee and the cap that the speeds of all like them tell
@@ -48,8 +49,9 @@ func pool(jobs []*Summary) {
 	for i, s := range jobs {
 		runs[i] = *s
 	}
+	runs = withLimitedCorrections(runs)
 	history := newRunHistory(runs)
-	for i, s := range jobs {
+	for i, s := range runs {
 		shift := history.level() - history.offsets[i]
 		for _, v := range s.Speeds {
 			sizes[v.Workers] = true

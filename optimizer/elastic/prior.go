@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/throughput"
@@ -126,7 +127,7 @@ func (p prior) usual(j Job) float64 {
 	}
 	var units []float64
 	for _, s := range p.own {
-		if len(s.Speeds) > 0 && s.Workers > 0 && (s.MachineType == j.MachineType || s.MachineType == "" || j.MachineType == "") {
+		if len(s.Speeds) > 0 && s.Workers > 0 && !s.elsewhere(j) {
 			units = append(units, s.units(s.Workers))
 		}
 	}
@@ -153,7 +154,7 @@ func (p prior) hearsay(j Job, k Knowledge) bool {
 	if p.history == fromPeers && len(p.voices) < quorum {
 		return true
 	}
-	told := slices.ContainsFunc(p.own, func(s Summary) bool { return s.MachineType == j.MachineType && s.TellsGrowth() })
+	told := slices.ContainsFunc(p.own, func(s Summary) bool { return sameMachineType(s.MachineType, j.MachineType) && s.TellsGrowth() })
 	if told || p.cap == nil && p.history != fromOwn {
 		return false
 	}
@@ -173,7 +174,7 @@ func (s Summary) distance(j Job) float64 {
 	var d float64
 	cores := j.Current.Workers.Pod.CPU
 	switch {
-	case s.MachineType != "" && s.MachineType == j.MachineType:
+	case s.MachineType != "" && sameMachineType(s.MachineType, j.MachineType):
 	case s.WorkerCores > 0 && cores > 0:
 		d += math.Abs(math.Log2(s.WorkerCores / cores))
 		if s.elsewhere(j) {
@@ -203,8 +204,11 @@ func (s Summary) bend() (at, sd float64) {
 // elsewhere says that the job ran on another machine type; one that nobody named is taken for
 // the same.
 func (s Summary) elsewhere(j Job) bool {
-	return s.MachineType != "" && j.MachineType != "" && s.MachineType != j.MachineType
+	return s.MachineType != "" && j.MachineType != "" && !sameMachineType(s.MachineType, j.MachineType)
 }
+
+// sameMachineType compares two names as the catalog does.
+func sameMachineType(a, b string) bool { return strings.EqualFold(a, b) }
 
 // again says that this job was an own one, as far as is described.
 func (s Summary) again(j Job) bool { return s.Own && s.distance(j) == 0 }

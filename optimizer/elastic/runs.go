@@ -2,6 +2,7 @@ package elastic
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -122,9 +123,37 @@ func (h *runHistory) curve() (speeds []Speed) {
 			minutes += v.Minutes
 		}
 		expected := typicalLog(runs) + h.level() + upperMedian(recent(h.stragglerOffsets))
-		speeds = append(speeds, Speed{Workers: n, Servers: runs[0].Servers, Minutes: min(minutes, maxMinutes), Log: expected})
+		v := Speed{Workers: n, Servers: runs[0].Servers, Minutes: min(minutes, maxMinutes), Log: expected}
+		if len(onlyMeasured(runs)) == 0 {
+			v.Source = Straggler
+		}
+		speeds = append(speeds, v)
 	}
 	return speeds
+}
+
+// caveats names the runs that may have been disturbed, as the end of a plan's reason.
+func (h *runHistory) caveats() (text string) {
+	if h.latestChange != 0 {
+		text = fmt.Sprintf("; the latest run was %s than earlier ones of its size", relativeSpeed(h.latestChange))
+	}
+	if dip, smaller, found := h.dip(); found {
+		text += fmt.Sprintf("; the only run on %s was slower than on %d, so it may have had a slow host", workers(dip), smaller)
+	}
+	return text
+}
+
+// dip finds a size that ran once, and was clearly slower than the sizes on both sides of it. That can be
+// genuine, as when a second node first needs the network, so the measurement is still used.
+func (h *runHistory) dip() (size, smaller int, found bool) {
+	curve := h.curve()
+	for i := 1; i+1 < len(curve); i++ {
+		ranOnce := len(h.bySize[curve[i].Workers]) == 1
+		if ranOnce && min(curve[i-1].Log, curve[i+1].Log)-curve[i].Log > runChange {
+			return curve[i].Workers, curve[i-1].Workers, true
+		}
+	}
+	return 0, 0, false
 }
 
 // typicalLog is the median of a size's recent log speeds. Of two that disagree it is the faster,

@@ -106,10 +106,23 @@ func (s *running) measurements() (out []Evidence) {
 			name = fmt.Sprintf("estimated at %s from another batch", workers(v.Workers))
 		case Peer:
 			name = "measured by a peer at " + workers(v.Workers)
+		case Straggler:
+			name = fmt.Sprintf("estimated at %s from a run with a straggler", workers(v.Workers))
+		}
+		if s.isRescaled(v) {
+			name += ", scaled to the current speed"
 		}
 		out = append(out, Evidence{name, math.Exp(v.Log), "pushes/s"})
 	}
 	return out
+}
+
+// isRescaled reports whether a known speed differs from what was measured at a size that is not running.
+func (s *running) isRescaled(known Speed) bool {
+	const rounding = 1e-3
+	isOriginal := func(v Speed) bool { return v.Workers == known.Workers && math.Abs(v.Log-known.Log) < rounding }
+	isRunning := s.Last != nil && s.Last.Workers == known.Workers
+	return !isRunning && !slices.ContainsFunc(slices.Concat(s.Speeds, s.Past), isOriginal)
 }
 
 // shape is what is believed of the job's speed-up.

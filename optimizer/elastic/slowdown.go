@@ -200,8 +200,10 @@ func (s *JobState) lag() float64 {
 	if s.Last == nil {
 		return lag
 	}
-	if v := s.speedOf(s.Last.Workers); v != nil {
-		lag -= v.Straggling
+	for _, v := range s.ownSpeeds() {
+		if v.Workers == s.Last.Workers {
+			lag -= v.Straggling
+		}
 	}
 	return lag
 }
@@ -213,11 +215,30 @@ func (s *JobState) forgetSlowdown() {
 
 // slowdownText is the end of every reason while the job is slower than usual.
 func (s *JobState) slowdownText() string {
-	lag := s.slowdownWithBursts()
-	if lag == 0 {
-		return ""
+	if lag := s.slowdownWithBursts(); lag < 0 {
+		return fmt.Sprintf("; the job is %s than earlier in this run: check for a slow host", relativeSpeed(lag))
 	}
-	return fmt.Sprintf("; the job is %s than earlier in this run: check for a slow host", relativeSpeed(lag))
+	if lag := s.lagBehindPast(); lag < -spike {
+		return fmt.Sprintf("; the job is %s than earlier runs of this size: check for a slow host", relativeSpeed(lag))
+	}
+	return ""
+}
+
+// lagBehindPast is ln(reported speed / speed of identical past jobs) at the running size, or 0 if either is unknown.
+func (s *JobState) lagBehindPast() float64 {
+	if s.Last == nil {
+		return 0
+	}
+	own := s.speedOf(s.Last.Workers)
+	if own == nil || own.Minutes < calm {
+		return 0
+	}
+	for _, past := range onlyMeasured(s.comparablePast()) {
+		if past.Workers == own.Workers {
+			return own.reported() - past.Log
+		}
+	}
+	return 0
 }
 
 func (s *JobState) checkSlowdown() error {

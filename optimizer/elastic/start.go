@@ -71,7 +71,9 @@ func (d *draft) start(p prior, peerCurves []Summary, free Cluster) {
 	if !measured {
 		wanted, why = d.wanted(p, &belief)
 	}
-	if !measured && j.Bounds.hasGoal() {
+	if measured {
+		why += d.riskierChoice(wanted)
+	} else if j.Bounds.hasGoal() {
 		why += "; the deadline or budget cannot be checked until a speed is measured"
 	}
 	if s.usesPeerSpeeds() {

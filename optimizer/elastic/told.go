@@ -92,6 +92,9 @@ func (d *draft) startPods(p prior, rung int) advice {
 			continue
 		}
 		pod := &d.plan.group(role).Pod
+		if d.s.Price.isWholeMachine(*pod) {
+			continue // no other pod could use what it gave up, and it cannot get more
+		}
 		memory := d.policy.MemoryStart * used
 		if peers {
 			t.peers = true

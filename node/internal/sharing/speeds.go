@@ -24,11 +24,13 @@ func (s trainingSource) Curves(ctx context.Context) ([]share.MeasuredCurve, erro
 			Mode: string(c.Mode), MachineType: c.MachineType, Batch: uint32(c.Batch), GlobalBatch: uint32(c.GlobalBatch),
 			WorkerGpus: uint32(c.WorkerGPUs), WorkerCores: c.WorkerCores, Servers: uint32(c.Servers),
 		}
-		for _, v := range c.Speeds {
+		for _, v := range c.Measured() {
 			m.Workers = append(m.Workers, uint32(v.Workers))
 			m.LogSpeeds = append(m.LogSpeeds, v.Log)
 		}
-		out = append(out, share.MeasuredCurve{Topic: c.Topic, Curve: m, Jobs: c.Jobs})
+		if len(m.Workers) > 0 {
+			out = append(out, share.MeasuredCurve{Topic: c.Topic, Curve: m, Jobs: c.Jobs})
+		}
 	}
 	return out, ctx.Err()
 }

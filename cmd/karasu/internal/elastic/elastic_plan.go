@@ -166,7 +166,7 @@ func (c elasticFinishCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintf(w, "deleted %s from the history\n", report.Clean(c.Job))
 			return
 		}
-		learned := "it reported no usable measurements"
+		learned := "it reported no progress"
 		if n := res.GetReports(); n > 0 {
 			learned = "later jobs learn from " + report.Plural(n, "report", "reports")
 		}
