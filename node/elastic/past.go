@@ -109,7 +109,7 @@ func notAhead(now time.Time, id string, at time.Time) error {
 
 // replay takes what a job did as if it were then. It decides nothing: nobody would carry it
 // out.
-func (p *past) replay(policy elastic.Policy, price elastic.Price, t *Taken) error {
+func (p *past) replay(policy elastic.Policy, k elastic.Knowledge, t *Taken) error {
 	c, err := elastic.New(policy)
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (p *past) replay(policy elastic.Policy, price elastic.Price, t *Taken) erro
 			current.Servers.Replicas = cmp.Or(current.Servers.Replicas, r.Servers)
 		}
 	}
-	if _, err := c.Start(p.Time, j, elastic.Knowledge{Price: price}, elastic.Cluster{}); err != nil {
+	if _, err := c.Start(p.Time, j, k, elastic.Cluster{}); err != nil {
 		return err
 	}
 	for _, r := range p.reports {
@@ -231,6 +231,7 @@ func (s *Service) checkEnds(n News) error {
 // replay checks and replays those jobs of the past that are not known, and keeps none.
 func (s *Service) replay(now time.Time, jobs []*past) (out Taken, err error) {
 	running := len(s.stored)
+	var ended []elastic.Summary // of the jobs that come earlier in the news
 	for _, p := range jobs {
 		if err := p.check(now); err != nil {
 			return Taken{}, err
@@ -243,8 +244,16 @@ func (s *Service) replay(now time.Time, jobs []*past) (out Taken, err error) {
 			out.Repeated += lines + len(p.reports) + len(p.events)
 			continue
 		}
-		if err := p.replay(s.Policy, s.price(p.Job), &out); err != nil {
+		k := elastic.Knowledge{Price: s.price(p.Job)}
+		if p.end.IsZero() { // it is planned from now on
+			k = s.withOwn(p.Job, k)
+			k.Jobs = append(k.Jobs, ended...)
+		}
+		if err := p.replay(s.Policy, k, &out); err != nil {
 			return Taken{}, err
+		}
+		if p.summary.Informative() {
+			ended = append(ended, p.summary)
 		}
 		out.Taken += lines
 		if p.end.IsZero() {

@@ -170,3 +170,15 @@ func TestPastRefused(t *testing.T) {
 		t.Errorf("%v, %d finished", err, len(s.Finished()))
 	}
 }
+
+func TestAnImportedJobThatStillRunsKnowsEarlierOnes(t *testing.T) {
+	s := newService(t, service.Options{Store: nowhere{}, Now: (&clock{begin}).Now})
+	for _, lines := range []string{pastLines("old", begin.Add(-24*time.Hour), true), pastLines("on", begin.Add(-time.Hour), false)} {
+		if _, _, err := s.Tell(t.Context(), read(t, lines)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if state, err := s.Job("on"); err != nil || len(state.Past) != 2 {
+		t.Errorf("past speeds: %+v, %v", state.Past, err)
+	}
+}

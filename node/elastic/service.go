@@ -118,8 +118,7 @@ func (s *Service) Start(ctx context.Context, j elastic.Job) (elastic.Decision, e
 	if n := len(s.stored); n >= MaxRunning {
 		return elastic.Decision{}, fmt.Errorf("job %q: %w: %d are running; finish some", model.Clip(j.ID), elastic.ErrFull, n)
 	}
-	k.Jobs = append(k.Jobs, s.own()...)
-	k.Alike, k.Price = s.alike(j, k.Jobs), s.price(j)
+	k = s.withOwn(j, k)
 	d, err := s.controller.Start(s.Now(), j, k, s.Cluster)
 	if err != nil {
 		return d, err
@@ -187,8 +186,7 @@ func (s *Service) Preview(ctx context.Context, j elastic.Job) (elastic.Decision,
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k.Jobs = append(k.Jobs, s.own()...)
-	k.Alike, k.Price = s.alike(j, k.Jobs), s.price(j)
+	k = s.withOwn(j, k)
 	j.ID = previewed
 	d, err := s.controller.Start(s.Now(), j, k, s.Cluster)
 	if err != nil {
@@ -197,6 +195,13 @@ func (s *Service) Preview(ctx context.Context, j elastic.Job) (elastic.Decision,
 	d.Job = id
 	_, err = s.controller.Finish(previewed)
 	return d, err
+}
+
+// withOwn adds the finished own jobs and the catalog to what is known of a job. The caller holds s.mu.
+func (s *Service) withOwn(j elastic.Job, k elastic.Knowledge) elastic.Knowledge {
+	k.Jobs = append(k.Jobs, s.own()...)
+	k.Alike, k.Price = s.alike(j, k.Jobs), s.price(j)
+	return k
 }
 
 // knowledge asks the peers. It takes no lock: they may take their time.
