@@ -18,7 +18,7 @@ import (
 )
 
 // Sweep predicts a job's runtime on many configurations and, with a deadline, says which is the best.
-// For a stored job, that is what [Advisor.Recommend] answers. Errors are those of [Advisor.Predict].
+// With the default method, that is what [Advisor.Recommend] answers. Errors are those of [Advisor.Predict].
 func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karasuv1.SweepResponse, error) {
 	req, err := a.withSearchTarget(ctx, req)
 	if err != nil {
@@ -105,30 +105,37 @@ type pick struct {
 // pickInSweep chooses among a sweep's predictions. It adds the recommended sizes to a default sweep that lacks them.
 func (a *Advisor) pickInSweep(ctx context.Context, req *karasuv1.SweepRequest, f *predictions) (pick, error) {
 	allowed := slices.DeleteFunc(indices(len(f.options)), func(i int) bool { return f.predictions[i].GetVeto() != "" })
-	if f.job == nil || f.target.GetMethod() != "" || len(allowed) == 0 {
+	if f.target.GetMethod() != "" || len(allowed) == 0 {
 		return f.pickByForecast(req, allowed), nil
 	}
 	found, err := a.recommendInSweep(ctx, req, f, allowed)
 	if err != nil {
 		return pick{}, err
 	}
-	if len(found.ranking.options) == 0 || found.ranking.options[0].forecast == nil {
+	if len(found.ranking.options) == 0 || f.job != nil && found.ranking.options[0].forecast == nil {
 		return f.pickByForecast(req, allowed), nil
 	}
+	if f.job == nil {
+		f.basis.Notes = append(f.basis.Notes, found.model.firstSweepNotes()...)
+	}
 	picked := pick{safe: -1, confidence: found.model.requiredConfidence()}
-	if picked.choice, err = f.indexOf(found.ranking.options[0], req.GetDeadlineSeconds()); err != nil || found.safe == nil {
+	if picked.choice, err = a.indexIn(ctx, f, found.ranking.options[0], req.GetDeadlineSeconds()); err != nil || found.safe == nil {
 		return picked, err
 	}
-	picked.safe, err = f.indexOf(*found.safe, req.GetDeadlineSeconds())
+	picked.safe, err = a.indexIn(ctx, f, *found.safe, req.GetDeadlineSeconds())
 	return picked, err
 }
 
 // recommendInSweep answers a sweep's question as a recommendation: among the allowed sizes if the user
 // listed any, and else among the default ones.
 func (a *Advisor) recommendInSweep(ctx context.Context, req *karasuv1.SweepRequest, f *predictions, allowed []int) (*answer, error) {
+	workload := wire.FromWorkload(f.workload)
+	if f.job != nil {
+		workload = f.job.settings.GetWorkload()
+	}
 	ask := func(among []*karasuv1.Configuration) (*answer, error) {
 		q, err := a.newQuestion(ctx, &karasuv1.SearchSettings{
-			Workload: f.job.settings.GetWorkload(), Solo: f.job.settings.GetSolo(), Configurations: among,
+			Workload: workload, Solo: f.target.GetSolo(), Configurations: among,
 			TargetSeconds: req.GetDeadlineSeconds(), Confidence: req.GetConfidence(),
 		}, nil)
 		if err != nil {
@@ -150,12 +157,30 @@ func (a *Advisor) recommendInSweep(ctx context.Context, req *karasuv1.SweepReque
 	return ask(swept)
 }
 
-// indexOf returns the index of an option's prediction, which it adds if there is none.
-func (f *predictions) indexOf(o option, limit float64) (int, error) {
+// firstSweepNotes say why the choice for a job without a completed run may not be the sweep's cheapest row.
+func (ev *evaluation) firstSweepNotes() []string {
+	notes := ev.retryNotes()
+	if ev.foresight.obstacle != "" {
+		notes = append(notes, "the choice is that of recommend, which does not rely on these runtimes: "+ev.foresight.obstacle)
+	}
+	return notes
+}
+
+// indexIn returns the index of an option among a sweep's predictions. It adds one if there is none.
+func (a *Advisor) indexIn(ctx context.Context, f *predictions, o option, limit float64) (int, error) {
 	if i := slices.IndexFunc(f.options, func(x deadline.Option) bool { return x.Configuration == o.Configuration }); i >= 0 {
 		return i, nil
 	}
-	return len(f.options), f.addOption(o, limit)
+	added := len(f.options)
+	if f.job != nil {
+		return added, f.addOption(o, limit)
+	}
+	one, err := a.forecast(ctx, f.target, []string{o.Configuration.MachineType}, []int{o.Configuration.ScaleOut}, limit)
+	if err != nil {
+		return 0, err
+	}
+	f.options, f.predictions = append(f.options, one.options[0]), append(f.predictions, one.predictions[0])
+	return added, nil
 }
 
 // pickByForecast chooses among the allowed predictions, or among all if none is allowed.
