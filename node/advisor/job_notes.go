@@ -21,7 +21,7 @@ import (
 
 // notes describes the job's last change and the assumptions made for an assessed job.
 func (t *evidence) notes() []string {
-	out := slices.Concat(t.remarks, t.labelNotes, t.peerNotes(), t.job.Doubts(), t.effect.notes)
+	out := slices.Concat(t.remarks, t.labelNotes, t.peerNotes(), t.job.Doubts(), t.job.InputMemoryWarnings(), t.effect.notes)
 	if changes := t.job.Changes(); len(changes) > 0 {
 		out = append(out, fmt.Sprintf("runtime changed: %s; earlier runs are adjusted by this factor", changes[len(changes)-1]))
 	}

@@ -160,3 +160,53 @@ func TestPeersAreNotCreditedWithALoggedJobsTrial(t *testing.T) {
 		t.Errorf("the stages choose %s, but %s is stated without peers, with the weights %v", nameOf(next.GetPrediction()), nameOf(next.GetWithoutOthers()), next.GetWeights())
 	}
 }
+
+func TestASweepOfAJobWithoutACompletedRunNamesTheRecommendedSize(t *testing.T) {
+	for seed := range uint64(6) {
+		random, f := rand.New(rand.NewPCG(seed, 58)), newFixture(t)
+		f.add(t, grepRuns("nightly", 10, 20, 40))
+		target := grep(func(p *karasuv1.PredictionTarget) { p.InputBytes = 10e9 * math.Pow(30, random.Float64()) })
+		asked := &karasuv1.Workload{
+			Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "grep", InputBytes: target.GetInputBytes(), Arguments: target.GetArguments(),
+		}
+		hasFailed := seed%2 == 1
+		if hasFailed {
+			run := grepRuns("failing", target.GetInputBytes()/1e9)[0]
+			run.Configuration, run.Outcome = model.Configuration{MachineType: "m4.2xlarge", ScaleOut: 10}, model.Failed
+			f.add(t, []model.Run{run})
+			target, asked = &karasuv1.PredictionTarget{Job: "failing"}, &karasuv1.Workload{Job: "failing"}
+		}
+		seconds := 300 + 3000*random.Float64()
+		swept := succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: target, DeadlineSeconds: seconds}))
+		recommended := succeeded(f.Recommend(t.Context(), &karasuv1.SearchSettings{Workload: asked, TargetSeconds: seconds}, nil))
+		got, want := swept.GetAnswer().GetChoice(), recommended.GetPredictions()[0].GetConfiguration()
+		if got.GetMachineType() != want.GetMachineType() || got.GetNodes() != want.GetScaleOut() {
+			t.Errorf("seed %d: the sweep chooses %v, and recommend %v", seed, got, want)
+		}
+		if notes := strings.Join(swept.GetBasis().GetNotes(), "; "); strings.Contains(notes, "failed on 10xm4.2xlarge") != hasFailed {
+			t.Errorf("seed %d: notes %q", seed, notes)
+		}
+	}
+}
+
+func TestAFailureScalesWithTheInput(t *testing.T) {
+	f, job := world{}.open(t), &table{job: "orders", inputBytes: 300e9}
+	job.add("4xm5.2xlarge", 900, model.Failed)
+	job.ok("8xm5.2xlarge", 3000)
+	job.ok("8xm5.2xlarge", 3100)
+	job.ok("16xm5.2xlarge", 1750)
+	f.add(t, job.runs)
+	const failedGiB, currentGiB = 128, 512
+	for _, input := range []float64{300e9, 600e9, 900e9, 1100e9, 3000e9} {
+		var text bytes.Buffer
+		s := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "orders", InputBytes: input}}
+		answer := f.recommend(t, s)
+		printed.PrintRecommendation(&text, s, answer)
+		_, gib := f.totals(answer.GetPredictions()[0].GetConfiguration())
+		neededGiB := failedGiB * input / job.inputBytes
+		shrinksTooFar := gib < currentGiB && gib <= neededGiB
+		if warns := strings.Contains(text.String(), "if memory was the cause"); shrinksTooFar || warns != (neededGiB >= currentGiB) {
+			t.Errorf("an input of %g may need over %g GiB:\n%s", input, neededGiB, &text)
+		}
+	}
+}

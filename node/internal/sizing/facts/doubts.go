@@ -45,9 +45,10 @@ func (j *Job) Doubts() (clauses []string) {
 	return clauses
 }
 
-func (j *Job) doubtFindings() []finding.Finding {
-	return seq.Map(j.Doubts(), func(clause string) finding.Finding {
-		return finding.New(Implausible).With(strings.ToUpper(clause[:1]) + clause[1:] + ".")
+// asFindings turns clauses into findings of a kind.
+func asFindings(kind finding.Kind, clauses []string) []finding.Finding {
+	return seq.Map(clauses, func(clause string) finding.Finding {
+		return finding.New(kind).With(strings.ToUpper(clause[:1]) + clause[1:] + ".")
 	})
 }
 

@@ -28,6 +28,22 @@ func (k *Checker) cliff(c model.Configuration) string {
 	return ""
 }
 
+// movedCliff keeps a job from giving up memory that a much larger input may need, judged by a failure with a smaller one.
+func (k *Checker) movedCliff(c model.Configuration) string {
+	j := k.job
+	if j.MemoryGiB(c) >= j.MemoryGiB(j.Own()) {
+		return ""
+	}
+	for _, r := range k.rejections {
+		growth := calc.Ratio(j.Input(), r.Input())
+		hasNoMorePerByte := j.MemoryGiB(c) <= growth*j.MemoryGiB(r.Configuration)
+		if growth > params.MaxInputGrowth && hasNoMorePerByte && !r.Chosen && j.MayHaveLackedMemory(r) {
+			return fmt.Sprintf("it has no more memory for this input than %s had when it failed", r.Configuration)
+		}
+	}
+	return ""
+}
+
 // metCliff reports whether a bad run points to a lack of memory rather than to a bad day. It ran out,
 // took far longer than its input explains, was the first on its size and failed, or repeated a recent one.
 func (k *Checker) metCliff(r *history.Run) bool {

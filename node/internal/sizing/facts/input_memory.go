@@ -1,0 +1,52 @@
+package facts
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+)
+
+// InputMemory is the finding that a stated input may need more memory than the current size has.
+const InputMemory finding.Kind = "input-memory"
+
+// InputMemoryWarnings returns a clause for users if the stated input gives the current size no more memory
+// per byte than a smaller size failed with. It only warns, since a job's memory need not grow with its input.
+func (j *Job) InputMemoryWarnings() []string {
+	failures := seq.Filter(j.Counted, j.MayHaveLackedMemory)
+	if j.InputBytes == 0 || len(failures) == 0 {
+		return nil
+	}
+	failed := seq.MinBy(failures, func(r *history.Run) float64 { return -j.gibPerInputByte(r) })
+	neededGiB, currentGiB := j.gibPerInputByte(failed)*j.InputBytes, j.MemoryGiB(j.Current())
+	if neededGiB < currentGiB {
+		return nil
+	}
+	const gib = 1 << 30
+	return []string{fmt.Sprintf("the job failed on %s with %s of input; if memory was the cause, %s need more than %s, and %s has %s",
+		failed.Configuration, humanize.Bytes(uint64(failed.Input())), humanize.Bytes(uint64(j.InputBytes)),
+		units.FormatMemory(neededGiB*gib), j.Current(), units.FormatMemory(currentGiB*gib))}
+}
+
+// MayHaveLackedMemory reports whether a run failed with less memory per byte of input than every completed
+// one had, and its log shows no other cause.
+func (j *Job) MayHaveLackedMemory(r *history.Run) bool {
+	hasOtherCause := r.Forgiven || r.Logged() && !r.RanOutOfMemory()
+	if r.Outcome != model.Failed || hasOtherCause || r.Input() == 0 || j.MemoryGiB(r.Configuration) == 0 || j.Runs() == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(j.Counted, func(other *history.Run) bool {
+		return other.Completed() && j.gibPerInputByte(other) <= j.gibPerInputByte(r)
+	})
+}
+
+// gibPerInputByte is +Inf for a run with an unknown input.
+func (j *Job) gibPerInputByte(r *history.Run) float64 {
+	return j.MemoryGiB(r.Configuration) / r.Input()
+}
