@@ -39,8 +39,8 @@ type JoinCmd struct {
 func (JoinCmd) Help() string {
 	return `Shows a community's organisations and topics, or a circle's members, and what you would
 publish, then asks for confirmation. Saves the choice in config.toml; a running daemon applies
-it immediately. Without a home, creates one with default settings; run karasu init first to
-choose others.
+it immediately, except that the flags for sharing need a restart. Without a home, creates one
+with default settings; run karasu init first to choose others.
 
 Behind a proxy, set HTTPS_PROXY for this command and for the daemon.
 

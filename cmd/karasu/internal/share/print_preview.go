@@ -37,7 +37,7 @@ func PrintMethods(w *bytes.Buffer, methods []*karasuv1.SharedMethod, next string
 	}
 	slices.Sort(needs)
 	needs = slices.Compact(needs)
-	fmt.Fprintf(w, "To contribute to all four, set %s under [share] in config.toml.\n", report.Clean(strings.Join(needs, " and ")))
+	fmt.Fprintf(w, "To contribute to all four, set %s under [share] in config.toml. A running daemon needs a restart.\n", report.Clean(strings.Join(needs, " and ")))
 	if slices.Equal(needs, []string{share.AllMethodsKey + " = true"}) {
 		fmt.Fprintln(w, next)
 	}
