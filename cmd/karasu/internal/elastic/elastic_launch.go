@@ -42,12 +42,33 @@ func (c elasticPlanCmd) nextRun(a *cmdutil.App, byName bool) (err error) {
 	printDecision(&text, res.GetDecision(), res.GetNotes()...)
 	out := text.String()
 	if c.Format != "" {
-		if out, err = c.launch(res.GetDecision().GetPlan().GetWorkers(), job.GetGlobalBatch()); err != nil {
+		workers := res.GetDecision().GetPlan().GetWorkers()
+		if out, err = c.launch(workers, job.GetGlobalBatch()); err != nil {
+			return err
+		}
+		if err := c.checkSingleNode(a, job, workers); err != nil {
 			return err
 		}
 		_, _ = text.WriteTo(a.Stderr) // the launcher needs only standard output
 	}
 	return c.Show(a, res, func(w *bytes.Buffer) { w.WriteString(out) })
+}
+
+// checkSingleNode rejects a plan that would put more GPUs on one node than the job's machine type has.
+func (c elasticPlanCmd) checkSingleNode(a *cmdutil.App, job *karasuv1.ElasticJob, workers *karasuv1.ElasticGroup) error {
+	if !c.SingleNode {
+		return nil
+	}
+	machines, err := a.Catalog("")
+	if err != nil {
+		return err
+	}
+	m, err := machines.Lookup(job.GetTopic().GetInfrastructure(), job.GetMachineType())
+	statesGPUs := err == nil && m.GPUs > 0
+	if gpus := int(workers.GetReplicas() * workers.GetPod().GetGpu()); statesGPUs && gpus > m.GPUs {
+		return cmdutil.Usagef("--single-node would put %d GPUs on one %s, which has %d: lower --max-workers", gpus, m.Name, m.GPUs)
+	}
+	return nil
 }
 
 // likeLatestRun applies the flags to the latest run named JOB or, as by the callbacks, JOB@SUFFIX.
