@@ -216,12 +216,26 @@ func (s *JobState) forgetSlowdown() {
 // slowdownText is the end of every reason while the job is slower than usual.
 func (s *JobState) slowdownText() string {
 	if lag := s.slowdownWithBursts(); lag < 0 {
-		return fmt.Sprintf("; the job is %s than earlier in this run: check for a slow host", relativeSpeed(lag))
+		return fmt.Sprintf("; the job is %s than earlier in this run: %s", relativeSpeed(lag), s.whatToCheck())
 	}
 	if lag := s.lagBehindPast(); lag < -spike {
-		return fmt.Sprintf("; the job is %s than earlier runs of this size: check for a slow host", relativeSpeed(lag))
+		return fmt.Sprintf("; the job is %s than earlier runs of this size: %s", relativeSpeed(lag), s.whatToCheck())
 	}
 	return ""
+}
+
+// whatToCheck names the workers that keep being slow, since a launcher may ignore a plan to replace them.
+func (s *JobState) whatToCheck() string {
+	var slow []string
+	for _, v := range s.Slow {
+		if v.Times >= confirmingReports {
+			slow = append(slow, v.Pod)
+		}
+	}
+	if len(slow) == 0 {
+		return "check for a slow host"
+	}
+	return "check " + named(slow)
 }
 
 // lagBehindPast is ln(reported speed / speed of identical past jobs) at the running size, or 0 if either is unknown.

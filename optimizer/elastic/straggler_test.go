@@ -3,6 +3,7 @@ package elastic
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -36,7 +37,7 @@ func TestAStragglerNeverMakesASizeLookFasterThanItScales(t *testing.T) {
 		if got := math.Exp(s.c.jobs["a"].logSpeed(4)); math.Abs(got/speed-1) > 1e-6 {
 			t.Fatalf("seed %d: the running job's forecasts use %g steps/s, want %g", seed, got, speed)
 		}
-		jobs := append(healthy.Jobs, s.finish())
+		jobs := append(slices.Clone(healthy.Jobs), s.finish())
 		r.Shuffle(len(jobs), func(a, b int) { jobs[a], jobs[b] = jobs[b], jobs[a] })
 		curve, _ := latestCurve(jobs)
 		for _, v := range curve {
@@ -78,5 +79,18 @@ func TestARunThatIsSlowFromItsStartIsReported(t *testing.T) {
 				t.Errorf("at %g steps/s: %+v, but %g were measured", speed, e, linear(8))
 			}
 		}
+	}
+}
+
+func TestAStragglerThatWasNotReplacedStaysNamed(t *testing.T) {
+	s := newSession(t, ddp(4), Knowledge{})
+	s.run(12, 4, 1)
+	s.runWithStraggler(6, 4, 1, 4)
+	if d := s.decide(); d.Kind != Replace {
+		t.Fatal(d.Reason)
+	}
+	s.runWithStraggler(6, 4, 1, 4)
+	if d := s.decide(); !strings.HasSuffix(d.Reason, "slower than earlier in this run: check host0") {
+		t.Error(d.Reason)
 	}
 }
