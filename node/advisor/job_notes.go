@@ -21,12 +21,15 @@ import (
 
 // notes describes the job's last change and the assumptions made for an assessed job.
 func (t *evidence) notes() []string {
-	out := slices.Concat(t.remarks, t.labelNotes, t.peerNotes(), t.job.Doubts(), t.job.InputMemoryWarnings(), t.effect.notes)
+	out := slices.Concat(t.remarks, t.labelNotes, t.peerNotes(), t.job.Doubts(), t.effect.notes)
 	if changes := t.job.Changes(); len(changes) > 0 {
 		out = append(out, fmt.Sprintf("runtime changed: %s; earlier runs are adjusted by this factor", changes[len(changes)-1]))
 	}
 	if text := t.inputNote(); text != "" {
 		out = append(out, text)
+	}
+	for _, f := range t.job.InputMemoryWarnings() {
+		out = append(out, asClause(report.Finding(report.FindingInputMemory, f.Figures...).GetText()))
 	}
 	if n := t.job.InitialFailures; n > 0 {
 		out = append(out, fmt.Sprintf("ignoring %s before the job's first success on the same configuration", english.Plural(n, "failed run", "")))
@@ -35,6 +38,11 @@ func (t *evidence) notes() []string {
 		out = append(out, fmt.Sprintf("the job caches or spills data; with less memory than %s it may be much slower than predicted", t.job.Current()))
 	}
 	return out
+}
+
+// asClause gives a sentence the form of a note.
+func asClause(sentence string) string {
+	return strings.ToLower(sentence[:1]) + strings.TrimSuffix(sentence[1:], ".")
 }
 
 // cliffNotes warns if the job itself or related jobs had too little memory on a configuration.

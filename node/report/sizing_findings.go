@@ -185,6 +185,7 @@ var findingTexts = map[FindingKind]string{
 	FindingUnknownSize:       "The job was observed, but the number of workers that it held is unknown. Import its event logs, or give it a fixed size.",
 	FindingUnknownOutcome:    "The job was observed, but no run is known to have completed. Import its event logs, or wait for the job after submitting it.",
 	FindingUnsizedRuns:       "Costs and predictions ignore {runs} of unknown size. Import the job's event logs to include them.",
+	FindingInputMemory:       "The job failed with {memory} for {size} of input; if memory was the cause, {size} need more than {memory}, and the current size has {memory}.",
 	FindingInputIgnored:      "The input size is ignored, because no run has one.",
 	FindingInputExtrapolated: "An input of {size} is far from the typical {size}, so the runtime is extrapolated.",
 }

@@ -21,6 +21,7 @@ const (
 	FindingSearched      = FindingKind(policy.Searched)
 	FindingStudied       = FindingKind(policy.Studied)
 	FindingOpenStudy     = FindingKind(policy.OpenStudy)
+	FindingInputMemory   = FindingKind(facts.InputMemory)
 	FindingTwoWorkloads  = FindingKind(facts.TwoWorkloads)
 )
 

@@ -45,10 +45,9 @@ func (j *Job) Doubts() (clauses []string) {
 	return clauses
 }
 
-// asFindings turns clauses into findings of a kind.
-func asFindings(kind finding.Kind, clauses []string) []finding.Finding {
-	return seq.Map(clauses, func(clause string) finding.Finding {
-		return finding.New(kind).With(strings.ToUpper(clause[:1]) + clause[1:] + ".")
+func (j *Job) doubtFindings() []finding.Finding {
+	return seq.Map(j.Doubts(), func(clause string) finding.Finding {
+		return finding.New(Implausible).With(strings.ToUpper(clause[:1]) + clause[1:] + ".")
 	})
 }
 

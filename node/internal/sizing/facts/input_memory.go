@@ -1,24 +1,21 @@
 package facts
 
 import (
-	"fmt"
 	"slices"
 
-	"github.com/dustin/go-humanize"
-
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 )
 
-// InputMemory is the finding that a stated input may need more memory than the current size has.
+// InputMemory is the finding that a stated input may need more memory than the current size has. Its figures
+// are in bytes: the failed run's memory and input, the stated input, the memory for that, and the current memory.
 const InputMemory finding.Kind = "input-memory"
 
-// InputMemoryWarnings returns a clause for users if the stated input gives the current size no more memory
+// InputMemoryWarnings returns a finding if the stated input gives the current size no more memory
 // per byte than a smaller size failed with. It only warns, since a job's memory need not grow with its input.
-func (j *Job) InputMemoryWarnings() []string {
+func (j *Job) InputMemoryWarnings() []finding.Finding {
 	failures := seq.Filter(j.Counted, j.MayHaveLackedMemory)
 	if j.InputBytes == 0 || len(failures) == 0 {
 		return nil
@@ -29,9 +26,8 @@ func (j *Job) InputMemoryWarnings() []string {
 		return nil
 	}
 	const gib = 1 << 30
-	return []string{fmt.Sprintf("the job failed on %s with %s of input; if memory was the cause, %s need more than %s, and %s has %s",
-		failed.Configuration, humanize.Bytes(uint64(failed.Input())), humanize.Bytes(uint64(j.InputBytes)),
-		units.FormatMemory(neededGiB*gib), j.Current(), units.FormatMemory(currentGiB*gib))}
+	failedGiB := j.MemoryGiB(failed.Configuration)
+	return []finding.Finding{finding.New(InputMemory, failedGiB*gib, failed.Input(), j.InputBytes, neededGiB*gib, currentGiB*gib)}
 }
 
 // MayHaveLackedMemory reports whether a run failed with less memory per byte of input than every completed

@@ -86,7 +86,7 @@ func (j *Job) Warnings() []finding.Finding {
 	if v := j.Latest.Log; v != nil && v.GPUs && !j.OnNodes() {
 		out = append(out, finding.New(finding.GPUUnpriced))
 	}
-	return slices.Concat(out, asFindings(Implausible, j.Doubts()), asFindings(InputMemory, j.InputMemoryWarnings()), j.grantedLess(), j.inputGrowth())
+	return slices.Concat(out, j.doubtFindings(), j.InputMemoryWarnings(), j.grantedLess(), j.inputGrowth())
 }
 
 func (j *Job) failing() []finding.Finding {
