@@ -72,7 +72,9 @@ func (d *draft) choose(maxRung int) (rung, grade int) {
 	s, best := d.s, math.Inf(-1)
 	s.posterior()
 	for i, n := range s.sizes[:maxRung+1] {
-		if i < maxRung && d.policy.Reach*float64(n) < float64(s.known[0].Workers) || i > 0 && d.beyondReach(n) {
+		tooFew := i < maxRung && d.policy.Reach*float64(n) < float64(s.known[0].Workers)
+		tooMany := i > 0 && d.beyondReach(n)
+		if tooFew || tooMany {
 			continue
 		}
 		g, kappa := d.grade(n)

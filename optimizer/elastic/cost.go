@@ -126,6 +126,7 @@ func (j Job) checkGoal(price Price) error {
 
 // isWholeMachine reports whether a pod has all GPUs and all memory of a machine with GPUs.
 func (p Price) isWholeMachine(pod Resources) bool {
-	m := p.Machine
-	return m.GPU > 0 && m.Memory > 0 && pod.GPU >= m.GPU && pod.Memory >= m.Memory
+	hasAllGPUs := p.Machine.GPU > 0 && pod.GPU >= p.Machine.GPU
+	hasAllMemory := p.Machine.Memory > 0 && pod.Memory >= p.Machine.Memory
+	return hasAllGPUs && hasAllMemory
 }

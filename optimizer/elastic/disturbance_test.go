@@ -13,12 +13,18 @@ import (
 // does at the healthy speed. The workers' own time is 60% of a healthy step.
 func (s *session) runWithStraggler(length, workers int, healthy, factor float64) {
 	s.t.Helper()
+	own := .6 / healthy
+	s.runWithStepTimes(length, workers, healthy/factor, own+(factor-1)/healthy, own)
+}
+
+// runWithStepTimes is like run, and the first worker and the others report their own seconds per step.
+func (s *session) runWithStepTimes(length, workers int, speed, first, others float64) {
+	s.t.Helper()
 	pods := make([]PodUsage, workers)
 	for i := range pods {
-		pods[i] = PodUsage{Name: "host" + strconv.Itoa(i), Role: Worker, StepSeconds: .6 / healthy}
+		pods[i] = PodUsage{Name: "host" + strconv.Itoa(i), Role: Worker, StepSeconds: others}
 	}
-	pods[0].StepSeconds += (factor - 1) / healthy
-	speed := healthy / factor
+	pods[0].StepSeconds = first
 	for range length {
 		s.minute++
 		s.step += 60 * speed

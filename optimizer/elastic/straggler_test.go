@@ -4,7 +4,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -13,16 +12,7 @@ import (
 // a step, and the others a share of it. As with a slow data loader, the delay may overlap other work.
 func (s *session) runWithOwnTimes(length, workers int, speed, othersShare float64) {
 	s.t.Helper()
-	pods := make([]PodUsage, workers)
-	for i := range pods {
-		pods[i] = PodUsage{Name: "host" + strconv.Itoa(i), Role: Worker, StepSeconds: othersShare / speed}
-	}
-	pods[0].StepSeconds = .98 / speed
-	for range length {
-		s.minute++
-		s.step += 60 * speed
-		observe(s.t, s.c, Report{Job: "a", Time: minutes(s.minute), Step: int64(s.step), StepsPerSecond: speed, Workers: workers, Pods: pods})
-	}
+	s.runWithStepTimes(length, workers, speed, .98/speed, othersShare/speed)
 }
 
 func TestAStragglerNeverMakesASizeLookFasterThanItScales(t *testing.T) {

@@ -16,8 +16,11 @@ const InputMemory finding.Kind = "input-memory"
 // InputMemoryWarnings returns a finding if the stated input gives the current size no more memory
 // per byte than a smaller size failed with. It only warns, since a job's memory need not grow with its input.
 func (j *Job) InputMemoryWarnings() []finding.Finding {
+	if j.InputBytes == 0 {
+		return nil
+	}
 	failures := seq.Filter(j.Counted, j.MayHaveLackedMemory)
-	if j.InputBytes == 0 || len(failures) == 0 {
+	if len(failures) == 0 {
 		return nil
 	}
 	failed := seq.MinBy(failures, func(r *history.Run) float64 { return -j.gibPerInputByte(r) })
@@ -34,7 +37,11 @@ func (j *Job) InputMemoryWarnings() []finding.Finding {
 // one had, and its log shows no other cause.
 func (j *Job) MayHaveLackedMemory(r *history.Run) bool {
 	hasOtherCause := r.Forgiven || r.Logged() && !r.RanOutOfMemory()
-	if r.Outcome != model.Failed || hasOtherCause || r.Input() == 0 || j.MemoryGiB(r.Configuration) == 0 || j.Runs() == 0 {
+	if r.Outcome != model.Failed || hasOtherCause {
+		return false
+	}
+	statesSizes := r.Input() != 0 && j.MemoryGiB(r.Configuration) != 0
+	if hasCompleted := j.Runs() > 0; !statesSizes || !hasCompleted {
 		return false
 	}
 	return !slices.ContainsFunc(j.Counted, func(other *history.Run) bool {

@@ -35,9 +35,13 @@ func (k *Checker) movedCliff(c model.Configuration) string {
 		return ""
 	}
 	for _, r := range k.rejections {
+		if r.Chosen { // cliff covers the sizes that tuning chose
+			continue
+		}
 		growth := calc.Ratio(j.Input(), r.Input())
 		hasNoMorePerByte := j.MemoryGiB(c) <= growth*j.MemoryGiB(r.Configuration)
-		if growth > params.MaxInputGrowth && hasNoMorePerByte && !r.Chosen && j.MayHaveLackedMemory(r) {
+		isMuchLarger := growth > params.MaxInputGrowth
+		if isMuchLarger && hasNoMorePerByte && j.MayHaveLackedMemory(r) {
 			return fmt.Sprintf("it has no more memory for this input than %s had when it failed", r.Configuration)
 		}
 	}
