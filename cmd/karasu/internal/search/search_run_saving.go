@@ -1,0 +1,44 @@
+package search
+
+import (
+	"math"
+
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	// overstatementRisk is the probability that a saving is below its stated minimum. With single runs and
+	// a noise of 6%, a saving must then exceed 15% after two sizes, and 19% after five.
+	overstatementRisk = 0.025
+	// smallestStatedSaving keeps a minimum from being printed as 0%.
+	smallestStatedSaving = 0.01
+)
+
+// minSaving returns a lower confidence bound of the share of the baseline's cost that the best size saves.
+// The best of several sizes is often the luckiest, so they share the risk (Bonferroni's correction).
+func minSaving(r trials.Result, b *baseline) float64 {
+	rivals := map[string]bool{}
+	for _, step := range r.State.GetSteps() {
+		if size := report.Configuration(step.GetRun().GetConfiguration()); step.GetValid() && size != b.Configuration {
+			rivals[size] = true
+		}
+	}
+	cost, runs := measuredCost(r, r.Best.GetRun().GetConfiguration())
+	z := distuv.UnitNormal.Quantile(1 - overstatementRisk/float64(max(len(rivals), 1)))
+	margin := z * math.Hypot(measurementSD(r, runs), b.logSD)
+	return 1 - cost/b.Cost*math.Exp(margin)
+}
+
+// measurementSD returns the standard error of the log of a mean cost over some runs.
+func measurementSD(r trials.Result, runs int) float64 {
+	return r.State.GetJobModel().GetNoise() / math.Sqrt(float64(runs))
+}
+
+// predictionSD returns the same for a prediction, based on the lower end of its 80% interval.
+func predictionSD(p *karasuv1.Prediction) float64 {
+	return math.Log(p.GetRuntimeSeconds()/p.GetRuntimeLowSeconds()) / distuv.UnitNormal.Quantile(0.9)
+}
