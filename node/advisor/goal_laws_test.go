@@ -115,9 +115,10 @@ func (j *searchedJob) checkCommands(t *testing.T) []uint32 {
 	swept := sweep.GetScaling().GetChosenNodes()
 	j.check(t, "predict sweep", sweep.GetScaling().GetMachineType(), swept, sweep.GetGoal().GetText())
 	for _, p := range sweep.GetPredictions() {
-		if p.GetVeto() == "" {
-			j.check(t, "a row of predict sweep", p.GetMachineType(), p.GetNodes(), sweep.GetGoal().GetText())
-		}
+		j.check(t, "a row of predict sweep", p.GetMachineType(), p.GetNodes(), sweep.GetGoal().GetText())
+	}
+	if listed := len(j.goal.GetScaleOuts()) + len(j.goal.GetConfigurations()); len(sweep.GetPredictions()) < listed {
+		t.Errorf("predict sweep has %d of %d listed sizes", len(sweep.GetPredictions()), listed)
 	}
 	if swept != first.GetScaleOut() {
 		t.Errorf("predict sweep names %d nodes, and recommend %d", swept, first.GetScaleOut())

@@ -2,7 +2,9 @@ package advisor_test
 
 import (
 	"context"
+	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -120,5 +122,38 @@ func TestBudgetAndConfidence(t *testing.T) {
 		if l.GetSettings().GetConfidence() > 0 && (l.GetSteps()[0].GetValid() || !l.GetSteps()[1].GetValid()) {
 			t.Errorf("list %v", l.GetSteps())
 		}
+	}
+}
+
+func TestASweepHasExactlyTheListedConfigurations(t *testing.T) {
+	f, s := newSlowFixture(t), smoothSearch(1000)
+	s.MachineTypes, s.ScaleOuts = nil, nil
+	s.Configurations = []*karasuv1.Configuration{
+		{MachineType: "m5.2xlarge", ScaleOut: 7}, {MachineType: "m5.xlarge", ScaleOut: 4}, {MachineType: "m5.xlarge", ScaleOut: 37},
+	}
+	succeeded(f.Start(t.Context(), s))
+	succeeded(f.Report(t.Context(), report("new", "m5.xlarge", 4, 660, ok)))
+	var rows []string
+	for _, p := range succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}})).GetPredictions() {
+		rows = append(rows, fmt.Sprintf("%dx%s", p.GetNodes(), p.GetMachineType()))
+	}
+	if want := []string{"7xm5.2xlarge", "4xm5.xlarge", "37xm5.xlarge"}; !slices.Equal(rows, want) {
+		t.Errorf("the sweep has %v, want %v", rows, want)
+	}
+}
+
+func TestBacktestsAgreeOnTheLateRunsOfTheCurrentSize(t *testing.T) {
+	f := searchedWithInput(t, 6, 12, 20) // with twice the input, they take 860, 460 and 300 s
+	f.produce(t, &karasuv1.BeginRunRequest{InputBytes: 2 * goalInputBytes, TargetSeconds: 600}, 4, listedJob(2))
+	on := func(nodes uint32) *karasuv1.Backtest {
+		s := storedJob()
+		s.TargetSeconds, s.ScaleOuts = 220, []uint32{nodes}
+		return f.recommend(t, s).GetBacktest()
+	}
+	if text := on(12).GetText(); !strings.Contains(text, "9 of 9 runs late. ") {
+		t.Errorf("on the current size: %s", text)
+	}
+	if text := on(20).GetText(); !strings.Contains(text, "6 of 9 runs late (9 on the current size, 12xm5.8xlarge). ") {
+		t.Errorf("on a larger size: %s", text)
 	}
 }

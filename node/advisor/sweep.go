@@ -21,11 +21,11 @@ import (
 // Sweep predicts a job's runtime on many configurations and, with a deadline or a job's goal, says which is the best.
 // With the default method, that is what [Advisor.Recommend] answers. Errors are those of [Advisor.Predict].
 func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karasuv1.SweepResponse, error) {
-	wanted, err := a.goalOfSweep(ctx, req)
+	q, err := a.questionOfSweep(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	seconds := wanted.Deadline
+	wanted, seconds := q.goal, q.goal.Deadline
 	switch {
 	case seconds == 0 && req.GetConfidence() != 0:
 		return nil, badInput("confidence", "needs a deadline")
@@ -34,11 +34,11 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 			return nil, err
 		}
 	}
-	nodes, err := sweepNodes(wanted.Listed.Nodes)
-	if err != nil {
+	nodes := wanted.Listed.ScaleOuts()
+	if err := checkSweepNodes(nodes); err != nil {
 		return nil, err
 	}
-	f, err := a.forecast(ctx, req.GetTarget(), req.GetMachineTypes(), nodes, seconds)
+	f, err := a.forecast(ctx, req.GetTarget(), a.sweepTypes(q), nodes, seconds)
 	if err != nil {
 		return nil, err
 	}
@@ -103,11 +103,23 @@ func sweepSettings(req *karasuv1.SweepRequest, w *karasuv1.Workload) *karasuv1.S
 	}
 }
 
-func (a *Advisor) goalOfSweep(ctx context.Context, req *karasuv1.SweepRequest) (goal.Resolved, error) {
+func (a *Advisor) questionOfSweep(ctx context.Context, req *karasuv1.SweepRequest) (question, error) {
 	t := req.GetTarget()
 	w := &karasuv1.Workload{Job: t.GetJob(), Infrastructure: t.GetInfrastructure(), Framework: t.GetFramework(), Algorithm: t.GetAlgorithm()}
-	q, err := a.newQuestion(ctx, sweepSettings(req, w), nil)
-	return q.goal, err
+	return a.newQuestion(ctx, sweepSettings(req, w), nil)
+}
+
+// sweepTypes returns the machine types that a sweep states, or else those of its goal if one sweep can compare them.
+func (a *Advisor) sweepTypes(q question) []string {
+	stated, listed := q.stated.Listed.MachineTypes, q.goal.Listed.Types()
+	where := q.search.GetSettings().GetWorkload().GetInfrastructure()
+	isOtherKind := func(name string) bool {
+		return a.Catalog.Accelerated(where, name) != a.Catalog.Accelerated(where, listed[0])
+	}
+	if len(stated) > 0 || len(listed) > maxSweepTypes || slices.ContainsFunc(listed, isOtherKind) {
+		return stated
+	}
+	return listed
 }
 
 // firstAnswer answers settings as a recommendation of which only the first option is needed.
@@ -142,12 +154,16 @@ func (a *Advisor) bestInSweep(ctx context.Context, req *karasuv1.SweepRequest, f
 	return f.predictions[i], nil
 }
 
-// follow sets a sweep's goal, and rules out the sizes that it does not list.
+// follow sets a sweep's goal, and removes the sizes that it does not list. If none would remain, it rules them out instead.
 func (f *predictions) follow(g goal.Goal) {
 	f.goal = g
-	for i, o := range f.options {
-		if !g.Listed.Admits(o.Configuration) {
+	isListed := func(o deadline.Option) bool { return g.Listed.Admits(o.Configuration) }
+	anyListed := slices.ContainsFunc(f.options, isListed)
+	for i, o := range slices.Backward(f.options) {
+		if !anyListed {
 			f.predictions[i].Veto = "the job's search does not list it"
+		} else if !isListed(o) {
+			f.options, f.predictions = slices.Delete(f.options, i, i+1), slices.Delete(f.predictions, i, i+1)
 		}
 	}
 }
@@ -265,15 +281,11 @@ func (f *predictions) pickByForecast() pick {
 	return pick{choice: best, safe: choice.Safe(offers, allowed, offers[best].Chance, confidence), confidence: confidence}
 }
 
-// sweepNodes are the scale-outs of a sweep, rising.
-func sweepNodes(asked []int) ([]int, error) {
-	out := make([]int, 0, len(asked))
+func checkSweepNodes(asked []int) error {
 	for _, n := range asked {
 		if err := predict.ValidateScaleOut(n); err != nil {
-			return nil, badInput("nodes", fmt.Sprintf("must be between 1 and %d: %d", model.MaxScaleOut, n))
+			return badInput("nodes", fmt.Sprintf("must be between 1 and %d: %d", model.MaxScaleOut, n))
 		}
-		out = append(out, n)
 	}
-	slices.Sort(out)
-	return slices.Compact(out), nil
+	return nil
 }

@@ -24,10 +24,8 @@ func Backtest(j *sizing.Assessment, a policy.Advice) *karasuv1.Backtest {
 		return nil
 	}
 	out := &karasuv1.Backtest{Days: uint32(b.Days), Runs: uint32(len(b.Runs)), DeadlineSeconds: j.Deadline, CoversMonthEnd: b.MonthEnd}
+	out.LateRuns = uint32(b.LateRuns())
 	for _, r := range b.Runs {
-		if r.Late() {
-			out.LateRuns++
-		}
 		if r.LateAnyway() {
 			out.LateAnyway++
 		}
@@ -41,14 +39,7 @@ func Backtest(j *sizing.Assessment, a policy.Advice) *karasuv1.Backtest {
 }
 
 func describe(j *sizing.Assessment, b *backtest.Result, m *karasuv1.Backtest, a policy.Advice) (text string) {
-	c := a.Configuration
-	on := report.ClusterSize(c.MachineType, uint32(c.ScaleOut), j.Latest.Autoscaled())
-	if cluster.InExecutors(c) && c.MachineType == j.Current().MachineType {
-		if on = report.Counted(c.ScaleOut, "executor"); j.Latest.Autoscaled() {
-			on = "up to " + on
-		}
-	}
-	if text = "On " + on + ": "; a.Release != nil {
+	if text = "On " + sizeName(j, a.Configuration) + ": "; a.Release != nil {
 		text = "With this change: "
 	}
 	if b.Priced > 0 && j.InputBytes == 0 {
@@ -78,10 +69,21 @@ func describe(j *sizing.Assessment, b *backtest.Result, m *karasuv1.Backtest, a 
 	} else if b.Days > params.SpendDays {
 		text += fmt.Sprintf(" in %d days", b.Days)
 	}
-	if m.GetLateAnyway() > 0 && c != j.Own() {
-		text += fmt.Sprintf(" (%d also without the change)", m.GetLateAnyway())
+	if now := j.Current(); m.GetLateRuns() > 0 && a.Configuration != now {
+		text += fmt.Sprintf(" (%d on the current size, %s)", j.Backtest(policy.Choice(now)).LateRuns(), sizeName(j, now))
 	}
 	return text + "."
+}
+
+func sizeName(j *sizing.Assessment, c model.Configuration) string {
+	if !cluster.InExecutors(c) || c.MachineType != j.Current().MachineType {
+		return report.ClusterSize(c.MachineType, uint32(c.ScaleOut), j.Latest.Autoscaled())
+	}
+	executors := report.Counted(c.ScaleOut, "executor")
+	if j.Latest.Autoscaled() {
+		return "up to " + executors
+	}
+	return executors
 }
 
 func describeSlowest(j *sizing.Assessment, r *history.Run, m *karasuv1.Backtest) string {

@@ -51,14 +51,19 @@ func (s Sizes) NamesType(name string) bool {
 		slices.ContainsFunc(s.Configurations, func(c model.Configuration) bool { return same(c.MachineType) })
 }
 
-// On returns the allowed configurations of a machine type whose numbers of nodes are listed.
-func (s Sizes) On(machineType string) (out []model.Configuration) {
+// ScaleOuts returns the distinct numbers of nodes that any list names, rising.
+func (s Sizes) ScaleOuts() []int {
 	nodes := slices.Clone(s.Nodes)
 	for _, c := range s.Configurations {
 		nodes = append(nodes, c.ScaleOut)
 	}
 	slices.Sort(nodes)
-	for _, n := range slices.Compact(nodes) {
+	return slices.Compact(nodes)
+}
+
+// On returns the allowed configurations of a machine type whose numbers of nodes are listed.
+func (s Sizes) On(machineType string) (out []model.Configuration) {
+	for _, n := range s.ScaleOuts() {
 		if c := (model.Configuration{MachineType: machineType, ScaleOut: n}); s.Admits(c) {
 			out = append(out, c)
 		}

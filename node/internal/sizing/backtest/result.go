@@ -6,6 +6,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
@@ -44,6 +45,9 @@ type Result struct {
 	Spent, Projected float64
 	Priced           int
 }
+
+// LateRuns counts the runs that would miss their deadline.
+func (r *Result) LateRuns() int { return seq.Count(r.Runs, Replayed.Late) }
 
 // Run returns nil unless the job is a batch job in production.
 func (t *Tester) Run(change Change) *Result {
