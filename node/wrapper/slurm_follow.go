@@ -21,6 +21,8 @@ const (
 	outagePatience = 24 * time.Hour
 	// cancelPatience is how long a cancelled job is awaited. Slurm kills it after KillWait, by default 30 seconds.
 	cancelPatience = time.Minute
+	// logoutWindow is the longest time between the SIGTERM and the SIGHUP with which systemd ends a session.
+	logoutWindow = 3 * time.Second
 )
 
 // slurmJob is a job that is followed to its end. It is stored as JSON.
@@ -44,7 +46,7 @@ type follower struct {
 	runtimePath string
 	// changed is called when the job has got its ID or other progress.
 	changed func()
-	// outlastsSession is true if a batch job stays in the queue when this process is terminated, as at a logout.
+	// outlastsSession is true if a batch job stays in the queue when a logout terminates this process.
 	outlastsSession bool
 	// submission is nil unless this process has submitted the job from a session of its own.
 	submission   *submission
@@ -63,8 +65,8 @@ type follower struct {
 	checkedReason string
 	limitSeconds  float64
 	pause         time.Duration
-	// answered is when Slurm last answered.
-	answered time.Time
+	// answered is when Slurm last answered, and hungUp when SIGHUP last arrived.
+	answered, hungUp time.Time
 	// cancellation is nil until the job is to be cancelled.
 	cancellation *cancellation
 }
@@ -124,7 +126,7 @@ func (f *follower) follow(ctx context.Context) Ending {
 				next.Reset(0)
 			}
 		case s := <-f.signals:
-			if s == syscall.SIGTERM && f.canLeaveJob() {
+			if s == syscall.SIGTERM && f.canLeaveJob() && f.comesWithHangup() {
 				return Ending{Kind: Lost, Note: "its supervisor was terminated", Start: start, JobID: f.job.ID}
 			}
 			if f.handle(s) {
@@ -140,9 +142,26 @@ func (f *follower) canLeaveJob() bool {
 	return f.outlastsSession && isIdentified && f.cancellation == nil
 }
 
+// comesWithHangup reports whether a SIGTERM that has just arrived belongs to a logout.
+func (f *follower) comesWithHangup() bool {
+	over := time.After(logoutWindow)
+	for time.Since(f.hungUp) > logoutWindow {
+		select {
+		case <-over:
+			return false
+		case s := <-f.signals:
+			if isRepeat := s == syscall.SIGTERM; !isRepeat && f.handle(s) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // handle reports whether a signal cancels the job.
 func (f *follower) handle(s os.Signal) (cancels bool) {
 	if s == syscall.SIGHUP { // a queue outlasts a login session
+		f.hungUp = time.Now()
 		return false
 	}
 	if !Interrupts(s) && s != os.Kill {

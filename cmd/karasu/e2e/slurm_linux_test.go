@@ -90,7 +90,7 @@ func testCtrlC(t *testing.T, u *slurmUser, with launch) {
 	u.script(untilReleased)
 	bystander := u.slurm.must("sbatch", "--parsable", "--hold", "--job-name="+u.name, "--wrap=true")
 	u.search("--nodes 2" + with(u, "")).awaits("is running").signal(syscall.SIGINT).ends(130)
-	u.search("--nodes 2" + with(u, "--begin=now+600")).awaits("is pending").signal(syscall.SIGINT).ends(130)
+	u.search("--nodes 2" + with(u, "--begin=now+600")).awaits("is pending").signal(syscall.SIGTERM).ends(143)
 	u.begin("run --job md" + with(u, "-N2")).awaits("is running").signal(syscall.SIGINT).ends(130)
 	u.hasJobs("CANCELLED", "CANCELLED", "CANCELLED")
 	u.hasRuns()

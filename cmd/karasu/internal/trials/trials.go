@@ -229,6 +229,7 @@ func (r *Runner) fail(err error) {
 }
 
 func (r *Runner) forward(s os.Signal) {
+	earlier := r.signal
 	switch {
 	// Only Ctrl-C counts twice. Terminals and timeout(1) repeat the other signals by themselves.
 	case s == os.Interrupt && r.signal != nil:
@@ -237,25 +238,32 @@ func (r *Runner) forward(s os.Signal) {
 		r.signal = s
 	}
 	for _, t := range slices.Clone(r.running) {
-		// A queue outlasts a login session, whose end may bring either signal.
-		if s == syscall.SIGHUP && t.OnSlurm() || s == syscall.SIGTERM && t.IsBatchJob() {
+		// A queue outlasts a login session, whose end may bring SIGTERM just before SIGHUP.
+		isLogout := s == syscall.SIGHUP && earlier == syscall.SIGTERM && t.IsBatchJob()
+		isHangup := s == syscall.SIGHUP && earlier == nil && t.OnSlurm()
+		if !isHangup {
+			t.Signal(s)
+		}
+		if isHangup || isLogout {
 			r.Note("the trial on %s stays with Slurm; to cancel it, use scancel, or repeat the command and press Ctrl-C", t.Configuration)
 			r.running = without(r.running, t)
-			continue
 		}
-		t.Signal(s)
 	}
 }
 
-// awaitLogout gives this process a moment to get the signal that has ended a trial's supervisor.
+// awaitLogout gives this process a moment to get the signals that have ended a trial's supervisor.
 func (r *Runner) awaitLogout(t *trial) {
-	if t.UnfollowedJob(t.ending) == "" || r.signal != nil {
+	if t.UnfollowedJob(t.ending) == "" {
 		return
 	}
-	select {
-	case s := <-r.signals:
-		r.forward(s)
-	case <-time.After(progressInterval):
+	over := time.After(progressInterval)
+	for slices.Contains(r.running, t) {
+		select {
+		case s := <-r.signals:
+			r.forward(s)
+		case <-over:
+			return
+		}
 	}
 }
 
