@@ -68,7 +68,7 @@ type Commons interface {
 	Get(id commons.ID) (*commons.Record, error)
 }
 
-// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods, FitInBackground, InDoubt and MinPublishedRuns are needed.
+// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods, FitInBackground, IsHeld, InDoubt and MinPublishedRuns are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
@@ -95,8 +95,8 @@ type Options struct {
 	FitInBackground bool
 	// MinPublishedRuns is the number of runs from which a job is published; 0 if none ever is.
 	MinPublishedRuns int
-	// InDoubt reports whether a doubt holds a workload. It then informs no other user of a site.
-	InDoubt func(context.Context, private.WorkloadCount) (bool, error)
+	// IsHeld reports whether a doubt keeps a workload from a site's other users, and InDoubt whether its runtimes may be false.
+	IsHeld, InDoubt func(context.Context, private.WorkloadCount) (bool, error)
 }
 
 // Advisor is safe for concurrent use.

@@ -12,8 +12,8 @@ import (
 func (a *Advisor) summariesFor(ctx context.Context, user users.User, workloads []private.WorkloadCount) ([]ownSupport, error) {
 	usable := make([]private.WorkloadCount, 0, len(workloads))
 	for _, w := range workloads {
-		if isColleagues := users.Of(w.Workload.Job) != user; isColleagues && a.InDoubt != nil {
-			held, err := a.InDoubt(ctx, w)
+		if isColleagues := users.Of(w.Workload.Job) != user; isColleagues && a.IsHeld != nil {
+			held, err := a.IsHeld(ctx, w)
 			if err != nil {
 				return nil, err
 			}

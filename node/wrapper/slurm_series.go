@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/karasu-project/karasu/node/internal/doubt"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	"github.com/karasu-project/karasu/node/report"
 )
@@ -25,13 +26,15 @@ type SizedEnding struct {
 	Size int
 }
 
+func (t SizedEnding) seconds() float64 { return cmp.Or(t.StatedSeconds, t.WallSeconds) }
+
 // sizeStep leads from one trial to another on a larger size.
 type sizeStep struct{ from, to SizedEnding }
 
 func (s sizeStep) growth() float64 { return float64(s.to.Size) / float64(s.from.Size) }
 
 func (s sizeStep) speedUp() float64 {
-	return cmp.Or(s.from.StatedSeconds, s.from.WallSeconds) / cmp.Or(s.to.StatedSeconds, s.to.WallSeconds)
+	return s.from.seconds() / s.to.seconds()
 }
 
 func (s sizeStep) efficiency() float64 { return s.speedUp() / s.growth() }
@@ -46,68 +49,84 @@ func (s sizeStep) isFlat() bool {
 	return math.Abs(s.speedUp()-1) < plateauNoise+rounding
 }
 
+// series is the completed trials of a Slurm job on one machine type, from the smallest size.
+type series struct {
+	trials []SizedEnding
+	layout slurm.Layout
+	// ownSize and statedCPUsPerNode are what the script asks for, or 0.
+	ownSize, statedCPUsPerNode int
+}
+
 // DoubtAmong compares the completed trials of a Slurm job on one machine type, and returns a doubt or "".
-func (l *Launcher) DoubtAmong(trials []SizedEnding) (doubt string) {
-	trials = slices.DeleteFunc(slices.Clone(trials), func(t SizedEnding) bool { return t.Slurm == nil })
-	slices.SortStableFunc(trials, func(a, b SizedEnding) int { return a.Size - b.Size })
-	for i, from := range trials {
-		wasScaling := slices.ContainsFunc(trials[:i], func(before SizedEnding) bool {
-			return before.Size < from.Size && sizeStep{before, from}.efficiency() >= abruptEfficiency
-		})
-		isFlatSoFar := true // equal runtimes on both sides of a minimum are no plateau
-		for _, to := range trials[i+1:] {
-			step := sizeStep{from, to}
-			if step.growth() == 1 {
-				continue
-			}
-			doubt = cmp.Or(doubt, l.doubtOfRecords(step), l.doubtOfRounding(step))
-			isFlatSoFar = isFlatSoFar && step.isFlat()
-			if isFlatSoFar {
-				doubt = cmp.Or(doubt, l.doubtOfPlateau(step, wasScaling))
+func (l *Launcher) DoubtAmong(trials []SizedEnding) string {
+	s := series{layout: slurm.Layout{Unit: slurm.Node}, ownSize: l.Own.ScaleOut}
+	s.trials = slices.DeleteFunc(slices.Clone(trials), func(t SizedEnding) bool { return t.Slurm == nil })
+	slices.SortStableFunc(s.trials, func(a, b SizedEnding) int { return a.Size - b.Size })
+	if sizing := l.job.Site.sizing; sizing != nil {
+		s.layout = sizing.Layout
+	}
+	if c, onSlurm := l.command.(*slurmCommand); onSlurm && !c.hasNodes() {
+		s.statedCPUsPerNode = c.own.StatedCPUsPerNode()
+	}
+	return cmp.Or(s.fault(), s.doubtOfUsage())
+}
+
+// steps returns those from each trial to each on a larger size.
+func (s series) steps() (steps []sizeStep) {
+	for i, from := range s.trials {
+		for _, to := range s.trials[i+1:] {
+			if to.Size > from.Size {
+				steps = append(steps, sizeStep{from, to})
 			}
 		}
 	}
-	return doubt
+	return steps
 }
 
-func (l *Launcher) doubtOfRecords(s sizeStep) string {
-	a, b := s.from.Slurm, s.to.Slurm
-	if a.GPUModel != "" && b.GPUModel != "" && a.GPUModel != b.GPUModel {
-		return "the trials ran on different models of GPU; name one, as in --gres=gpu:MODEL:1"
-	}
-	// A launcher such as mpirun has one task on each node, whatever its ranks. Threads and GPUs need no further task.
-	unit, _ := l.Unit()
-	needsTasks := unit == string(slurm.Node) || unit == string(slurm.Task) && b.Tasks > b.TaskNodes
-	if isFixed := a.Tasks > 0 && a.Tasks == b.Tasks; isFixed && needsTasks && s.efficiency() < evidentEfficiency {
-		return fmt.Sprintf("the job's longest step has %s on any size; state the ranks with #SBATCH --ntasks-per-node or --ntasks, and give srun no number", report.Counted(a.Tasks, "task"))
-	}
-	return ""
-}
-
-// doubtOfRounding keeps one second between two quick crashes from passing for a speed-up.
-func (l *Launcher) doubtOfRounding(s sizeStep) string {
-	isBelowOwnSize := s.from.Size == 1 && s.to.Size < l.Own.ScaleOut
-	if isBelowOwnSize && s.to.StatedSeconds == 0 && s.from.WallSeconds-s.to.WallSeconds == 1 && !s.isFlat() {
-		return fmt.Sprintf("the first sizes differ by only a second, as they would if the program failed without an exit code below the script's own size, %d", l.Own.ScaleOut)
+// fault describes the first sign of a mistake in the job, or returns "".
+func (s series) fault() string {
+	for _, step := range s.steps() {
+		a, b := step.from.Slurm, step.to.Slurm
+		switch {
+		case a.GPUModel != "" && b.GPUModel != "" && a.GPUModel != b.GPUModel:
+			return "the trials ran on different models of GPU; name one, as in --gres=gpu:MODEL:1"
+		case s.hasFixedTasks(step):
+			return fmt.Sprintf("the job's longest step has %s on any size; state the ranks with #SBATCH --ntasks-per-node or --ntasks, and give srun no number", report.Counted(a.Tasks, "task"))
+		case s.differsByRounding(step):
+			return fmt.Sprintf("the first sizes differ by only a second, as they would if the program failed without an exit code below the script's own size, %d", s.ownSize)
+		case !s.isUnexplainedPlateau(step):
+		case s.beginsAtOwnSize(step):
+			return fmt.Sprintf("the runtime stops changing exactly at the script's own size, %d, as it would if the script fixed that number of threads, ranks or GPUs", s.ownSize)
+		case s.addsIdleNode(step):
+			return fmt.Sprintf("a second node does not change the runtime, so the program may use only one; list sizes within a node with --unit %s and --nodes", s.layout.Unit)
+		}
 	}
 	return ""
 }
 
-// doubtOfPlateau judges a step that leaves the runtime unchanged. Within a node, a fixed number of threads or ranks seems to
-// scale up to that number. Only steps with more tasks show that the program itself stops there.
-func (l *Launcher) doubtOfPlateau(s sizeStep, wasScaling bool) string {
-	a, b := s.from.Slurm, s.to.Slurm
-	unit, _ := l.Unit()
-	isPlateau := s.from.Size > 1 && s.growth() >= clearGrowth
-	tasksGrew := b.Tasks > a.Tasks && b.Tasks > b.TaskNodes && unit != string(slurm.GPU) // more tasks may share the same GPUs
+// doubtOfUsage returns why the trials could mislead a peer although they hold for the job itself, or "".
+func (s series) doubtOfUsage() string {
 	switch {
-	case !isPlateau, tasksGrew, unit == string(slurm.Node):
-	case s.from.Size == l.Own.ScaleOut:
-		return fmt.Sprintf("the runtime stops changing exactly at the script's own size, %d, as it would if the script fixed that number of threads, ranks or GPUs", s.from.Size)
-	case wasScaling && b.Nodes == 1:
-		return fmt.Sprintf("the runtime stops changing at the size %d, as it would if the script fixed its number of threads, ranks or GPUs", s.from.Size)
-	case a.Nodes == 1 && b.Nodes > 1 && (wasScaling || b.TaskNodes <= 1):
-		return "a second node does not change the runtime, so the program may use only one; list sizes within a node with --unit " + unit + " and --nodes"
+	case slices.ContainsFunc(s.trials, s.leavesCoresIdle):
+		return doubt.IdleCores
+	case slices.ContainsFunc(s.steps(), s.mayUseOneGPU):
+		return doubt.UnprovenGPUs
+	case slices.ContainsFunc(s.steps(), s.isIdlePlateau):
+		return doubt.IdlePlateau
 	}
 	return ""
+}
+
+func (s series) hasFixedTasks(step sizeStep) bool {
+	tasks := step.from.Slurm.Tasks
+	isFixed := tasks > 0 && tasks == step.to.Slurm.Tasks
+	needsTasks := s.layout.Unit == slurm.Node || s.layout.Unit == slurm.Task && step.to.showsRanks() // threads and GPUs need none
+	return isFixed && needsTasks && step.efficiency() < evidentEfficiency
+}
+
+// differsByRounding keeps one second between two quick crashes from passing for a speed-up.
+func (s series) differsByRounding(step sizeStep) bool {
+	isBelowOwnSize := step.from.Size == 1 && step.to.Size < s.ownSize
+	gainsOneSecond := step.to.StatedSeconds == 0 && step.from.WallSeconds-step.to.WallSeconds == 1
+	return isBelowOwnSize && gainsOneSecond && !step.isFlat()
 }

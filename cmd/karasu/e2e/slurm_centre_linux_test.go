@@ -4,6 +4,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // statesRuntime is the line of a job that scales perfectly with a variable up to 4, and gets slower beyond.
@@ -66,7 +67,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	}
 	for name, s := range map[string]struct{ directives, cause string }{
 		"threads": {"-N1 -n4", "exactly at the script's own size, 4"},
-		"unasked": {"-N1 -n1", "stops changing at the size 4"},
+		"unasked": {"-N1 -n1", "stops changing at some size"},
 		"spilled": {"-N1 -n1 -c16", "a second node does not change"},
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) {
@@ -77,6 +78,25 @@ func TestSlurmAtACentre(t *testing.T) {
 			}
 		})
 	}
+	for name, s := range map[string]struct{ directives, variable, cause, best string }{
+		"lonely":  {"-N2 --ntasks-per-node=1 --exclusive", "SLURM_NNODES", "less than a quarter of the cores", "4xbatch"},
+		"loaders": {"-p gpu --gres=gpu:1 -c2", "SLURM_CPUS_PER_TASK", "may come from the CPUs", "2xgpu-2cpu-1gpu"},
+	} {
+		c.user(name, func(t *testing.T, u *slurmUser) { // the user gets an answer, and peers get nothing
+			u.script("#SBATCH "+s.directives, statesRuntime(s.variable))
+			u.search(plainStudy).ends(0, "Best: "+s.best+",", s.cause, "held from publication")
+			u.must("recommend", "--job", "md", "--format", "sbatch")
+			u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on "+s.best)
+			if records := u.status().OwnRecords; records > 0 {
+				t.Errorf("the study published %d records", records)
+			}
+		})
+	}
+	c.user("serial", func(_ *testing.T, u *slurmUser) {
+		// The loop ends after six seconds of CPU time, however busy this machine is.
+		u.script(wholeNodes, "(ulimit -t 6; while :; do :; done)", "echo 6 >$KARASU_RUNTIME_FILE")
+		u.search("--nodes 1 -- sbatch md.sh").ends(0, "less than a quarter of the cores")
+	})
 	c.user("unseen", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -N1 -n4", "if [ $SLURM_NTASKS = 4 ]; then sleep 8; else echo 2 >$KARASU_RUNTIME_FILE; fi") // any other size crashes unseen
 		u.search(plainStudy).ends(0, "No size is recommended")
@@ -136,8 +156,10 @@ func TestSlurmAtACentre(t *testing.T) {
 	c.user("logout", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes, untilReleased)
 		search := u.search("--nodes 2 -- sbatch md.sh").awaits("is running")
-		search.signalSupervisor(syscall.SIGTERM)
-		search.signal(syscall.SIGTERM).ends(143, "stays with Slurm")
+		search.signalSupervisor(syscall.SIGTERM) // as systemd ends a session
+		search.signal(syscall.SIGTERM)
+		time.Sleep(200 * time.Millisecond) // so that the signals arrive in this order
+		search.signal(syscall.SIGHUP).ends(129, "stays with Slurm")
 		u.release()
 		u.search("--nodes 2 -- sbatch md.sh").ends(0, "Best: 2xbatch")
 		u.hasJobs("COMPLETED")

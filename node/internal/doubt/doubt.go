@@ -5,6 +5,7 @@
 package doubt
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,8 @@ const (
 	OneSize Kind = "one-size"
 	// Stated doubts come from the source of a run: see [model.Run].
 	Stated Kind = "stated"
+	// Usage doubts also come from the source: the runtimes are right, but the job may not have used what its sizes say.
+	Usage Kind = "usage"
 )
 
 // Causes lists the usual mistakes behind a kind of doubt. It is "" if the finding says it all.
@@ -48,16 +51,15 @@ type Doubt struct {
 	Kind Kind
 	// Finding says what the runs show.
 	Finding string
+	// Stated is the [model.Run.Doubt] of the doubtful runs, or "" if the doubt is about the whole curve.
+	Stated string
 	// Provisional is true if a run on a larger size may still remove the doubt.
 	Provisional bool
 }
 
 // ID is the same for as long as an approval should last: further runs change the figures of a curve, but not its doubt.
 func (d Doubt) ID(w model.Workload) string {
-	subject := string(d.Kind)
-	if d.Kind == Stated {
-		subject = d.Finding
-	}
+	subject := cmp.Or(d.Stated, string(d.Kind))
 	return model.OriginID(w.Identity() + subject)
 }
 
@@ -67,7 +69,7 @@ const maxStated = 8
 // OfSources returns the doubts that runs carry.
 func OfSources(runs []model.Run) (doubts []Doubt) {
 	for i := range slices.Backward(runs) {
-		d := Doubt{Kind: Stated, Finding: runs[i].Doubt}
+		d := OfSource(runs[i].Doubt)
 		if d.Finding != "" && len(doubts) < maxStated && !slices.Contains(doubts, d) {
 			doubts = append(doubts, d)
 		}

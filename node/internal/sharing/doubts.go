@@ -69,10 +69,16 @@ func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCo
 	return all, err
 }
 
-// InDoubt reports whether a workload has a doubt that has not been dismissed.
-func (s *Service) InDoubt(ctx context.Context, w private.WorkloadCount) (bool, error) {
+// IsHeld reports whether a workload has a doubt that has not been dismissed.
+func (s *Service) IsHeld(ctx context.Context, w private.WorkloadCount) (bool, error) {
 	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
 	return len(all.open()) > 0, err
+}
+
+// InDoubt reports whether such a doubt also concerns the user's own answers.
+func (s *Service) InDoubt(ctx context.Context, w private.WorkloadCount) (bool, error) {
+	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
+	return slices.ContainsFunc(all.open(), func(f finding) bool { return !f.Kind.ConcernsOnlyPeers() }), err
 }
 
 // findingsOf checks the named jobs, or without names all.
@@ -109,6 +115,7 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 		}
 		out = append(out, &karasuv1.Doubt{
 			Job: f.workload.Job, Kind: string(f.Kind), Finding: text, Causes: f.Kind.Causes(), Published: len(curve.sizes) > 0, Provisional: f.Provisional,
+			ConcernsOnlyPeers: f.Kind.ConcernsOnlyPeers(),
 		})
 	}
 	return out, nil

@@ -90,11 +90,11 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 		return nil, err
 	}
 	kept := slices.DeleteFunc(share.GroupRuns(runs)[0].Runs, func(r model.Run) bool {
-		isDoubted := slices.ContainsFunc(open, func(f finding) bool { return f.Finding == r.Doubt })
+		isDoubted := r.Doubt != "" && slices.ContainsFunc(open, func(f finding) bool { return f.Stated == r.Doubt })
 		return isDoubted || !slices.Contains(curve.sizes, r.Configuration.ScaleOut)
 	})
 	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic()))) == 0
-	isOfCurve := func(d doubt.Doubt) bool { return d.Kind != doubt.Stated }
+	isOfCurve := func(d doubt.Doubt) bool { return d.Stated == "" }
 	if wasSound && slices.ContainsFunc(s.check(ctx, kept), isOfCurve) { // the runs on the published sizes have changed
 		return nil, nil
 	}

@@ -16,6 +16,9 @@ import (
 // minCachedRuns is the number of runs from which storing a workload's doubts is cheaper than reading the runs after a restart.
 const minCachedRuns = 8
 
+// rulesVersion outdates stored reviews. Raise it when the rules or the fields of a doubt change.
+const rulesVersion = 2
+
 // review is the result of the check for one revision of a workload.
 type review struct {
 	// Basis names everything else that the result depends on.
@@ -47,7 +50,7 @@ func (r *reviews) put(w model.Workload, result review) {
 
 // reviewed returns all doubts about a workload, including those that the user has dismissed.
 func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalogVersion string) ([]doubt.Doubt, error) {
-	basis := fmt.Sprint(s.labels.StyleOf(w.Workload.Topic()), catalogVersion)
+	basis := fmt.Sprint(rulesVersion, s.labels.StyleOf(w.Workload.Topic()), catalogVersion)
 	isCurrent := func(r review) bool { return r.Basis == basis && r.Revision == w.Revision }
 	if r := s.reviews.get(w.Workload); isCurrent(r) {
 		return r.Doubts, nil

@@ -26,6 +26,10 @@ type Record struct {
 	Tasks, TaskNodes int
 	// OnlyMonitorsEnded is true if every step that did not complete was ended by a signal, after it had run beside one that did.
 	OnlyMonitorsEnded bool
+	// CPUSeconds is the CPU time of all steps. It lacks processes that Slurm has not started, as with ssh.
+	CPUSeconds float64
+	// BusyGPUs is the highest utilisation of any step, where 1 is one GPU. Slurm records it from release 23.02.
+	BusyGPUs float64
 }
 
 // Record reads that of a job whose status is final.
@@ -40,7 +44,7 @@ func (j *Job) Record(ctx context.Context, s Status) Record {
 	}
 	groups, _ := j.Client.nodeGroups(ctx, "--partition="+s.Partition, "--nodes="+s.nodeList)
 	r.addNodes(groups)
-	steps, _ := j.Client.run(ctx, "sacct", "--noheader", "--noconvert", "--parsable2", "--jobs="+j.ID, "--format=JobID,Elapsed,NTasks,NNodes,ExitCode")
+	steps, _ := j.Client.run(ctx, "sacct", "--noheader", "--noconvert", "--parsable2", "--jobs="+j.ID, "--format=JobID,Elapsed,NTasks,NNodes,ExitCode,TotalCPU,TRESUsageInTot")
 	r.addSteps(steps, s.ElapsedSeconds)
 	return r
 }
@@ -59,23 +63,51 @@ func (r *Record) addNodes(groups []string) {
 	}
 }
 
-// launchedStep matches the line of a step that srun has started, unlike the script itself.
-var launchedStep = regexp.MustCompile(`^\d+\.\d+\|([^|]*)\|(\d*)\|(\d*)\|([^|]*)$`)
+// step is a part of a job, as sacct reports it.
+type step struct {
+	// isLaunched is true if srun has started the step, unlike the script itself.
+	isLaunched                    bool
+	seconds, cpuSeconds, busyGPUs float64
+	tasks, nodes, exitCode        int
+}
+
+var stepID = regexp.MustCompile(`^\d+\.(?:(\d+)|\w+)$`)
+
+// parseStep reads "ID|ELAPSED|TASKS|NODES|EXIT CODE|CPU TIME|USAGE".
+func parseStep(line string) (s step, ok bool) {
+	const columns = 7
+	fields := strings.Split(line, "|")
+	id := stepID.FindStringSubmatch(fields[0])
+	if len(fields) != columns || id == nil {
+		return s, false
+	}
+	s = step{isLaunched: id[1] != "", tasks: positive(fields[2]), nodes: positive(fields[3]), exitCode: parseExitCode(fields[4])}
+	s.seconds, _ = parseElapsed(fields[1])
+	wholeSeconds, _, _ := strings.Cut(fields[5], ".")
+	s.cpuSeconds, _ = parseElapsed(wholeSeconds)
+	s.busyGPUs = parseResources(fields[6])["gres/gpuutil"] / 100
+	return s, true
+}
 
 func (r *Record) addSteps(lines []string, jobSeconds float64) {
 	completed, failed := false, false
 	for _, line := range lines {
-		m := launchedStep.FindStringSubmatch(line)
-		if m == nil {
+		s, ok := parseStep(line)
+		if !ok {
 			continue
 		}
-		seconds, _ := parseElapsed(m[1])
-		isLong, code := 2*seconds > jobSeconds, parseExitCode(m[4])
+		r.CPUSeconds += s.cpuSeconds
+		r.BusyGPUs = max(r.BusyGPUs, s.busyGPUs)
+		isLong := 2*s.seconds > jobSeconds
 		switch {
-		case code == 0 && isLong:
-			completed, r.Tasks, r.TaskNodes = true, r.Tasks+positive(m[2]), r.TaskNodes+positive(m[3])
-		case code != 0:
-			failed = failed || !isLong || !slices.Contains(endedByScript, code)
+		case !s.isLaunched:
+		case s.exitCode != 0:
+			wasMonitor := isLong && slices.Contains(endedByScript, s.exitCode)
+			failed = failed || !wasMonitor
+		case isLong:
+			completed = true
+			r.Tasks += s.tasks
+			r.TaskNodes += s.nodes
 		}
 	}
 	r.OnlyMonitorsEnded = completed && !failed

@@ -53,6 +53,16 @@ func (c *Command) request() request {
 	return r
 }
 
+func (r request) cpusPerNode() int { return ceilDiv(r.tasks, r.nodes) * r.cpusPerTask }
+
+// StatedCPUsPerNode returns how many CPUs of each node the job's tasks ask for, or 0 if it does not state its tasks.
+func (c *Command) StatedCPUsPerNode() int {
+	if !c.statesTasks() {
+		return 0
+	}
+	return c.request().cpusPerNode()
+}
+
 // ceilDiv returns 0 if either number is 0.
 func ceilDiv(a, b int) int {
 	if b == 0 {
@@ -80,7 +90,7 @@ func (c *Command) perNodeOf(node catalog.Partition) catalog.Part {
 	if c.isExclusive(node) && node.VCPUs > 0 { // its steps still see only the GPUs that it asks for
 		return catalog.Part{Node: node.Name, CPUs: node.VCPUs, GPUs: cmp.Or(ceilDiv(r.gpus, r.nodes), node.GPUs)}
 	}
-	cpus := ceilDiv(r.tasks, r.nodes) * r.cpusPerTask * c.CPUsPerRequested(node)
+	cpus := r.cpusPerNode() * c.CPUsPerRequested(node)
 	return catalog.Part{Node: node.Name, CPUs: max(cpus, c.count("mincpus")), GPUs: ceilDiv(r.gpus, r.nodes)}
 }
 

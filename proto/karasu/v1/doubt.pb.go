@@ -27,7 +27,7 @@ const (
 type Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	// flat, superlinear, one-size, or stated if the source of a run gave it in Run.doubt.
+	// flat, superlinear, one-size, or usage or stated if the source of a run gave it in Run.doubt.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What the runs show.
 	Finding string `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"`
@@ -38,9 +38,11 @@ type Doubt struct {
 	// A run on a larger size may still remove the doubt.
 	Provisional bool `protobuf:"varint,6,opt,name=provisional,proto3" json:"provisional,omitempty"`
 	// Set for a site's user, who cannot approve a job: its name in the operator's commands.
-	OperatorJob   string `protobuf:"bytes,7,opt,name=operator_job,json=operatorJob,proto3" json:"operator_job,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OperatorJob string `protobuf:"bytes,7,opt,name=operator_job,json=operatorJob,proto3" json:"operator_job,omitempty"`
+	// The runtimes hold for the job as it is written, so its own answers stand.
+	ConcernsOnlyPeers bool `protobuf:"varint,8,opt,name=concerns_only_peers,json=concernsOnlyPeers,proto3" json:"concerns_only_peers,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Doubt) Reset() {
@@ -120,6 +122,13 @@ func (x *Doubt) GetOperatorJob() string {
 		return x.OperatorJob
 	}
 	return ""
+}
+
+func (x *Doubt) GetConcernsOnlyPeers() bool {
+	if x != nil {
+		return x.ConcernsOnlyPeers
+	}
+	return false
 }
 
 type ListDoubtsRequest struct {
@@ -321,7 +330,7 @@ var File_karasu_v1_doubt_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\n" +
-	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xc2\x01\n" +
+	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xf2\x01\n" +
 	"\x05Doubt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -329,7 +338,8 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\x06causes\x18\x04 \x01(\tR\x06causes\x12\x1c\n" +
 	"\tpublished\x18\x05 \x01(\bR\tpublished\x12 \n" +
 	"\vprovisional\x18\x06 \x01(\bR\vprovisional\x12!\n" +
-	"\foperator_job\x18\a \x01(\tR\voperatorJob\"'\n" +
+	"\foperator_job\x18\a \x01(\tR\voperatorJob\x12.\n" +
+	"\x13concerns_only_peers\x18\b \x01(\bR\x11concernsOnlyPeers\"'\n" +
 	"\x11ListDoubtsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\">\n" +
 	"\x12ListDoubtsResponse\x12(\n" +

@@ -64,17 +64,23 @@ func mixedJob(r *karasuv1.RecommendResponse) string {
 	return ""
 }
 
-// isDoubtfulStudy reports whether an answer is based on Slurm trials of which the fastest may have been a crash,
-// or that leave its size a guess.
-func isDoubtfulStudy(r *karasuv1.RecommendResponse, optionsOf func(model.Configuration) ([]string, error)) bool {
+// isSlurmStudy reports whether an answer is based on a study whose trials Karasu has sized on Slurm.
+func isSlurmStudy(r *karasuv1.RecommendResponse, optionsOf func(model.Configuration) ([]string, error)) bool {
 	curve := r.GetScaling()
-	measured := slices.DeleteFunc(slices.Clone(curve.GetPoints()), func(p *karasuv1.ScalingSize) bool { return p.GetRuns() == 0 })
-	isGuess := len(measured) == 0 || len(measured) == 1 && measured[0].GetNodes() != curve.GetChosenNodes()
-	if len(r.GetDoubts()) == 0 && !isGuess || curve.GetMinEfficiency() == 0 || optionsOf == nil {
+	if curve.GetMinEfficiency() == 0 || optionsOf == nil {
 		return false
 	}
 	options, _ := optionsOf(model.Configuration{MachineType: curve.GetMachineType(), ScaleOut: int(curve.GetChosenNodes())})
 	return options != nil
+}
+
+// isInconclusive reports whether a study's fastest trial may have been a crash, or its trials leave the size a guess.
+func isInconclusive(r *karasuv1.RecommendResponse) bool {
+	curve := r.GetScaling()
+	measured := slices.DeleteFunc(slices.Clone(curve.GetPoints()), func(p *karasuv1.ScalingSize) bool { return p.GetRuns() == 0 })
+	isGuess := len(measured) == 0 || len(measured) == 1 && measured[0].GetNodes() != curve.GetChosenNodes()
+	isDoubtful := slices.ContainsFunc(r.GetDoubts(), func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
+	return isGuess || isDoubtful
 }
 
 // printFormat prints the settings for a platform. The recommendation itself, with its
@@ -99,7 +105,7 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		return err
 	}
 	plan.TrialOptions = trialOptions(a, c.Job)
-	if isDoubtfulStudy(r, plan.TrialOptions) {
+	if isSlurmStudy(r, plan.TrialOptions) && isInconclusive(r) {
 		return errors.New("no size is recommended, because the job's study is in doubt or has too few runs; repeat karasu search run to see why")
 	}
 	text, err := plan.Format(c.Format)

@@ -1,0 +1,28 @@
+package doubt
+
+// These values of [model.Run.Doubt] give a doubt of the kind [Usage]. They are stored.
+const (
+	IdleCores    = "idle-cores"
+	IdlePlateau  = "idle-plateau"
+	UnprovenGPUs = "unproven-gpus"
+)
+
+var usageFindings = map[string]string{
+	IdleCores: "the job seems to use less than a quarter of the cores of its machine type, and peers would assume that it uses all; " +
+		"check its numbers of ranks and threads, and state them with --ntasks-per-node and --cpus-per-task",
+	IdlePlateau: "the runtime stops changing at some size, and Slurm does not show that larger sizes were used; " +
+		"check that the script does not fix its number of threads, ranks or GPUs",
+	UnprovenGPUs: "Slurm does not show that the job's only task uses more than one GPU, so its speed-up may come from the CPUs that are added with them; " +
+		"check the program's output, or nvidia-smi during a run",
+}
+
+// OfSource returns the doubt that a value of [model.Run.Doubt] stands for.
+func OfSource(stated string) Doubt {
+	if finding, isOfUsage := usageFindings[stated]; isOfUsage {
+		return Doubt{Kind: Usage, Finding: finding, Stated: stated}
+	}
+	return Doubt{Kind: Stated, Finding: stated, Stated: stated}
+}
+
+// ConcernsOnlyPeers reports whether runs with such a doubt still show how long the user's own job takes.
+func (k Kind) ConcernsOnlyPeers() bool { return k == Usage }
