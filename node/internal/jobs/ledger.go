@@ -47,6 +47,7 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 			LateFactor: e.GetExpected().GetLateFactor(), InputBytes: e.GetExpected().GetInputBytes(), Slowdown: e.GetExpected().GetSlowdown(),
 		},
 	}
+	t.Tolerated = t.Late && harm.Verdict(e.GetVerdict()) == harm.Good
 	t.Class = history.ClassAt(e.GetPeak(), e.GetQuiet())
 	t.Scheduled, _ = wire.ToTime("scheduled", e.GetScheduledUnixMillis()) // validated on entry
 	return t

@@ -16,6 +16,7 @@ import (
 
 // adoptSearch starts tuning from the best size of the job's search, unless the user states a size.
 func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest) error {
+	// This also brings the search's stored result up to date, which tuning reads even if it keeps the job's size.
 	searched, size, err := l.advisor.Searched(ctx, l.status.GetJob())
 	if errors.Is(err, advisor.ErrMachinesGone) {
 		return nil // karasu search status reports it
@@ -23,7 +24,13 @@ func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest) e
 	if err != nil || size == nil {
 		return err
 	}
-	if hasOwnSize := l.status.GetBaseline() != nil; hasOwnSize && searched.GetMinEfficiency() > 0 {
+	hasBaseline := l.status.GetBaseline() != nil
+	hasOnlyDefault := r.GetSizeUnstated() && len(l.status.GetHistory()) == 0
+	keepsOwnSize := hasBaseline && !hasOnlyDefault
+	if keepsOwnSize || !canApply(r, size) {
+		return nil
+	}
+	if hasBaseline && searched.GetMinEfficiency() > 0 {
 		// The study's fastest trial may have been a crash.
 		if doubtful, err := l.inDoubt(ctx); doubtful || err != nil {
 			return err
@@ -36,10 +43,7 @@ func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest) e
 		}
 		size = sizeForTarget(state.GetSteps(), size, target)
 	}
-	hasOnlyDefault := r.GetSizeUnstated() && len(l.status.GetHistory()) == 0
-	if (l.status.GetBaseline() == nil || hasOnlyDefault) && canApply(r, size) {
-		l.status.Baseline, l.state.BaselineFromSearch = size, true
-	}
+	l.status.Baseline, l.state.BaselineFromSearch = size, true
 	return nil
 }
 
@@ -76,7 +80,7 @@ func sizeForTarget(steps []*karasuv1.SearchStep, result *karasuv1.Configuration,
 	for _, step := range steps {
 		run, c := step.GetRun(), step.GetRun().GetConfiguration()
 		isCandidate := c.GetMachineType() == result.GetMachineType() && c.GetScaleOut() >= result.GetScaleOut()
-		if isCandidate && run.GetTrial() && run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && !step.GetImplausible() {
+		if isCandidate && isMeasuredTrial(step) {
 			seconds[c.GetScaleOut()] = append(seconds[c.GetScaleOut()], run.GetRuntimeSeconds())
 		}
 	}
@@ -86,6 +90,12 @@ func sizeForTarget(steps []*karasuv1.SearchStep, result *karasuv1.Configuration,
 	lateness := func(nodes uint32) float64 { return max(stats.Median(seconds[nodes])-targetSeconds, 0) }
 	nodes := slices.MinFunc(slices.Sorted(maps.Keys(seconds)), func(a, b uint32) int { return cmp.Compare(lateness(a), lateness(b)) })
 	return &karasuv1.Configuration{MachineType: result.GetMachineType(), ScaleOut: nodes}
+}
+
+// isMeasuredTrial reports whether a step is a trial that completed with a plausible runtime.
+func isMeasuredTrial(step *karasuv1.SearchStep) bool {
+	completed := step.GetRun().GetOutcome() == karasuv1.Outcome_OUTCOME_OK
+	return step.GetRun().GetTrial() && completed && !step.GetImplausible()
 }
 
 // canApply reports whether a client can run its job on a size, without changing what the user has stated.

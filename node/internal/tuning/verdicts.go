@@ -39,7 +39,8 @@ func (l *ledger) judge(v *view) (standing harm.Standing, changed bool) {
 	}))
 	for i, e := range entries {
 		verdict := attempts[i].Verdict
-		routine := (verdict == harm.Good || verdict == harm.Pending) && e.GetVerdict() == string(harm.Pending)
+		punctual := verdict == harm.Good && !attempts[i].Late
+		routine := (punctual || verdict == harm.Pending) && e.GetVerdict() == string(harm.Pending)
 		changed = changed || e.GetVerdict() != string(verdict) && !routine
 		e.Verdict, e.MissedDeadline = string(verdict), attempts[i].Late
 		if verdict == harm.Excused && e.GetResult() == failed && !e.GetOnBaseline() && !e.GetIncomplete() {

@@ -109,6 +109,7 @@ func (a *Attempt) judge(s setting) Verdict {
 }
 
 // lessLateThanBaseline reports whether a run missed a target that the user's own, smaller size would have missed by more.
+// Such a run neither suspends tuning nor rules out its size, since both would make the job later still.
 func (a *Attempt) lessLateThanBaseline() bool {
 	return a.Enlarged && a.Deadline > 0 && a.Expected.BaselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)
 }

@@ -47,6 +47,8 @@ type Tuning struct {
 	// Late is true if the run missed Deadline, which is 0 for the default.
 	Late     bool
 	Deadline float64
+	// Tolerated is true if the run was late, but its verdict is good: the baseline would have been later.
+	Tolerated bool
 	// Scheduled is zero unless the caller gave it.
 	Scheduled time.Time
 	// Class and Expected were decided before the run began.

@@ -103,9 +103,7 @@ func (k *Checker) speaksAgainstSize(r *history.Run) bool {
 		return true
 	}
 	deadlineRelaxed := j.Deadline > max(r.Deadline, r.RuntimeSeconds+j.History.Overhead)
-	// Such a size was chosen as the least late one. Ruling it out would leave only later ones.
-	wasForeseen := j.Grows(r.Configuration) && r.Deadline > 0 && r.Expected.Seconds > r.Deadline
-	return r.Late && !wasForeseen && !deadlineRelaxed && !k.fasterSince(r)
+	return r.Late && !r.Tolerated && !deadlineRelaxed && !k.fasterSince(r)
 }
 
 // fasterSince reports whether the job has become faster on its own size since a run.
