@@ -6,6 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -20,6 +21,12 @@ func (a *Advisor) Suggest(ctx context.Context, req *karasuv1.NextConfigurationRe
 	if req.GetClaim() && req.GetAtLimit() {
 		return nil, badInput("at_limit", "cannot be combined with a claim")
 	}
+	if n := len(req.GetUnavailable()); n > search.MaxCandidates || n > 0 && !req.GetAtLimit() {
+		return nil, badInput("unavailable", "needs at_limit, and cannot have more entries than a search can have candidates")
+	}
+	if _, err := toConfigurations(req.GetUnavailable()); err != nil {
+		return nil, err
+	}
 	if !req.GetClaim() && !req.GetAtLimit() {
 		state, err := a.Get(ctx, req.GetJob())
 		return state.GetNext(), err
@@ -31,11 +38,11 @@ func (a *Advisor) Suggest(ctx context.Context, req *karasuv1.NextConfigurationRe
 	defer unlock()
 	state, err := a.state(ctx, t)
 	next := state.GetNext()
-	if err != nil || next.GetExhausted() {
+	if err != nil || next.GetExhausted() && req.GetClaim() {
 		return next, err
 	}
 	c := jobs.Configuration(next.GetPrediction().GetConfiguration())
-	t.result.atLimit = req.GetAtLimit()
+	t.result.atLimit, t.result.unavailable = req.GetAtLimit(), req.GetUnavailable()
 	switch {
 	case req.GetAtLimit():
 	case next.GetStop() && req.GetKeepStopped():

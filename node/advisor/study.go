@@ -142,11 +142,12 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	if q.stated.Listed.ListsNodes() { // the search had other candidates
 		concluded = nil
 	}
+	cannotStart := ev.job.CannotStart // a search's own evaluation does not know it
 	ev = cmp.Or(concluded, ev)
 	s := ev.study(ev.problem, ev.result.Predictions)
 	sizes, caveats := ev.justifiedSizes(s)
 	var ranked ranking
-	for _, c := range sizes {
+	for _, c := range slices.DeleteFunc(sizes, cannotStart) {
 		ranked.considered = append(ranked.considered, candidateIndex(ev.problem, c))
 	}
 	ranked.options = ev.options(ranked.considered[:min(len(ranked.considered), recommended)])
@@ -160,6 +161,11 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	}
 	if len(ranked.options) > 0 {
 		found.scaling, err = a.scaling(ctx, ev, ranked.options[0].Configuration)
+	}
+	if curve := found.scaling; curve != nil {
+		curve.Points = slices.DeleteFunc(curve.Points, func(p *karasuv1.ScalingSize) bool {
+			return cannotStart(model.Configuration{MachineType: curve.GetMachineType(), ScaleOut: int(p.GetNodes())})
+		})
 	}
 	return found, err
 }

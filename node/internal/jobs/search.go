@@ -67,8 +67,12 @@ func (l *Loader) WithSearch(ctx context.Context, h history.History, tuned *karas
 		return h, err
 	}
 	result := stored.GetResult()
+	var unavailable []model.Configuration
+	for _, c := range result.GetUnavailable() {
+		unavailable = append(unavailable, Configuration(c))
+	}
 	return h.WithSearch(history.Search{
 		Size: Configuration(result.GetConfiguration()), Stopped: result.GetStopped(), AtLimit: result.GetAtLimit(),
-		InputBytes: stored.GetSettings().GetWorkload().GetInputBytes(),
+		InputBytes: stored.GetSettings().GetWorkload().GetInputBytes(), Unavailable: unavailable,
 	}), nil
 }

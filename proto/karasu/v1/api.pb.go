@@ -2163,7 +2163,10 @@ type NextConfigurationRequest struct {
 	KeepStopped bool `protobuf:"varint,3,opt,name=keep_stopped,json=keepStopped,proto3" json:"keep_stopped,omitempty"`
 	// The client has reached its limit of trials or of their cost. The best size so far is then the search's
 	// result, until another trial is claimed or reported. It cannot be combined with claim.
-	AtLimit       bool `protobuf:"varint,4,opt,name=at_limit,json=atLimit,proto3" json:"at_limit,omitempty"`
+	AtLimit bool `protobuf:"varint,4,opt,name=at_limit,json=atLimit,proto3" json:"at_limit,omitempty"`
+	// With at_limit: the candidates on which the client could not start a trial. Only the search itself
+	// offers such a size, until the job has run on it or another trial is claimed.
+	Unavailable   []*Configuration `protobuf:"bytes,5,rep,name=unavailable,proto3" json:"unavailable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2224,6 +2227,13 @@ func (x *NextConfigurationRequest) GetAtLimit() bool {
 		return x.AtLimit
 	}
 	return false
+}
+
+func (x *NextConfigurationRequest) GetUnavailable() []*Configuration {
+	if x != nil {
+		return x.Unavailable
+	}
+	return nil
 }
 
 type NextConfigurationResponse struct {
@@ -4917,12 +4927,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x12StartSearchRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\"C\n" +
 	"\x13StartSearchResponse\x12,\n" +
-	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"\x80\x01\n" +
+	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"\xbc\x01\n" +
 	"\x18NextConfigurationRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05claim\x18\x02 \x01(\bR\x05claim\x12!\n" +
 	"\fkeep_stopped\x18\x03 \x01(\bR\vkeepStopped\x12\x19\n" +
-	"\bat_limit\x18\x04 \x01(\bR\aatLimit\"R\n" +
+	"\bat_limit\x18\x04 \x01(\bR\aatLimit\x12:\n" +
+	"\vunavailable\x18\x05 \x03(\v2\x18.karasu.v1.ConfigurationR\vunavailable\"R\n" +
 	"\x19NextConfigurationResponse\x125\n" +
 	"\n" +
 	"suggestion\x18\x01 \x01(\v2\x15.karasu.v1.SuggestionR\n" +
@@ -5384,149 +5395,150 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	59,  // 28: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
 	13,  // 29: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
 	18,  // 30: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 31: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	2,   // 32: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 33: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	18,  // 34: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	14,  // 35: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	18,  // 36: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 37: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	18,  // 38: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	18,  // 39: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	13,  // 40: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	2,   // 41: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	14,  // 42: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	15,  // 43: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	14,  // 44: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	14,  // 45: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	16,  // 46: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	60,  // 47: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	57,  // 48: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	2,   // 49: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	14,  // 50: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	61,  // 51: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	62,  // 52: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	14,  // 53: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	63,  // 54: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	35,  // 55: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	14,  // 56: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	58,  // 57: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	64,  // 58: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	59,  // 59: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	50,  // 60: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	51,  // 61: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	65,  // 62: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	37,  // 63: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	40,  // 64: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	66,  // 65: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	67,  // 66: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	68,  // 67: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	69,  // 68: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	70,  // 69: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	71,  // 70: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	72,  // 71: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	73,  // 72: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	74,  // 73: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	75,  // 74: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	44,  // 75: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	45,  // 76: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	43,  // 77: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	44,  // 78: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	52,  // 79: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	48,  // 80: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	47,  // 81: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	49,  // 82: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	5,   // 83: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 84: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 85: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 86: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	76,  // 87: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	77,  // 88: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	78,  // 89: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	79,  // 90: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	80,  // 91: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 92: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 93: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 94: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 95: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 96: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 97: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 98: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 99: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	81,  // 100: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	82,  // 101: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	83,  // 102: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	84,  // 103: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	85,  // 104: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	86,  // 105: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	87,  // 106: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	88,  // 107: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	89,  // 108: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	90,  // 109: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	91,  // 110: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	92,  // 111: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	36,  // 112: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	93,  // 113: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	94,  // 114: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	39,  // 115: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	95,  // 116: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	96,  // 117: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	97,  // 118: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	98,  // 119: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	99,  // 120: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	42,  // 121: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	100, // 122: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	101, // 123: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	102, // 124: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	103, // 125: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 126: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 127: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 128: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 129: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	104, // 130: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	105, // 131: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	106, // 132: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	107, // 133: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	108, // 134: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 135: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 136: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 137: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 138: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 139: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 140: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 141: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 142: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	109, // 143: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	110, // 144: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	111, // 145: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	112, // 146: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	113, // 147: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	114, // 148: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	115, // 149: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	116, // 150: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	117, // 151: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	118, // 152: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	119, // 153: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	120, // 154: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	38,  // 155: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	121, // 156: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	122, // 157: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	41,  // 158: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	123, // 159: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	124, // 160: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	125, // 161: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	126, // 162: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	127, // 163: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	46,  // 164: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	128, // 165: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	129, // 166: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	130, // 167: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	131, // 168: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	126, // [126:169] is the sub-list for method output_type
-	83,  // [83:126] is the sub-list for method input_type
-	83,  // [83:83] is the sub-list for extension type_name
-	83,  // [83:83] is the sub-list for extension extendee
-	0,   // [0:83] is the sub-list for field type_name
+	2,   // 31: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	16,  // 32: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	2,   // 33: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 34: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	18,  // 35: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	14,  // 36: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	18,  // 37: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	3,   // 38: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	18,  // 39: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	18,  // 40: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	13,  // 41: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	2,   // 42: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	14,  // 43: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	15,  // 44: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	14,  // 45: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	14,  // 46: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	16,  // 47: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	60,  // 48: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	57,  // 49: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	2,   // 50: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	14,  // 51: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	61,  // 52: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	62,  // 53: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	14,  // 54: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	63,  // 55: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	35,  // 56: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	14,  // 57: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	58,  // 58: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	64,  // 59: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	59,  // 60: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	50,  // 61: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	51,  // 62: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	65,  // 63: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	37,  // 64: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	40,  // 65: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	66,  // 66: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	67,  // 67: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	68,  // 68: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	69,  // 69: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	70,  // 70: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	71,  // 71: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	72,  // 72: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	73,  // 73: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	74,  // 74: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	75,  // 75: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	44,  // 76: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	45,  // 77: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	43,  // 78: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	44,  // 79: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	52,  // 80: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	48,  // 81: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	47,  // 82: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	49,  // 83: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	5,   // 84: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	7,   // 85: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	9,   // 86: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	11,  // 87: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	76,  // 88: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	77,  // 89: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	78,  // 90: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	79,  // 91: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	80,  // 92: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	19,  // 93: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	21,  // 94: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	23,  // 95: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	25,  // 96: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	27,  // 97: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	29,  // 98: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	31,  // 99: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	33,  // 100: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	81,  // 101: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	82,  // 102: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	83,  // 103: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	84,  // 104: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	85,  // 105: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	86,  // 106: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	87,  // 107: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	88,  // 108: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	89,  // 109: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	90,  // 110: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	91,  // 111: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	92,  // 112: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	36,  // 113: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	93,  // 114: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	94,  // 115: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	39,  // 116: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	95,  // 117: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	96,  // 118: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	97,  // 119: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	98,  // 120: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	99,  // 121: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	42,  // 122: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	100, // 123: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	101, // 124: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	102, // 125: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	103, // 126: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	6,   // 127: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	8,   // 128: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	10,  // 129: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	12,  // 130: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	104, // 131: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	105, // 132: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	106, // 133: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	107, // 134: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	108, // 135: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	20,  // 136: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	22,  // 137: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	24,  // 138: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	26,  // 139: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	28,  // 140: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	30,  // 141: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	32,  // 142: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	34,  // 143: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	109, // 144: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	110, // 145: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	111, // 146: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	112, // 147: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	113, // 148: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	114, // 149: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	115, // 150: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	116, // 151: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	117, // 152: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	118, // 153: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	119, // 154: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	120, // 155: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	38,  // 156: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	121, // 157: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	122, // 158: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	41,  // 159: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	123, // 160: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	124, // 161: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	125, // 162: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	126, // 163: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	127, // 164: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	46,  // 165: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	128, // 166: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	129, // 167: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	130, // 168: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	131, // 169: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	127, // [127:170] is the sub-list for method output_type
+	84,  // [84:127] is the sub-list for method input_type
+	84,  // [84:84] is the sub-list for extension type_name
+	84,  // [84:84] is the sub-list for extension extendee
+	0,   // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -166,7 +166,9 @@ type SearchResult struct {
 	// Configurations that were claimed after the stop with NextConfigurationRequest.keep_stopped.
 	SpareClaims []*Configuration `protobuf:"bytes,5,rep,name=spare_claims,json=spareClaims,proto3" json:"spare_claims,omitempty"`
 	// As in NextConfigurationRequest.
-	AtLimit       bool `protobuf:"varint,6,opt,name=at_limit,json=atLimit,proto3" json:"at_limit,omitempty"`
+	AtLimit bool `protobuf:"varint,6,opt,name=at_limit,json=atLimit,proto3" json:"at_limit,omitempty"`
+	// As in NextConfigurationRequest.
+	Unavailable   []*Configuration `protobuf:"bytes,7,rep,name=unavailable,proto3" json:"unavailable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -243,6 +245,13 @@ func (x *SearchResult) GetAtLimit() bool {
 	return false
 }
 
+func (x *SearchResult) GetUnavailable() []*Configuration {
+	if x != nil {
+		return x.Unavailable
+	}
+	return nil
+}
+
 var File_karasu_v1_private_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_private_proto_rawDesc = "" +
@@ -259,14 +268,15 @@ const file_karasu_v1_private_proto_rawDesc = "" +
 	"\x06result\x18\b \x01(\v2\x17.karasu.v1.SearchResultR\x06result\x12=\n" +
 	"\rrepeat_claims\x18\t \x03(\v2\x18.karasu.v1.ConfigurationR\frepeatClaims\x121\n" +
 	"\x06stated\x18\n" +
-	" \x01(\v2\x19.karasu.v1.SearchSettingsR\x06stated\"\xee\x01\n" +
+	" \x01(\v2\x19.karasu.v1.SearchSettingsR\x06stated\"\xaa\x02\n" +
 	"\fSearchResult\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\bR\astopped\x12\x16\n" +
 	"\x06advice\x18\x03 \x01(\tR\x06advice\x12\x14\n" +
 	"\x05basis\x18\x04 \x01(\tR\x05basis\x12;\n" +
 	"\fspare_claims\x18\x05 \x03(\v2\x18.karasu.v1.ConfigurationR\vspareClaims\x12\x19\n" +
-	"\bat_limit\x18\x06 \x01(\bR\aatLimitB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\bat_limit\x18\x06 \x01(\bR\aatLimit\x12:\n" +
+	"\vunavailable\x18\a \x03(\v2\x18.karasu.v1.ConfigurationR\vunavailableB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_private_proto_rawDescOnce sync.Once
@@ -289,20 +299,21 @@ var file_karasu_v1_private_proto_goTypes = []any{
 	(*Configuration)(nil),  // 4: karasu.v1.Configuration
 }
 var file_karasu_v1_private_proto_depIdxs = []int32{
-	2, // 0: karasu.v1.Search.settings:type_name -> karasu.v1.SearchSettings
-	3, // 1: karasu.v1.Search.runs:type_name -> karasu.v1.Run
-	4, // 2: karasu.v1.Search.claims:type_name -> karasu.v1.Configuration
-	2, // 3: karasu.v1.Search.solo_settings:type_name -> karasu.v1.SearchSettings
-	1, // 4: karasu.v1.Search.result:type_name -> karasu.v1.SearchResult
-	4, // 5: karasu.v1.Search.repeat_claims:type_name -> karasu.v1.Configuration
-	2, // 6: karasu.v1.Search.stated:type_name -> karasu.v1.SearchSettings
-	4, // 7: karasu.v1.SearchResult.configuration:type_name -> karasu.v1.Configuration
-	4, // 8: karasu.v1.SearchResult.spare_claims:type_name -> karasu.v1.Configuration
-	9, // [9:9] is the sub-list for method output_type
-	9, // [9:9] is the sub-list for method input_type
-	9, // [9:9] is the sub-list for extension type_name
-	9, // [9:9] is the sub-list for extension extendee
-	0, // [0:9] is the sub-list for field type_name
+	2,  // 0: karasu.v1.Search.settings:type_name -> karasu.v1.SearchSettings
+	3,  // 1: karasu.v1.Search.runs:type_name -> karasu.v1.Run
+	4,  // 2: karasu.v1.Search.claims:type_name -> karasu.v1.Configuration
+	2,  // 3: karasu.v1.Search.solo_settings:type_name -> karasu.v1.SearchSettings
+	1,  // 4: karasu.v1.Search.result:type_name -> karasu.v1.SearchResult
+	4,  // 5: karasu.v1.Search.repeat_claims:type_name -> karasu.v1.Configuration
+	2,  // 6: karasu.v1.Search.stated:type_name -> karasu.v1.SearchSettings
+	4,  // 7: karasu.v1.SearchResult.configuration:type_name -> karasu.v1.Configuration
+	4,  // 8: karasu.v1.SearchResult.spare_claims:type_name -> karasu.v1.Configuration
+	4,  // 9: karasu.v1.SearchResult.unavailable:type_name -> karasu.v1.Configuration
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_private_proto_init() }

@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // stopMargin lets a trial run 10% past the point at which it has lost. That covers the noise of
@@ -143,15 +144,43 @@ func (r *Runner) endedAtLimit(end End) bool {
 		return true
 	case Concluded, Blocked:
 		wasSkipped := func(t *trial) bool { return t.refused || !t.inherited && !t.launched }
-		return slices.ContainsFunc(r.trials, wasSkipped)
+		return slices.ContainsFunc(r.trials, wasSkipped) || len(r.unavailable()) > 0
 	default:
 		return false
 	}
 }
 
+// unavailable returns the listed or suggested sizes on which no trial can be started.
+func (r *Runner) unavailable() (out []*karasuv1.Configuration) {
+	if !r.commandHasWorked() { // the command may be at fault
+		return nil
+	}
+	settings := r.state.GetSettings()
+	types := slices.Clone(settings.GetMachineTypes())
+	var sizes []model.Configuration
+	for _, c := range settings.GetConfigurations() {
+		sizes = append(sizes, configuration(c))
+	}
+	for _, t := range r.trials {
+		sizes = append(sizes, t.Configuration)
+		types = append(types, t.Configuration.MachineType)
+	}
+	for _, name := range types {
+		for _, n := range settings.GetScaleOuts() {
+			sizes = append(sizes, model.Configuration{MachineType: name, ScaleOut: int(n)})
+		}
+	}
+	for i, c := range sizes {
+		if !r.available(c) && !slices.Contains(sizes[:i], c) {
+			out = append(out, wire.FromConfiguration(c))
+		}
+	}
+	return out
+}
+
 // reportLimit makes the best size so far the search's result.
-func (r *Runner) reportLimit(ctx context.Context) error {
-	request := &karasuv1.NextConfigurationRequest{Job: r.job(), AtLimit: true}
+func (r *Runner) reportLimit(ctx context.Context, unavailable []*karasuv1.Configuration) error {
+	request := &karasuv1.NextConfigurationRequest{Job: r.job(), AtLimit: true, Unavailable: unavailable}
 	_, err := r.Daemon.NextConfiguration(ctx, connect.NewRequest(request))
 	return err
 }

@@ -163,10 +163,10 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 	if r.signal != nil {
 		result.End = Interrupted
 	}
-	atLimit := result.Futility != "" || r.endedAtLimit(result.End)
+	atLimit, unavailable := result.Futility != "" || r.endedAtLimit(result.End), r.unavailable()
 	r.fail(r.releaseSkipped(ctx))
 	if atLimit {
-		r.fail(r.reportLimit(ctx))
+		r.fail(r.reportLimit(ctx, unavailable))
 	}
 	return result, r.failure
 }

@@ -28,6 +28,11 @@ func (j *Job) hasAimOfSearch() bool {
 // OnSearchResult reports whether the job's own size is the best that its search has found.
 func (j *Job) OnSearchResult() bool { return j.Own() == j.History.Search.Size }
 
+// CannotStart reports whether the job's search found a size unavailable, and the job has no run on it.
+func (j *Job) CannotStart(c model.Configuration) bool {
+	return len(j.On(c)) == 0 && slices.Contains(j.History.Search.Unavailable, c)
+}
+
 // HasOutgrownSearch reports whether production says more than the job's search: since the last trial, the
 // job has recurred on the search's size, or tuning has moved it. Recurring counts only if the engine can
 // pursue the goal from there.

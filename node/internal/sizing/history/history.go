@@ -47,6 +47,8 @@ type Search struct {
 	Stopped, AtLimit bool
 	// InputBytes is the input that it was for; 0 is unknown.
 	InputBytes float64
+	// Unavailable are the candidates on which no trial could be started.
+	Unavailable []model.Configuration
 }
 
 // Latest returns the run that shows the job as it is: the latest completed one in production. Without any, it

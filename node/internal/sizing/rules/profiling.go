@@ -89,3 +89,11 @@ func (k *Checker) noLarger(c model.Configuration, unfinished *history.Run) bool 
 	}
 	return j.MemoryGiB(c) <= j.MemoryGiB(other)
 }
+
+// unavailable does not bind the search itself, whose history omits its result.
+func (k *Checker) unavailable(c model.Configuration) string {
+	if k.job.CannotStart(c) {
+		return "the job's search could not start a trial on it"
+	}
+	return ""
+}
