@@ -3,10 +3,12 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -48,9 +50,13 @@ func DescribeCandidates(s *karasuv1.SearchSettings) string {
 	for _, c := range s.GetConfigurations() {
 		configurations = append(configurations, Configuration(c))
 	}
-	counts := anyOf(nodes, "numbers of") + " nodes"
+	noun := "node"
+	if slices.ContainsFunc(s.GetMachineTypes(), catalog.IsPart) {
+		noun = "unit"
+	}
+	counts := anyOf(nodes, "numbers of") + " " + noun + "s"
 	if len(nodes) == 1 {
-		counts = Counted(s.GetScaleOuts()[0], "node")
+		counts = Counted(s.GetScaleOuts()[0], noun)
 	}
 	switch types := anyOf(s.GetMachineTypes(), "machine types"); {
 	case len(configurations) > 0:

@@ -27,7 +27,17 @@ func ScalingPointAt(s *karasuv1.Scaling, nodes uint32) *karasuv1.ScalingSize {
 // DescribeSpeedUp returns a phrase such as "a speed-up of 6.10 over 1xbatch, which is a parallel efficiency of 76%".
 func DescribeSpeedUp(s *karasuv1.Scaling, p *karasuv1.ScalingSize) string {
 	return fmt.Sprintf("a speed-up of %.2f over %s, which is a parallel efficiency of %s",
-		p.GetSpeedUp(), nameOfPoint(s, s.GetPoints()[0]), Percent(p.GetEfficiency()))
+		p.GetSpeedUp(), nameOfPoint(s, s.GetPoints()[0]), Efficiency(p.GetEfficiency(), s.GetMinEfficiency()))
+}
+
+// Efficiency formats one so that it is not rounded up to a minimum that it misses.
+func Efficiency(efficiency, minimum float64) string {
+	text := Percent(efficiency)
+	const roundingError = 1e-9
+	if efficiency+roundingError < minimum && text == Percent(minimum) {
+		return "just under " + text
+	}
+	return text
 }
 
 func nameOfPoint(s *karasuv1.Scaling, p *karasuv1.ScalingSize) string {
@@ -56,7 +66,7 @@ func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.Scali
 		if p.GetNodes() == s.GetChosenNodes() {
 			mark = "<"
 		}
-		t.Add(nameOfPoint(s, p), runs, Seconds(p.GetRuntimeSeconds()), coreHours, fmt.Sprintf("%.2f", p.GetSpeedUp()), Percent(p.GetEfficiency()), peers, mark)
+		t.Add(nameOfPoint(s, p), runs, Seconds(p.GetRuntimeSeconds()), coreHours, fmt.Sprintf("%.2f", p.GetSpeedUp()), Efficiency(p.GetEfficiency(), s.GetMinEfficiency()), peers, mark)
 	}
 	t.HideUnknown("RUNTIME", "CORE HOURS", "PEERS").Print(w, "")
 	if n := s.GetPeerOrganisations(); n > 0 {

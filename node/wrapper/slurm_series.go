@@ -95,10 +95,10 @@ func (s series) fault() string {
 		case s.differsByRounding(step):
 			return fmt.Sprintf("the first sizes differ by only a second, as they would if the program failed without an exit code below the script's own size, %d", s.ownSize)
 		case !s.isUnexplainedPlateau(step):
-		case s.beginsAtOwnSize(step):
-			return fmt.Sprintf("the runtime stops changing exactly at the script's own size, %d, as it would if the script fixed that number of threads, ranks or GPUs", s.ownSize)
 		case s.addsIdleNode(step):
 			return fmt.Sprintf("a second node does not change the runtime, so the program may use only one; list sizes within a node with --unit %s and --nodes", s.layout.Unit)
+		case s.beginsAtOwnSize(step):
+			return fmt.Sprintf("the runtime stops changing exactly at the script's own size, %d, as it would if the script fixed that number of threads, ranks or GPUs", s.ownSize)
 		}
 	}
 	return ""

@@ -161,6 +161,11 @@ func (l *Launcher) HoldsNodes() bool {
 	return l.job.Site.sizing != nil && l.job.Site.sizing.Layout.HoldsNodes
 }
 
+// StaysOnOneNode reports whether a Slurm job is a single process.
+func (l *Launcher) StaysOnOneNode() bool {
+	return l.job.Site.sizing != nil && l.job.Site.sizing.Layout.OneNode
+}
+
 // Provisional reports whether the machine type of a Slurm job is a guess, which its first trial may correct.
 func (l *Launcher) Provisional() bool {
 	return l.job.Site.sizing != nil && l.job.Site.sizing.Provisional

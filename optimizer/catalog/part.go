@@ -28,6 +28,9 @@ func (p Part) MachineType() string {
 
 var partName = regexp.MustCompile(`^(.+)-([1-9]\d{0,4})cpu(?:-([1-9]\d{0,3})gpu)?$`)
 
+// IsPart reports whether a machine type has the name of a [Part].
+func IsPart(name string) bool { return partName.MatchString(name) }
+
 // ParsePart reverses [Part.MachineType].
 func ParsePart(name string) (_ Part, ok bool) {
 	m := partName.FindStringSubmatch(name)

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -68,6 +69,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	for name, s := range map[string]struct{ directives, cause string }{
 		"threads": {"-N1 -n4", "exactly at the script's own size, 4"},
 		"unasked": {"-N1 -n1", "stops changing at some size"},
+		"filled":  {"-N1 -n4 -c16", "a second node does not change"},
 		"spilled": {"-N1 -n1 -c16", "a second node does not change"},
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) {
@@ -92,6 +94,17 @@ func TestSlurmAtACentre(t *testing.T) {
 			}
 		})
 	}
+	c.user("process", func(t *testing.T, u *slurmUser) {
+		u.script("#SBATCH -p gpu -c2", "echo $((6400 / SLURM_CPUS_PER_TASK)) >$KARASU_RUNTIME_FILE")
+		u.search(plainStudy).ends(0, "Best: 32xgpu-1cpu,")
+		beyondOneNode := regexp.MustCompile(`(3[3-9]|[4-9]\d|\d{3})xgpu-1cpu|\dx(batch|all|debug|granted|later)`)
+		for _, command := range []string{"recommend", "predict sweep", "analyze"} {
+			if out := u.begin(command+" --job md --target 150s").ends(0, "units of gpu-1cpu"); beyondOneNode.MatchString(out) {
+				t.Errorf("%s offers one process more than its node:\n%s", command, out)
+			}
+		}
+		u.search(plainStudy).ends(0, "Best: 32xgpu-1cpu,")
+	})
 	c.user("serial", func(_ *testing.T, u *slurmUser) {
 		// The loop ends after six seconds of CPU time, however busy this machine is.
 		u.script(wholeNodes, "(ulimit -t 6; while :; do :; done)", "echo 6 >$KARASU_RUNTIME_FILE")

@@ -1,12 +1,14 @@
 package jobs
 
 import (
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/goal"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -28,7 +30,9 @@ func GoalOf(s *karasuv1.SearchSettings) (g goal.Goal, err error) {
 }
 
 func listedIn(s *karasuv1.SearchSettings) (listed goal.Sizes) {
-	if !s.GetMachineTypesAssumed() {
+	// On another machine type, the size of a job that counts tasks, cores or GPUs would count something else.
+	countsParts := slices.ContainsFunc(s.GetMachineTypes(), catalog.IsPart)
+	if !s.GetMachineTypesAssumed() || countsParts {
 		listed.MachineTypes = s.GetMachineTypes()
 	}
 	if !s.GetScaleOutsAssumed() {

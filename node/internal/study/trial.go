@@ -94,11 +94,7 @@ func (s Study) conclusion() string {
 	if bound.Runs == 0 {
 		return fmt.Sprintf("%s; the job did not complete on %s", text, s.configuration(bound))
 	}
-	efficiency := report.Percent(s.efficiency(bound))
-	if efficiency == report.Percent(s.minEfficiency) {
-		efficiency = "just under " + efficiency
-	}
-	return fmt.Sprintf("%s; %s has %s", text, s.configuration(bound), efficiency)
+	return fmt.Sprintf("%s; %s has %s", text, s.configuration(bound), report.Efficiency(s.efficiency(bound), s.minEfficiency))
 }
 
 // Stake says what depends on the trial on a size, or returns "" if nothing does. The study must have a result.

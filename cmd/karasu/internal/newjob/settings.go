@@ -50,7 +50,8 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 		s.MachineTypes, s.MachineTypesAssumed = []string{ownType}, true
 	}
 	if launcher.Slurm && len(s.GetScaleOuts()) == 0 {
-		s.ScaleOuts, s.ScaleOutsAssumed = slurmSizes(launcher), true
+		s.ScaleOuts = slurmSizes(launcher)
+		s.ScaleOutsAssumed = !launcher.StaysOnOneNode() // no larger size could run, so those that fit are binding
 	}
 	return nil
 }

@@ -59,10 +59,15 @@ func (r *Runner) futility() string {
 	return ""
 }
 
-// unitHint is for a script with one task, whose options do not show whether its program has ranks or threads.
+// unitHint is for a script with one task or one node, whose options do not show whether its program could use several.
 func (r *Runner) unitHint() string {
-	if unit, _ := r.Launch.Launcher.Unit(); unit == "task" && r.Launch.Launcher.Own.ScaleOut == 1 {
+	launcher := r.Launch.Launcher
+	switch unit, _ := launcher.Unit(); {
+	case !launcher.Slurm, launcher.Own.ScaleOut != 1:
+	case unit == "task":
 		return "; if it uses threads and not ranks, add --unit core"
+	case unit == "node":
+		return "; if it runs within one node, add --unit task, core or gpu"
 	}
 	return ""
 }
