@@ -23,6 +23,10 @@ const stopMargin = 1.1
 // computeBoundLateness lets a trial with a tenth of the nodes that the target needs run to its end.
 const computeBoundLateness = 10
 
+// computeBoundExcess lets a trial cost half as much again as the best run. Many sizes of such a job cost
+// nearly the same, and only a completed run shows whether the sizes near it meet the target.
+const computeBoundExcess = 1.5
+
 // spentOutUSD is the share of a trial for which nothing is left, since 0 would mean no limit.
 const spentOutUSD = 1e-9
 
@@ -210,28 +214,30 @@ func (r *Runner) stopAfter(t *trial) float64 {
 // lostAfter returns the runtime in seconds beyond which a trial cannot be the answer, or +Inf.
 func (r *Runner) lostAfter(t *trial) float64 {
 	settings, e := r.state.GetSettings(), t.Estimate
-	seconds := min(secondsUntil(r.toleratedLateness()*settings.GetTargetSeconds(), 1), secondsUntil(settings.GetBudgetUsd(), e.CostPerSecond))
+	lateness, excess := 1.0, 1.0
+	if r.learnsFromLosers() {
+		lateness, excess = computeBoundLateness, computeBoundExcess
+	}
+	seconds := min(secondsUntil(lateness*settings.GetTargetSeconds(), 1), secondsUntil(settings.GetBudgetUsd(), e.CostPerSecond))
 	// In a study of efficiency, a size that loses is part of the answer. A repeat of the best size cannot lose to itself.
 	best := r.best()
 	competes := settings.GetMinEfficiency() == 0 && t.Configuration != configuration(best.GetRun().GetConfiguration())
 	if best != nil && competes {
 		// The typical value is adjusted to the search's input, which may be smaller than the real one.
 		toBeat := max(best.GetTypicalObjective(), best.GetObjective())
-		seconds = min(seconds, secondsUntil(toBeat, e.ObjectivePerSecond))
+		seconds = min(seconds, secondsUntil(excess*toBeat, e.ObjectivePerSecond))
 	}
 	return seconds
 }
 
-// toleratedLateness returns the multiple of the target that a trial may take. A compute-bound job costs no more
+// learnsFromLosers reports whether a trial that cannot win is worth completing. A compute-bound job costs no more
 // on a small size than on a timely one, and only a completed run tells the next trials how much work it has.
-func (r *Runner) toleratedLateness() float64 {
+func (r *Runner) learnsFromLosers() bool {
 	settings := r.state.GetSettings()
 	isComputeBound := model.StyleOf(settings.GetWorkload().GetFramework()) == model.ComputeBound
 	informsOtherTrials := min(int(r.state.GetCandidates()), r.Limits.Runs) > 1
-	if isComputeBound && informsOtherTrials && settings.GetObjective() != string(search.Runtime) {
-		return computeBoundLateness
-	}
-	return 1
+	seeksCheapTimelySize := settings.GetTargetSeconds() > 0 && settings.GetObjective() != string(search.Runtime)
+	return isComputeBound && informsOtherTrials && seeksCheapTimelySize
 }
 
 // secondsUntil returns when a quantity reaches a limit, or +Inf if the limit or the rate is 0.

@@ -32,3 +32,21 @@ func TestOnlyARivalOfTheBestRunCanLose(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAComputeBoundTrialWithATargetMayCostMoreThanTheBest(t *testing.T) {
+	best := &karasuv1.Run{Configuration: &karasuv1.Configuration{MachineType: "batch", ScaleOut: 4}}
+	for _, c := range []struct {
+		framework    string
+		target, want float64
+	}{{"mpi", 900, 150}, {"mpi", 0, 100}, {"spark", 900, 100}} {
+		r := &Runner{Options: Options{Limits: Limits{Runs: 10}}, state: &karasuv1.SearchState{
+			Settings: &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Framework: c.framework}, TargetSeconds: c.target},
+			Steps:    []*karasuv1.SearchStep{{Run: best, TypicalObjective: new(200.0)}}, Candidates: 8,
+		}}
+		running := &trial{}
+		running.Estimate.ObjectivePerSecond = 2
+		if got := r.lostAfter(running); got != c.want {
+			t.Errorf("%+v: a trial has lost after %g s", c, got)
+		}
+	}
+}
