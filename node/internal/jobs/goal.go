@@ -75,7 +75,9 @@ func WithGoal(settings *karasuv1.SearchSettings, g goal.Goal) *karasuv1.SearchSe
 func StoredGoal(searched *karasuv1.Search, tuned *karasuv1.StoredTuning) (out goal.Stored, err error) {
 	given := tuned.GetSettings()
 	// Production keeps the target of a deleted search until another search has found a size.
-	followsSearch := tuned.GetTargetFromSearch() && searched.GetResult().GetConfiguration() != nil
+	foundSize := searched.GetResult().GetConfiguration() != nil
+	hasItsTarget := given.GetTargetSeconds() == searched.GetSettings().GetTargetSeconds()
+	followsSearch := tuned.GetTargetFromSearch() && (foundSize || hasItsTarget)
 	if !followsSearch {
 		out.TunedDeadline = given.GetTargetSeconds()
 	}

@@ -73,6 +73,12 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 	c := jobs.Configuration(e.GetConfiguration())
 	e.CostUsd = cost(c.MachineType, cmp.Or(e.GetMeanScaleOut(), float64(c.ScaleOut)), e.GetRuntimeSeconds())
 	switch {
+	case verdict == harm.Excused && b.wasEnlarged(e): // the excuse does not cover the further workers
+		own := b.job.History.Baseline
+		e.BaselineCostUsd = e.CostUsd
+		if usual := cost(own.MachineType, float64(own.ScaleOut), e.GetExpected().GetBaselineSeconds()); usual != nil && *usual < e.GetCostUsd() {
+			e.BaselineCostUsd = usual
+		}
 	case e.GetOnBaseline() || verdict == harm.Excused || verdict == harm.Idle: // it would have happened without tuning
 		e.BaselineCostUsd = e.CostUsd
 	case verdict == harm.Lost: // it has to be repeated, so it replaced nothing
@@ -87,6 +93,12 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 			e.BaselineCostUsd, e.MarginUsd = baseline, m.Margin**baseline
 		}
 	}
+}
+
+// wasEnlarged reports whether an entry had more vCPUs than a baseline whose runtime was known.
+func (b biller) wasEnlarged(e *karasuv1.TunedRun) bool {
+	hasComparison := !e.GetOnBaseline() && e.GetExpected().GetBaselineSeconds() > 0 && b.job.Tuned()
+	return hasComparison && b.job.Grows(jobs.Configuration(e.GetConfiguration()))
 }
 
 // recordTime sets an entry's runtime from its report. Time that was not billed is overhead, which

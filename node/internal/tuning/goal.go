@@ -15,19 +15,26 @@ import (
 )
 
 // setTarget stores the target that runs are judged by: the latest that a request has stated, or else that of
-// the job's search once it has found a size.
+// the job's search. A job that is already tuned gets that only once a trial has met it.
 func (l *ledger) setTarget(ctx context.Context, r *karasuv1.BeginRunRequest, beginsTuning bool) error {
 	given := l.state.GetSettings()
+	previousSeconds, wasFromSearch := given.GetTargetSeconds(), l.state.GetTargetFromSearch()
 	if r.GetClearTarget() || r.GetTargetSeconds() > 0 {
 		given.TargetSeconds, given.SearchTarget = r.GetTargetSeconds(), r.GetSearchTarget()
 		l.state.TargetFromSearch = false
 	}
 	searched, err := l.jobs.Search(ctx, model.Workload{Job: l.status.GetJob()})
-	if err != nil || searched.GetResult().GetConfiguration() == nil {
+	if err != nil || searched == nil {
 		return err
 	}
+	predatesUpgrade := searched.GetStated() == nil
+	hasItsTarget := wasFromSearch && previousSeconds == searched.GetSettings().GetTargetSeconds()
+	startedFromSearch := !predatesUpgrade && (beginsTuning || hasItsTarget)
+	if foundSize := searched.GetResult().GetConfiguration() != nil; !foundSize && !startedFromSearch {
+		return nil
+	}
 	// An upgrade must not give a target to a job that has been tuned without one.
-	if predatesUpgrade := searched.GetStated() == nil; predatesUpgrade && !beginsTuning && !r.GetSearchTarget() {
+	if predatesUpgrade && !beginsTuning && !r.GetSearchTarget() {
 		return nil
 	}
 	stored, err := jobs.StoredGoal(searched, l.state)
@@ -59,10 +66,14 @@ func pursued(g goal.Goal) goal.Goal {
 // goalClauses say what a job's goal is if its search has set a part, and where a run on a size departs from it.
 func goalClauses(j *sizing.Assessment, c model.Configuration) []string {
 	g := goalOf(j.History)
-	if !g.From(goal.Search) || c == (model.Configuration{}) {
-		return nil
+	var clauses []string
+	if stored := j.History.Goal; g.Deadline == 0 && stored.Searched.Deadline > 0 && !stored.DeadlineCleared {
+		clauses = append(clauses, "the search's target of "+report.Seconds(stored.Searched.Deadline)+" does not apply unless you state it")
 	}
-	clauses := []string{"goal: " + advice.Goal(g).GetText()}
+	if !g.From(goal.Search) || c == (model.Configuration{}) {
+		return clauses
+	}
+	clauses = append(clauses, "goal: "+advice.Goal(g).GetText())
 	if !g.Listed.Admits(c) {
 		clauses = append(clauses, c.String()+" is not among those sizes")
 	}

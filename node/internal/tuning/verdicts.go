@@ -5,10 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -29,7 +27,6 @@ func (l *ledger) judge(v *view) (standing harm.Standing, changed bool) {
 		run := v.stored[e.GetStoredRunId()]
 		l.examine(e, run)
 		attempts[i] = l.attempt(e)
-		attempts[i].Enlarged = v.isEnlarged(attempts[i].Configuration)
 		if run != nil {
 			attempts[i].Class = v.calendar.ClassOf(run)
 		}
@@ -54,17 +51,6 @@ func (l *ledger) judge(v *view) (standing harm.Standing, changed bool) {
 	}
 	standing.Suspension = cmp.Or(l.state.GetSuspension(), standing.Suspension)
 	return standing, changed
-}
-
-// isEnlarged reports whether a configuration has more cores than the baseline, and at least its memory.
-func (v *view) isEnlarged(c model.Configuration) bool {
-	own := v.all.Baseline
-	if c.MachineType == own.MachineType || c.ScaleOut == 0 || own.ScaleOut == 0 {
-		return cluster.Smaller(own, c)
-	}
-	machine, ownMachine := v.request.Machines(c.MachineType), v.request.Machines(own.MachineType)
-	nodes := float64(c.ScaleOut) / float64(own.ScaleOut)
-	return ownMachine.VCPUs > 0 && nodes*machine.VCPUs > ownMachine.VCPUs && nodes*machine.MemoryGiB >= ownMachine.MemoryGiB
 }
 
 func (l *ledger) attempt(e *karasuv1.TunedRun) *harm.Attempt {

@@ -108,6 +108,9 @@ func (s *Standing) reachesBound(moreLost int) bool {
 
 func (s *Standing) describeHarm() string {
 	text := fmt.Sprintf("%d runs within %d were lost or late on tuned sizes", s.Harmed, params.HarmWindow)
+	if s.Harmed == 1 {
+		text = fmt.Sprintf("1 run within %d was lost or late on a tuned size", params.HarmWindow)
+	}
 	if s.Excused > 0 {
 		text += fmt.Sprintf(", and %d more excused", s.Excused)
 	}

@@ -64,8 +64,6 @@ type Attempt struct {
 	// Baseline is true if the run had the user's own settings. A pinned run is neither that nor chosen.
 	Baseline, Trial         bool
 	Incomplete, OutOfMemory bool
-	// Enlarged is true if the run had more cores than the baseline, and at least its memory.
-	Enlarged bool
 	// Excuse is true if the log shows a lost node, or the caller names another cause than the size.
 	Excuse bool
 	// Verdict is the previous one, if any, until [Judge] replaces it.
@@ -108,10 +106,11 @@ func (a *Attempt) judge(s setting) Verdict {
 	return Lost
 }
 
-// lessLateThanBaseline reports whether a run missed a target that the user's own, smaller size would have missed by more.
+// lessLateThanBaseline reports whether a run missed a target that the user's own size would have missed by more.
 // Such a run neither suspends tuning nor rules out its size, since both would make the job later still.
 func (a *Attempt) lessLateThanBaseline() bool {
-	return a.Enlarged && a.Deadline > 0 && a.Expected.BaselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)
+	wasChosenAsFaster := !a.Baseline && a.Expected.Seconds > 0 && a.Expected.Seconds < a.Expected.BaselineSeconds
+	return wasChosenAsFaster && a.Deadline > 0 && a.Expected.BaselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)
 }
 
 // needsDefaultDeadline is false once a run has been found good, so that later drift changes nothing.

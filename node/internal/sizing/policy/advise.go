@@ -96,6 +96,8 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, finding.New(finding.NoSuccess))
 	case j.Obstacle().Exists():
 		return advise(None, now, j.Obstacle().Finding())
+	case p.holds(now) && p.rules.OverBudget(now) && j.OnSearchResult():
+		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run now costs more than the job's budget. Search again, or raise the budget."))
 	}
 	if result, searched := p.searched(candidates); searched {
 		return p.adviseSearched(result)

@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/rules"
@@ -65,4 +67,24 @@ func (p *Planner) LaterThanNow(c model.Configuration) bool {
 		return false
 	}
 	return p.usuallyLate(c) && p.forecasts.Of(c).Seconds > params.ClearlySlower*p.forecasts.Of(now).Seconds
+}
+
+// nextSizeUp replaces a size that has been late by a larger one that was as fast when the job had less input.
+// More input usually scales further, and only a run can show that.
+func (p *Planner) nextSizeUp(from model.Configuration, candidates []model.Configuration) model.Configuration {
+	j := p.job
+	if !p.usuallyLate(from) || !j.Proven(from) {
+		return from
+	}
+	larger := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(from, c) })
+	if len(larger) == 0 {
+		return from
+	}
+	next := seq.MinBy(larger, j.Cores)
+	hadLessInput := !slices.ContainsFunc(j.On(next), func(r *history.Run) bool { return r.Covers(j.Input()) })
+	wasAsFast := j.Reliable(next) && p.forecasts.Of(next).Seconds <= params.ClearlySlower*p.forecasts.Of(from).Seconds
+	if hadLessInput && wasAsFast && slices.Contains(candidates, next) && p.rules.AllowedButForLateness(next) {
+		return next
+	}
+	return from
 }

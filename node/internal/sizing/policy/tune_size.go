@@ -233,9 +233,15 @@ func (t tuner) whyTrial(c model.Configuration) string {
 	return reason + fmt.Sprintf(", %.0f%% likely to meet the deadline", min(99, math.Floor(100*chance)))
 }
 
-// settle keeps the incumbent, and says why there is no trial.
+// settle keeps the incumbent, and says why there is no trial. The budget for trials does not keep a late job
+// from a size that it has measured, if only with less input.
 func (t tuner) settle(candidates []model.Configuration, leader model.Configuration) {
 	j, d, own := t.job, t.decision, t.job.Own()
+	faster := t.nextSizeUp(t.lessLate(d.Incumbent, candidates), candidates)
+	if !j.Proven(faster) && d.Trials < params.MaxTrials {
+		t.run(faster, search.TuningTrial, t.whyTrial(faster))
+		return
+	}
 	t.run(d.Incumbent, search.TuningSettled, "no further trial is expected to pay for itself")
 	switch {
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:

@@ -25,7 +25,7 @@ func (k *Checker) step(c model.Configuration) string {
 	case !k.job.InProduction():
 		return k.risksMemory(c)
 	}
-	return cmp.Or(k.shrinksTooFar(c), k.growsTooFar(c), k.growsOnHearsay(c), k.nearsFailure(c))
+	return cmp.Or(k.shrinksTooFar(c), k.growsTooFar(c), k.passesUpturn(c), k.growsOnHearsay(c), k.nearsFailure(c))
 }
 
 // leap makes even a search approach the sizes on which related jobs failed in limited steps. A peer

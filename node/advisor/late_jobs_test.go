@@ -1,0 +1,124 @@
+package advisor_test
+
+import (
+	"cmp"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// communicating is a job that gets slower again beyond some size.
+func communicating(inputs, secondsPerNode float64) secondsOn {
+	return func(nodes float64) float64 { return 100 + inputs*8000/nodes + secondsPerNode*nodes }
+}
+
+// searchedOn has a trial on each of some sizes. They bind production only if they are listed.
+func searchedOn(t *testing.T, s *karasuv1.SearchSettings, job secondsOn, nodes ...uint32) fixture {
+	t.Helper()
+	f := newSlowFixture(t)
+	s.Workload.InputBytes = goalInputBytes
+	succeeded(f.Start(t.Context(), s))
+	for _, n := range nodes {
+		succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", n, job(float64(n)), ok)))
+	}
+	succeeded(f.Suggest(t.Context(), &karasuv1.NextConfigurationRequest{Job: "new", AtLimit: true}))
+	return f
+}
+
+func runOn(nodes uint32, inputs, target float64) *karasuv1.BeginRunRequest {
+	baseline := &karasuv1.Configuration{MachineType: "m5.8xlarge", ScaleOut: nodes}
+	return &karasuv1.BeginRunRequest{Baseline: baseline, InputBytes: inputs * goalInputBytes, TargetSeconds: target}
+}
+
+// Whatever its baseline, and however its input and target change, a late job ends up near the fastest size that it has measured.
+func TestALateJobFindsItsFastestMeasuredSize(t *testing.T) {
+	sizes := []uint32{4, 8, 16, 32}
+	for seed := range uint64(15) {
+		random := rand.New(rand.NewPCG(seed, 7))
+		communication, baseline := []float64{0, 10, 25, 60, 150}[seed%5], sizes[random.IntN(len(sizes))]
+		s := smoothSearch(0)
+		s.ScaleOuts = sizes
+		f := searchedOn(t, s, communicating(1, communication), sizes...)
+		for _, inputs := range []float64{1, 2, 4} {
+			job := communicating(inputs, communication)
+			target := math.Round(job(16) * (0.6 + random.Float64()))
+			answers := f.produce(t, runOn(baseline, inputs, target), 10, job.unsteady())
+			nodes := nodesOfRuns(answers)
+			// More input favours larger sizes, which no run has shown yet.
+			searched := communicating(1, communication)
+			fastest := slices.MinFunc(sizes, func(a, b uint32) int { return cmp.Compare(searched(float64(a)), searched(float64(b))) })
+			limit := max(1.1*target, 1.25*job(float64(fastest)))
+			if min(job(float64(nodes[8])), job(float64(nodes[9]))) > limit {
+				t.Errorf("seed %d: from %d nodes, with %g inputs and a target of %g s, the job runs on %v instead of %d: %s",
+					seed, baseline, inputs, target, nodes, fastest, answers[9].GetReason())
+				break
+			}
+		}
+	}
+}
+
+func TestAJobThatGotSlowerOnMoreNodesGrowsNoFurther(t *testing.T) {
+	for _, target := range []float64{1100, 1300, 1400, 1500} { // 11 nodes take 1,270 s, and 32 take 1,630 s
+		s, job := smoothSearch(0), communicating(1, 40)
+		s.ScaleOuts = nil
+		f := searchedOn(t, s, job, 2, 24, 32)
+		f.produce(t, runOn(32, 1, 0), 15, job.unsteady())
+		if nodes := nodesOfRuns(f.produce(t, runOn(32, 1, target), 15, job.unsteady())); slices.Max(nodes) > 32 {
+			t.Errorf("with a target of %g s, the job runs on %v", target, nodes)
+		}
+	}
+}
+
+func TestATargetThatNoTrialMetIsFollowedOrNamed(t *testing.T) {
+	job := communicating(1, 40)
+	task := runOn(32, 1, 0)
+	task.ClearTarget, task.SearchTarget = true, true
+	for _, request := range []*karasuv1.BeginRunRequest{runOn(32, 1, 0), task} {
+		for _, a := range searchedOn(t, smoothSearch(900), job, 8, 16, 32).produce(t, request, 4, job) {
+			if a.GetTargetSeconds() != 900 {
+				t.Errorf("a job that starts after its search gets %v", a)
+			}
+		}
+	}
+	f := newSlowFixture(t)
+	f.searchAll(t, 0, job, 8)
+	f.produce(t, runOn(8, 1, 0), 2, job)
+	if err := f.Delete(t.Context(), "new"); err != nil {
+		t.Fatal(err)
+	}
+	f.searchAll(t, 900, job, 16, 32)
+	if a := f.produce(t, runOn(8, 1, 0), 1, job)[0]; a.GetTargetSeconds() == 900 || !strings.Contains(a.GetReason(), "target of 15m0s does not apply") {
+		t.Errorf("a job that was already tuned gets %v", a)
+	}
+}
+
+func TestAHeldJobIsPricedForItsPresentInput(t *testing.T) {
+	for _, inputs := range []float64{1.5, 2, 4} {
+		s := smoothSearch(0)
+		s.Objective, s.BudgetUsd, s.ScaleOuts = "runtime", 4.5, []uint32{7, 8, 32}
+		f := searchedOn(t, s, communicating(1, 0), 7, 8, 32)
+		f.produce(t, runOn(8, inputs, 0), 12, communicating(inputs, 0))
+		if first := firstOf(f.recommend(t, storedJob())); first.GetCostUsd() < 4.5 || first.GetProbabilityOfMeetingTarget() > 0.5 {
+			t.Errorf("with %g inputs, recommend forecasts %v", inputs, first)
+		}
+		if reason := f.analysis(t, "new").GetAdvice().GetReason(); reason.GetKind() != "budget-unmet" {
+			t.Errorf("with %g inputs, analyze gives the reason %v", inputs, reason)
+		}
+	}
+}
+
+func TestAnExcuseDoesNotHideTheCostOfALargerSize(t *testing.T) {
+	s, job := smoothSearch(0), communicating(1, 300) // 4 nodes take 3,300 s, and 8 take 3,500 s
+	s.ScaleOuts = []uint32{4, 8}
+	f := searchedOn(t, s, job, 4)
+	f.produce(t, runOn(4, 1, 3200), 6, job)
+	runs := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetHistory()
+	at := slices.IndexFunc(runs, func(r *karasuv1.TunedRun) bool { return r.GetVerdict() == "excused" })
+	if at < 0 || math.Abs(runs[at].GetBaselineCostUsd()/runs[0].GetCostUsd()-1) > 0.01 {
+		t.Errorf("run %d should be compared with the first: %v", at, runs)
+	}
+}

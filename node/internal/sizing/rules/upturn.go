@@ -1,0 +1,46 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// passesUpturn keeps a job from growing beyond its largest size if that has repeatedly been slower than a smaller one.
+// Forecasts assume that more nodes never hurt, which is false for a job that mostly communicates.
+func (k *Checker) passesUpturn(c model.Configuration) string {
+	j := k.job
+	tried := seq.Filter(j.TriedSizes, func(size model.Configuration) bool { return size.MachineType == c.MachineType })
+	if len(tried) == 0 {
+		return ""
+	}
+	largest := seq.MinBy(tried, func(size model.Configuration) float64 { return -j.Cores(size) })
+	if !cluster.Smaller(largest, c) {
+		return ""
+	}
+	onLargest := k.withPresentInput(largest)
+	if len(onLargest) < params.MinRepeats {
+		return ""
+	}
+	first, bestSeconds := onLargest[0], slices.Min(seq.Map(onLargest, (*history.Run).AdjustedSeconds))
+	// An earlier run may only have had less to do.
+	isContemporary := func(r *history.Run) bool { return r.Start.After(first.Start) || r.Trial && first.Trial }
+	for _, smaller := range tried {
+		runs := seq.Filter(k.withPresentInput(smaller), isContemporary)
+		if len(runs) > 0 && bestSeconds > params.ClearlySlower*seq.Median(runs, (*history.Run).AdjustedSeconds) {
+			return fmt.Sprintf("the job is already slower on %s than on %s", largest, smaller)
+		}
+	}
+	return ""
+}
+
+// withPresentInput returns the completed runs on a configuration that had about the input to plan for.
+func (k *Checker) withPresentInput(c model.Configuration) []*history.Run {
+	j := k.job
+	return seq.Filter(history.Completed(j.On(c)), func(r *history.Run) bool { return j.Similar(r) && r.Covers(j.Input()) })
+}
