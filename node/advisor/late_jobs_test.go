@@ -122,3 +122,27 @@ func TestAnExcuseDoesNotHideTheCostOfALargerSize(t *testing.T) {
 		t.Errorf("run %d should be compared with the first: %v", at, runs)
 	}
 }
+
+func TestALateTrialOfALateJobInformsAdvice(t *testing.T) {
+	s, job := smoothSearch(0), communicating(1, 25) // 32 nodes take 1,150 s, and any more take longer
+	s.Objective, s.ScaleOuts = "runtime", nil
+	f := searchedOn(t, s, job, 32)
+	f.produce(t, runOn(32, 1, 0), 8, job.unsteady())
+	nodes := nodesOfRuns(f.produce(t, runOn(32, 1, 1040), 6, job.unsteady()))
+	if named := f.nodesNamed(t, 0); nodes[0] <= 32 || slices.Max(named[:]) >= nodes[0] {
+		t.Errorf("after runs on %v nodes, the commands name %v", nodes, named)
+	}
+}
+
+func TestDriftDoesNotReturnAJobToAHopelessBaseline(t *testing.T) {
+	s := smoothSearch(0)
+	s.ScaleOuts = []uint32{4, 32}
+	f := searchedOn(t, s, communicating(1, 0), 4, 32)
+	f.produce(t, runOn(4, 1, 0), 6, communicating(1, 0))
+	f.produce(t, runOn(4, 1, 600), 8, communicating(1, 0))
+	for _, work := range []float64{0.5, 1.3} {
+		if nodes := nodesOfRuns(f.produce(t, runOn(4, 1, 600), 8, communicating(work, 0))); slices.Min(nodes) != 32 {
+			t.Errorf("with %g times the work, the job runs on %v", work, nodes)
+		}
+	}
+}

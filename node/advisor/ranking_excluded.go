@@ -37,13 +37,14 @@ func (ev *evaluation) ruledOutCaveats(ranked []int, asked goal.Sizes) (out []str
 		return out
 	}
 	optimal := slices.DeleteFunc(ev.predictedFront(ranked), func(i int) bool { return !ev.isRuledOut(i) })
-	switch n := len(optimal); {
-	case n == 1:
+	if len(optimal) > 1 {
 		c, reason := objection(optimal[0])
+		return append(out, fmt.Sprintf("the job's history rules out %d configurations that would be optimal, such as %s: %s", len(optimal), c, reason))
+	}
+	// If no size is within the limits, the front is empty, and the closest one is the best.
+	if best := append(optimal, ranked[0])[0]; ev.isRuledOut(best) {
+		c, reason := objection(best)
 		out = append(out, fmt.Sprintf("%s would be optimal, but the job's history rules it out: %s", c, reason))
-	case n > 1:
-		c, reason := objection(optimal[0])
-		out = append(out, fmt.Sprintf("the job's history rules out %d configurations that would be optimal, such as %s: %s", n, c, reason))
 	}
 	return out
 }

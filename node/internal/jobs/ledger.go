@@ -127,10 +127,22 @@ func outcome(e *karasuv1.TunedRun) model.Outcome {
 	return model.Failed
 }
 
+// wasDisturbed reports whether something other than its size may have made a run late or fail.
+func wasDisturbed(e *karasuv1.TunedRun) bool {
+	if e.GetOnBaseline() {
+		return e.GetLostNode() && e.GetMissedDeadline()
+	}
+	// A baseline that is always late excuses a late trial, but does not show that its day was unusual.
+	baselineIsLate := e.GetTargetSeconds() > 0 && e.GetExpected().GetBaselineSeconds() > e.GetTargetSeconds()
+	ranNormally := e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED && !e.GetLostNode()
+	measuresItsSize := baselineIsLate && ranNormally && e.GetState() == string(search.TuningTrial)
+	return e.GetVerdict() == string(harm.Excused) && !measuresItsSize
+}
+
 func applyEntry(r *history.Run, e *karasuv1.TunedRun, requested bool) {
 	r.Tuning, r.Outcome = TuningOf(e), cmp.Or(outcome(e), r.Outcome)
 	r.Start, r.RuntimeSeconds, r.Workload.InputBytes = Start(e), e.GetRuntimeSeconds(), e.GetInputBytes()
-	r.Excluded = e.GetVerdict() == string(harm.Excused) && !e.GetOnBaseline() || e.GetLostNode() && e.GetMissedDeadline() && e.GetOnBaseline()
+	r.Excluded = wasDisturbed(e)
 	r.Lost = e.GetVerdict() == string(harm.Lost)
 	if c := Configuration(e.GetConfiguration()); requested && c.ScaleOut > 0 {
 		if r.Configuration = c; e.GetImported() {

@@ -95,7 +95,8 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 		printPlatformNotes(w, settings.GetWorkload(), res.Msg)
 		chart.PrintTradeOff(w, res.Msg)
 		if c.Explain {
-			if res.Msg.GetBacktest() != nil {
+			comparedCosts := res.Msg.GetAnalysis() != nil || len(res.Msg.GetRuledOut()) > 0
+			if res.Msg.GetBacktest() != nil && comparedCosts {
 				report.PrintRuledOut(w, res.Msg.GetRuledOut())
 			}
 			report.PrintReasons(w, settings, res.Msg)

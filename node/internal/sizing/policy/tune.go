@@ -109,10 +109,19 @@ func (t tuner) obstacle() string {
 	}
 	controls, _ := t.job.Controls()
 	pausedOnKnownSize := t.guard.Paused && t.job.Tuned()
-	if len(controls) == 0 && !pausedOnKnownSize {
+	if len(controls) == 0 && !pausedOnKnownSize && !t.baselineStillLate() {
 		return Unmeasured
 	}
 	return ""
+}
+
+// baselineStillLate reports whether measuring the baseline again, after a change of the job, would clearly miss the target.
+func (t tuner) baselineStillLate() bool {
+	j, baseline := t.job, t.job.History.Baseline
+	if !j.Tuned() || !slices.ContainsFunc(j.On(baseline), j.StillValid) {
+		return false
+	}
+	return t.LaterThanNow(baseline) && t.forecasts.Of(baseline).Low > params.ClearlySlower*j.ApplicationSeconds()
 }
 
 // appraise finds the incumbent, and what is left of the allowance for trials.

@@ -11,7 +11,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
-// passesUpturn keeps a job from growing beyond its largest size if that has repeatedly been slower than a smaller one.
+// passesUpturn keeps a job from growing beyond its largest size if that has been slower than a smaller one.
 // Forecasts assume that more nodes never hurt, which is false for a job that mostly communicates.
 func (k *Checker) passesUpturn(c model.Configuration) string {
 	j := k.job
@@ -24,7 +24,11 @@ func (k *Checker) passesUpturn(c model.Configuration) string {
 		return ""
 	}
 	onLargest := k.withPresentInput(largest)
-	if len(onLargest) < params.MinRepeats {
+	needed := params.MinRepeats
+	if k.forecasts.Framework().Style == model.ComputeBound { // such jobs often have an upturn
+		needed = 1
+	}
+	if len(onLargest) < needed {
 		return ""
 	}
 	first, bestSeconds := onLargest[0], slices.Min(seq.Map(onLargest, (*history.Run).AdjustedSeconds))
@@ -39,8 +43,9 @@ func (k *Checker) passesUpturn(c model.Configuration) string {
 	return ""
 }
 
-// withPresentInput returns the completed runs on a configuration that had about the input to plan for.
+// withPresentInput returns the completed runs on a configuration that had about the input to plan for,
+// since tuning was last resumed.
 func (k *Checker) withPresentInput(c model.Configuration) []*history.Run {
 	j := k.job
-	return seq.Filter(history.Completed(j.On(c)), func(r *history.Run) bool { return j.Similar(r) && r.Covers(j.Input()) })
+	return seq.Filter(history.Completed(j.On(c)), func(r *history.Run) bool { return !r.Forgiven && j.Similar(r) && r.Covers(j.Input()) })
 }
