@@ -159,3 +159,17 @@ func TestOnlyAdviceForAJobThatCachesNothingStepsDownFreely(t *testing.T) {
 		}
 	}
 }
+
+func TestAStudyForecastsNothingBeyondItsFailures(t *testing.T) {
+	f := newFixture(t)
+	_, tried := f.follow(t, ladderStudy(), 12, secondsOn(func(nodes float64) float64 {
+		if nodes > 4 {
+			return 0
+		}
+		return 130 + 1000/nodes
+	}).run)
+	points := f.recommend(t, storedJob()).GetScaling().GetPoints()
+	if largest := points[len(points)-1].GetNodes(); largest != 4 {
+		t.Errorf("after the trials %v, the curve goes on to %d nodes", tried, largest)
+	}
+}

@@ -164,7 +164,7 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	}
 	if curve := found.scaling; curve != nil {
 		curve.Points = slices.DeleteFunc(curve.Points, func(p *karasuv1.ScalingSize) bool {
-			return cannotStart(model.Configuration{MachineType: curve.GetMachineType(), ScaleOut: int(p.GetNodes())})
+			return s.IsBeyondFailure(int(p.GetNodes())) || cannotStart(model.Configuration{MachineType: curve.GetMachineType(), ScaleOut: int(p.GetNodes())})
 		})
 	}
 	return found, err

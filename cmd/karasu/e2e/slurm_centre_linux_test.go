@@ -129,6 +129,10 @@ func TestSlurmAtACentre(t *testing.T) {
 		u.begin("run --job md -- sbatch md.sh").ends(0, "md on 8xbatch-1cpu")
 		u.begin("jobs").ends(0, "slurm/mpi/gromacs")
 	})
+	c.user("broken", func(_ *testing.T, u *slurmUser) {
+		u.script(wholeNodes+" --nodes=2", "false")
+		u.search(plainStudy).ends(1, "did not start on 1xbatch", "did not start on 2xbatch", "correct the command")
+	})
 	c.user("colliding", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --nodes=2", statesRuntime("SLURM_NNODES"), "test $SLURM_NNODES = 4")
 		u.search("--nodes 1,2,4,8 --min-runs 4 --parallel 4 "+plainStudy).ends(0, "trials that share files", "No size is recommended", "held from publication")

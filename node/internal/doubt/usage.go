@@ -12,7 +12,7 @@ var usageFindings = map[string]string{
 		"check its numbers of ranks and threads, and state them with --ntasks-per-node and --cpus-per-task",
 	IdlePlateau: "the runtime stops changing at some size, and Slurm does not show that larger sizes were used; " +
 		"check that the script does not fix its number of threads, ranks or GPUs",
-	UnprovenGPUs: "Slurm does not show that the job's only task uses more than one GPU, so its speed-up may come from the CPUs that are added with them; " +
+	UnprovenGPUs: "Slurm does not show that the job uses more than one GPU, so its speed-up may come from the CPUs that are added with them; " +
 		"check the program's output, or nvidia-smi during a run",
 }
 

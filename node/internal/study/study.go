@@ -150,3 +150,13 @@ func (s Study) nearby() Curve {
 	}
 	return s.undecided.where(func(size Size) bool { return size.Nodes <= limit })
 }
+
+// IsBeyondFailure reports whether a decided study did not complete on its largest size, and a size is larger still.
+// A forecast for it would ignore that failure.
+func (s Study) IsBeyondFailure(nodes int) bool {
+	if len(s.undecided) > 0 || len(s.above) == 0 {
+		return false
+	}
+	largest := s.above[len(s.above)-1]
+	return largest.Runs == 0 && nodes > largest.Nodes
+}

@@ -194,14 +194,16 @@ func (r *Runner) refuse(t *trial, why string) error {
 	if own := r.Launch.Launcher.Own; r.mayBeTooSmall(t) {
 		remedy = fmt.Sprintf("if the script works on its own size, %d, it may have %s; if it only needs more memory, list larger sizes with --nodes", own.ScaleOut, fixedSize)
 	}
-	r.neverStarted = cmp.Or(r.neverStarted, fmt.Errorf("%s; %s", problem, remedy))
+	failure := fmt.Errorf("%s; %s", problem, remedy)
+	r.neverStarted = cmp.Or(r.neverStarted, failure)
 	if r.isStudy() && t.crashed() && t.OnSlurm() {
 		// A program with a master and workers needs two tasks, so one more size is worth a try.
 		if isFirstSize := r.refusals == 1 && r.mayBeTooSmall(t); isFirstSize || len(r.running) > 0 {
 			r.Note("%s; skipping it", problem)
 			return nil
 		}
-		return r.neverStarted
+		r.neverStarted = failure // any earlier one has been reported
+		return failure
 	}
 	if mayBeTooLarge := r.Launch.Launcher.SetsNodes && t.Configuration.ScaleOut > 1; mayBeTooLarge && r.refusals < maxRefusals {
 		r.Note("the job did not start on %s (%s); trying at most half as many nodes, in case the cluster is smaller", t.Configuration, why)
