@@ -146,3 +146,32 @@ func TestDriftDoesNotReturnAJobToAHopelessBaseline(t *testing.T) {
 		}
 	}
 }
+
+func TestSpendingOnATargetDoesNotBlockTheSizeThatMeetsIt(t *testing.T) {
+	s, job := smoothSearch(0), communicating(1, 10) // the sizes take 1,180, 890 and 670 s
+	s.ScaleOuts = []uint32{8, 12, 32}
+	f := searchedOn(t, s, job, 8, 12)
+	f.produce(t, runOn(8, 1, 1000), 25, job)
+	answers := f.produce(t, runOn(8, 1, 840), 4, job)
+	if nodes := nodesOfRuns(answers); nodes[3] != 32 {
+		t.Errorf("the job runs on %v: %s", nodes, answers[3].GetReason())
+	}
+}
+
+func TestTheRangeOfAnExtraCostCoversAnInputThatTheBaselineNeverHad(t *testing.T) {
+	const usdPerNodeSecond = 1.536 / 3600
+	for _, inputs := range []float64{1.8, 2.5} {
+		s, job := smoothSearch(0), communicating(inputs, 5)
+		s.ScaleOuts = []uint32{6, 8, 32}
+		f := searchedOn(t, s, communicating(1, 5), 6, 8)
+		f.produce(t, runOn(8, 1, 1300), 6, communicating(1, 5))
+		saved := 0.0
+		for _, n := range nodesOfRuns(f.produce(t, runOn(8, inputs, 1300), 10, job)) {
+			saved += usdPerNodeSecond * (8*job(8) - float64(n)*job(float64(n)))
+		}
+		stated := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings()
+		if saved >= 0 || math.Abs(stated.GetSavedUsd()-saved) > stated.GetMarginUsd() {
+			t.Errorf("with %g inputs, tuning saved $%.2f, and states %v", inputs, saved, stated)
+		}
+	}
+}

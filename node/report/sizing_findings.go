@@ -121,7 +121,7 @@ var findingTexts = map[FindingKind]string{
 
 	FindingCheapest:        "This is the cheapest size whose median runtime is 90% likely to stay within the default slowdown limit ({time}). Single runs vary more; set a deadline with --target.",
 	FindingDeadline:        "This is the cheapest size that is 90% likely to meet the target of {time}; the current size may take {time}.",
-	FindingDeadlineUnmet:   "No size within 4x of the current one is 90% likely to meet the target of {time}. The closest size, {count}, may take {time}.",
+	FindingDeadlineUnmet:   "No allowed size is likely enough to meet the target of {time}. The closest size, {count}, may take {time}.",
 	FindingNoSaving:        "No other size is expected to save more than {share} and finish within {time}.",
 	FindingStudied:         "It is the result of the job's search: the largest size with a parallel efficiency of at least {share}.",
 	FindingOpenStudy:       "The job's study has not finished, so a larger size may also have a parallel efficiency of at least {share}. karasu search next names the size to try.",

@@ -164,6 +164,8 @@ func (p *Planner) whyChange(chosen model.Configuration) finding.Finding {
 			100*p.job.Confidence, finding.Seconds(p.job.Deadline)))
 	case p.rules.Check(now, rules.Veto) != nil || p.rules.Inadequate(chosen):
 		return finding.New(finding.UnsafeNow)
+	case p.job.Deadline > 0 && chosen == p.job.Own() && p.rules.InTime(chosen) < p.job.Confidence:
+		return finding.New(Punctual).With("It is the job's own size, and all of its runs have met the target.")
 	case p.job.Deadline > 0:
 		return finding.New(finding.Deadline, p.rules.Limit(), p.forecasts.Of(now).High)
 	}

@@ -16,6 +16,9 @@ import (
 // LessLate is the reason for a tried size that usually meets the deadline, but not with the required confidence.
 const LessLate finding.Kind = "less-late"
 
+// Punctual is the reason for the job's own size if only its record, and not its forecast, has that confidence.
+const Punctual finding.Kind = "punctual"
+
 // usuallyLate reports whether a typical run on a size misses the requested deadline.
 func (p *Planner) usuallyLate(c model.Configuration) bool {
 	return p.forecasts.Of(c).Seconds > p.job.ApplicationSeconds()

@@ -233,12 +233,10 @@ func (t tuner) whyTrial(c model.Configuration) string {
 	return reason + fmt.Sprintf(", %.0f%% likely to meet the deadline", min(99, math.Floor(100*chance)))
 }
 
-// settle keeps the incumbent, and says why there is no trial. The budget for trials does not keep a late job
-// from a size that it has measured, if only with less input.
+// settle keeps the incumbent, and says why there is no trial. A late job may get one despite the budget.
 func (t tuner) settle(candidates []model.Configuration, leader model.Configuration) {
 	j, d, own := t.job, t.decision, t.job.Own()
-	faster := t.nextSizeUp(t.lessLate(d.Incumbent, candidates), candidates)
-	if !j.Proven(faster) && d.Trials < params.MaxTrials {
+	if faster := t.neededForTarget(candidates); !j.Proven(faster) && d.Trials < params.MaxTrials {
 		t.run(faster, search.TuningTrial, t.whyTrial(faster))
 		return
 	}
@@ -258,6 +256,17 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 			d.Reason = fmt.Sprintf("%s would be cheaper, but %s", r.Configuration, r.Reason)
 		}
 	}
+}
+
+// neededForTarget returns the size to which a late job moves whatever it has spent, or else the incumbent. That is one
+// that it has measured, if only with less input. A job whose target has already enlarged it may also try a safe new one.
+func (t tuner) neededForTarget(candidates []model.Configuration) model.Configuration {
+	from := t.decision.Incumbent
+	measured := t.nextSizeUp(t.lessLate(from, candidates), candidates)
+	if isEnlargedButLate := t.job.Grows(from) && t.usuallyLate(from); measured == from && isEnlargedButLate {
+		return t.choose(candidates)
+	}
+	return measured
 }
 
 // nextSmaller returns the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude.

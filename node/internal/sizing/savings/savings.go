@@ -36,7 +36,23 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 	for _, members := range classify(j) {
 		compareAmong(j, forecasts, members, out)
 	}
+	widenForUnseenInput(j, out)
 	return out
+}
+
+// widenForUnseenInput covers runs with far more input than the baseline has ever had. There, it might have
+// taken longer in proportion to that input.
+func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
+	largest := seq.MinBy(history.Completed(j.On(j.Own())), func(r *history.Run) float64 { return -r.Input() })
+	for r, c := range all {
+		growth := calc.Ratio(r.Input(), largest.Input())
+		if growth <= params.MaxInputGrowth || c.Seconds == 0 {
+			continue
+		}
+		proportional := growth * largest.RuntimeSeconds
+		c.Margin = max(c.Margin, proportional/c.Seconds-1, calc.Z95*params.InputSlopeSD*math.Log(growth))
+		all[r] = c
+	}
 }
 
 // class is a set of comparable runs.
