@@ -76,7 +76,7 @@ func (a *Advisor) answerDeadline(ctx context.Context, req *karasuv1.SweepRequest
 	}
 	chosen := f.predictions[picked.choice]
 	if veto := chosen.GetVeto(); veto != "" {
-		f.basis.Notes = append(f.basis.Notes, "the job's history rules out all of these configurations: "+veto)
+		f.basis.Notes = append(f.basis.Notes, "the job's history rules out even the chosen configuration: "+veto)
 	} else if f.job != nil {
 		f.basis.Notes = append(f.basis.Notes, f.job.backtestNote(f.options[picked.choice].Configuration)...)
 	}

@@ -124,6 +124,6 @@ func (s *state) giveUp(e *Evaluation, m *ensemble.Mixture, noiseSD float64) {
 		chance = fmt.Sprintf("%.0f%%", 100*anyKeeps)
 	}
 	e.Stop = true
-	e.Reason = fmt.Sprintf("probably no candidate %s: the probability that any of the remaining %d does is %s, and %s comes closest",
+	e.Reason = fmt.Sprintf("probably no candidate %s: the probability that any of the remaining %d does is %s, and of those %s comes closest",
 		wanted, len(open), chance, s.problem.Candidates[closest].Configuration)
 }
