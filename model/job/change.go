@@ -56,6 +56,15 @@ func (m *Model) Changes() []Change {
 	return out
 }
 
+// markChange marks the sample that started at a time, if an earlier one has its configuration to compare with.
+func markChange(samples []sample, at time.Time) {
+	for i := range samples {
+		if s := &samples[i]; s.later && s.first < i && s.run.Start.Equal(at) {
+			s.changed, s.showsNoNoise = true, true
+		}
+	}
+}
+
 // jumpsAt reports whether the level changes at sample i, whose residual is given. Only
 // runs on configurations that were used before i are evidence.
 func (f *fit) jumpsAt(samples []sample, i int, residual float64) bool {

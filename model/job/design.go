@@ -94,6 +94,8 @@ type sample struct {
 	later bool
 	// showsNoNoise is true if the run's surprise says nothing about the noise.
 	showsNoNoise bool
+	// changed is true for the run of [Options.KnownChange].
+	changed bool
 }
 
 // design maps runs to features, relative to the latest run and the typical input.

@@ -102,7 +102,7 @@ func filter(samples []sample, features int, p parameters) *fit {
 		// excess is the additional variance that makes the run no outlier.
 		excess, outlier := max(square(residual/outlierBound)-variance, 0), 0.0
 		switch {
-		case f.jumpsAt(samples, i, residual):
+		case s.changed || f.jumpsAt(samples, i, residual):
 			f.jumps = append(f.jumps, i)
 			f.covariance[levelIndex] += levelVariance
 			excess = 0

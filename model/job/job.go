@@ -13,6 +13,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
@@ -35,6 +36,9 @@ type Options struct {
 	// NoiseFromRepeats keeps the first run on each further configuration out of the estimate of noise.
 	// That run may differ from the others because of its size, as below a memory cliff.
 	NoiseFromRepeats bool
+	// KnownChange is the start of a run at which the runtime is known to have changed, however few runs
+	// show that. The zero time is none.
+	KnownChange time.Time
 }
 
 // Model is the fitted model of one job. It is immutable and safe for concurrent use.
@@ -75,6 +79,7 @@ func Fit(runs []model.Run, o Options) *Model {
 	if o.NoiseFromRepeats {
 		markNewConfigurations(m.samples)
 	}
+	markChange(m.samples, o.KnownChange)
 	m.fit = estimate(m.samples, len(m.design.index))
 	m.levels = m.fit.smooth(m.samples)
 	return m

@@ -175,3 +175,34 @@ func TestTheRangeOfAnExtraCostCoversAnInputThatTheBaselineNeverHad(t *testing.T)
 		}
 	}
 }
+
+func TestALateJobReachesAnySizeThatItsUserListed(t *testing.T) {
+	on := func(machineType string, nodes uint32) *karasuv1.Configuration {
+		return &karasuv1.Configuration{MachineType: machineType, ScaleOut: nodes}
+	}
+	for _, large := range []*karasuv1.Configuration{on("m5.8xlarge", 20), on("r5.8xlarge", 14), on("r5.8xlarge", 20)} {
+		s, job := smoothSearch(2500), communicating(1, 0) // 6 nodes take 1,430 s, and 14 take 670 s
+		s.MachineTypes, s.ScaleOuts = nil, nil
+		s.Configurations = []*karasuv1.Configuration{on("m5.8xlarge", 4), on("m5.8xlarge", 6), large}
+		f := searchedOn(t, s, job, 4, 6)
+		f.produce(t, &karasuv1.BeginRunRequest{VaryMachineType: true}, 6, job.unsteady())
+		named := f.nodesNamed(t, 950)[0]
+		nodes := nodesOfRuns(f.produce(t, &karasuv1.BeginRunRequest{VaryMachineType: true, TargetSeconds: 950}, 4, job.unsteady()))
+		if named != large.GetScaleOut() || nodes[3] != named {
+			t.Errorf("with %v, recommend names %d nodes, and the job runs on %v", large, named, nodes)
+		}
+	}
+}
+
+// The baseline is not run again while it seems late, so nothing shows that its slow spell has ended.
+func TestNoSavingIsStatedAgainstABaselineThatWasLeftInASlowSpell(t *testing.T) {
+	s := smoothSearch(0)
+	s.ScaleOuts = []uint32{8, 16}
+	f, usual, slow := searchedOn(t, s, communicating(1, 10), 8), communicating(1, 10), communicating(1.7, 10)
+	f.produce(t, runOn(8, 1, 0), 6, usual)
+	f.produce(t, runOn(8, 1, 0), 4, slow)
+	nodes := nodesOfRuns(f.produce(t, runOn(8, 1, 1600), 10, usual))
+	if stated := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings(); nodes[9] != 16 || stated.GetSavedUsd() > 0 {
+		t.Errorf("after runs on %v nodes, tuning states %v", nodes, stated)
+	}
+}

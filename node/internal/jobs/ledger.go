@@ -48,6 +48,7 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 		},
 	}
 	t.Tolerated = t.Late && harm.Verdict(e.GetVerdict()) == harm.Good
+	t.LateAnyway = harm.Verdict(e.GetVerdict()) == harm.Excused && ranNormally(e)
 	t.Class = history.ClassAt(e.GetPeak(), e.GetQuiet())
 	t.Scheduled, _ = wire.ToTime("scheduled", e.GetScheduledUnixMillis()) // validated on entry
 	return t
@@ -127,6 +128,10 @@ func outcome(e *karasuv1.TunedRun) model.Outcome {
 	return model.Failed
 }
 
+func ranNormally(e *karasuv1.TunedRun) bool {
+	return e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED && !e.GetLostNode()
+}
+
 // wasDisturbed reports whether something other than its size may have made a run late or fail.
 func wasDisturbed(e *karasuv1.TunedRun) bool {
 	if e.GetOnBaseline() {
@@ -134,8 +139,7 @@ func wasDisturbed(e *karasuv1.TunedRun) bool {
 	}
 	// A baseline that is always late excuses a late trial, but does not show that its day was unusual.
 	baselineIsLate := e.GetTargetSeconds() > 0 && e.GetExpected().GetBaselineSeconds() > e.GetTargetSeconds()
-	ranNormally := e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED && !e.GetLostNode()
-	measuresItsSize := baselineIsLate && ranNormally && e.GetState() == string(search.TuningTrial)
+	measuresItsSize := baselineIsLate && ranNormally(e) && e.GetState() == string(search.TuningTrial)
 	return e.GetVerdict() == string(harm.Excused) && !measuresItsSize
 }
 

@@ -16,6 +16,7 @@ import (
 const (
 	unbilledReason         = "the billed time is unknown, since the run may have waited in a queue"
 	unbilledBaselineReason = "the billed time of the baseline's runs is unknown"
+	uncheckedReason        = "the baseline was last run while the job was unusually slow"
 )
 
 // biller prices the entries of one ledger.
@@ -88,9 +89,11 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 	case m.Seconds > 0:
 		baseline := cost(b.job.History.Baseline.MachineType, m.Workers, m.Seconds)
 		// A saving has to be confirmed, whereas extra cost is shown at once.
-		confirmed := m.BaselineRuns >= params.MinBaselineRuns && verdict != harm.Unverified
+		confirmed := m.BaselineRuns >= params.MinBaselineRuns && verdict != harm.Unverified && !m.Unchecked
 		if baseline != nil && (confirmed || *baseline < e.GetCostUsd()) {
 			e.BaselineCostUsd, e.MarginUsd = baseline, m.Margin**baseline
+		} else if m.Unchecked {
+			e.UnpricedReason = uncheckedReason
 		}
 	}
 }

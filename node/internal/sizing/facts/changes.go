@@ -52,7 +52,10 @@ func (j *Job) excludeFromLighterTimes() bool {
 		return false
 	}
 	lighter := seq.Filter(j.Counted, func(r *history.Run) bool {
-		return r.Chosen && r.Completed() && !r.Late && j.ChangeSince(r) > params.OrdinarySlowdown
+		if showsSizeOfOnset := r.Configuration == j.onset.size; showsSizeOfOnset || !r.Completed() {
+			return false
+		}
+		return j.superseded(r) || r.Chosen && !r.Late && j.ChangeSince(r) > params.OrdinarySlowdown
 	})
 	exclude(lighter)
 	j.Counted = seq.Filter(j.Counted, func(r *history.Run) bool { return !r.Excluded })

@@ -77,7 +77,8 @@ func (j *Job) BaselineInDoubt() bool {
 	if len(runs) >= params.DecidingBaselineRuns || j.History.Class.AtPeak() || !seq.All(runs, (*history.Run).Completed) {
 		return false
 	}
-	lateOnce := seq.Count(runs, func(r *history.Run) bool { return r.Late }) == 1
+	late := seq.Filter(runs, func(r *history.Run) bool { return r.Late })
+	lateOnce := len(late) == 1 && late[0].Covers(j.Input()) && !j.onset.exists()
 	return lateOnce && slices.ContainsFunc(j.Counted, func(r *history.Run) bool {
 		return r.Chosen && r.Completed() && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds
 	})

@@ -31,7 +31,7 @@ func (o Obstacle) Finding() finding.Finding {
 // ObstacleOf returns the [Job.Obstacle] of a history without fitting a model to it.
 func ObstacleOf(h history.History) Obstacle {
 	j := &Job{History: h}
-	j.selectRuns()
+	j.selectRuns(j.copyRuns())
 	j.mixed = j.findMixed
 	return j.Obstacle()
 }

@@ -94,7 +94,7 @@ func (a *Attempt) judge(s setting) Verdict {
 	switch {
 	case !verified:
 		return Unverified
-	case a.succeeded() && (!a.Late || a.lessLateThanBaseline()):
+	case a.succeeded() && (!a.Late || a.lessLateThanBaseline(s.later)):
 		return Good
 	case shortButPunctual && mayIdle:
 		return Idle
@@ -108,9 +108,21 @@ func (a *Attempt) judge(s setting) Verdict {
 
 // lessLateThanBaseline reports whether a run missed a target that the user's own size would have missed by more.
 // Such a run neither suspends tuning nor rules out its size, since both would make the job later still.
-func (a *Attempt) lessLateThanBaseline() bool {
+func (a *Attempt) lessLateThanBaseline(later []*Attempt) bool {
 	wasChosenAsFaster := !a.Baseline && a.Expected.Seconds > 0 && a.Expected.Seconds < a.Expected.BaselineSeconds
-	return wasChosenAsFaster && a.Deadline > 0 && a.Expected.BaselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)
+	if !wasChosenAsFaster || a.Deadline == 0 {
+		return false
+	}
+	baselineSeconds := a.Expected.BaselineSeconds
+	// A measured size is still the faster one on a heavy day, on which a late baseline would be later still.
+	if !a.Trial && baselineSeconds > params.ClearlySlower*max(a.Expected.Seconds, a.Deadline) {
+		return true
+	}
+	// The job may have become slower than expected on any size.
+	if next := a.firstComparable(slices.Values(seq.First(later, params.ConfirmingStreak))); next != nil && next.InputBytes <= params.SameInput*a.InputBytes {
+		baselineSeconds = max(baselineSeconds, next.Seconds)
+	}
+	return baselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)
 }
 
 // needsDefaultDeadline is false once a run has been found good, so that later drift changes nothing.

@@ -22,6 +22,7 @@ func ExcludeBursts(chronological []*Run) {
 	}
 	for r := range inBurst {
 		r.Excluded = r.Excluded || r.Outcome == model.OK
+		r.LateAnyway = false // the backfill explains it
 	}
 }
 

@@ -49,6 +49,8 @@ type Tuning struct {
 	Deadline float64
 	// Tolerated is true if the run was late, but its verdict is good: the baseline would have been later.
 	Tolerated bool
+	// LateAnyway is true if the run ended normally, and its lateness is excused: the baseline would have been late too.
+	LateAnyway bool
 	// Scheduled is zero unless the caller gave it.
 	Scheduled time.Time
 	// Class and Expected were decided before the run began.

@@ -32,6 +32,8 @@ const (
 	MinRepeats = 2
 	// SimilarInput is the factor within which a run's input shows how a size copes with another.
 	SimilarInput = 2
+	// SameInput is the ratio of inputs up to which runtimes are compared without a model.
+	SameInput = 1.1
 	// BurstRuns that overlap are a backfill, unless over MaxBurstShare of the job's runs overlap like that.
 	BurstRuns     = 3
 	MaxBurstShare = 0.3
@@ -76,6 +78,8 @@ const (
 	QuietOccasions  = 3
 	// QuietSpread is the maximum factor between the loads of quiet slots that share a size.
 	QuietSpread = 1.5
+	// MaxRaisedShare is the share of the runs between two peaks that may be heavier than usual too.
+	MaxRaisedShare = 2.0 / 3
 	// MaxSlotShare is the maximum share of all runs that one slot may contain.
 	MaxSlotShare = 0.55
 	// PeakConcentration is how many times as common as overall peaks must be in a slot where they are a minority.
@@ -341,6 +345,8 @@ const (
 	AcceptedMissPenalty = 1
 	// ClearlySlower is the ratio of runtimes from which one late size is worse than another. It is twice the usual noise.
 	ClearlySlower = 1.1
+	// MinOnsetSlowdown is the slowdown from which two late runs in a row are taken for a change of the job.
+	MinOnsetSlowdown = 1.2
 	// RescueChance is the probability of being in time that a trial needs, if the job is as likely to be late without it.
 	RescueChance = 2.0 / 3
 	// A probe for a memory cliff has ProbeMemory times the memory, and costs at most ProbeCost times as

@@ -15,7 +15,8 @@ import (
 // configurations on which the job has completed. If the user has listed sizes, it returns only such.
 func (p *Planner) Candidates() []model.Configuration {
 	j := p.job
-	all := cluster.Distinct(j.History.Sizes(j.InputBytes), p.switches(), j.TriedSizes, j.Listed.On(j.Current().MachineType))
+	neededIfLate := seq.Filter(j.Listed.Configurations, p.rules.ListedForLateJob)
+	all := cluster.Distinct(j.History.Sizes(j.InputBytes), p.switches(), j.TriedSizes, j.Listed.On(j.Current().MachineType), neededIfLate)
 	return seq.Filter(all, p.fitsGoal)
 }
 

@@ -240,6 +240,10 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 		t.run(faster, search.TuningTrial, t.whyTrial(faster))
 		return
 	}
+	if cheaper := t.stepBack(candidates); !j.Proven(cheaper) && d.Trials < params.MaxTrials {
+		t.run(cheaper, search.TuningTrial, t.whyTrial(cheaper))
+		return
+	}
 	t.run(d.Incumbent, search.TuningSettled, "no further trial is expected to pay for itself")
 	switch {
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:
@@ -259,14 +263,24 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 }
 
 // neededForTarget returns the size to which a late job moves whatever it has spent, or else the incumbent. That is one
-// that it has measured, if only with less input. A job whose target has already enlarged it may also try a safe new one.
+// that it has measured, if only with less input. A job whose target has already enlarged it may also try a new one.
 func (t tuner) neededForTarget(candidates []model.Configuration) model.Configuration {
 	from := t.decision.Incumbent
 	measured := t.nextSizeUp(t.lessLate(from, candidates), candidates)
 	if isEnlargedButLate := t.job.Grows(from) && t.usuallyLate(from); measured == from && isEnlargedButLate {
-		return t.choose(candidates)
+		return t.rescue(t.choose(candidates), candidates)
 	}
 	return measured
+}
+
+// stepBack returns a smaller trial for a job that its target has enlarged, or else the incumbent. The budget
+// is relative to the baseline, so it would forbid even a trial that costs less than making none.
+func (t tuner) stepBack(candidates []model.Configuration) model.Configuration {
+	from := t.decision.Incumbent
+	if isEnlarged := t.job.Grows(from) && t.rules.Inadequate(t.job.Own()); !isEnlarged {
+		return from
+	}
+	return t.best(seq.Filter(candidates, func(c model.Configuration) bool { return c == from || cluster.Smaller(c, from) }), from)
 }
 
 // nextSmaller returns the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude.

@@ -109,5 +109,6 @@ func (k *Checker) punctualSoFar() bool {
 	if j.DescribesRun() && !recordApplies && !hasLessToDo {
 		return false
 	}
-	return len(runs) > 0 && seq.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })
+	hadUsualInput := slices.ContainsFunc(runs, func(r *history.Run) bool { return j.DescribesRun() || r.Covers(j.Input()) })
+	return hadUsualInput && seq.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })
 }

@@ -41,7 +41,7 @@ func (k *Checker) evidenceForType(c model.Configuration) string {
 	case conservative && otherExecutors:
 		return "it has other executor settings"
 	case j.Tried(c) > 0:
-	case conservative && !k.forecasts.Evidenced(c):
+	case conservative && !k.forecasts.Evidenced(c) && !k.ListedForLateJob(c):
 		return UntriedType
 	case guardsMemory && k.lessMemoryPerCore(c) && !k.forecasts.FitsMemory(c):
 		return fmt.Sprintf("it has less memory per vCPU, which needs the job's peak memory or %d organisations that managed with as little", params.SeveralOrganisations)

@@ -93,10 +93,10 @@ func (k *Checker) shrinksTooFar(c model.Configuration) string {
 }
 
 // growsTooFar limits growth, unless the user asks about a given input or a target that the job misses.
-// Tuning acts unattended, so it goes further only up to a size that the job's search has measured.
+// Tuning acts unattended, so it goes further only up to a size that the job's search has measured, or that the user listed.
 func (k *Checker) growsTooFar(c model.Configuration) string {
 	j := k.job
-	if j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Own()) || k.searchReached(c) {
+	if j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Own()) || k.searchReached(c) || k.ListedForLateJob(c) {
 		return ""
 	}
 	requested := j.InputBytes > 0 || j.Deadline > 0 && k.Inadequate(j.Own())
@@ -104,6 +104,16 @@ func (k *Checker) growsTooFar(c model.Configuration) string {
 		return ""
 	}
 	return fmt.Sprintf("it is over %d times the job's own size", scaling.MaxFactor)
+}
+
+// ListedForLateJob reports whether the user listed a larger size for the job's search, and the job's own size is usually late.
+func (k *Checker) ListedForLateJob(c model.Configuration) bool {
+	j, listed := k.job, k.job.History.Goal.Searched.Listed
+	if isListed := listed.ListsNodes() && listed.Admits(c); !isListed || !j.InProduction() {
+		return false
+	}
+	knowsType := j.TriedType(c) || listed.NamesType(c.MachineType)
+	return knowsType && j.Grows(c) && k.forecasts.Of(j.Own()).Seconds > j.ApplicationSeconds()
 }
 
 // searchReached reports whether a trial has completed on c or on a larger size.

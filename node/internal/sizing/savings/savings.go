@@ -24,6 +24,8 @@ type Comparison struct {
 	Usual float64
 	// BaselineRuns counts the runs that it is based on. With none, Seconds is an upper bound, or 0.
 	BaselineRuns int
+	// Unchecked is true if those runs may only have been a slow spell, so that they support no saving.
+	Unchecked bool
 }
 
 // Compare returns a comparison for each completed run of [facts.Job.All]. Runs are compared only with
@@ -37,6 +39,7 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 		compareAmong(j, forecasts, members, out)
 	}
 	widenForUnseenInput(j, out)
+	markUnchecked(j, out)
 	return out
 }
 
@@ -51,6 +54,21 @@ func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
 		}
 		proportional := growth * largest.RuntimeSeconds
 		c.Margin = max(c.Margin, proportional/c.Seconds-1, calc.Z95*params.InputSlopeSD*math.Log(growth))
+		all[r] = c
+	}
+}
+
+// markUnchecked covers the larger sizes of a job that left its baseline after an unexplained slowdown.
+// A late baseline gets no control runs, and a new size does not show when the slowdown ends.
+func markUnchecked(j *facts.Job, all map[*history.Run]Comparison) {
+	controls := history.Completed(j.On(j.Own()))
+	latest := controls[len(controls)-1]
+	hadSlowedDown := slices.ContainsFunc(j.Changes(), func(c job.Change) bool { return c.Factor > 1 && !latest.Start.Before(c.Start) })
+	if !hadSlowedDown {
+		return
+	}
+	for r, c := range all {
+		c.Unchecked = r.Deadline > 0 && j.Grows(r.Configuration) && r.Start.After(latest.Start)
 		all[r] = c
 	}
 }

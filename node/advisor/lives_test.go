@@ -1,0 +1,189 @@
+package advisor_test
+
+import (
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/karasu-project/karasu/node/advisor"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+var lives = flag.Uint64("lives", 40, "number of seeds of TestAJobFollowsItsTargetThroughChanges")
+
+// life is a random recurring job with a target, from its search onwards.
+type life struct {
+	fixture
+	now    time.Time
+	period time.Duration
+	random *rand.Rand
+	// The job takes serial + work*8000/nodes + perNode*nodes seconds, with log-normal noise.
+	serial, work, perNode, noise float64
+	target                       float64
+	// hadPeak is true after a heavy period, which tuning covers for 100 days.
+	hadPeak     bool
+	statesInput bool
+	// listed is empty if any size is allowed.
+	listed   []uint32
+	baseline uint32
+	savedUSD float64
+	story    strings.Builder
+}
+
+func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
+
+func newLife(t *testing.T, seed uint64, statesInput bool) *life {
+	t.Helper()
+	r := rand.New(rand.NewPCG(seed, 11))
+	l := &life{
+		now: time.Date(2026, 1, 1+r.IntN(28), 2, 0, 0, 0, time.UTC), random: r, statesInput: statesInput, work: 1,
+		serial: oneOf(r, 100.0, 300, 1000), perNode: oneOf(r, 0.0, 3, 10), noise: oneOf(r, 0.02, 0.04, 0.06),
+		listed: oneOf(r, nil, []uint32{4, 8, 12, 20, 30}),
+	}
+	l.period = []time.Duration{24 * time.Hour, 2 * time.Hour}[seed/5%2]
+	l.fixture = newFixture(t, func(o *advisor.Options) {
+		o.Now = func() time.Time {
+			l.now = l.now.Add(time.Second)
+			return l.now
+		}
+	})
+	l.target = math.Round(l.seconds(8) * (1.1 + 0.25*r.Float64()))
+	s := smoothSearch(l.target)
+	s.Workload.Framework, s.Workload.InputBytes, s.ScaleOuts = oneOf(r, "spark", "mpi"), l.input(), l.listed
+	state, _ := l.follow(t, s, 15, secondsOn(l.noisy).run)
+	l.baseline = state.GetIncumbent().GetConfiguration().GetScaleOut()
+	fmt.Fprintf(&l.story, "%g + 8000/n + %gn, noise %g, sizes %v, every %s; search:", l.serial, l.perNode, l.noise, l.listed, l.period)
+	for _, step := range state.GetSteps() {
+		fmt.Fprintf(&l.story, " %d", step.GetRun().GetConfiguration().GetScaleOut())
+	}
+	return l
+}
+
+func (l *life) seconds(nodes uint32) float64 {
+	return l.serial + l.work*8000/float64(nodes) + l.perNode*float64(nodes)
+}
+
+func (l *life) noisy(nodes float64) float64 {
+	return l.seconds(uint32(nodes)) * math.Exp(l.noise*l.random.NormFloat64())
+}
+
+func (l *life) usd(nodes uint32) float64 { return 1.536 / 3600 * float64(nodes) * l.seconds(nodes) }
+
+func (l *life) input() float64 {
+	if !l.statesInput {
+		return 0
+	}
+	return l.work * goalInputBytes
+}
+
+// nights runs the job on its schedule, and returns its sizes.
+func (l *life) nights(t *testing.T, count int) (nodes []uint32) {
+	t.Helper()
+	fmt.Fprintf(&l.story, "\nwork %g, target %g s:", l.work, l.target)
+	reason := ""
+	for range count {
+		l.now = l.now.Add(l.period)
+		a := l.produce(t, &karasuv1.BeginRunRequest{InputBytes: l.input(), TargetSeconds: l.target}, 1, l.noisy)[0]
+		n := a.GetConfiguration().GetScaleOut()
+		fmt.Fprintf(&l.story, " %d", n)
+		if !slices.Contains(nodes, n) {
+			fmt.Fprintf(&l.story, "(%.2f)", l.seconds(n)/l.target)
+		}
+		nodes = append(nodes, n)
+		reason, _, _ = strings.Cut(a.GetReason(), "; goal")
+		if testing.Verbose() {
+			t.Logf("%s on %d (%.2f): %s", l.now.Format(time.DateOnly), n, l.seconds(n)/l.target, reason)
+		}
+		l.savedUSD += l.usd(l.baseline) - l.usd(n)
+	}
+	fmt.Fprintf(&l.story, ": %s", reason)
+	return nodes
+}
+
+// safeSize returns the smallest size within tuning's reach that is clearly in time.
+func (l *life) safeSize() (_ uint32, exists bool) {
+	for n := uint32(1); n <= 4*l.baseline; n++ {
+		if isAllowed := l.listed == nil || slices.Contains(l.listed, n); isAllowed && l.seconds(n) < (0.95-2*l.noise)*l.target {
+			return n, true
+		}
+	}
+	return 0, false
+}
+
+// check judges the sizes of the nights since the job last changed.
+func (l *life) check(t *testing.T, nodes []uint32) {
+	t.Helper()
+	const nightsToAdapt = 4
+	final := slices.Sorted(slices.Values(nodes[len(nodes)-5:]))[2]
+	safe, canBeSafe := l.safeSize()
+	if canBeSafe && l.seconds(final) > l.target {
+		t.Errorf("stays late, although %d nodes are in time", safe)
+	}
+	if canBeSafe && !l.hadPeak && l.usd(final) > 1.3*l.usd(safe) {
+		t.Errorf("stays oversized, although %d nodes are in time", safe)
+	}
+	fastest := math.Inf(1)
+	for night, n := range nodes {
+		if night >= nightsToAdapt && l.seconds(n) > 1.15*max(l.target, fastest) {
+			t.Errorf("returns to a late size in night %d", night)
+			break
+		}
+		fastest = min(fastest, l.seconds(n))
+	}
+	for command, n := range l.nodesNamed(t, 0) {
+		if n > 0 && l.seconds(n) > 1.2*max(l.target, fastest) {
+			t.Errorf("advises a late size: %d (command %d)", n, command)
+		}
+	}
+	stated := succeeded(l.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings()
+	if stated.GetSavedUsd()-2*stated.GetMarginUsd() > max(l.savedUSD, 0)+0.2*l.usd(l.baseline) {
+		t.Errorf("invents a saving: $%.2f instead of $%.2f", stated.GetSavedUsd(), l.savedUSD)
+	}
+}
+
+func TestAJobFollowsItsTargetThroughChanges(t *testing.T) {
+	changes := []string{"more-work", "more-input", "tighter-target", "two-slow-days", "busy-week"}
+	for seed := range *lives {
+		change := changes[int(seed)%len(changes)]
+		t.Run(fmt.Sprint(change, "-", seed), func(t *testing.T) {
+			t.Parallel()
+			l := newLife(t, seed, change == "more-input")
+			l.nights(t, 3+l.random.IntN(8))
+			switch growth := oneOf(l.random, 1.5, 2, 3); change {
+			case "tighter-target":
+				l.target = math.Round(l.target * oneOf(l.random, 0.5, 0.65, 0.8))
+			case "two-slow-days":
+				l.work = growth
+				l.nights(t, 2)
+				l.work = 1
+			case "busy-week":
+				l.work = growth
+				l.nights(t, 7)
+				l.work, l.hadPeak = 1, true
+			default:
+				l.work = growth
+			}
+			l.check(t, l.nights(t, 20))
+			t.Log(l.story.String())
+		})
+	}
+}
+
+func TestANewPeakIsNotMeasuredOnABaselineThatIsLateAnyway(t *testing.T) {
+	l := newLife(t, 3, false)
+	l.nights(t, 4)
+	l.target = math.Round(0.7 * l.seconds(l.baseline))
+	for range 5 {
+		l.work = 1
+		l.nights(t, 6)
+		l.work = 2.5
+		if l.nights(t, 1)[0] == l.baseline {
+			t.Fatal(l.story.String())
+		}
+	}
+}
