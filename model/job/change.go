@@ -56,10 +56,10 @@ func (m *Model) Changes() []Change {
 	return out
 }
 
-// markChange marks the sample that started at a time, if an earlier one has its configuration to compare with.
-func markChange(samples []sample, at time.Time) {
+// markChanges marks each sample that started at one of some times, if an earlier one has its configuration to compare with.
+func markChanges(samples []sample, at []time.Time) {
 	for i := range samples {
-		if s := &samples[i]; s.later && s.first < i && s.run.Start.Equal(at) {
+		if s := &samples[i]; s.later && s.first < i && slices.ContainsFunc(at, s.run.Start.Equal) {
 			s.changed, s.showsNoNoise = true, true
 		}
 	}

@@ -94,7 +94,7 @@ type sample struct {
 	later bool
 	// showsNoNoise is true if the run's surprise says nothing about the noise.
 	showsNoNoise bool
-	// changed is true for the run of [Options.KnownChange].
+	// changed is true for the runs of [Options.KnownChanges].
 	changed bool
 }
 

@@ -36,9 +36,9 @@ type Options struct {
 	// NoiseFromRepeats keeps the first run on each further configuration out of the estimate of noise.
 	// That run may differ from the others because of its size, as below a memory cliff.
 	NoiseFromRepeats bool
-	// KnownChange is the start of a run at which the runtime is known to have changed, however few runs
-	// show that. The zero time is none.
-	KnownChange time.Time
+	// KnownChanges are the starts of runs at which the runtime is known to have changed, however few runs
+	// show that. Other times are ignored.
+	KnownChanges []time.Time
 }
 
 // Model is the fitted model of one job. It is immutable and safe for concurrent use.
@@ -79,7 +79,7 @@ func Fit(runs []model.Run, o Options) *Model {
 	if o.NoiseFromRepeats {
 		markNewConfigurations(m.samples)
 	}
-	markChange(m.samples, o.KnownChange)
+	markChanges(m.samples, o.KnownChanges)
 	m.fit = estimate(m.samples, len(m.design.index))
 	m.levels = m.fit.smooth(m.samples)
 	return m

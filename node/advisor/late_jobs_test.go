@@ -2,6 +2,7 @@ package advisor_test
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -204,5 +205,27 @@ func TestNoSavingIsStatedAgainstABaselineThatWasLeftInASlowSpell(t *testing.T) {
 	nodes := nodesOfRuns(f.produce(t, runOn(8, 1, 1600), 10, usual))
 	if stated := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings(); nodes[9] != 16 || stated.GetSavedUsd() > 0 {
 		t.Errorf("after runs on %v nodes, tuning states %v", nodes, stated)
+	}
+}
+
+func TestAnUnmetBudgetIsNoReasonForADearerSize(t *testing.T) {
+	s, job := smoothSearch(0), secondsOn(func(nodes float64) float64 { return 500 + 8000/nodes })
+	s.BudgetUsd, s.ScaleOuts = 5, nil // 16 nodes cost $6.83, and 10 cost $5.55
+	f := searchedOn(t, s, job, 2, 8)
+	settled := nodesOfRuns(f.produce(t, runOn(16, 1, 0), 15, job))[14]
+	if named := f.nodesNamed(t, 0); settled >= 16 || max(named[0], named[1]) > settled {
+		t.Errorf("the job runs on %d nodes, and the commands name %v", settled, named)
+	}
+}
+
+func TestAnEfficiencyNamesTheInputOfItsStudy(t *testing.T) {
+	s := smoothSearch(0)
+	s.MinEfficiency, s.ScaleOuts = 0.7, []uint32{1, 8, 32}
+	f := searchedOn(t, s, communicating(1, 10), 1, 8, 32)
+	reason := f.produce(t, runOn(8, 0.25, 0), 3, communicating(0.25, 10))[2].GetReason()
+	for _, text := range []string{reason, f.recommend(t, storedJob()).GetGoal().GetText()} {
+		if !strings.Contains(text, fmt.Sprintf("as studied with %g GB of input", goalInputBytes/1e9)) {
+			t.Errorf("the goal is described as %q", text)
+		}
 	}
 }

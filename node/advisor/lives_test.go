@@ -144,10 +144,18 @@ func (l *life) check(t *testing.T, nodes []uint32) {
 	if stated.GetSavedUsd()-2*stated.GetMarginUsd() > max(l.savedUSD, 0)+0.2*l.usd(l.baseline) {
 		t.Errorf("invents a saving: $%.2f instead of $%.2f", stated.GetSavedUsd(), l.savedUSD)
 	}
+	if stated.GetSavedUsd()+2*stated.GetMarginUsd() < min(l.savedUSD, 0)-0.03*stated.GetCostUsd() {
+		t.Errorf("invents an extra cost: $%.2f instead of $%.2f", -stated.GetSavedUsd(), -l.savedUSD)
+	}
+	first := firstOf(l.recommend(t, storedJob()))
+	isSurelyInTime := l.seconds(final) < (1-3*l.noise)*l.target
+	if chance := first.GetProbabilityOfMeetingTarget(); first.GetConfiguration().GetScaleOut() == final && isSurelyInTime && chance < 0.7 {
+		t.Errorf("doubts a punctual size: %.2f", chance)
+	}
 }
 
 func TestAJobFollowsItsTargetThroughChanges(t *testing.T) {
-	changes := []string{"more-work", "more-input", "tighter-target", "two-slow-days", "busy-week"}
+	changes := []string{"more-work", "more-input", "tighter-target", "two-slow-days", "busy-spell"}
 	for seed := range *lives {
 		change := changes[int(seed)%len(changes)]
 		t.Run(fmt.Sprint(change, "-", seed), func(t *testing.T) {
@@ -161,10 +169,13 @@ func TestAJobFollowsItsTargetThroughChanges(t *testing.T) {
 				l.work = growth
 				l.nights(t, 2)
 				l.work = 1
-			case "busy-week":
+			case "busy-spell":
 				l.work = growth
-				l.nights(t, 7)
+				largest := slices.Max(l.nights(t, oneOf(l.random, 7, 15)))
 				l.work, l.hadPeak = 1, true
+				if after := l.nights(t, 5); float64(slices.Max(after[1:])) > 1.25*float64(max(largest, after[0])) {
+					t.Error("grows although it has less to do")
+				}
 			default:
 				l.work = growth
 			}

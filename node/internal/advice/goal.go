@@ -20,6 +20,9 @@ func Goal(g goal.Resolved) *karasuv1.JobGoal {
 	for _, c := range g.Listed.Configurations {
 		out.Configurations = append(out.Configurations, c.String())
 	}
+	if g.StudiedInputBytes > 0 {
+		out.Text += " as studied with " + report.Size(g.StudiedInputBytes) + " of input"
+	}
 	if !g.Listed.IsZero() {
 		out.Text += ", on " + report.DescribeCandidates(s)
 	}

@@ -19,6 +19,8 @@ const (
 type Stored struct {
 	// Searched is the goal of the job's search.
 	Searched Goal
+	// SearchedInputBytes is the input of that search; 0 is unknown.
+	SearchedInputBytes float64
 	// TunedDeadline is the target that the job's production runs have stated, in seconds, or 0.
 	TunedDeadline float64
 	// DeadlineCleared is true if they have asked for none, so that the search's does not apply either.
@@ -30,6 +32,8 @@ type Resolved struct {
 	Goal
 	// Sources are those that it has a part from, in the order of their constants.
 	Sources []Source
+	// StudiedInputBytes is the input for which an inherited efficiency was measured; 0 is unknown or none.
+	StudiedInputBytes float64
 }
 
 // From reports whether a part of the goal comes from a source.
@@ -55,6 +59,9 @@ func Resolve(stated Goal, job Stored) Resolved {
 	}
 	if out.differs(own) {
 		out.Sources = append(out.Sources, Search)
+	}
+	if out.IsStudy() && !stated.IsStudy() {
+		out.StudiedInputBytes = job.SearchedInputBytes
 	}
 	return out
 }

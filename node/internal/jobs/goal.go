@@ -82,6 +82,7 @@ func StoredGoal(searched *karasuv1.Search, tuned *karasuv1.StoredTuning) (out go
 		out.TunedDeadline = given.GetTargetSeconds()
 	}
 	out.DeadlineCleared = given.GetClearTarget() && !given.GetSearchTarget()
+	out.SearchedInputBytes = searched.GetSettings().GetWorkload().GetInputBytes()
 	out.Searched, err = goalOfSearch(searched)
 	return out, err
 }

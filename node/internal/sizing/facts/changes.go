@@ -99,3 +99,21 @@ func warmed(runs []model.Run, baseline model.Configuration) []model.Run {
 	}
 	return runs
 }
+
+// HasBecomeFaster reports whether the latest change of the job's runtime was a decrease.
+func (j *Job) HasBecomeFaster() bool {
+	changes := j.Changes()
+	return len(changes) > 0 && changes[len(changes)-1].Factor < 1
+}
+
+// MayHaveBecomeFaster reports whether one of the latest tuned runs was surprisingly fast on a measured size,
+// and too few have followed to confirm a change.
+func (j *Job) MayHaveBecomeFaster() bool {
+	latest := seq.Last(history.Completed(j.Counted), params.ConfirmingStreak-1)
+	wasFast := func(r *history.Run) bool {
+		wasMeasured := j.On(r.Configuration)[0] != r
+		return wasMeasured && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds && !r.Start.Before(j.Changed())
+	}
+	sameWork := func(r *history.Run) bool { return !r.Late && hadInput(r, j.Input()) }
+	return slices.ContainsFunc(latest, wasFast) && seq.All(latest, sameWork)
+}

@@ -78,7 +78,7 @@ func (j *Job) BaselineInDoubt() bool {
 		return false
 	}
 	late := seq.Filter(runs, func(r *history.Run) bool { return r.Late })
-	lateOnce := len(late) == 1 && late[0].Covers(j.Input()) && !j.onset.exists()
+	lateOnce := len(late) == 1 && late[0].Covers(j.Input()) && !j.onset.lasts()
 	return lateOnce && slices.ContainsFunc(j.Counted, func(r *history.Run) bool {
 		return r.Chosen && r.Completed() && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds
 	})

@@ -17,7 +17,8 @@ import (
 // The job model needs three runs on known sizes to see a change. It may never get them, because
 // tuning moves a late job to other sizes.
 type onset struct {
-	start time.Time
+	// end is zero while the slowdown lasts.
+	start, end time.Time
 	// size is that of the first slow run. It used to take formerSeconds, and then took extraSeconds more.
 	size                        model.Configuration
 	formerSeconds, extraSeconds float64
@@ -25,7 +26,9 @@ type onset struct {
 
 func (o onset) exists() bool { return !o.start.IsZero() }
 
-// findOnset returns the latest onset among chronological runs, unless the job has recovered.
+func (o onset) lasts() bool { return o.exists() && o.end.IsZero() }
+
+// findOnset returns the latest onset among chronological runs, unless later runs show that it was only a few slow days.
 func (j *Job) findOnset(runs []*history.Run) onset {
 	runs = seq.Filter(runs, func(r *history.Run) bool { return r.Completed() || r.LateAnyway })
 	first, found := firstSlowRun(runs)
@@ -35,7 +38,11 @@ func (j *Job) findOnset(runs []*history.Run) onset {
 	before, r := runs[:first], runs[first]
 	former := seq.Median(runsLike(r, before), runtimeOf)
 	o := onset{start: r.Start, size: r.Configuration, formerSeconds: former, extraSeconds: r.RuntimeSeconds - former}
-	if j.hasRecovered(o, before, runs[first:]) {
+	slow := runs[first:]
+	if last, ended := firstFastRun(slow); ended {
+		slow, o.end = slow[:last], slow[last].Start
+	}
+	if j.hasRecovered(o, before, slow) {
 		return onset{}
 	}
 	return o
@@ -53,6 +60,22 @@ func firstSlowRun(runs []*history.Run) (first int, found bool) {
 		}
 	}
 	return first, found
+}
+
+// firstFastRun returns the index at which a slowdown ended, among the runs since its onset.
+func firstFastRun(runs []*history.Run) (first int, found bool) {
+	for i := params.ConfirmingStreak; i+params.ConfirmingStreak <= len(runs); i++ {
+		isFast := func(r *history.Run) bool {
+			if like := runsLike(r, runs[:i]); len(like) > 0 {
+				return params.MinOnsetSlowdown*r.RuntimeSeconds < seq.Median(like, runtimeOf)
+			}
+			return r != runs[i] && params.ClearlySlower*r.RuntimeSeconds < r.Expected.Seconds
+		}
+		if seq.All(runs[i:i+params.ConfirmingStreak], isFast) {
+			return i, true
+		}
+	}
+	return 0, false
 }
 
 func missedTarget(r *history.Run) bool { return r.Late && r.Deadline > 0 }
@@ -76,12 +99,17 @@ func lateAndSlowerThanEver(r *history.Run, earlier []*history.Run) bool {
 	return beyondNoise && r.RuntimeSeconds > params.MinOnsetSlowdown*seq.Median(like, runtimeOf)
 }
 
-// runsLike returns the latest of some runs that had the size and the input of r.
-func runsLike(r *history.Run, runs []*history.Run) []*history.Run {
-	like := seq.Filter(runs, func(other *history.Run) bool {
-		return other.Configuration == r.Configuration && hadInput(other, r.Input())
-	})
-	return seq.Last(like, params.UsualRuns)
+// runsLike returns the latest of some runs that had the size and the input of r, newest first.
+func runsLike(r *history.Run, runs []*history.Run) (like []*history.Run) {
+	for _, other := range slices.Backward(runs) {
+		if other.Configuration == r.Configuration && hadInput(other, r.Input()) {
+			like = append(like, other)
+		}
+		if len(like) == params.UsualRuns {
+			break
+		}
+	}
+	return like
 }
 
 func hadInput(r *history.Run, bytes float64) bool {
@@ -150,7 +178,7 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 // limitByOnset limits the present runtime of an earlier run on a larger size. The job model slows all
 // sizes alike, which would hide the one that is still in time.
 func (j *Job) limitByOnset(r *history.Run, seconds float64) float64 {
-	isLarger := j.onset.exists() && j.parallelTime(j.onset, r.Configuration) < 1
+	isLarger := j.onset.lasts() && j.parallelTime(j.onset, r.Configuration) < 1
 	if !isLarger || !r.Start.Before(j.onset.start) || !hadInput(r, j.Input()) || len(j.Goal.Arguments) > 0 {
 		return seconds
 	}
@@ -164,7 +192,8 @@ func (j *Job) admitSinceOnset(runs []*history.Run) {
 		return
 	}
 	for _, r := range runs {
-		if r.LateAnyway && !r.Start.Before(j.onset.start) {
+		beforeEnd := j.onset.lasts() || r.Start.Before(j.onset.end)
+		if r.LateAnyway && beforeEnd && !r.Start.Before(j.onset.start) {
 			r.Excluded = false
 		}
 	}

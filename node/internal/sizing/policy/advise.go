@@ -126,7 +126,8 @@ func (p *Planner) lessMemoryIsCheaper(smaller, resized model.Configuration) bool
 
 func (p *Planner) resize(candidates []model.Configuration) Advice {
 	now, chosen := p.job.Current(), p.choose(candidates)
-	if p.LaterThanNow(chosen) && slices.Contains(candidates, now) {
+	furtherOverBudget := p.rules.OverBudget(chosen) && p.forecasts.Cost(chosen) > p.forecasts.Cost(now) && p.rules.Check(now, rules.Veto) == nil
+	if (p.LaterThanNow(chosen) || furtherOverBudget) && slices.Contains(candidates, now) {
 		chosen = now
 	}
 	switch {
@@ -134,6 +135,9 @@ func (p *Planner) resize(candidates []model.Configuration) Advice {
 		return advise(actionTo(now, chosen), chosen, p.whyChange(chosen))
 	case p.rules.Inadequate(now) && p.riskAccepted(now):
 		return p.adviseSearched(now)
+	case p.rules.Inadequate(now) && p.rules.OverBudget(now) && p.job.Deadline == 0:
+		return advise(None, now, finding.New(finding.BudgetUnmet).With(
+			"A run costs more than the job's budget, and no allowed size is likely to meet it within the default slowdown limit. Give a --target to allow slower sizes."))
 	case p.rules.Inadequate(now) && p.rules.OverBudget(now):
 		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run costs more than the job's budget, and no allowed size is likely to meet all limits."))
 	case p.rules.Inadequate(now):

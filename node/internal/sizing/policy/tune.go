@@ -192,6 +192,9 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, "checking whether the late run on the job's own settings was only a slow day")
 	case t.job.ControlDue() && !t.rules.Inadequate(baseline):
 		t.run(baseline, search.TuningBaseline, "a control run, to measure the saving")
+	case t.awaitsSpeedUp():
+		d.Incumbent = t.job.Current()
+		t.run(d.Incumbent, search.TuningSettled, "a run was unusually fast; checking whether the job has changed")
 	case t.holds(d.Incumbent):
 		t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
 	case t.lastMissLeft():
@@ -205,6 +208,14 @@ func (t tuner) decide(obstacle string) {
 			t.memoryTrial()
 		}
 	}
+}
+
+// awaitsSpeedUp reports whether an enlarged job must keep its size to show if it has less to do. Another size
+// would be credited with the change, and the wider forecast would make this one seem unsafe.
+func (t tuner) awaitsSpeedUp() bool {
+	j, now := t.job, t.job.Current()
+	isEnlarged := j.Grows(now) && t.usuallyLate(j.Own()) && slices.Contains(t.withinBounds(t.decision.Candidates), now)
+	return isEnlarged && !t.usuallyLate(now) && j.MayHaveBecomeFaster()
 }
 
 // lastMissLeft reports whether one more miss would suspend the job. It is not spent on exploring.

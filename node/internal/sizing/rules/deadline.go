@@ -88,7 +88,12 @@ func (k *Checker) Chance(c model.Configuration) float64 {
 		return 0
 	}
 	f := k.forecasts.Of(c)
-	return k.job.SuccessRate(c) * min(f.Within(f.Estimate, k.RequestedSeconds(c)), k.tester.Punctuality(c))
+	chance := f.Within(f.Estimate, k.RequestedSeconds(c))
+	// The backtest covers a slow period that has ended, but the next run on the present size is not like those.
+	if hasRecovered := k.job.Tuned() && c == k.job.Current() && k.job.HasBecomeFaster(); !hasRecovered {
+		chance = min(chance, k.tester.Punctuality(c))
+	}
+	return k.job.SuccessRate(c) * chance
 }
 
 // punctualSoFar reports whether the user's own size has a clean record, which outranks a wide

@@ -39,6 +39,7 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 		compareAmong(j, forecasts, members, out)
 	}
 	widenForUnseenInput(j, out)
+	widenForLateBaseline(j, out)
 	markUnchecked(j, out)
 	return out
 }
@@ -49,12 +50,36 @@ func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
 	largest := seq.MinBy(history.Completed(j.On(j.Own())), func(r *history.Run) float64 { return -r.Input() })
 	for r, c := range all {
 		growth := calc.Ratio(r.Input(), largest.Input())
-		if growth <= params.MaxInputGrowth || c.Seconds == 0 {
+		hasNoControls := growth > params.SameInput && j.Grows(r.Configuration)
+		if isUnseen := growth > params.MaxInputGrowth || hasNoControls; !isUnseen || c.Seconds == 0 {
 			continue
 		}
 		proportional := growth * largest.RuntimeSeconds
 		c.Margin = max(c.Margin, proportional/c.Seconds-1, calc.Z95*params.InputSlopeSD*math.Log(growth))
 		all[r] = c
+	}
+}
+
+// widenForLateBaseline covers the runs that replaced a late baseline. They have no control runs beside them,
+// so the baseline may as well have taken what was expected of it then, or what its last run before took.
+func widenForLateBaseline(j *facts.Job, all map[*history.Run]Comparison) {
+	var control *history.Run
+	for _, r := range history.Completed(j.Counted) {
+		if r.Configuration == j.Own() {
+			control = r
+		}
+		c := all[r]
+		if r.Deadline == 0 || !j.Grows(r.Configuration) || c.Usual == 0 || control == nil {
+			continue
+		}
+		possible := r.Expected.BaselineSeconds
+		if control.Late && r.Covers(control.Input()) {
+			possible = max(possible, control.RuntimeSeconds)
+		}
+		if possible > r.Deadline {
+			c.Margin = max(c.Margin, possible/c.Usual-1)
+			all[r] = c
+		}
 	}
 }
 
