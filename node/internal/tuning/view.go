@@ -109,7 +109,8 @@ func (v *view) current(c history.Class) *sizing.Assessment {
 			v.upToDate[c] = v.class(c)
 		}
 		// A baseline that is too slow for ordinary runs is not measured at a peak. Peaks then get the size for any run.
-		if needsBaseline := c == history.Peak && !v.upToDate[c].Tuned(); needsBaseline && v.class(history.Ordinary).LaterThanNow(v.all.Baseline) {
+		isUnmeasuredPeak := c == history.Peak && !v.upToDate[c].Tuned()
+		if isUnmeasuredPeak && v.class(history.Ordinary).LaterThanNow(v.all.Baseline) {
 			v.upToDate[c] = v.assess(v.all, 0)
 		}
 	}

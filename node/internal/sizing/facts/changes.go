@@ -55,7 +55,8 @@ func (j *Job) excludeFromLighterTimes() bool {
 		if showsSizeOfOnset := r.Configuration == j.onset.size; showsSizeOfOnset || !r.Completed() {
 			return false
 		}
-		return j.superseded(r) || r.Chosen && !r.Late && j.ChangeSince(r) > params.OrdinarySlowdown
+		punctualWithLessWork := r.Chosen && !r.Late && j.ChangeSince(r) > params.OrdinarySlowdown
+		return punctualWithLessWork || j.superseded(r)
 	})
 	exclude(lighter)
 	j.Counted = seq.Filter(j.Counted, func(r *history.Run) bool { return !r.Excluded })

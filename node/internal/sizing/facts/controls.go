@@ -41,7 +41,7 @@ func (j *Job) RecentBaselineSeconds() []float64 {
 		return nil
 	}
 	controls, _ := j.Controls()
-	return seq.Map(seq.Last(controls, params.MinBaselineRuns), func(r *history.Run) float64 { return r.RuntimeSeconds })
+	return seq.Map(seq.Last(controls, params.MinBaselineRuns), runtimeOf)
 }
 
 // ControlDue reports whether to measure the baseline again. Controls alternate with the first

@@ -179,7 +179,9 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 // sizes alike, which would hide the one that is still in time.
 func (j *Job) limitByOnset(r *history.Run, seconds float64) float64 {
 	isLarger := j.onset.lasts() && j.parallelTime(j.onset, r.Configuration) < 1
-	if !isLarger || !r.Start.Before(j.onset.start) || !hadInput(r, j.Input()) || len(j.Goal.Arguments) > 0 {
+	isEarlier := r.Start.Before(j.onset.start)
+	hadPlannedWork := hadInput(r, j.Input()) && len(j.Goal.Arguments) == 0
+	if !isLarger || !isEarlier || !hadPlannedWork {
 		return seconds
 	}
 	slowdown := 1 + j.onset.extraSeconds/j.onset.formerSeconds

@@ -119,7 +119,8 @@ func (a *Attempt) lessLateThanBaseline(later []*Attempt) bool {
 		return true
 	}
 	// The job may have become slower than expected on any size.
-	if next := a.firstComparable(slices.Values(seq.First(later, params.ConfirmingStreak))); next != nil && next.InputBytes <= params.SameInput*a.InputBytes {
+	next := a.firstComparable(slices.Values(seq.First(later, params.ConfirmingStreak)))
+	if next != nil && next.InputBytes <= params.SameInput*a.InputBytes {
 		baselineSeconds = max(baselineSeconds, next.Seconds)
 	}
 	return baselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)

@@ -126,8 +126,10 @@ func (p *Planner) lessMemoryIsCheaper(smaller, resized model.Configuration) bool
 
 func (p *Planner) resize(candidates []model.Configuration) Advice {
 	now, chosen := p.job.Current(), p.choose(candidates)
-	furtherOverBudget := p.rules.OverBudget(chosen) && p.forecasts.Cost(chosen) > p.forecasts.Cost(now) && p.rules.Check(now, rules.Veto) == nil
-	if (p.LaterThanNow(chosen) || furtherOverBudget) && slices.Contains(candidates, now) {
+	furtherOverBudget := p.rules.OverBudget(chosen) && p.forecasts.Cost(chosen) > p.forecasts.Cost(now)
+	needlesslyDearer := furtherOverBudget && p.rules.Check(now, rules.Veto) == nil
+	isWorse := p.LaterThanNow(chosen) || needlesslyDearer
+	if isWorse && slices.Contains(candidates, now) {
 		chosen = now
 	}
 	switch {

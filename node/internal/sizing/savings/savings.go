@@ -60,6 +60,10 @@ func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
 	}
 }
 
+func enlargedForTarget(j *facts.Job, r *history.Run) bool {
+	return r.Deadline > 0 && j.Grows(r.Configuration)
+}
+
 // widenForLateBaseline covers the runs that replaced a late baseline. They have no control runs beside them,
 // so the baseline may as well have taken what was expected of it then, or what its last run before took.
 func widenForLateBaseline(j *facts.Job, all map[*history.Run]Comparison) {
@@ -69,7 +73,8 @@ func widenForLateBaseline(j *facts.Job, all map[*history.Run]Comparison) {
 			control = r
 		}
 		c := all[r]
-		if r.Deadline == 0 || !j.Grows(r.Configuration) || c.Usual == 0 || control == nil {
+		hasComparison := c.Usual != 0 && control != nil
+		if !enlargedForTarget(j, r) || !hasComparison {
 			continue
 		}
 		possible := r.Expected.BaselineSeconds
@@ -93,7 +98,7 @@ func markUnchecked(j *facts.Job, all map[*history.Run]Comparison) {
 		return
 	}
 	for r, c := range all {
-		c.Unchecked = r.Deadline > 0 && j.Grows(r.Configuration) && r.Start.After(latest.Start)
+		c.Unchecked = enlargedForTarget(j, r) && r.Start.After(latest.Start)
 		all[r] = c
 	}
 }
