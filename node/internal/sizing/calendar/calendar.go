@@ -122,7 +122,7 @@ func (c *Calendar) findPeaks(slots []slot) (found []slot, rest []*history.Run) {
 		peaks := seq.Filter(rest, func(r *history.Run) bool { return c.heavy(r, r.Class.AtPeak()) })
 		eligible := seq.Filter(slots, func(s slot) bool {
 			evidence := c.withCoinciding(s, peaks)
-			return recurs(s, evidence, rest) && standsOut(s, peaks, rest) && c.subsidesBetween(s.occasions(evidence))
+			return recurs(s, evidence, rest) && standsOut(s, peaks, rest) && c.subsidesBetween(s.occasions(evidence), s.period)
 		})
 		if len(eligible) == 0 {
 			return found, rest
@@ -156,21 +156,6 @@ func recurs(s slot, peaks, runs []*history.Run) bool {
 	latest := seq.Last(occasions, params.RecentOccasions)
 	repeatedSince := seq.Last(withPeak, params.MinPeakRepeats)[0][0].When()
 	return 2*len(withPeak) > len(occasions) || !repeatedSince.Before(latest[0][0].When())
-}
-
-// subsidesBetween reports whether the load returned to normal between two of a slot's occasions. A job
-// that has simply grown is heavy in every slot, until the new load has become its usual one.
-func (c *Calendar) subsidesBetween(occasions [][]*history.Run) bool {
-	raisedLoad := math.Sqrt(c.peakLoad)
-	for i := 1; i < len(occasions); i++ {
-		from, to := occasions[i-1][0].When(), occasions[i][0].When()
-		between := seq.Filter(c.recent, func(r *history.Run) bool { return r.When().After(from) && r.When().Before(to) })
-		raised := seq.Count(between, func(r *history.Run) bool { return c.loads[r] >= raisedLoad })
-		if float64(raised) <= params.MaxRaisedShare*float64(len(between)) {
-			return true
-		}
-	}
-	return false
 }
 
 // standsOut rejects slots that contain no run or most runs, or that have peaks only because they have many runs.
