@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -84,9 +85,20 @@ func addSavings(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 			share = 1 - b.GetProjectedUsd()/b.GetSpentUsd()/current
 		}
 	}
+	if returnsWithinNoise(j, out) {
+		a.SavingUsd, share = 0, 0
+	}
 	if a.SavingUsd = cmp.Or(a.GetSavingUsd(), share*out.GetCostUsd()); times > 0 {
 		out.MonthlyCostUsd, a.MonthlySavingUsd = new(completed+failed), new(share*completed)
 	}
+}
+
+// returnsWithinNoise reports whether advice returns a tuned job to its baseline, and the saving is too small to measure.
+func returnsWithinNoise(j *sizing.Assessment, out *karasuv1.JobAnalysis) bool {
+	a := out.GetAdvice()
+	proposed := model.Configuration{MachineType: a.GetProposed().GetMachineType(), ScaleOut: int(a.GetProposed().GetScaleOut())}
+	returns := j.Tuned() && proposed == j.Own() && proposed != j.Current()
+	return returns && a.GetSavingUsd() > 0 && a.GetSavingUsd() < params.MinMeasuredSaving*out.GetCostUsd()
 }
 
 // Timestamp formats a time as RFC 3339; zero is "".
