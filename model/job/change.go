@@ -56,10 +56,14 @@ func (m *Model) Changes() []Change {
 	return out
 }
 
-// markChanges marks each sample that started at one of some times, if an earlier one has its configuration to compare with.
+// markChanges marks each sample that started at one of some times, if a configuration was used both before it and since.
 func markChanges(samples []sample, at []time.Time) {
 	for i := range samples {
-		if s := &samples[i]; s.later && s.first < i && slices.ContainsFunc(at, s.run.Start.Equal) {
+		s := &samples[i]
+		if !s.later || !slices.ContainsFunc(at, s.run.Start.Equal) {
+			continue
+		}
+		if slices.ContainsFunc(samples[i:], func(since sample) bool { return since.first < i }) {
 			s.changed, s.showsNoNoise = true, true
 		}
 	}

@@ -195,16 +195,18 @@ func TestALateJobReachesAnySizeThatItsUserListed(t *testing.T) {
 	}
 }
 
-// The baseline is not run again while it seems late, so nothing shows that its slow spell has ended.
 func TestNoSavingIsStatedAgainstABaselineThatWasLeftInASlowSpell(t *testing.T) {
 	s := smoothSearch(0)
 	s.ScaleOuts = []uint32{8, 16}
 	f, usual, slow := searchedOn(t, s, communicating(1, 10), 8), communicating(1, 10), communicating(1.7, 10)
 	f.produce(t, runOn(8, 1, 0), 6, usual)
 	f.produce(t, runOn(8, 1, 0), 4, slow)
-	nodes := nodesOfRuns(f.produce(t, runOn(8, 1, 1600), 10, usual))
-	if stated := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings(); nodes[9] != 16 || stated.GetSavedUsd() > 0 {
+	nodes := nodesOfRuns(f.produce(t, runOn(8, 1, 1600), 5, usual))
+	if stated := f.savings(t); nodes[4] != 16 || stated.GetSavedUsd() > 0 {
 		t.Errorf("after runs on %v nodes, tuning states %v", nodes, stated)
+	}
+	if nodes = nodesOfRuns(f.produce(t, runOn(8, 1, 1600), 5, usual)); nodes[4] != 8 {
+		t.Errorf("the baseline is in time again, but the job runs on %v", nodes)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-var lives = flag.Uint64("lives", 40, "number of seeds of TestAJobFollowsItsTargetThroughChanges")
+var lives = flag.Uint64("lives", 40, "number of seeds of the tests that follow a job through changes")
 
 // life is a random recurring job with a target, from its search onwards.
 type life struct {
@@ -31,7 +31,8 @@ type life struct {
 	// listed is empty if any size is allowed.
 	listed   []uint32
 	baseline uint32
-	savedUSD float64
+	// savedUSD is the true saving of each production run.
+	savedUSD []float64
 	story    strings.Builder
 }
 
@@ -57,7 +58,7 @@ func newLife(t *testing.T, seed uint64, statesInput bool) *life {
 	s.Workload.Framework, s.Workload.InputBytes, s.ScaleOuts = oneOf(r, "spark", "mpi"), l.input(), l.listed
 	state, _ := l.follow(t, s, 15, secondsOn(l.noisy).run)
 	l.baseline = state.GetIncumbent().GetConfiguration().GetScaleOut()
-	fmt.Fprintf(&l.story, "%g + 8000/n + %gn, noise %g, sizes %v, every %s; search:", l.serial, l.perNode, l.noise, l.listed, l.period)
+	fmt.Fprintf(&l.story, "%g + 8000/n + %gn, noise %g, sizes %v, input %t, every %s; search:", l.serial, l.perNode, l.noise, l.listed, statesInput, l.period)
 	for _, step := range state.GetSteps() {
 		fmt.Fprintf(&l.story, " %d", step.GetRun().GetConfiguration().GetScaleOut())
 	}
@@ -99,7 +100,7 @@ func (l *life) nights(t *testing.T, count int) (nodes []uint32) {
 		if testing.Verbose() {
 			t.Logf("%s on %d (%.2f): %s", l.now.Format(time.DateOnly), n, l.seconds(n)/l.target, reason)
 		}
-		l.savedUSD += l.usd(l.baseline) - l.usd(n)
+		l.savedUSD = append(l.savedUSD, l.usd(l.baseline)-l.usd(n))
 	}
 	fmt.Fprintf(&l.story, ": %s", reason)
 	return nodes
@@ -140,17 +141,80 @@ func (l *life) check(t *testing.T, nodes []uint32) {
 			t.Errorf("advises a late size: %d (command %d)", n, command)
 		}
 	}
-	stated := succeeded(l.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings()
-	if stated.GetSavedUsd()-2*stated.GetMarginUsd() > max(l.savedUSD, 0)+0.2*l.usd(l.baseline) {
-		t.Errorf("invents a saving: $%.2f instead of $%.2f", stated.GetSavedUsd(), l.savedUSD)
-	}
-	if stated.GetSavedUsd()+2*stated.GetMarginUsd() < min(l.savedUSD, 0)-0.03*stated.GetCostUsd() {
-		t.Errorf("invents an extra cost: $%.2f instead of $%.2f", -stated.GetSavedUsd(), -l.savedUSD)
-	}
+	l.checkSavings(t)
 	first := firstOf(l.recommend(t, storedJob()))
 	isSurelyInTime := l.seconds(final) < (1-3*l.noise)*l.target
 	if chance := first.GetProbabilityOfMeetingTarget(); first.GetConfiguration().GetScaleOut() == final && isSurelyInTime && chance < 0.7 {
 		t.Errorf("doubts a punctual size: %.2f", chance)
+	}
+}
+
+// checkSavings compares the stated saving with the true one of the runs that it covers.
+func (l *life) checkSavings(t *testing.T) {
+	t.Helper()
+	status := succeeded(l.runs.GetTuning(t.Context(), "new")).GetStatus()
+	stated, saved := status.GetSavings(), 0.0
+	for night, r := range status.GetHistory() {
+		if r.BaselineCostUsd != nil {
+			saved += l.savedUSD[night]
+		}
+	}
+	if stated.GetSavedUsd()-2*stated.GetMarginUsd() > max(saved, 0)+0.2*l.usd(l.baseline) {
+		t.Errorf("invents a saving: $%.2f instead of $%.2f", stated.GetSavedUsd(), saved)
+	}
+	if stated.GetSavedUsd()+2*stated.GetMarginUsd() < min(saved, 0)-0.03*stated.GetCostUsd() {
+		t.Errorf("invents an extra cost: $%.2f instead of $%.2f", -stated.GetSavedUsd(), -saved)
+	}
+}
+
+// checkForecasts judges the forecasts for the sizes of the nights since the job last changed.
+func (l *life) checkForecasts(t *testing.T, nodes []uint32) {
+	t.Helper()
+	for _, n := range slices.Compact(slices.Sorted(slices.Values(nodes))) {
+		asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new", InputBytes: l.input()}, MachineTypes: []string{"m5.8xlarge"}, Nodes: []uint32{n}}
+		ratio := succeeded(l.Sweep(t.Context(), asked)).GetPredictions()[0].GetRuntimeSeconds() / l.seconds(n)
+		if math.Abs(math.Log(ratio)) > 0.15+3*l.noise {
+			t.Errorf("contradicts a measurement: %d nodes are forecast at %.2f times their runtime", n, ratio)
+		}
+	}
+}
+
+// pricedNights counts those of the first nights on a smaller size that have a stated saving.
+func (l *life) pricedNights(t *testing.T, first int) (count int) {
+	t.Helper()
+	for _, r := range succeeded(l.runs.GetTuning(t.Context(), "new")).GetStatus().GetHistory()[:first] {
+		if r.BaselineCostUsd != nil && r.GetConfiguration().GetScaleOut() < l.baseline {
+			count++
+		}
+	}
+	return count
+}
+
+// The work and the target change twice, separately or together, and in either direction.
+func TestAJobStatesTrueFiguresThroughChanges(t *testing.T) {
+	for seed := range *lives {
+		t.Run(fmt.Sprint("mixed-", seed), func(t *testing.T) {
+			t.Parallel()
+			l := newLife(t, seed, seed%3 == 0)
+			l.nights(t, 10)
+			for range 2 {
+				past := len(l.savedUSD)
+				priced, before := l.pricedNights(t, past), l.work
+				l.work *= oneOf(l.random, 0.5, 1, 1, 2, 3)
+				l.target = math.Round(l.target * oneOf(l.random, 0.7, 1, 1, 2.5))
+				l.hadPeak = l.hadPeak || l.work < before
+				nodes := l.nights(t, 7)
+				l.checkSavings(t)
+				nodes = append(nodes, l.nights(t, 11)...)
+				l.check(t, nodes)
+				l.checkForecasts(t, nodes)
+				// A speed-up may have begun with any size that no control run has followed.
+				if now := l.pricedNights(t, past); now < priced-2 && l.work >= before {
+					t.Errorf("forgets a saving: %d of %d runs still have one", now, priced)
+				}
+			}
+			t.Log(l.story.String())
+		})
 	}
 }
 

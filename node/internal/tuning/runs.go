@@ -120,7 +120,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		out.Reason = fmt.Sprintf("sized for the peaks %s; %s", v.calendar.Peaks(), d.Reason)
 	}
 	if l.state.GetBaselineFromSearch() && !l.measured(nil) {
-		out.Reason = "the result of the job's search; " + out.Reason
+		out.Reason = originOf(v.all) + "; " + out.Reason
 	}
 	if d.State == search.TuningTrial {
 		out.Backtest = advice.Backtest(j, policy.Choice(d.Configuration))

@@ -34,7 +34,9 @@ func (l *ledger) account(v *view) {
 			if current && e.GetPricing() == nil { // older clients did not send it
 				e.Pricing = l.state.GetSettings().GetPricing()
 			}
-			bill.price(e, comparison)
+			if isSettled := comparison.Final && e.CostUsd != nil; !isSettled {
+				bill.price(e, comparison)
+			}
 		}
 		if sizeUnknown(e) != "" {
 			e.CostUsd, e.BaselineCostUsd = nil, nil

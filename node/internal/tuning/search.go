@@ -10,6 +10,9 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -36,7 +39,7 @@ func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest) e
 			return err
 		}
 	}
-	if target := r.GetTargetSeconds(); target > 0 && target != searched.GetTargetSeconds() {
+	if target := targetForTrials(r, searched); target > 0 && target != searched.GetTargetSeconds() {
 		state, err := l.advisor.Get(ctx, l.status.GetJob())
 		if err != nil {
 			return err
@@ -45,6 +48,14 @@ func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest) e
 	}
 	l.status.Baseline, l.state.BaselineFromSearch = size, true
 	return nil
+}
+
+// originOf describes a baseline that was adopted from the job's search.
+func originOf(h history.History) string {
+	if cluster.Smaller(h.Search.Size, h.Baseline) {
+		return "a larger size from the job's search, whose result would be late"
+	}
+	return "the result of the job's search"
 }
 
 // adoptLabels gives a job the program of its search, if no trial has left a run and the user names none.
@@ -71,6 +82,20 @@ func (l *ledger) inDoubt(ctx context.Context) (bool, error) {
 		}
 	}
 	return false, err
+}
+
+// targetForTrials returns how long a search's trial may have taken, if its size is to finish a run in
+// time; 0 is no limit. The runtime is assumed to grow in proportion to a larger input.
+func targetForTrials(r *karasuv1.BeginRunRequest, searched *karasuv1.SearchSettings) float64 {
+	seconds := r.GetTargetSeconds()
+	if inherits := !r.GetClearTarget() || r.GetSearchTarget(); inherits {
+		seconds = cmp.Or(seconds, searched.GetTargetSeconds())
+	}
+	searchedBytes := searched.GetWorkload().GetInputBytes()
+	if hasGrown := searchedBytes > 0 && r.GetInputBytes() > params.SameInput*searchedBytes; hasGrown {
+		return seconds * searchedBytes / r.GetInputBytes()
+	}
+	return seconds
 }
 
 // sizeForTarget returns a search's result, unless its trials missed a new target. It then returns the smallest

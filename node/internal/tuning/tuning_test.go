@@ -47,7 +47,7 @@ func TestSettlesAndReopensAfterDrift(t *testing.T) {
 	d.factor = 1.3
 	slower := d.days(20)
 	t.Log(table(slower))
-	if n := slower.GetNext().GetScaleOut(); d.seconds(n) > 1200 || n > 16 || slower.GetSavings().GetDeadlineMisses() != 1 {
+	if n := slower.GetLastGood().GetScaleOut(); d.seconds(n) > 1200 || n > 16 || slower.GetSavings().GetDeadlineMisses() != 1 {
 		t.Fatal("want a small size within the deadline after one miss")
 	}
 }

@@ -39,6 +39,18 @@ func (j *Job) ChangeSince(r *history.Run) float64 {
 	return now / min(then, max(fastestBefore, now))
 }
 
+// SinceChange returns those of a tuned job's runs that no change has outdated, or else all of them. The job
+// model adjusts all sizes alike, so one run since a change says more about its size than many before it.
+func (j *Job) SinceChange(runs []*history.Run) []*history.Run {
+	if !j.Tuned() || j.Logged() {
+		return runs
+	}
+	if since := seq.Filter(runs, func(r *history.Run) bool { return !j.Outdates(r) }); len(since) > 0 {
+		return since
+	}
+	return runs
+}
+
 // Outdates reports whether the job's runtime has changed by more than noise since a run of any class.
 func (j *Job) Outdates(r *history.Run) bool {
 	return calc.LogDistance(j.ChangeSince(r), 1) > math.Log(params.OrdinarySlowdown)
@@ -52,13 +64,15 @@ func (j *Job) excludeFromLighterTimes() bool {
 		return false
 	}
 	lighter := seq.Filter(j.Counted, func(r *history.Run) bool {
-		if showsSizeOfOnset := r.Configuration == j.onset.size; showsSizeOfOnset || !r.Completed() {
+		if showsSizeOfOnset := r.Configuration == j.onsets.latest().size; showsSizeOfOnset || !r.Completed() {
 			return false
 		}
 		punctualWithLessWork := r.Chosen && !r.Late && j.ChangeSince(r) > params.OrdinarySlowdown
 		return punctualWithLessWork || j.superseded(r)
 	})
-	exclude(lighter)
+	for _, r := range lighter {
+		r.Excluded, r.Outdated = true, true
+	}
 	j.Counted = seq.Filter(j.Counted, func(r *history.Run) bool { return !r.Excluded })
 	return len(lighter) > 0
 }

@@ -56,17 +56,75 @@ func (j *Job) ControlDue() bool {
 		return true
 	}
 	if since == 0 { // a surprisingly fast control is repeated until it confirms a change
-		last, earlier := controls[len(controls)-1], controls[:len(controls)-params.ConfirmingStreak+1]
-		return len(controls) > params.MinBaselineRuns && fasterThan(last, earlier)
+		return endsSurprisinglyFast(controls)
 	}
 	untested := j.uncontrolled(j.Counted)
 	switch {
 	case len(untested) == 0:
 		return since >= params.ControlInterval
-	case slices.ContainsFunc(untested, func(r *history.Run) bool { return fasterThan(r, controls) }):
+	case len(j.awaitingControl(j.Counted)) > 0:
 		return since >= params.EarlyControl
 	}
 	return since >= params.FirstControl
+}
+
+func endsSurprisinglyFast(controls []*history.Run) bool {
+	if len(controls) <= params.MinBaselineRuns {
+		return false
+	}
+	return fasterThan(controls[len(controls)-1], controls[:len(controls)-params.ConfirmingStreak+1])
+}
+
+// Unchecked returns the runs on new sizes that may owe their speed to a change of the job. Only a control
+// run can show that, and only before the next change.
+func (j *Job) Unchecked() (out []*history.Run) {
+	for _, change := range j.Changes() {
+		before := seq.Filter(j.Counted, func(r *history.Run) bool { return r.Start.Before(change.Start) })
+		out = append(out, j.awaitingControl(before)...)
+	}
+	return append(out, j.awaitingControl(j.Counted)...)
+}
+
+// awaitingControl returns the unchecked runs at the end of some. They begin with one that was surprisingly
+// fast, or that had a new target: users often change a job and its target together.
+func (j *Job) awaitingControl(runs []*history.Run) []*history.Run {
+	controls := seq.Filter(runs, func(r *history.Run) bool { return r.Configuration == j.History.Baseline && r.Completed() })
+	if endsSurprisinglyFast(controls) { // it only adds to the doubt
+		last := len(controls) - 1
+		runs = seq.Filter(runs, func(r *history.Run) bool { return r != controls[last] })
+		controls = controls[:last]
+	}
+	if len(controls) == 0 {
+		return nil
+	}
+	untested := j.uncontrolled(runs)
+	first := slices.IndexFunc(untested, func(r *history.Run) bool {
+		hasNewTarget := r.Deadline != controls[len(controls)-1].Deadline
+		beatForecast := r == j.On(r.Configuration)[0] && r.Surprise() < params.SurprisingSpeed
+		return fasterThan(r, controls) || !r.Logged() && (hasNewTarget || beatForecast)
+	})
+	if first < 0 {
+		return nil
+	}
+	return untested[first:]
+}
+
+// BaselineMayBeInTime reports whether a job that a tighter target has enlarged seems to have less to do: even
+// with linear scaling, its baseline would meet that target.
+func (j *Job) BaselineMayBeInTime() bool {
+	controls, _ := j.Controls()
+	if len(controls) == 0 || controls[len(controls)-1].Late || !hadInput(j.Latest, j.Input()) {
+		return false
+	}
+	fits := func(r *history.Run) bool {
+		linear := r.RuntimeSeconds * max(1, j.Cores(r.Configuration)/j.Cores(j.History.Baseline))
+		return linear < j.ApplicationSeconds()
+	}
+	if j.Current() == j.History.Baseline {
+		return endsSurprisinglyFast(controls) && fits(j.Latest)
+	}
+	latest := seq.Last(j.awaitingControl(j.Counted), params.ConfirmingStreak)
+	return len(latest) == params.ConfirmingStreak && seq.All(latest, fits)
 }
 
 // BaselineInDoubt reports whether the baseline's only late run may have been a slow day: it has few
@@ -78,7 +136,7 @@ func (j *Job) BaselineInDoubt() bool {
 		return false
 	}
 	late := seq.Filter(runs, func(r *history.Run) bool { return r.Late })
-	lateOnce := len(late) == 1 && late[0].Covers(j.Input()) && !j.onset.lasts()
+	lateOnce := len(late) == 1 && late[0].Covers(j.Input()) && !j.onsets.latest().lasts()
 	return lateOnce && slices.ContainsFunc(j.Counted, func(r *history.Run) bool {
 		return r.Chosen && r.Completed() && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds
 	})

@@ -19,7 +19,7 @@ import (
 type onset struct {
 	// end is zero while the slowdown lasts.
 	start, end time.Time
-	// size is that of the first slow run. It used to take formerSeconds, and then took extraSeconds more.
+	// size is the first known one that was slow. It used to take formerSeconds, and then took extraSeconds more.
 	size                        model.Configuration
 	formerSeconds, extraSeconds float64
 }
@@ -28,17 +28,58 @@ func (o onset) exists() bool { return !o.start.IsZero() }
 
 func (o onset) lasts() bool { return o.exists() && o.end.IsZero() }
 
-// findOnset returns the latest onset among chronological runs, unless later runs show that it was only a few slow days.
-func (j *Job) findOnset(runs []*history.Run) onset {
-	runs = seq.Filter(runs, func(r *history.Run) bool { return r.Completed() || r.LateAnyway })
-	first, found := firstSlowRun(runs)
-	if !found {
+// onsets are those of one job, newest first.
+type onsets []onset
+
+func (all onsets) latest() onset {
+	if len(all) == 0 {
 		return onset{}
 	}
-	before, r := runs[:first], runs[first]
+	return all[0]
+}
+
+// times returns when the slowdowns began and ended.
+func (all onsets) times() (out []time.Time) {
+	for _, o := range all {
+		out = append(out, o.start, o.end)
+	}
+	return out
+}
+
+// findOnsets returns the onsets among chronological runs, except those that turned out to be only a few slow days.
+func (j *Job) findOnsets(runs []*history.Run) (all onsets) {
+	runs = seq.Filter(runs, func(r *history.Run) bool { return r.Completed() || r.LateAnyway })
+	for range params.MaxFollowedChanges {
+		first, found := firstSlowRun(runs)
+		if !found {
+			break
+		}
+		before := withoutLateTrials(runs[:first], runs[first].Configuration)
+		if o := j.onsetBetween(before, runs[first:]); o.exists() {
+			o.start = runs[len(before)].Start
+			all = append(all, o)
+		}
+		runs = before
+	}
+	return all
+}
+
+// withoutLateTrials removes the unexpectedly late runs on new sizes from the end of those before a slow run
+// on a known size. They were part of the slowdown, but could not reveal it.
+func withoutLateTrials(runs []*history.Run, known model.Configuration) []*history.Run {
+	for i, r := range slices.Backward(runs) {
+		isNew := r.Configuration != known && len(runsLike(r, runs[:i])) == 0
+		if !isNew || !missedTarget(r) || r.Surprise() < params.MinOnsetSlowdown {
+			return runs[:i+1]
+		}
+	}
+	return nil
+}
+
+func (j *Job) onsetBetween(before, slow []*history.Run) onset {
+	r := slow[0]
 	former := seq.Median(runsLike(r, before), runtimeOf)
 	o := onset{start: r.Start, size: r.Configuration, formerSeconds: former, extraSeconds: r.RuntimeSeconds - former}
-	slow := runs[first:]
 	if last, ended := firstFastRun(slow); ended {
 		slow, o.end = slow[:last], slow[last].Start
 	}
@@ -55,7 +96,9 @@ func firstSlowRun(runs []*history.Run) (first int, found bool) {
 			break
 		}
 		isRepeated := slices.ContainsFunc(seq.First(runs[i+1:], params.ConfirmingStreak), unexpectedlyLate)
-		if isRepeated && lateAndSlowerThanEver(r, runs[:i]) && unexpectedlySlow(runs[i+1]) {
+		continues := isRepeated && unexpectedlySlow(runs[i+1])
+		followsLateTrial := missedTarget(r) && len(withoutLateTrials(runs[:i], r.Configuration)) < i
+		if (continues || followsLateTrial) && lateAndSlowerThanEver(r, runs[:i]) {
 			first, found = i, true
 		}
 	}
@@ -170,6 +213,13 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 	if len(others) == 0 {
 		return linear
 	}
+	// Two similar sizes would multiply their noise on the way to a distant one.
+	farEnough := seq.Filter(others, func(other *history.Run) bool {
+		return math.Abs(share-1) <= params.MaxExtrapolation*math.Abs(j.parallelTime(o, other.Configuration)-1)
+	})
+	if len(farEnough) > 0 {
+		others = farEnough
+	}
 	nearest := seq.MinBy(others, func(other *history.Run) float64 { return math.Abs(j.parallelTime(o, other.Configuration) - share) })
 	parallelSeconds := (seq.Median(runsLike(nearest, before), runtimeOf) - o.formerSeconds) / (j.parallelTime(o, nearest.Configuration) - 1)
 	return max(linear, o.formerSeconds+parallelSeconds*(share-1))
@@ -178,24 +228,22 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 // limitByOnset limits the present runtime of an earlier run on a larger size. The job model slows all
 // sizes alike, which would hide the one that is still in time.
 func (j *Job) limitByOnset(r *history.Run, seconds float64) float64 {
-	isLarger := j.onset.lasts() && j.parallelTime(j.onset, r.Configuration) < 1
-	isEarlier := r.Start.Before(j.onset.start)
+	o := j.onsets.latest()
+	isLarger := o.lasts() && j.parallelTime(o, r.Configuration) < 1
+	isEarlier := r.Start.Before(o.start)
 	hadPlannedWork := hadInput(r, j.Input()) && len(j.Goal.Arguments) == 0
 	if !isLarger || !isEarlier || !hadPlannedWork {
 		return seconds
 	}
-	slowdown := 1 + j.onset.extraSeconds/j.onset.formerSeconds
-	return min(seconds, seconds/slowdown+j.extraOn(j.onset, r.Configuration))
+	slowdown := 1 + o.extraSeconds/o.formerSeconds
+	return min(seconds, seconds/slowdown+j.extraOn(o, r.Configuration))
 }
 
-// admitSinceOnset counts the late runs that were excused as slow days, but are part of a lasting slowdown.
-func (j *Job) admitSinceOnset(runs []*history.Run) {
-	if !j.onset.exists() {
-		return
-	}
+// admit counts the late runs that were excused as slow days, but are part of a lasting slowdown.
+func (all onsets) admit(runs []*history.Run) {
 	for _, r := range runs {
-		beforeEnd := j.onset.lasts() || r.Start.Before(j.onset.end)
-		if r.LateAnyway && beforeEnd && !r.Start.Before(j.onset.start) {
+		covers := func(o onset) bool { return !r.Start.Before(o.start) && (o.lasts() || r.Start.Before(o.end)) }
+		if r.LateAnyway && slices.ContainsFunc(all, covers) {
 			r.Excluded = false
 		}
 	}
@@ -203,8 +251,9 @@ func (j *Job) admitSinceOnset(runs []*history.Run) {
 
 // superseded reports whether a run precedes the onset, on a tuned size that has been measured again since.
 func (j *Job) superseded(r *history.Run) bool {
-	if !r.Start.Before(j.onset.start) || r.Configuration == j.History.Baseline {
+	o := j.onsets.latest()
+	if !r.Start.Before(o.start) || r.Configuration == j.History.Baseline {
 		return false
 	}
-	return slices.ContainsFunc(j.On(r.Configuration), func(other *history.Run) bool { return other.Completed() && other.Start.After(j.onset.start) })
+	return slices.ContainsFunc(j.On(r.Configuration), func(other *history.Run) bool { return other.Completed() && other.Start.After(o.start) })
 }

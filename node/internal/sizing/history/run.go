@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -20,6 +21,8 @@ type Run struct {
 	Tuning
 	// Excluded runs say nothing about their configuration.
 	Excluded bool
+	// Outdated is true if the run is excluded only because the job has changed since. Package facts sets it.
+	Outdated bool
 	// Incomplete is set by [MarkIncomplete]. Such a run is ignored, or a failure if its verdict is Lost.
 	Incomplete, Lost bool
 	// Archived is true if a client's report made the run, and the ledger has since dropped its class and verdict.
@@ -103,6 +106,14 @@ func (r *Run) Input() float64 { return r.Workload.InputBytes }
 
 // AdjustedSeconds returns [Run.Adjusted].
 func (r *Run) AdjustedSeconds() float64 { return r.Adjusted }
+
+// Surprise returns the run's runtime as a multiple of its forecast. It is 1 without a forecast for its input.
+func (r *Run) Surprise() float64 {
+	if calc.LogDistance(r.Input(), r.Expected.InputBytes) > math.Log(params.SameInput) {
+		return 1
+	}
+	return calc.Ratio(r.RuntimeSeconds, r.Expected.Seconds)
+}
 
 // Covers reports whether the run had about as much input as given, or more. Unknown sizes are covered.
 func (r *Run) Covers(inputBytes float64) bool {

@@ -347,6 +347,8 @@ const (
 	ClearlySlower = 1.1
 	// MinOnsetSlowdown is the slowdown from which two late runs in a row are taken for a change of the job.
 	MinOnsetSlowdown = 1.2
+	// MaxExtrapolation is how many times the difference between two measured sizes is extended to a third.
+	MaxExtrapolation = 1.5
 	// RescueChance is the probability of being in time that a trial needs, if the job is as likely to be late without it.
 	RescueChance = 2.0 / 3
 	// A probe for a memory cliff has ProbeMemory times the memory, and costs at most ProbeCost times as
@@ -366,7 +368,7 @@ const (
 	// DecidingBaselineRuns are made if most of the first ones were slow. Their median withstands two slow days.
 	DecidingBaselineRuns = 5
 	// The baseline is measured again after ControlInterval tuned runs. If a size is new, it is after
-	// FirstControl, and after EarlyControl if that size is surprisingly fast.
+	// FirstControl, and after EarlyControl if the job may have changed with it.
 	ControlInterval = 30
 	FirstControl    = 15
 	EarlyControl    = 5

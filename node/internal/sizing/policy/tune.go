@@ -190,7 +190,7 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, "the job has never had this much input on its own settings")
 	case t.rules.Inadequate(baseline) && t.job.BaselineInDoubt():
 		t.run(baseline, search.TuningBaseline, "checking whether the late run on the job's own settings was only a slow day")
-	case t.job.ControlDue() && !t.rules.Inadequate(baseline):
+	case t.job.ControlDue() && (!t.rules.Inadequate(baseline) || t.job.BaselineMayBeInTime()):
 		t.run(baseline, search.TuningBaseline, "a control run, to measure the saving")
 	case t.awaitsSpeedUp():
 		d.Incumbent = t.job.Current()
@@ -247,7 +247,8 @@ func (t tuner) unseenInput() bool {
 // confirmedSaving returns the incumbent's saving, or 0 until the baseline and the size are certain.
 func (t tuner) confirmedSaving() float64 {
 	controls, _ := t.job.Controls()
-	if len(controls) < params.MinBaselineRuns || history.Latest(t.job.On(t.decision.Incumbent)).Unconfirmed {
+	latest := history.Latest(t.job.On(t.decision.Incumbent))
+	if len(controls) < params.MinBaselineRuns || latest.Unconfirmed || slices.Contains(t.job.Unchecked(), latest) {
 		return 0
 	}
 	saving, _ := savings.Measured(t.job, t.forecasts, t.decision.Incumbent)

@@ -66,7 +66,7 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 		// Another CPU architecture needs the user's consent: bounds that name the type.
 		needsConsent := !j.Proven(c) && cluster.OtherArchitecture(c, j.Own()) && !slices.Contains(t.guard.MachineTypes, c.MachineType)
 		grows := c != d.Incumbent && j.Grows(c)
-		tooRisky := t.lastMissLeft() && !j.Proven(c) && !t.safeRetreat(c)
+		tooRisky := t.lastMissLeft() && !j.Proven(c) && !t.safeRetreat(c) && !t.onlyLessLate(c)
 		return !needsConsent && !tooRisky && (mayGrow || !grows)
 	})
 }
@@ -77,6 +77,13 @@ func (t tuner) safeRetreat(c model.Configuration) bool {
 	j := t.job
 	workedBelow := slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool { return cluster.Smaller(tried, c) && j.Proven(tried) })
 	return workedBelow && cluster.Smaller(c, j.Own()) && t.rules.InTime(c) >= 1-params.SafeTrialRisk
+}
+
+// onlyLessLate reports whether a size is above that of a job that is late anyway, and far later on its
+// baseline. A miss there would not count towards the bound on harm.
+func (t tuner) onlyLessLate(c model.Configuration) bool {
+	now := t.job.Current()
+	return cluster.Smaller(now, c) && t.usuallyLate(now) && t.LaterThanNow(t.job.Own())
 }
 
 // otherMachines returns the trials on other machine types, if the caller can apply them: the default
@@ -246,6 +253,8 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 	}
 	t.run(d.Incumbent, search.TuningSettled, "no further trial is expected to pay for itself")
 	switch {
+	case t.returnsToLateSize():
+		d.Reason = "checking whether this size was late only because of slow days"
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:
 		d.Reason = "further trials could exceed the trial budget"
 	case t.rules.Inadequate(d.Incumbent) && t.riskAccepted(d.Incumbent):
@@ -260,6 +269,13 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 			d.Reason = fmt.Sprintf("%s would be cheaper, but %s", r.Configuration, r.Reason)
 		}
 	}
+}
+
+// returnsToLateSize reports whether the job leaves a punctual size for a smaller one whose last run was clearly late.
+func (t tuner) returnsToLateSize() bool {
+	j, last := t.job, history.Latest(t.job.On(t.decision.Incumbent))
+	wasLate := last.RuntimeSeconds > params.ClearlySlower*j.ApplicationSeconds() && last.Input() <= j.Input()
+	return wasLate && j.Latest.RuntimeSeconds <= j.ApplicationSeconds() && cluster.Smaller(last.Configuration, j.Current())
 }
 
 // neededForTarget returns the size to which a late job moves whatever it has spent, or else the incumbent. That is one

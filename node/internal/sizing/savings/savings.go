@@ -2,6 +2,8 @@
 package savings
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -24,8 +26,10 @@ type Comparison struct {
 	Usual float64
 	// BaselineRuns counts the runs that it is based on. With none, Seconds is an upper bound, or 0.
 	BaselineRuns int
-	// Unchecked is true if those runs may only have been a slow spell, so that they support no saving.
+	// Unchecked is true if the job may have become faster since those runs, so that they support no saving.
 	Unchecked bool
+	// Final is true, and all else zero, if the run can no longer be compared. Its earlier comparison stands.
+	Final bool
 }
 
 // Compare returns a comparison for each completed run of [facts.Job.All]. Runs are compared only with
@@ -41,6 +45,11 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 	widenForUnseenInput(j, out)
 	widenForLateBaseline(j, out)
 	markUnchecked(j, out)
+	for i := range j.All {
+		if r := &j.All[i]; r.Outdated {
+			out[r] = Comparison{Final: true}
+		}
+	}
 	return out
 }
 
@@ -66,39 +75,47 @@ func enlargedForTarget(j *facts.Job, r *history.Run) bool {
 
 // widenForLateBaseline covers the runs that replaced a late baseline. They have no control runs beside them,
 // so the baseline may as well have taken what was expected of it then, or what its last run before took.
+// Any time beyond their forecasts may have been new parallel work, which would have slowed the baseline most.
 func widenForLateBaseline(j *facts.Job, all map[*history.Run]Comparison) {
 	var control *history.Run
-	for _, r := range history.Completed(j.Counted) {
+	// formerSeconds has the first forecast for each size since that control.
+	formerSeconds := map[model.Configuration]float64{}
+	newCoreSeconds := map[model.Configuration]float64{}
+	for _, r := range j.Finished() {
 		if r.Configuration == j.Own() {
 			control = r
+			clear(formerSeconds)
+			clear(newCoreSeconds)
 		}
-		c := all[r]
-		hasComparison := c.Usual != 0 && control != nil
-		if !enlargedForTarget(j, r) || !hasComparison {
+		if !enlargedForTarget(j, r) || control == nil {
 			continue
 		}
 		possible := r.Expected.BaselineSeconds
 		if control.Late && r.Covers(control.Input()) {
 			possible = max(possible, control.RuntimeSeconds)
 		}
-		if possible > r.Deadline {
+		if size := r.Configuration; r.OnlyRuntimeKnown() {
+			formerSeconds[size] = cmp.Or(formerSeconds[size], r.Expected.Seconds, r.RuntimeSeconds)
+			newCoreSeconds[size] = max(0, r.RuntimeSeconds-formerSeconds[size]) * j.Cores(size)
+			withNewWork := control.RuntimeSeconds + slices.Max(slices.Collect(maps.Values(newCoreSeconds)))/j.Cores(j.Own())
+			possible = max(possible, withNewWork)
+		}
+		if c := all[r]; c.Usual != 0 && possible > r.Deadline {
 			c.Margin = max(c.Margin, possible/c.Usual-1)
 			all[r] = c
 		}
 	}
 }
 
-// markUnchecked covers the larger sizes of a job that left its baseline after an unexplained slowdown.
-// A late baseline gets no control runs, and a new size does not show when the slowdown ends.
+// markUnchecked covers the runs that await a control run, and the larger sizes of a job that left its baseline after an
+// unexplained slowdown. A late baseline gets no control runs, and a new size does not show when the slowdown ends.
 func markUnchecked(j *facts.Job, all map[*history.Run]Comparison) {
-	controls := history.Completed(j.On(j.Own()))
+	controls, awaiting := history.Completed(j.On(j.Own())), j.Unchecked()
 	latest := controls[len(controls)-1]
 	hadSlowedDown := slices.ContainsFunc(j.Changes(), func(c job.Change) bool { return c.Factor > 1 && !latest.Start.Before(c.Start) })
-	if !hadSlowedDown {
-		return
-	}
 	for r, c := range all {
-		c.Unchecked = enlargedForTarget(j, r) && r.Start.After(latest.Start)
+		replacedSlowBaseline := hadSlowedDown && enlargedForTarget(j, r) && r.Start.After(latest.Start)
+		c.Unchecked = replacedSlowBaseline || slices.Contains(awaiting, r)
 		all[r] = c
 	}
 }
@@ -138,7 +155,11 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, o
 		for _, i := range members {
 			r := j.Counted[i]
 			factor, _ := forecasts.Slowdown(r, j.Own())
-			out[r] = Comparison{Usual: factor * r.RuntimeSeconds, Seconds: r.Expected.MaxBaselineSeconds(r.Input()), Workers: forecasts.Held(j.Own())}
+			c := Comparison{Usual: factor * r.RuntimeSeconds, Seconds: r.Expected.MaxBaselineSeconds(r.Input()), Workers: forecasts.Held(j.Own())}
+			if c.Seconds > 0 && r.OnlyRuntimeKnown() { // the expectation may predate a change of the job
+				c.Seconds = max(c.Seconds, c.Usual)
+			}
+			out[r] = c
 		}
 		return
 	}

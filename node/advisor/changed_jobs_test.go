@@ -1,0 +1,82 @@
+package advisor_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+func amdahl(serial, parallel float64) secondsOn {
+	return func(nodes float64) float64 { return serial + parallel/nodes }
+}
+
+// withoutInput has searched some sizes, and states no input size.
+func withoutInput(t *testing.T, target float64, job secondsOn, nodes ...uint32) fixture {
+	t.Helper()
+	f, s := newSlowFixture(t), smoothSearch(target)
+	s.Workload.InputBytes, s.ScaleOuts = 0, []uint32{2, 4, 8, 16}
+	succeeded(f.Start(t.Context(), s))
+	for _, n := range nodes {
+		succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", n, job(float64(n)), ok)))
+	}
+	return f
+}
+
+func (f fixture) savings(t *testing.T) *karasuv1.RealisedSavings {
+	t.Helper()
+	return succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings()
+}
+
+func TestLessWorkIsNotASavingOfTheSizeThatCameWithIt(t *testing.T) {
+	f := withoutInput(t, 2000, amdahl(0, 12000), 8) // every size costs the same
+	f.produce(t, runOn(8, 0, 2000), 15, amdahl(0, 12000))
+	var nodes []uint32
+	for range 15 {
+		nodes = append(nodes, nodesOfRuns(f.produce(t, runOn(8, 0, 5000), 1, amdahl(0, 6000)))...)
+		if saved := f.savings(t).GetSavedUsd(); saved > 0.1 {
+			t.Fatalf("after runs on %v nodes, tuning states a saving of $%.2f", nodes, saved)
+		}
+	}
+	if slices.Min(nodes) == 8 {
+		t.Error("no smaller size was tried")
+	}
+}
+
+func TestMoreWorkChangesNeitherPastSavingsNorALateRun(t *testing.T) {
+	f := withoutInput(t, 1600, amdahl(500, 12000), 16)
+	f.produce(t, runOn(16, 0, 1600), 5, amdahl(500, 12000))
+	f.produce(t, runOn(16, 0, 4500), 12, amdahl(500, 12000))
+	before := f.savings(t).GetSavedUsd()
+	nodes := nodesOfRuns(f.produce(t, runOn(16, 0, 4500), 6, amdahl(500, 24000)))
+	if after := f.savings(t).GetSavedUsd(); before <= 0 || after < 0.9*before {
+		t.Errorf("a saving of $%.2f has become $%.2f", before, after)
+	}
+	seconds := f.predictOn(t, "new", model.Configuration{MachineType: "m5.8xlarge", ScaleOut: 4}).GetRuntimeSeconds()
+	if nodes[0] != 4 || math.Abs(seconds/6500-1) > 0.1 {
+		t.Errorf("after runs on %v nodes, 4 are forecast at %.0f s instead of 6500 s", nodes, seconds)
+	}
+}
+
+func TestTheFirstProductionRunIsSizedForItsInput(t *testing.T) {
+	for inputs, want := range map[float64]uint32{0: 8, 0.5: 8, 1: 8, 2: 16, 3: 32} {
+		s := smoothSearch(1300)
+		s.ScaleOuts = []uint32{8, 16, 32}
+		f := searchedOn(t, s, communicating(1, 0), 8, 16, 32)
+		first := f.begin(t, &karasuv1.BeginRunRequest{Job: "new", DryRun: true, InputBytes: inputs * goalInputBytes})
+		if first.GetConfiguration().GetScaleOut() != want {
+			t.Errorf("with %g inputs, the first run gets %v instead of %d nodes", inputs, first.GetConfiguration(), want)
+		}
+	}
+}
+
+func TestAReturnFromATrialIsNoSavingWithinNoise(t *testing.T) {
+	f := withoutInput(t, 5000, amdahl(0, 12000), 8)
+	job := secondsOn(func(nodes float64) float64 { return 12000 / nodes * (1 + (8-nodes)/150) })
+	nodes := nodesOfRuns(f.produce(t, runOn(8, 0, 5000), 2, job))
+	if a := f.analysis(t, "new").GetAdvice(); nodes[1] == 8 || a.GetProposed().GetScaleOut() != 8 || a.GetSavingUsd() != 0 {
+		t.Errorf("after runs on %v nodes, the advice is %v", nodes, a)
+	}
+}
