@@ -25,6 +25,10 @@ type life struct {
 	// The job takes serial + work*8000/nodes + perNode*nodes seconds, with log-normal noise.
 	serial, work, perNode, noise float64
 	target                       float64
+	// spillsAbove is the work per node from which the job takes twice as long; 0 is none.
+	spillsAbove float64
+	// stated is the baseline that its runs state; nil is the search's result.
+	stated *karasuv1.Configuration
 	// hadPeak is true after a heavy period, which tuning covers for 100 days.
 	hadPeak     bool
 	statesInput bool
@@ -66,7 +70,11 @@ func newLife(t *testing.T, seed uint64, statesInput bool) *life {
 }
 
 func (l *life) seconds(nodes uint32) float64 {
-	return l.serial + l.work*8000/float64(nodes) + l.perNode*float64(nodes)
+	seconds := l.serial + l.work*8000/float64(nodes) + l.perNode*float64(nodes)
+	if l.spillsAbove > 0 && l.work/float64(nodes) > l.spillsAbove {
+		return 2 * seconds
+	}
+	return seconds
 }
 
 func (l *life) noisy(nodes float64) float64 {
@@ -89,7 +97,7 @@ func (l *life) nights(t *testing.T, count int) (nodes []uint32) {
 	reason := ""
 	for range count {
 		l.now = l.now.Add(l.period)
-		a := l.produce(t, &karasuv1.BeginRunRequest{InputBytes: l.input(), TargetSeconds: l.target}, 1, l.noisy)[0]
+		a := l.produce(t, &karasuv1.BeginRunRequest{Baseline: l.stated, InputBytes: l.input(), TargetSeconds: l.target}, 1, l.noisy)[0]
 		n := a.GetConfiguration().GetScaleOut()
 		fmt.Fprintf(&l.story, " %d", n)
 		if !slices.Contains(nodes, n) {
@@ -159,11 +167,11 @@ func (l *life) checkSavings(t *testing.T) {
 			saved += l.savedUSD[night]
 		}
 	}
-	if stated.GetSavedUsd()-2*stated.GetMarginUsd() > max(saved, 0)+0.2*l.usd(l.baseline) {
-		t.Errorf("invents a saving: $%.2f instead of $%.2f", stated.GetSavedUsd(), saved)
+	if stated.GetSavedUsd()-1.5*stated.GetMarginUsd() > max(saved, 0)+0.2*l.usd(l.baseline) {
+		t.Errorf("invents a saving: $%.2f ± %.2f instead of $%.2f", stated.GetSavedUsd(), stated.GetMarginUsd(), saved)
 	}
-	if stated.GetSavedUsd()+2*stated.GetMarginUsd() < min(saved, 0)-0.03*stated.GetCostUsd() {
-		t.Errorf("invents an extra cost: $%.2f instead of $%.2f", -stated.GetSavedUsd(), -saved)
+	if stated.GetSavedUsd()+1.5*stated.GetMarginUsd() < saved-0.03*stated.GetCostUsd() {
+		t.Errorf("understates a saving: $%.2f ± %.2f instead of $%.2f", stated.GetSavedUsd(), stated.GetMarginUsd(), saved)
 	}
 }
 
@@ -211,6 +219,38 @@ func TestAJobStatesTrueFiguresThroughChanges(t *testing.T) {
 				// A speed-up may have begun with any size that no control run has followed.
 				if now := l.pricedNights(t, past); now < priced-2 && l.work >= before {
 					t.Errorf("forgets a saving: %d of %d runs still have one", now, priced)
+				}
+			}
+			t.Log(l.story.String())
+		})
+	}
+}
+
+func TestSavingsHoldThroughChangesOfAnyShape(t *testing.T) {
+	shapes := []string{"spill", "creep", "fall", "fade"}
+	for seed := range *lives {
+		shape := shapes[int(seed)%len(shapes)]
+		t.Run(fmt.Sprint(shape, "-", seed), func(t *testing.T) {
+			t.Parallel()
+			l := newLife(t, seed, seed%3 == 0)
+			if shape == "spill" || l.random.IntN(2) == 0 {
+				l.baseline = oneOf[uint32](l.random, 20, 30)
+				l.stated = runOn(l.baseline, 0, 0).GetBaseline()
+			}
+			l.nights(t, oneOf(l.random, 6, 15))
+			for step := 0; step < 12 && !t.Failed(); step++ {
+				switch shape {
+				case "spill":
+					l.work, l.spillsAbove = 2, 0.15
+				case "creep":
+					l.work += 0.125
+				case "fall":
+					l.work = 0.4
+				case "fade":
+					l.work -= 0.05
+				}
+				if l.nights(t, 2); step > 1 {
+					l.checkSavings(t)
 				}
 			}
 			t.Log(l.story.String())

@@ -16,7 +16,7 @@ import (
 const (
 	unbilledReason         = "the billed time is unknown, since the run may have waited in a queue"
 	unbilledBaselineReason = "the billed time of the baseline's runs is unknown"
-	uncheckedReason        = "the job may have become faster since its last run on the baseline"
+	uncheckedReason        = "the job may have changed since its last run on the baseline"
 )
 
 // biller prices the entries of one ledger.

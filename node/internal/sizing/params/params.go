@@ -372,6 +372,8 @@ const (
 	ControlInterval = 30
 	FirstControl    = 15
 	EarlyControl    = 5
+	// ControlTolerance is how far the modelled runtime of the baseline may exceed that of the nearest control runs.
+	ControlTolerance = 1.05
 	// SurprisingSpeed is the share of its usual runtime below which a run suggests that the job has changed.
 	SurprisingSpeed = 0.85
 	// MinMeasuredSaving allows for the best of several tried sizes having been lucky.

@@ -2,8 +2,6 @@
 package savings
 
 import (
-	"cmp"
-	"maps"
 	"math"
 	"slices"
 
@@ -26,7 +24,7 @@ type Comparison struct {
 	Usual float64
 	// BaselineRuns counts the runs that it is based on. With none, Seconds is an upper bound, or 0.
 	BaselineRuns int
-	// Unchecked is true if the job may have become faster since those runs, so that they support no saving.
+	// Unchecked is true if the job may have changed since those runs, so that they support no saving.
 	Unchecked bool
 	// Final is true, and all else zero, if the run can no longer be compared. Its earlier comparison stands.
 	Final bool
@@ -42,6 +40,8 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 	for _, members := range classify(j) {
 		compareAmong(j, forecasts, members, out)
 	}
+	boundByControls(j, out)
+	widenForRareInput(j, out)
 	widenForUnseenInput(j, out)
 	widenForLateBaseline(j, out)
 	markUnchecked(j, out)
@@ -51,73 +51,6 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 		}
 	}
 	return out
-}
-
-// widenForUnseenInput covers runs with far more input than the baseline has ever had. There, it might have
-// taken longer in proportion to that input.
-func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
-	largest := seq.MinBy(history.Completed(j.On(j.Own())), func(r *history.Run) float64 { return -r.Input() })
-	for r, c := range all {
-		growth := calc.Ratio(r.Input(), largest.Input())
-		hasNoControls := growth > params.SameInput && j.Grows(r.Configuration)
-		if isUnseen := growth > params.MaxInputGrowth || hasNoControls; !isUnseen || c.Seconds == 0 {
-			continue
-		}
-		proportional := growth * largest.RuntimeSeconds
-		c.Margin = max(c.Margin, proportional/c.Seconds-1, calc.Z95*params.InputSlopeSD*math.Log(growth))
-		all[r] = c
-	}
-}
-
-func enlargedForTarget(j *facts.Job, r *history.Run) bool {
-	return r.Deadline > 0 && j.Grows(r.Configuration)
-}
-
-// widenForLateBaseline covers the runs that replaced a late baseline. They have no control runs beside them,
-// so the baseline may as well have taken what was expected of it then, or what its last run before took.
-// Any time beyond their forecasts may have been new parallel work, which would have slowed the baseline most.
-func widenForLateBaseline(j *facts.Job, all map[*history.Run]Comparison) {
-	var control *history.Run
-	// formerSeconds has the first forecast for each size since that control.
-	formerSeconds := map[model.Configuration]float64{}
-	newCoreSeconds := map[model.Configuration]float64{}
-	for _, r := range j.Finished() {
-		if r.Configuration == j.Own() {
-			control = r
-			clear(formerSeconds)
-			clear(newCoreSeconds)
-		}
-		if !enlargedForTarget(j, r) || control == nil {
-			continue
-		}
-		possible := r.Expected.BaselineSeconds
-		if control.Late && r.Covers(control.Input()) {
-			possible = max(possible, control.RuntimeSeconds)
-		}
-		if size := r.Configuration; r.OnlyRuntimeKnown() {
-			formerSeconds[size] = cmp.Or(formerSeconds[size], r.Expected.Seconds, r.RuntimeSeconds)
-			newCoreSeconds[size] = max(0, r.RuntimeSeconds-formerSeconds[size]) * j.Cores(size)
-			withNewWork := control.RuntimeSeconds + slices.Max(slices.Collect(maps.Values(newCoreSeconds)))/j.Cores(j.Own())
-			possible = max(possible, withNewWork)
-		}
-		if c := all[r]; c.Usual != 0 && possible > r.Deadline {
-			c.Margin = max(c.Margin, possible/c.Usual-1)
-			all[r] = c
-		}
-	}
-}
-
-// markUnchecked covers the runs that await a control run, and the larger sizes of a job that left its baseline after an
-// unexplained slowdown. A late baseline gets no control runs, and a new size does not show when the slowdown ends.
-func markUnchecked(j *facts.Job, all map[*history.Run]Comparison) {
-	controls, awaiting := history.Completed(j.On(j.Own())), j.Unchecked()
-	latest := controls[len(controls)-1]
-	hadSlowedDown := slices.ContainsFunc(j.Changes(), func(c job.Change) bool { return c.Factor > 1 && !latest.Start.Before(c.Start) })
-	for r, c := range all {
-		replacedSlowBaseline := hadSlowedDown && enlargedForTarget(j, r) && r.Start.After(latest.Start)
-		c.Unchecked = replacedSlowBaseline || slices.Contains(awaiting, r)
-		all[r] = c
-	}
 }
 
 // class is a set of comparable runs.
