@@ -3,6 +3,7 @@ package advisor_test
 import (
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/karasu-project/karasu/model"
@@ -78,5 +79,56 @@ func TestAReturnFromATrialIsNoSavingWithinNoise(t *testing.T) {
 	nodes := nodesOfRuns(f.produce(t, runOn(8, 0, 5000), 2, job))
 	if a := f.analysis(t, "new").GetAdvice(); nodes[1] == 8 || a.GetProposed().GetScaleOut() != 8 || a.GetSavingUsd() != 0 {
 		t.Errorf("after runs on %v nodes, the advice is %v", nodes, a)
+	}
+}
+
+func TestALateJobLeavesItsMachineTypeForAnyObjective(t *testing.T) {
+	on := func(machineType string, nodes uint32) *karasuv1.Configuration {
+		return &karasuv1.Configuration{MachineType: machineType, ScaleOut: nodes}
+	}
+	for _, objective := range []string{"cost", "core-hours", "energy", "cost,runtime"} {
+		f, s, job := newSlowFixture(t), smoothSearch(3500), amdahl(1000, 8000)
+		s.Objective, s.MachineTypes, s.ScaleOuts = objective, nil, nil
+		s.Configurations = []*karasuv1.Configuration{on("m5.8xlarge", 4), on("r5.8xlarge", 10)}
+		succeeded(f.Start(t.Context(), s))
+		for _, c := range s.GetConfigurations() {
+			succeeded(f.Report(t.Context(), report("new", c.GetMachineType(), c.GetScaleOut(), job(float64(c.GetScaleOut())), ok)))
+		}
+		f.produce(t, &karasuv1.BeginRunRequest{VaryMachineType: true}, 4, job)
+		nodes := nodesOfRuns(f.produce(t, &karasuv1.BeginRunRequest{VaryMachineType: true, TargetSeconds: 2200}, 8, job))
+		if slices.Min(nodes) != 10 {
+			t.Errorf("for %s, the job runs on %v", objective, nodes)
+		}
+	}
+}
+
+func TestATargetOfProductionNamesTheStricterOneThatItReplaces(t *testing.T) {
+	f, job := newSlowFixture(t), amdahl(1000, 10000)
+	f.searchAll(t, 0, job, 8)
+	if err := f.Delete(t.Context(), "new"); err != nil {
+		t.Fatal(err)
+	}
+	f.produce(t, runOn(8, 0, 5000), 8, job)
+	s := smoothSearch(2300)
+	s.ScaleOuts = []uint32{6, 10}
+	succeeded(f.Start(t.Context(), s))
+	succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", 10, job(10), ok)))
+	if named := f.nodesNamed(t, 0); named != [3]uint32{6, 6, 6} {
+		t.Errorf("the commands name %v nodes", named)
+	}
+	for _, text := range []string{f.recommend(t, storedJob()).GetGoal().GetText(), f.produce(t, runOn(8, 0, 0), 1, job)[0].GetReason()} {
+		if !strings.Contains(text, "instead of the search's 38m20s") {
+			t.Errorf("the goal is described as %q", text)
+		}
+	}
+}
+
+func TestASlowLargeSizeDoesNotHideTheExtraCostOfASmallerOne(t *testing.T) {
+	job := secondsOn(func(nodes float64) float64 { return 12000/nodes + 12.5*nodes*nodes })
+	f := withoutInput(t, 3600, job, 4, 8)
+	f.produce(t, runOn(4, 0, 3600), 6, job)
+	nodes := nodesOfRuns(f.produce(t, runOn(4, 0, 2100), 12, job))
+	if stated := f.savings(t); slices.Max(nodes) != 16 || stated.GetSavedUsd()+stated.GetMarginUsd() >= 0 {
+		t.Errorf("after runs on %v nodes, tuning states %v", nodes, stated)
 	}
 }

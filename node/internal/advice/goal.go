@@ -31,7 +31,11 @@ func Goal(g goal.Resolved) *karasuv1.JobGoal {
 		out.Sources = append(out.Sources, string(source))
 		origins = append(origins, originOf(source))
 	}
-	out.Text += " (from " + report.Listed(origins) + ")"
+	origin := report.Listed(origins)
+	if g.OverruledDeadline > 0 {
+		origin += ", with the target of its runs instead of the search's " + report.Seconds(g.OverruledDeadline)
+	}
+	out.Text += " (from " + origin + ")"
 	return out
 }
 

@@ -34,6 +34,8 @@ type Resolved struct {
 	Sources []Source
 	// StudiedInputBytes is the input for which an inherited efficiency was measured; 0 is unknown or none.
 	StudiedInputBytes float64
+	// OverruledDeadline is the search's target if a longer one of production replaces it, and else 0.
+	OverruledDeadline float64
 }
 
 // From reports whether a part of the goal comes from a source.
@@ -59,6 +61,9 @@ func Resolve(stated Goal, job Stored) Resolved {
 	}
 	if out.differs(own) {
 		out.Sources = append(out.Sources, Search)
+	}
+	if out.From(Tuning) && job.Searched.Deadline < out.Deadline {
+		out.OverruledDeadline = job.Searched.Deadline
 	}
 	if out.IsStudy() && !stated.IsStudy() {
 		out.StudiedInputBytes = job.SearchedInputBytes

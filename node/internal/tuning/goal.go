@@ -70,7 +70,7 @@ func goalClauses(j *sizing.Assessment, c model.Configuration) []string {
 	if stored := j.History.Goal; g.Deadline == 0 && stored.Searched.Deadline > 0 && !stored.DeadlineCleared {
 		clauses = append(clauses, "the search's target of "+report.Seconds(stored.Searched.Deadline)+" does not apply unless you state it")
 	}
-	if !g.From(goal.Search) || c == (model.Configuration{}) {
+	if concernsSearch := g.From(goal.Search) || g.OverruledDeadline > 0; !concernsSearch || c == (model.Configuration{}) {
 		return clauses
 	}
 	clauses = append(clauses, "goal: "+advice.Goal(g).GetText())

@@ -228,6 +228,8 @@ func (t tuner) whyTrial(c model.Configuration) string {
 	switch {
 	case t.rules.Inadequate(incumbent):
 		reason = fmt.Sprintf("trial because %s risks being late", incumbent)
+	case cluster.Smaller(j.Current(), c) && j.Deadline > 0 && t.rules.Inadequate(j.Current()) && j.Grows(c):
+		reason = fmt.Sprintf("trial because %s risks being late", j.Current())
 	case saving <= 0 && j.CoresPerGiB(c) < params.SameMemoryPerCore*j.CoresPerGiB(incumbent):
 		reason = "trial of more memory per vCPU, which makes some jobs much faster"
 	case percent <= 0:

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
@@ -26,10 +27,17 @@ func (k *Checker) evidence(c model.Configuration) string {
 	case cluster.Smaller(own, c) && k.maximumUnreached():
 		return "the job does not reach its present maximum"
 	case j.Stance != facts.Conservative || k.forecasts.Basis() != forecast.FromPrior:
+	case j.Tuned() && k.betweenTriedSizes(c):
 	case cluster.Smaller(c, own) || !k.Inadequate(own): // a job that is late may grow on the prior alone
 		return "the job has not run on it, and no log or related job predicts it"
 	}
 	return ""
+}
+
+func (k *Checker) betweenTriedSizes(c model.Configuration) bool {
+	isBelow := func(tried model.Configuration) bool { return cluster.Smaller(tried, c) }
+	isAbove := func(tried model.Configuration) bool { return cluster.Smaller(c, tried) }
+	return slices.ContainsFunc(k.job.TriedSizes, isBelow) && slices.ContainsFunc(k.job.TriedSizes, isAbove)
 }
 
 func (k *Checker) evidenceForType(c model.Configuration) string {
