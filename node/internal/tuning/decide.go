@@ -86,6 +86,8 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 		d.Reason += "; the job keeps its own settings until " + resume
 	case d.State == policy.Suspended:
 		d.Reason += fmt.Sprintf("; the job keeps its own settings for %s, or until %s", report.Counted(g.SuspendedRuns, "more run"), resume)
+	case d.AwaitsResume:
+		d.Reason += "; to try that again, use " + resume
 	case d.State == search.TuningSettled && d.Misses >= search.DefaultMaxMisses:
 		d.Reason += "; to reopen them now, including the rejected sizes, use " + resume
 	}

@@ -39,14 +39,18 @@ func (j *Job) ChangeSince(r *history.Run) float64 {
 	return now / min(then, max(fastestBefore, now))
 }
 
-// SinceChange returns those of a tuned job's runs that no change has outdated, or else all of them. The job
+// SinceChange returns those of a tuned job's runs that follow its last large change, or else all of them. The job
 // model adjusts all sizes alike, so one run since a change says more about its size than many before it.
 func (j *Job) SinceChange(runs []*history.Run) []*history.Run {
 	if !j.Tuned() || j.Logged() {
 		return runs
 	}
-	if since := seq.Filter(runs, func(r *history.Run) bool { return !j.Outdates(r) }); len(since) > 0 {
-		return since
+	for _, c := range slices.Backward(j.Changes()) {
+		isLarge := calc.LogDistance(c.Factor, 1) > math.Log(params.OrdinarySlowdown)
+		since := seq.Filter(runs, func(r *history.Run) bool { return !r.Start.Before(c.Start) })
+		if isLarge && len(since) > 0 {
+			return since
+		}
 	}
 	return runs
 }

@@ -57,6 +57,8 @@ type Decision struct {
 	Deadline float64
 	// PeerWeight is the share of the forecasts that is based on peers' records.
 	PeerWeight float64
+	// AwaitsResume is true if the job is late because a punctual size has failed.
+	AwaitsResume bool
 }
 
 // tuner makes one decision.
@@ -177,7 +179,7 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, obstacle)
 	case g.Fallback != harm.NoFallback:
 		d.Incumbent = t.safest()
-		t.run(d.Incumbent, search.TuningFallback, g.Fallback.String())
+		t.run(d.Incumbent, search.TuningFallback, t.whyFallback())
 	case g.Paused:
 		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
 	case t.holds(baseline) && d.Incumbent == baseline:
@@ -199,7 +201,7 @@ func (t tuner) decide(obstacle string) {
 		t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
 	case t.lastMissLeft():
 		t.sizeTrial()
-		if d.State == search.TuningSettled {
+		if d.State == search.TuningSettled && !d.AwaitsResume {
 			d.Reason = fmt.Sprintf("no smaller size is tried while %d of the last %d runs were lost or late", d.Misses, params.HarmWindow)
 		}
 	default:

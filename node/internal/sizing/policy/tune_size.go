@@ -253,8 +253,14 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 		t.run(cheaper, search.TuningTrial, t.whyTrial(cheaper))
 		return
 	}
+	if smaller, found := t.formerlyFaster(candidates); found {
+		t.run(smaller, search.TuningFallback, fmt.Sprintf("checking whether the job has slowed down only on %s", d.Incumbent))
+		return
+	}
 	t.run(d.Incumbent, search.TuningSettled, "no further trial is expected to pay for itself")
-	switch {
+	switch punctual, hasFailed := t.punctualButFailed(); {
+	case hasFailed:
+		d.Reason, d.AwaitsResume = fmt.Sprintf("this size is late, but the job failed on %s, which was in time", punctual), true
 	case t.returnsToLateSize():
 		d.Reason = "checking whether this size was late only because of slow days"
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:

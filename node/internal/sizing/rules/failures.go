@@ -31,11 +31,23 @@ func (k *Checker) failures(c model.Configuration) string {
 	return ""
 }
 
-// rejectedAsUnfinished is [Checker.failures] without the runs that were only late.
-func (k *Checker) rejectedAsUnfinished(c model.Configuration) bool {
+// RejectedAsUnfinished is [Checker.failures] without the runs that were only late, and without isolated failures.
+func (k *Checker) RejectedAsUnfinished(c model.Configuration) bool {
 	return slices.ContainsFunc(k.rejections, func(r *history.Run) bool {
-		return r.Outcome != model.OK && (c == r.Configuration || k.impliesFailure(r, c))
+		applies := c == r.Configuration || k.impliesFailure(r, c)
+		return applies && r.Outcome != model.OK && !k.failedInIsolation(r)
 	})
+}
+
+// failedInIsolation reports whether a run is the only recent failure of a larger size that had done
+// such work repeatedly, and the job has succeeded since.
+func (k *Checker) failedInIsolation(r *history.Run) bool {
+	j := k.job
+	runs := seq.Last(j.On(r.Configuration), params.RecentRuns)
+	failures := seq.Count(runs, func(other *history.Run) bool { return !other.Completed() })
+	witnesses := seq.Count(runs, func(other *history.Run) bool { return other.Completed() && other.Covers(r.Input()) })
+	isRare := failures <= 1 && witnesses >= params.MinRepeats
+	return r.Chosen && isRare && j.Grows(r.Configuration) && !r.RanOutOfMemory() && j.Latest.Start.After(r.Start)
 }
 
 // impliesFailure reports whether a rejected run speaks against a smaller configuration too.

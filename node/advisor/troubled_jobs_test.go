@@ -1,0 +1,80 @@
+package advisor_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// except gives one size another runtime, at which 0 is a failure.
+func (s secondsOn) except(size, seconds float64) secondsOn {
+	return func(nodes float64) float64 {
+		if nodes == size {
+			return seconds
+		}
+		return s(nodes)
+	}
+}
+
+// enlarged has a job whose target has moved it from 4 nodes to 16, its largest listed size.
+func enlarged(t *testing.T) (fixture, secondsOn) {
+	t.Helper()
+	job := amdahl(1000, 12000)
+	f := withoutInput(t, 5000, job, 4, 8, 16)
+	f.produce(t, runOn(4, 0, 5000), 4, job)
+	f.produce(t, runOn(4, 0, 2100), 6, job)
+	return f, job
+}
+
+func TestOneFailureDoesNotRuleOutTheOnlyPunctualSize(t *testing.T) {
+	f, job := enlarged(t)
+	f.produce(t, runOn(4, 0, 2100), 1, job.except(16, 0))
+	nodes := nodesOfRuns(f.produce(t, runOn(4, 0, 2100), 8, job))
+	if named := f.nodesNamed(t, 0); nodes[0] == 16 || slices.Min(nodes[1:]) != 16 || slices.Min(named[:]) != 16 {
+		t.Errorf("the job runs on %v, and the commands name %v", nodes, named)
+	}
+}
+
+func TestAPunctualSizeThatKeepsFailingIsLeftAndNamed(t *testing.T) {
+	f, job := enlarged(t)
+	answers := f.produce(t, runOn(4, 0, 2100), 10, job.except(16, 0))
+	reason := answers[9].GetReason()
+	if nodes := nodesOfRuns(answers); slices.Max(nodes[3:]) == 16 || !strings.Contains(reason, "failed on 16x") || !strings.Contains(reason, "tune resume") {
+		t.Errorf("the job runs on %v: %s", nodes, reason)
+	}
+}
+
+func TestALateJobChecksOnceWhetherOnlyItsSizeHasSlowedDown(t *testing.T) {
+	f, job := enlarged(t)
+	if nodes := nodesOfRuns(f.produce(t, runOn(4, 0, 2100), 50, job.except(16, 6000))); slices.Max(nodes[26:]) != 8 || slices.Min(nodes[26:]) != 8 {
+		t.Errorf("with a slowdown on 16 nodes, the job runs on %v", nodes)
+	}
+	f, _ = enlarged(t)
+	nodes := nodesOfRuns(f.produce(t, runOn(4, 0, 2100), 50, amdahl(1000, 80000)))
+	if others := slices.DeleteFunc(slices.Clone(nodes[4:]), func(n uint32) bool { return n == 16 }); len(others) > 1 {
+		t.Errorf("with more work, the job runs on %v", nodes)
+	}
+}
+
+func TestAFailingBaselineIsNamedWithItsRemedy(t *testing.T) {
+	job := amdahl(1000, 12000)
+	f := withoutInput(t, 5000, job, 4, 8, 16)
+	f.produce(t, runOn(4, 0, 5000), 4, job)
+	reason := f.produce(t, runOn(4, 0, 5000), 4, job.except(4, 0))[3].GetReason()
+	if !strings.Contains(reason, "last 3 runs") || !strings.Contains(reason, "8xm5.8xlarge") {
+		t.Errorf("the reason is %q", reason)
+	}
+}
+
+func TestTheForecastOfASmallSizeCoversNewParallelWork(t *testing.T) {
+	for _, work := range []float64{2, 3, 5} {
+		f, heavier := withoutInput(t, 0, amdahl(2000, 8000), 2, 8), amdahl(2000, work*8000)
+		f.produce(t, runOn(8, 0, 3300), 6, amdahl(2000, 8000))
+		f.produce(t, runOn(8, 0, 3300), 8, heavier)
+		if p := f.predictOn(t, "new", model.Configuration{MachineType: "m5.8xlarge", ScaleOut: 2}); p.GetRuntimeHighSeconds() < heavier(2) {
+			t.Errorf("2 nodes take %g s, and are forecast as %v", heavier(2), p)
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// formerlyFaster returns the next smaller size of a job that has long been late, if that was clearly faster
+// when it last ran. Forecasts assume that it has slowed down too, which only a run can show.
+func (t tuner) formerlyFaster(candidates []model.Configuration) (_ model.Configuration, found bool) {
+	j, now := t.job, t.decision.Incumbent
+	recent := seq.Last(j.Counted, params.RecentRuns)
+	isStuck := seq.All(recent, func(r *history.Run) bool { return r.Configuration == now && r.Completed() && r.Late })
+	if !isStuck || j.Logged() || t.lastMissLeft() {
+		return now, false
+	}
+	smaller := seq.Filter(j.TriedSizes, func(c model.Configuration) bool {
+		return cluster.Smaller(c, now) && !j.Shrinks(c) && slices.Contains(candidates, c) && t.rules.AllowedButForLateness(c)
+	})
+	if len(smaller) == 0 {
+		return now, false
+	}
+	next := smaller[len(smaller)-1]
+	// An excluded run counts too, or the check would be repeated.
+	there := history.Chronological(seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration == next }))
+	last := there[len(there)-1]
+	hadAsMuchInput := params.SameInput*last.Input() >= j.Input()
+	return next, last.Completed() && hadAsMuchInput && params.OrdinarySlowdown*last.RuntimeSeconds < t.forecasts.Of(now).Seconds
+}
+
+// punctualButFailed returns a size that a late job would move to, had it not failed there.
+func (t tuner) punctualButFailed() (_ model.Configuration, found bool) {
+	sizes := seq.Filter(t.job.TriedSizes, func(c model.Configuration) bool {
+		failedUnderTuning := slices.ContainsFunc(t.job.On(c), func(r *history.Run) bool { return r.Chosen && !r.Completed() })
+		return failedUnderTuning && t.permits(c) && !t.usuallyLate(c) && t.rules.RejectedAsUnfinished(c)
+	})
+	return seq.MinBy(sizes, t.forecasts.Cost), len(sizes) > 0 && t.usuallyLate(t.decision.Incumbent)
+}
+
+// whyFallback names the remedy if the baseline itself keeps failing. Tuning does not leave it, since the cause is unknown.
+func (t tuner) whyFallback() string {
+	j, baseline := t.job, t.job.History.Baseline
+	failures := 0
+	for _, r := range slices.Backward(j.Counted) {
+		if r.Configuration != baseline || r.Completed() {
+			break
+		}
+		failures++
+	}
+	larger := slices.IndexFunc(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && j.Reliable(c) })
+	if failures < params.ConclusiveFailures || larger < 0 {
+		return t.guard.Fallback.String()
+	}
+	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, j.TriedSizes[larger])
+}
