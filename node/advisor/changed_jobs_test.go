@@ -132,3 +132,27 @@ func TestASlowLargeSizeDoesNotHideTheExtraCostOfASmallerOne(t *testing.T) {
 		t.Errorf("after runs on %v nodes, tuning states %v", nodes, stated)
 	}
 }
+
+func TestAdviceCoversAllInputsOfAJobThatIsSizedForEach(t *testing.T) {
+	s := smoothSearch(5000)
+	s.ScaleOuts = []uint32{2, 4, 8, 16}
+	f := searchedOn(t, s, amdahl(1000, 12000), 2, 4, 8)
+	for night := range 36 {
+		inputs := []float64{0.8, 2.2, 1.2, 0.5, 3, 1.5}[night%6]
+		f.produce(t, runOn(4, inputs, 0), 1, amdahl(1000, 12000*inputs))
+	}
+	if a := f.analysis(t, "new").GetAdvice(); a.GetProposed().GetScaleOut() != 16 {
+		t.Errorf("the advice is %v", a)
+	}
+}
+
+func TestAnExtraCostOutlastsTheBusySpellThatCausedIt(t *testing.T) {
+	f := withoutInput(t, 500, amdahl(100, 1200), 2, 4)
+	f.produce(t, runOn(4, 0, 500), 6, amdahl(100, 1200))
+	f.produce(t, runOn(4, 0, 500), 15, amdahl(100, 2400))
+	before := f.savings(t).GetSavedUsd()
+	nodes := nodesOfRuns(f.produce(t, runOn(4, 0, 500), 15, amdahl(100, 840)))
+	if after := f.savings(t).GetSavedUsd(); before >= 0 || after > 0.9*before {
+		t.Errorf("after runs on %v nodes, a saving of $%.2f has become $%.2f", nodes, before, after)
+	}
+}

@@ -68,13 +68,18 @@ func TestAFailingBaselineIsNamedWithItsRemedy(t *testing.T) {
 	}
 }
 
-func TestTheForecastOfASmallSizeCoversNewParallelWork(t *testing.T) {
-	for _, work := range []float64{2, 3, 5} {
-		f, heavier := withoutInput(t, 0, amdahl(2000, 8000), 2, 8), amdahl(2000, work*8000)
-		f.produce(t, runOn(8, 0, 3300), 6, amdahl(2000, 8000))
-		f.produce(t, runOn(8, 0, 3300), 8, heavier)
-		if p := f.predictOn(t, "new", model.Configuration{MachineType: "m5.8xlarge", ScaleOut: 2}); p.GetRuntimeHighSeconds() < heavier(2) {
-			t.Errorf("2 nodes take %g s, and are forecast as %v", heavier(2), p)
+func TestForecastsCoverAChangeOfParallelWorkOnOtherSizes(t *testing.T) {
+	for _, work := range []float64{0.2, 2, 3, 5} {
+		s, changed := smoothSearch(0), amdahl(200, work*1600)
+		s.Objective, s.ScaleOuts = "runtime", []uint32{2, 8, 32} // tuning holds such a job
+		f := searchedOn(t, s, amdahl(200, 1600), 2, 8, 32)
+		f.produce(t, runOn(8, 1, 0), 6, amdahl(200, 1600))
+		f.produce(t, runOn(8, 1, 0), 8, changed)
+		for _, nodes := range []int{2, 32} {
+			p := f.predictOn(t, "new", model.Configuration{MachineType: "m5.8xlarge", ScaleOut: nodes})
+			if seconds := changed(float64(nodes)); seconds < p.GetRuntimeLowSeconds() || seconds > p.GetRuntimeHighSeconds() {
+				t.Errorf("%d nodes take %g s, and are forecast as %v", nodes, seconds, p)
+			}
 		}
 	}
 }

@@ -98,6 +98,14 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 	}
 }
 
+// keepsAmounts reports whether a priced entry stays as it is, because a change of the job has left it without
+// a comparison. Such a change may explain a saving, but does not undo the cost of a larger size.
+func (b biller) keepsAmounts(e *karasuv1.TunedRun, m savings.Comparison) bool {
+	hadExtraCost := e.GetBaselineCostUsd() > 0 && e.GetBaselineCostUsd() < e.GetCostUsd()
+	lostComparison := m.Seconds == 0 && harm.Verdict(e.GetVerdict()) == harm.Good
+	return e.CostUsd != nil && (m.Final || lostComparison && hadExtraCost && b.wasEnlarged(e))
+}
+
 // wasEnlarged reports whether an entry had more vCPUs than a baseline whose runtime was known.
 func (b biller) wasEnlarged(e *karasuv1.TunedRun) bool {
 	hasComparison := !e.GetOnBaseline() && e.GetExpected().GetBaselineSeconds() > 0 && b.job.Tuned()

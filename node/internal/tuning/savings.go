@@ -34,7 +34,7 @@ func (l *ledger) account(v *view) {
 			if current && e.GetPricing() == nil { // older clients did not send it
 				e.Pricing = l.state.GetSettings().GetPricing()
 			}
-			if isSettled := comparison.Final && e.CostUsd != nil; !isSettled {
+			if !bill.keepsAmounts(e, comparison) {
 				bill.price(e, comparison)
 			}
 		}

@@ -2,12 +2,10 @@ package forecast
 
 import (
 	"math"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/scaling"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -83,30 +81,6 @@ func (f *Forecaster) variation(a *anchor) float64 {
 		a.variation = math.Log(d.Quantile(0.9)) - d.LogMedian
 	}
 	return a.variation
-}
-
-// parallelGrowth returns how many times its forecast an anchor takes if a tuned job has only gained parallel
-// work since it last ran there. The job model slows all sizes alike, which is too little below the current one.
-func (f *Forecaster) parallelGrowth(a *anchor) float64 {
-	j := f.job
-	if j.Logged() || !cluster.Smaller(a.on, j.Current()) || !j.Tuned() {
-		return 1
-	}
-	showsGrowth := func(other *anchor) bool {
-		isNoLarger := other == a || cluster.Smaller(other.on, a.on)
-		return isNoLarger && other.assumedGrowth() < params.MinOnsetSlowdown
-	}
-	if slices.ContainsFunc(f.anchors, showsGrowth) {
-		return 1
-	}
-	now, growth := f.nearest(j.Current()), a.assumedGrowth()
-	addedSeconds := now.seconds * (1 - 1/growth) * j.Cores(now.on) / j.Cores(a.on)
-	return max(1, 1/growth+addedSeconds/a.seconds)
-}
-
-// assumedGrowth returns the minimum factor by which the anchor's recent runs are adjusted to today's work.
-func (a *anchor) assumedGrowth() float64 {
-	return slices.Min(seq.Map(seq.Last(a.runs, params.RecentRuns), func(r *history.Run) float64 { return r.Adjusted / r.RuntimeSeconds }))
 }
 
 // nearest returns the anchor from which a configuration is best predicted: one of its machine type,

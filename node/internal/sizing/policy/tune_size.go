@@ -265,6 +265,8 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 		d.Reason = "checking whether this size was late only because of slow days"
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:
 		d.Reason = "further trials could exceed the trial budget"
+	case t.rules.Inadequate(d.Incumbent) && t.riskAccepted(d.Incumbent) && t.rules.Chance(own) >= j.Confidence:
+		d.Reason = "the size that the job's search found is in time again"
 	case t.rules.Inadequate(d.Incumbent) && t.riskAccepted(d.Incumbent):
 		d.Reason = fmt.Sprintf("the job's search accepted that this size may be late, and no safer one is worth its cost; it is %.0f%% likely to finish within %s",
 			math.Floor(100*t.rules.Chance(own)), finding.Seconds(j.Deadline))

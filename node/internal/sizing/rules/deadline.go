@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -114,6 +115,10 @@ func (k *Checker) punctualSoFar() bool {
 	if j.DescribesRun() && !recordApplies && !hasLessToDo {
 		return false
 	}
-	hadUsualInput := slices.ContainsFunc(runs, func(r *history.Run) bool { return j.DescribesRun() || r.Covers(j.Input()) })
-	return hadUsualInput && seq.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })
+	input := j.Input()
+	if j.Tuned() && j.Stance != facts.Experimental { // advice also covers the inputs to which tuning gave other sizes
+		input = j.PeakInput
+	}
+	hadInput := slices.ContainsFunc(runs, func(r *history.Run) bool { return j.DescribesRun() || r.Covers(input) })
+	return hadInput && seq.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })
 }

@@ -1,0 +1,48 @@
+package forecast
+
+import (
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// widenIfStale covers a tuned job whose work has changed since it last ran on an anchor. The job model moves
+// all sizes alike, whereas parallel work affects small ones more and large ones less.
+func (f *Forecaster) widenIfStale(a *anchor, e scaling.Estimate) scaling.Estimate {
+	j := f.job
+	if j.Logged() || !j.Tuned() || !a.stale() || a.on == j.Current() {
+		return e
+	}
+	now := f.nearest(j.Current())
+	encloses := func(other *anchor) bool {
+		isFurther := cluster.Smaller(other.on, a.on) == cluster.Smaller(a.on, now.on)
+		return other.on.MachineType == a.on.MachineType && other != now && isFurther && !other.stale()
+	}
+	if slices.ContainsFunc(f.anchors, encloses) {
+		return e
+	}
+	former := 1 / a.adjustment()
+	linearSeconds := now.seconds * j.Cores(now.on) / j.Cores(a.on)
+	ifParallel := former*a.seconds + (1-former)*linearSeconds
+	factor := max(ifParallel, min(now.seconds, linearSeconds, a.seconds)) / a.seconds
+	e.Low *= min(1, factor)
+	e.High *= max(1, factor)
+	return e
+}
+
+// stale reports whether all of the anchor's recent runs had clearly more or less work than the job has today.
+func (a *anchor) stale() bool {
+	return calc.LogDistance(a.adjustment(), 1) > math.Log(params.ClearlySlower)
+}
+
+// adjustment returns the factor, nearest to 1, by which one of those runs is adjusted to today's work.
+func (a *anchor) adjustment() float64 {
+	factors := seq.Map(seq.Last(a.runs, params.RecentRuns), func(r *history.Run) float64 { return r.Adjusted / r.RuntimeSeconds })
+	return seq.MinBy(factors, func(factor float64) float64 { return calc.LogDistance(factor, 1) })
+}
