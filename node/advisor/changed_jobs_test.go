@@ -156,3 +156,28 @@ func TestAnExtraCostOutlastsTheBusySpellThatCausedIt(t *testing.T) {
 		t.Errorf("after runs on %v nodes, a saving of $%.2f has become $%.2f", nodes, before, after)
 	}
 }
+
+func TestAConfidenceIsFollowedOrNamedAfterTheWorkGrows(t *testing.T) {
+	for _, sizes := range [][]uint32{{8}, {8, 16}} {
+		s := smoothSearch(400)
+		s.Confidence, s.ScaleOuts = 0.99, sizes
+		f := searchedOn(t, s, amdahl(100, 1200), sizes...)
+		f.produce(t, runOn(8, 0, 0), 5, amdahl(100, 1200).unsteady())
+		last := f.produce(t, runOn(8, 0, 0), 8, amdahl(100, 2210).unsteady())[7] // the slowest run takes 399 s
+		isNamed := strings.Contains(last.GetReason(), "no allowed size is 99% likely")
+		if last.GetConfiguration().GetScaleOut() != slices.Max(sizes) || isNamed != (len(sizes) == 1) {
+			t.Errorf("with the sizes %v, the last run gets %v", sizes, last)
+		}
+	}
+}
+
+func TestTheDefaultSlowdownDoesNotOutrankTheBudgetOfAnotherObjective(t *testing.T) {
+	s := smoothSearch(0)
+	s.Objective, s.BudgetUsd, s.ScaleOuts = "runtime", 1.04, []uint32{2, 4, 8, 16}
+	f := searchedOn(t, s, amdahl(100, 1200), 2, 4, 8, 16)
+	f.produce(t, runOn(8, 1, 0), 8, amdahl(100, 1200))
+	f.produce(t, runOn(8, 1, 0), 15, amdahl(100, 1800)) // 8 nodes now cost $1.11, and 4 cost $0.94
+	if r := f.recommend(t, storedJob()); firstOf(r).GetConfiguration().GetScaleOut() != 4 {
+		t.Errorf("recommend names %v", firstOf(r))
+	}
+}

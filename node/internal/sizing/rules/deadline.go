@@ -101,10 +101,13 @@ func (k *Checker) Chance(c model.Configuration) float64 {
 // forecast. Quiet days widen the forecast on both sides, but are no reason to grow a job.
 func (k *Checker) punctualSoFar() bool {
 	j, own := k.job, k.job.Own()
+	if j.Confidence > params.DefaultConfidence { // a short record cannot show more
+		return false
+	}
 	limit := k.RequestedSeconds(own)
 	runs := seq.Filter(j.Window, func(r *history.Run) bool { return r.Configuration == own && r.Outcome != model.Failed })
 	if !j.Tuned() { // advice may ask for more headroom than tuning buys unattended
-		if len(runs) < params.UsualRuns || j.Confidence > params.DefaultConfidence {
+		if len(runs) < params.UsualRuns {
 			return false
 		}
 		limit /= params.PeakMargin
