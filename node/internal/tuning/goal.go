@@ -77,8 +77,23 @@ func goalClauses(j *sizing.Assessment, c model.Configuration) []string {
 	if !g.Listed.Admits(c) {
 		clauses = append(clauses, c.String()+" is not among those sizes")
 	}
-	if usd := j.Option(c).CostUSD; g.BudgetUSD > 0 && usd != nil && *usd > g.BudgetUSD {
-		clauses = append(clauses, "a run is expected to exceed the budget, at "+report.Dollars(*usd))
+	if clause := budgetClause(j.Option(c), g.Limits); clause != "" {
+		clauses = append(clauses, clause)
 	}
 	return clauses
+}
+
+// budgetClause warns of a size that typically exceeds the budget, or misses a stated confidence, or is "".
+func budgetClause(o sizing.Option, limits goal.Limits) string {
+	if limits.BudgetUSD == 0 || o.CostUSD == nil {
+		return ""
+	}
+	usd := *o.CostUSD
+	if usd > limits.BudgetUSD {
+		return "a run is expected to exceed the budget, at " + report.Dollars(usd)
+	}
+	if chance := o.Within(o.Estimate, o.Seconds*limits.BudgetUSD/usd); chance < limits.Confidence {
+		return "a run is only " + report.Chance(chance) + " likely to meet the budget"
+	}
+	return ""
 }

@@ -98,6 +98,8 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, j.Obstacle().Finding())
 	case p.holds(now) && p.rules.OverBudget(now) && j.OnSearchResult():
 		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run now costs more than the job's budget. Search again, or raise the budget."))
+	case p.holds(now) && p.oftenOverBudget(now):
+		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run is now too likely to exceed the job's budget. Search again, or raise the budget."))
 	}
 	if result, searched := p.searched(candidates); searched {
 		return p.adviseSearched(result)
@@ -128,7 +130,8 @@ func (p *Planner) resize(candidates []model.Configuration) Advice {
 	now, chosen := p.job.Current(), p.choose(candidates)
 	furtherOverBudget := p.rules.OverBudget(chosen) && p.forecasts.Cost(chosen) > p.forecasts.Cost(now)
 	needlesslyDearer := furtherOverBudget && p.rules.Check(now, rules.Veto) == nil
-	isWorse := p.LaterThanNow(chosen) || needlesslyDearer
+	returnsToLateBaseline := p.job.Tuned() && chosen == p.job.Own() && p.usuallyLate(chosen) && p.rules.Inadequate(chosen)
+	isWorse := p.LaterThanNow(chosen) || needlesslyDearer || returnsToLateBaseline
 	if isWorse && slices.Contains(candidates, now) {
 		chosen = now
 	}
@@ -142,11 +145,25 @@ func (p *Planner) resize(candidates []model.Configuration) Advice {
 			"A run costs more than the job's budget, and no allowed size is likely to meet it within the default slowdown limit. Give a --target to allow slower sizes."))
 	case p.rules.Inadequate(now) && p.rules.OverBudget(now):
 		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run costs more than the job's budget, and no allowed size is likely to meet all limits."))
+	case p.rules.Inadequate(now) && p.budgetIsObstacle(candidates):
+		return advise(None, now, finding.New(finding.BudgetUnmet).With("No allowed size is likely enough to meet the job's budget and its other limits."))
 	case p.rules.Inadequate(now):
 		best := p.closest(candidates)
 		return advise(None, now, finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.forecasts.Of(best).High))
 	}
 	return p.keep(candidates)
+}
+
+// budgetIsObstacle reports whether a job has a budget, and some candidate would otherwise be fast enough.
+func (p *Planner) budgetIsObstacle(candidates []model.Configuration) bool {
+	return p.job.BudgetUSD > 0 && p.forecasts.Of(p.closest(candidates)).High <= p.job.ApplicationSeconds()
+}
+
+// oftenOverBudget reports whether production clearly misses a confidence that the user stated for a budget.
+func (p *Planner) oftenOverBudget(c model.Configuration) bool {
+	j := p.job
+	hasStrictBudget := j.BudgetUSD > 0 && j.Confidence > params.DefaultConfidence
+	return hasStrictBudget && j.Tuned() && p.rules.InTime(c) < params.DefaultConfidence
 }
 
 // actionTo returns the action that leads from one configuration to another.

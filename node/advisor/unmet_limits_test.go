@@ -1,0 +1,34 @@
+package advisor_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAnUnreachableConfidenceDoesNotAdviseALateBaseline(t *testing.T) {
+	s, job := smoothSearch(530), amdahl(200, 800)
+	s.Confidence, s.ScaleOuts = 0.95, []uint32{3, 4, 8}
+	f := searchedOn(t, s, job, 3, 4)
+	f.produce(t, runOn(4, 1, 0), 12, job)
+	asked := storedJob()
+	asked.Workload.InputBytes = 2 * goalInputBytes
+	if first := firstOf(f.recommend(t, asked)); first.GetConfiguration().GetScaleOut() != 8 {
+		t.Errorf("recommend names %v", first)
+	}
+}
+
+func TestABudgetThatIsOftenExceededIsNamed(t *testing.T) {
+	for _, objective := range []string{"runtime", "cost"} {
+		s := smoothSearch(0)
+		s.Objective, s.BudgetUsd, s.Confidence, s.ScaleOuts = objective, 0.94, 0.99, []uint32{4, 8}
+		f := searchedOn(t, s, amdahl(200, 800), 4, 8)
+		f.produce(t, runOn(4, 0, 0), 3, amdahl(200, 800))
+		last := f.produce(t, runOn(4, 0, 0), 12, amdahl(200, 1360).unsteady())[11] // a typical run costs $0.92
+		if !strings.Contains(last.GetReason(), "likely to meet the budget") {
+			t.Errorf("for %s, a run says %q", objective, last.GetReason())
+		}
+		if reason := f.analysis(t, "new").GetAdvice().GetReason(); reason.GetKind() != "budget-unmet" {
+			t.Errorf("for %s, analyze gives the reason %v", objective, reason)
+		}
+	}
+}
