@@ -103,7 +103,8 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 func (b biller) keepsAmounts(e *karasuv1.TunedRun, m savings.Comparison) bool {
 	hadExtraCost := e.GetBaselineCostUsd() > 0 && e.GetBaselineCostUsd() < e.GetCostUsd()
 	lostComparison := m.Seconds == 0 && harm.Verdict(e.GetVerdict()) == harm.Good
-	return e.CostUsd != nil && (m.Final || lostComparison && hadExtraCost && b.wasEnlarged(e))
+	keepsExtraCost := lostComparison && hadExtraCost && b.wasEnlarged(e)
+	return e.CostUsd != nil && (m.Final || keepsExtraCost)
 }
 
 // wasEnlarged reports whether an entry had more vCPUs than a baseline whose runtime was known.

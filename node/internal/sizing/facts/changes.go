@@ -133,6 +133,6 @@ func (j *Job) MayHaveBecomeFaster() bool {
 		wasMeasured := j.On(r.Configuration)[0] != r
 		return wasMeasured && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds && !r.Start.Before(j.Changed())
 	}
-	sameWork := func(r *history.Run) bool { return !r.Late && hadInput(r, j.Input()) }
+	sameWork := func(r *history.Run) bool { return !r.Late && r.HadInput(j.Input()) }
 	return slices.ContainsFunc(latest, wasFast) && seq.All(latest, sameWork)
 }

@@ -113,7 +113,7 @@ func (j *Job) awaitingControl(runs []*history.Run) []*history.Run {
 // with linear scaling, its baseline would meet that target.
 func (j *Job) BaselineMayBeInTime() bool {
 	controls, _ := j.Controls()
-	if len(controls) == 0 || controls[len(controls)-1].Late || !hadInput(j.Latest, j.Input()) {
+	if len(controls) == 0 || controls[len(controls)-1].Late || !j.Latest.HadInput(j.Input()) {
 		return false
 	}
 	fits := func(r *history.Run) bool {

@@ -145,7 +145,7 @@ func lateAndSlowerThanEver(r *history.Run, earlier []*history.Run) bool {
 // runsLike returns the latest of some runs that had the size and the input of r, newest first.
 func runsLike(r *history.Run, runs []*history.Run) (like []*history.Run) {
 	for _, other := range slices.Backward(runs) {
-		if other.Configuration == r.Configuration && hadInput(other, r.Input()) {
+		if other.Configuration == r.Configuration && other.HadInput(r.Input()) {
 			like = append(like, other)
 		}
 		if len(like) == params.UsualRuns {
@@ -153,10 +153,6 @@ func runsLike(r *history.Run, runs []*history.Run) (like []*history.Run) {
 		}
 	}
 	return like
-}
-
-func hadInput(r *history.Run, bytes float64) bool {
-	return calc.LogDistance(r.Input(), bytes) <= math.Log(params.SameInput)
 }
 
 func runtimeOf(r *history.Run) float64 { return r.RuntimeSeconds }
@@ -177,7 +173,7 @@ func (j *Job) extraOn(o onset, c model.Configuration) float64 {
 func (j *Job) hasRecovered(o onset, before, since []*history.Run) bool {
 	latestOn := map[model.Configuration]*history.Run{}
 	for _, r := range since {
-		if hadInput(r, since[0].Input()) {
+		if r.HadInput(since[0].Input()) {
 			latestOn[r.Configuration] = r
 		}
 	}
@@ -208,7 +204,7 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 	linear := o.formerSeconds * min(1, share)
 	others := seq.Filter(before, func(other *history.Run) bool {
 		differsEnough := calc.LogDistance(j.parallelTime(o, other.Configuration), 1) > math.Log(params.OrdinarySlowdown)
-		return differsEnough && hadInput(other, r.Input())
+		return differsEnough && other.HadInput(r.Input())
 	})
 	if len(others) == 0 {
 		return linear
@@ -231,7 +227,7 @@ func (j *Job) limitByOnset(r *history.Run, seconds float64) float64 {
 	o := j.onsets.latest()
 	isLarger := o.lasts() && j.parallelTime(o, r.Configuration) < 1
 	isEarlier := r.Start.Before(o.start)
-	hadPlannedWork := hadInput(r, j.Input()) && len(j.Goal.Arguments) == 0
+	hadPlannedWork := r.HadInput(j.Input()) && len(j.Goal.Arguments) == 0
 	if !isLarger || !isEarlier || !hadPlannedWork {
 		return seconds
 	}

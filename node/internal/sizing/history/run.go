@@ -107,9 +107,14 @@ func (r *Run) Input() float64 { return r.Workload.InputBytes }
 // AdjustedSeconds returns [Run.Adjusted].
 func (r *Run) AdjustedSeconds() float64 { return r.Adjusted }
 
+// HadInput reports whether the run had nearly the given input, or either is unknown.
+func (r *Run) HadInput(bytes float64) bool {
+	return calc.LogDistance(r.Input(), bytes) <= math.Log(params.SameInput)
+}
+
 // Surprise returns the run's runtime as a multiple of its forecast. It is 1 without a forecast for its input.
 func (r *Run) Surprise() float64 {
-	if calc.LogDistance(r.Input(), r.Expected.InputBytes) > math.Log(params.SameInput) {
+	if !r.HadInput(r.Expected.InputBytes) {
 		return 1
 	}
 	return calc.Ratio(r.RuntimeSeconds, r.Expected.Seconds)

@@ -130,7 +130,8 @@ func (p *Planner) resize(candidates []model.Configuration) Advice {
 	now, chosen := p.job.Current(), p.choose(candidates)
 	furtherOverBudget := p.rules.OverBudget(chosen) && p.forecasts.Cost(chosen) > p.forecasts.Cost(now)
 	needlesslyDearer := furtherOverBudget && p.rules.Check(now, rules.Veto) == nil
-	returnsToLateBaseline := p.job.Tuned() && chosen == p.job.Own() && p.usuallyLate(chosen) && p.rules.Inadequate(chosen)
+	isBaseline := p.job.Tuned() && chosen == p.job.Own()
+	returnsToLateBaseline := isBaseline && p.usuallyLate(chosen) && p.rules.Inadequate(chosen)
 	isWorse := p.LaterThanNow(chosen) || needlesslyDearer || returnsToLateBaseline
 	if isWorse && slices.Contains(candidates, now) {
 		chosen = now

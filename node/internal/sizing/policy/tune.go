@@ -217,7 +217,8 @@ func (t tuner) decide(obstacle string) {
 func (t tuner) awaitsSpeedUp() bool {
 	j, now := t.job, t.job.Current()
 	isEnlarged := j.Grows(now) && t.usuallyLate(j.Own()) && slices.Contains(t.withinBounds(t.decision.Candidates), now)
-	return isEnlarged && !t.usuallyLate(now) && t.rules.AllowedButForLateness(now) && j.MayHaveBecomeFaster()
+	mayStay := isEnlarged && !t.usuallyLate(now) && t.rules.AllowedButForLateness(now)
+	return mayStay && j.MayHaveBecomeFaster()
 }
 
 // lastMissLeft reports whether one more miss would suspend the job. It is not spent on exploring.

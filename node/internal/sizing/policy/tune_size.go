@@ -66,7 +66,8 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 		// Another CPU architecture needs the user's consent: bounds that name the type.
 		needsConsent := !j.Proven(c) && cluster.OtherArchitecture(c, j.Own()) && !slices.Contains(t.guard.MachineTypes, c.MachineType)
 		grows := c != d.Incumbent && j.Grows(c)
-		tooRisky := t.lastMissLeft() && !j.Proven(c) && !t.safeRetreat(c) && !t.onlyLessLate(c)
+		risksSuspension := t.lastMissLeft() && !j.Proven(c)
+		tooRisky := risksSuspension && !t.safeRetreat(c) && !t.onlyLessLate(c)
 		return !needsConsent && !tooRisky && (mayGrow || !grows)
 	})
 }
@@ -80,7 +81,7 @@ func (t tuner) safeRetreat(c model.Configuration) bool {
 }
 
 // onlyLessLate reports whether a size is above that of a job that is late anyway, and far later on its
-// baseline. A miss there would not count towards the bound on harm.
+// baseline. A miss there does not count towards the bound on harm if it clearly beats the baseline.
 func (t tuner) onlyLessLate(c model.Configuration) bool {
 	now := t.job.Current()
 	return cluster.Smaller(now, c) && t.usuallyLate(now) && t.LaterThanNow(t.job.Own())
@@ -224,11 +225,12 @@ func (t tuner) whyTrial(c model.Configuration) string {
 	j, incumbent := t.job, t.decision.Incumbent
 	saving := 1 - t.forecasts.Cost(c)/t.forecasts.Cost(incumbent)
 	percent := math.Round(100 * saving)
+	enlarges := cluster.Smaller(j.Current(), c) && j.Grows(c)
 	reason := fmt.Sprintf("trial with an expected improvement of %.0f%%", percent)
 	switch {
 	case t.rules.Inadequate(incumbent):
 		reason = fmt.Sprintf("trial because %s risks being late", incumbent)
-	case cluster.Smaller(j.Current(), c) && j.Deadline > 0 && t.rules.Inadequate(j.Current()) && j.Grows(c):
+	case enlarges && j.Deadline > 0 && t.rules.Inadequate(j.Current()):
 		reason = fmt.Sprintf("trial because %s risks being late", j.Current())
 	case saving <= 0 && j.CoresPerGiB(c) < params.SameMemoryPerCore*j.CoresPerGiB(incumbent):
 		reason = "trial of more memory per vCPU, which makes some jobs much faster"

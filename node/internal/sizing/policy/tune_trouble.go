@@ -21,7 +21,8 @@ func (t tuner) formerlyFaster(candidates []model.Configuration) (_ model.Configu
 		return now, false
 	}
 	smaller := seq.Filter(j.TriedSizes, func(c model.Configuration) bool {
-		return cluster.Smaller(c, now) && !j.Shrinks(c) && slices.Contains(candidates, c) && t.rules.AllowedButForLateness(c)
+		isTowardsBaseline := cluster.Smaller(c, now) && !j.Shrinks(c)
+		return isTowardsBaseline && slices.Contains(candidates, c) && t.rules.AllowedButForLateness(c)
 	})
 	if len(smaller) == 0 {
 		return now, false
@@ -38,7 +39,8 @@ func (t tuner) formerlyFaster(candidates []model.Configuration) (_ model.Configu
 func (t tuner) punctualButFailed() (_ model.Configuration, found bool) {
 	sizes := seq.Filter(t.job.TriedSizes, func(c model.Configuration) bool {
 		failedUnderTuning := slices.ContainsFunc(t.job.On(c), func(r *history.Run) bool { return r.Chosen && !r.Completed() })
-		return failedUnderTuning && t.permits(c) && !t.usuallyLate(c) && t.rules.RejectedAsUnfinished(c)
+		isRejected := failedUnderTuning && t.rules.RejectedAsUnfinished(c)
+		return isRejected && t.permits(c) && !t.usuallyLate(c)
 	})
 	return seq.MinBy(sizes, t.forecasts.Cost), len(sizes) > 0 && t.usuallyLate(t.decision.Incumbent)
 }

@@ -47,7 +47,10 @@ func (k *Checker) failedInIsolation(r *history.Run) bool {
 	failures := seq.Count(runs, func(other *history.Run) bool { return !other.Completed() })
 	witnesses := seq.Count(runs, func(other *history.Run) bool { return other.Completed() && other.Covers(r.Input()) })
 	isRare := failures <= 1 && witnesses >= params.MinRepeats
-	return r.Chosen && isRare && j.Grows(r.Configuration) && !r.RanOutOfMemory() && j.Latest.Start.After(r.Start)
+	mayBeChance := isRare && !r.RanOutOfMemory()
+	wasEnlarged := r.Chosen && j.Grows(r.Configuration)
+	hasSucceededSince := j.Latest.Start.After(r.Start)
+	return wasEnlarged && mayBeChance && hasSucceededSince
 }
 
 // impliesFailure reports whether a rejected run speaks against a smaller configuration too.

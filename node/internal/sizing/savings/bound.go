@@ -17,7 +17,8 @@ const neighbours = 2
 // assumes that the baseline changes as much as those sizes do, although small ones change most. A comparison
 // above those runs is lowered, and in either direction its range covers the difference.
 func boundByControls(j *facts.Job, all map[*history.Run]Comparison) {
-	isControl := func(r *history.Run) bool { return r.Configuration == j.Own() }
+	baseline := j.Own()
+	isControl := func(r *history.Run) bool { return r.Configuration == baseline }
 	bounded := map[*history.Run]Comparison{}
 	for _, runs := range splitAtLateRuns(history.Completed(j.Counted)) {
 		for i, r := range runs {

@@ -34,7 +34,7 @@ func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
 func widenForRareInput(j *facts.Job, all map[*history.Run]Comparison) {
 	controls := seq.Last(history.Completed(j.On(j.Own())), params.SampledRuns)
 	for r, c := range all {
-		if r.Logged() || !j.Shrinks(r.Configuration) {
+		if r.Logged() || r.Input() == 0 || !j.Shrinks(r.Configuration) {
 			continue
 		}
 		distances := seq.Map(controls, func(control *history.Run) float64 { return calc.LogDistance(control.Input(), r.Input()) })
