@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -27,10 +29,10 @@ func DescribeAim(s *karasuv1.SearchSettings) string {
 	text = ObjectiveNoun(text)
 	var limits []string
 	if s.GetTargetSeconds() > 0 {
-		limits = append(limits, Seconds(s.GetTargetSeconds()))
+		limits = append(limits, statedSeconds(s.GetTargetSeconds()))
 	}
 	if s.GetBudgetUsd() > 0 {
-		limits = append(limits, Dollars(s.GetBudgetUsd()))
+		limits = append(limits, statedDollars(s.GetBudgetUsd()))
 	}
 	if len(limits) > 0 {
 		text += " within " + strings.Join(limits, " and ")
@@ -39,6 +41,24 @@ func DescribeAim(s *karasuv1.SearchSettings) string {
 		text += fmt.Sprintf(", %.10g%% confidence", 100*s.GetConfidence())
 	}
 	return text
+}
+
+// statedSeconds is [Seconds] for a limit, which must not be rounded.
+func statedSeconds(seconds float64) string {
+	exact := time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
+	if printed, err := time.ParseDuration(Seconds(seconds)); err == nil && seconds >= 1 && printed != exact {
+		return exact.String()
+	}
+	return Seconds(seconds)
+}
+
+// statedDollars is [Dollars] for a limit, which must not be rounded.
+func statedDollars(usd float64) string {
+	digits := strings.NewReplacer("$", "", ",", "").Replace(Dollars(usd))
+	if printed, err := strconv.ParseFloat(digits, 64); err == nil && printed != usd {
+		return "$" + strconv.FormatFloat(usd, 'f', -1, 32)
+	}
+	return Dollars(usd)
 }
 
 // DescribeCandidates returns a phrase such as "4 or 9 nodes of m5.xlarge", or "" if settings list none.
