@@ -44,7 +44,7 @@ func (ev *evaluation) firstRunCaveats(q question, ranked ranking) []string {
 	}
 	p, caveats := ev.problem, ev.retryNotes()
 	if ev.goal.Limited() && !ev.levelKnown() {
-		caveats = append(caveats, uncheckedLimits(p))
+		caveats = append(caveats, ev.uncheckedLimits())
 	}
 	switch {
 	case ev.foresight.basis != "":
@@ -150,9 +150,9 @@ func otherPrograms(p *search.Problem) []string {
 const largeInputBytes = 512e9
 
 // uncheckedLimits says that nothing shows yet whether a job can meet its limits.
-func uncheckedLimits(p *search.Problem) string {
-	text := fmt.Sprintf("the %s cannot be checked until a run has completed", limits(p))
-	if p.Target > 0 {
+func (ev *evaluation) uncheckedLimits() string {
+	text := fmt.Sprintf("the %s cannot be checked until a run has completed", ev.goal.Noun())
+	if ev.goal.Deadline > 0 {
 		text += "; until then, a faster size is preferred if it costs little more, however tight the target is"
 	}
 	return text

@@ -31,6 +31,7 @@ func goalCases() map[string]*karasuv1.SearchSettings {
 		"lowest cost within 12m":              {TargetSeconds: 720},
 		"95% confidence":                      {TargetSeconds: 720, Confidence: 0.95},
 		"lowest cost within $0.500":           {BudgetUsd: 0.5},
+		"$0.550, 95% confidence":              {BudgetUsd: 0.55, Confidence: 0.95},
 		"parallel efficiency of at least 70%": {MinEfficiency: 0.7},
 		"lowest runtime within $0.600":        {Objective: "runtime", BudgetUsd: 0.6},
 		"lowest energy within 12m":            {Objective: "energy", TargetSeconds: 720},

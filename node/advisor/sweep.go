@@ -157,6 +157,7 @@ func (a *Advisor) bestInSweep(ctx context.Context, req *karasuv1.SweepRequest, f
 // follow sets a sweep's goal, and removes the sizes that it does not list. If none would remain, it rules them out instead.
 func (f *predictions) follow(g goal.Goal) {
 	f.goal = g
+	f.applyBudget(0)
 	isListed := func(o deadline.Option) bool { return g.Listed.Admits(o.Configuration) }
 	anyListed := slices.ContainsFunc(f.options, isListed)
 	for i, o := range slices.Backward(f.options) {
@@ -165,6 +166,13 @@ func (f *predictions) follow(g goal.Goal) {
 		} else if !isListed(o) {
 			f.options, f.predictions = slices.Delete(f.options, i, i+1), slices.Delete(f.predictions, i, i+1)
 		}
+	}
+}
+
+// applyBudget judges the predictions from an index on by the goal's budget too, if the job's own model made them.
+func (f *predictions) applyBudget(from int) {
+	if f.goal.BudgetUSD > 0 && f.job != nil && f.target.GetMethod() == "" {
+		advice.JudgeByLimits(f.job.job.Within(f.goal.Limits), f.predictions[from:])
 	}
 }
 
@@ -241,7 +249,9 @@ func (a *Advisor) indexIn(ctx context.Context, f *predictions, o option) (int, e
 	}
 	added, limit := len(f.options), f.goal.Deadline
 	if f.job != nil {
-		return added, f.addOption(o, limit)
+		err := f.addOption(o, limit)
+		f.applyBudget(added)
+		return added, err
 	}
 	one, err := a.forecast(ctx, f.target, []string{o.Configuration.MachineType}, []int{o.Configuration.ScaleOut}, limit)
 	if err != nil {

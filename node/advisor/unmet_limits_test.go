@@ -1,6 +1,7 @@
 package advisor_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -30,5 +31,25 @@ func TestABudgetThatIsOftenExceededIsNamed(t *testing.T) {
 		if reason := f.analysis(t, "new").GetAdvice().GetReason(); reason.GetKind() != "budget-unmet" {
 			t.Errorf("for %s, analyze gives the reason %v", objective, reason)
 		}
+	}
+}
+
+func TestANarrowMissDoesNotMoveAJobToASizeThatIsAlwaysLate(t *testing.T) {
+	s, job := smoothSearch(700), amdahl(310, 600) // 385 s on 8 nodes, and 360 s on 12
+	s.ScaleOuts = []uint32{4, 8, 12}
+	f := searchedOn(t, s, job, 4, 8, 12)
+	f.produce(t, runOn(4, 1, 0), 3, job)
+	if nodes := nodesOfRuns(f.produce(t, runOn(4, 1, 355), 15, job.unsteady())); slices.Min(nodes[2:]) != 12 {
+		t.Errorf("the job runs on %v nodes", nodes)
+	}
+}
+
+func TestAHeldJobDoesNotStayLargerThanItsTargetNeeds(t *testing.T) {
+	s := smoothSearch(1030)
+	s.Objective, s.ScaleOuts = "energy", []uint32{2, 3, 4, 6, 8, 12}
+	f := searchedOn(t, s, amdahl(266, 1580), s.GetScaleOuts()...)
+	f.produce(t, runOn(3, 1, 0), 7, amdahl(266, 1580).unsteady())
+	if nodes := nodesOfRuns(f.produce(t, runOn(3, 2, 0), 15, amdahl(266, 3160).unsteady())); nodes[14] != 6 {
+		t.Errorf("the job runs on %v nodes", nodes)
 	}
 }

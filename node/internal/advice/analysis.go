@@ -179,14 +179,23 @@ func proposal(j *sizing.Assessment, a policy.Advice, executors *karasuv1.MemoryA
 	return out
 }
 
-// addChance states how likely the proposed size is to meet the deadline, where the forecast can say.
+// addChance states how likely the proposed size is to meet each limit, where the forecast can say.
 func addChance(j *sizing.Assessment, a policy.Advice, out *karasuv1.SizingAdvice) {
-	if j.Deadline == 0 || j.Runs() == 0 || a.Release != nil || a.Action == policy.None {
+	if !j.Limited() || j.Runs() == 0 || a.Release != nil || a.Action == policy.None {
 		return
 	}
-	chance := j.Prediction(a.Size).MeetsTarget
-	out.ProbabilityOfMeetingDeadline = &chance
-	out.Reason.Text = strings.TrimSpace(fmt.Sprintf("%s A run is %s likely to finish within %s.", out.GetReason().GetText(), report.Chance(chance), report.Seconds(j.Deadline)))
+	o := j.Option(a.Size)
+	var clauses []string
+	if j.Deadline > 0 {
+		out.ProbabilityOfMeetingDeadline = new(o.InTime())
+		clauses = append(clauses, report.Chance(o.InTime())+" likely to finish within "+report.Seconds(j.Deadline))
+	}
+	if j.BudgetUSD > 0 && o.CostUSD != nil {
+		clauses = append(clauses, report.Chance(o.WithinBudget())+" likely to meet the budget")
+	}
+	if len(clauses) > 0 {
+		out.Reason.Text = strings.TrimSpace(fmt.Sprintf("%s A run is %s.", out.GetReason().GetText(), strings.Join(clauses, " and ")))
+	}
 }
 
 // minLostUSD is the cost of failed runs from which checkpoints are suggested.

@@ -19,6 +19,17 @@ type Limits struct {
 // Limited reports whether there is a target or a budget.
 func (l Limits) Limited() bool { return l.Deadline > 0 || l.BudgetUSD > 0 }
 
+// Noun names the limits in a sentence.
+func (l Limits) Noun() string {
+	switch {
+	case l.Deadline > 0 && l.BudgetUSD > 0:
+		return "target and budget"
+	case l.BudgetUSD > 0:
+		return "budget"
+	}
+	return "target"
+}
+
 // SecondsOn returns how long a run on a candidate may take, or +Inf. A budget applies only if the price is known.
 func (l Limits) SecondsOn(c *search.Candidate) float64 {
 	seconds := cmp.Or(l.Deadline, math.Inf(1))

@@ -27,6 +27,7 @@ package sizing
 import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/ensemble"
+	"github.com/karasu-project/karasu/node/internal/goal"
 	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
@@ -127,6 +128,13 @@ func (a *Assessment) withRelated(related []search.Support) *Assessment {
 	}
 	r := a.request
 	r.Related = related
+	return Assess(r)
+}
+
+// Within returns the assessment of the same job under other limits.
+func (a *Assessment) Within(limits goal.Limits) *Assessment {
+	r := a.request
+	r.Goal.Limits = limits
 	return Assess(r)
 }
 

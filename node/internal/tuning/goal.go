@@ -77,23 +77,23 @@ func goalClauses(j *sizing.Assessment, c model.Configuration) []string {
 	if !g.Listed.Admits(c) {
 		clauses = append(clauses, c.String()+" is not among those sizes")
 	}
-	if clause := budgetClause(j.Option(c), g.Limits); clause != "" {
+	if clause := budgetClause(j, c, g.Limits); clause != "" {
 		clauses = append(clauses, clause)
 	}
 	return clauses
 }
 
 // budgetClause warns of a size that typically exceeds the budget, or misses a stated confidence, or is "".
-func budgetClause(o sizing.Option, limits goal.Limits) string {
-	if limits.BudgetUSD == 0 || o.CostUSD == nil {
+func budgetClause(j *sizing.Assessment, c model.Configuration, limits goal.Limits) string {
+	if limits.BudgetUSD == 0 {
 		return ""
 	}
-	usd := *o.CostUSD
-	if usd > limits.BudgetUSD {
-		return "a run is expected to exceed the budget, at " + report.Dollars(usd)
-	}
-	if chance := o.Within(o.Estimate, o.Seconds*limits.BudgetUSD/usd); chance < limits.Confidence {
-		return "a run is only " + report.Chance(chance) + " likely to meet the budget"
+	switch o := j.Within(limits).Option(c); {
+	case o.CostUSD == nil:
+	case *o.CostUSD > limits.BudgetUSD:
+		return "a run is expected to exceed the budget, at " + report.Dollars(*o.CostUSD)
+	case o.WithinBudget() < limits.Confidence:
+		return "a run is only " + report.Chance(o.WithinBudget()) + " likely to meet the budget"
 	}
 	return ""
 }

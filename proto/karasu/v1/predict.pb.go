@@ -158,9 +158,11 @@ type RuntimePrediction struct {
 	// Why the job's history rules the configuration out; empty if it does not.
 	Veto string `protobuf:"bytes,10,opt,name=veto,proto3" json:"veto,omitempty"`
 	// vCPUs x nodes x runtime in hours.
-	CoreHours     *float64 `protobuf:"fixed64,11,opt,name=core_hours,json=coreHours,proto3,oneof" json:"core_hours,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CoreHours *float64 `protobuf:"fixed64,11,opt,name=core_hours,json=coreHours,proto3,oneof" json:"core_hours,omitempty"`
+	// Of a run within both the budget and the deadline. Only a sweep of a job with a budget and a completed run has it.
+	ProbabilityOfMeetingLimits *float64 `protobuf:"fixed64,12,opt,name=probability_of_meeting_limits,json=probabilityOfMeetingLimits,proto3,oneof" json:"probability_of_meeting_limits,omitempty"`
+	unknownFields              protoimpl.UnknownFields
+	sizeCache                  protoimpl.SizeCache
 }
 
 func (x *RuntimePrediction) Reset() {
@@ -266,6 +268,13 @@ func (x *RuntimePrediction) GetVeto() string {
 func (x *RuntimePrediction) GetCoreHours() float64 {
 	if x != nil && x.CoreHours != nil {
 		return *x.CoreHours
+	}
+	return 0
+}
+
+func (x *RuntimePrediction) GetProbabilityOfMeetingLimits() float64 {
+	if x != nil && x.ProbabilityOfMeetingLimits != nil {
+		return *x.ProbabilityOfMeetingLimits
 	}
 	return 0
 }
@@ -894,7 +903,7 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\targuments\x18\x06 \x03(\v2\x13.karasu.v1.ArgumentR\targuments\x12\x12\n" +
 	"\x04solo\x18\a \x01(\bR\x04solo\x12\x16\n" +
 	"\x06method\x18\b \x01(\tR\x06method\x12\x18\n" +
-	"\avariant\x18\t \x01(\tR\avariant\"\xae\x04\n" +
+	"\avariant\x18\t \x01(\tR\avariant\"\x98\x05\n" +
 	"\x11RuntimePrediction\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x14\n" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12'\n" +
@@ -909,12 +918,14 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\x04veto\x18\n" +
 	" \x01(\tR\x04veto\x12\"\n" +
 	"\n" +
-	"core_hours\x18\v \x01(\x01H\x04R\tcoreHours\x88\x01\x01B\v\n" +
+	"core_hours\x18\v \x01(\x01H\x04R\tcoreHours\x88\x01\x01\x12F\n" +
+	"\x1dprobability_of_meeting_limits\x18\f \x01(\x01H\x05R\x1aprobabilityOfMeetingLimits\x88\x01\x01B\v\n" +
 	"\t_cost_usdB\x0f\n" +
 	"\r_cost_low_usdB\x10\n" +
 	"\x0e_cost_high_usdB\"\n" +
 	" _probability_of_meeting_deadlineB\r\n" +
-	"\v_core_hours\"\xc6\x01\n" +
+	"\v_core_hoursB \n" +
+	"\x1e_probability_of_meeting_limits\"\xc6\x01\n" +
 	"\x10PredictionSource\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +

@@ -26,3 +26,12 @@ func TestTheHeadlineOfASweepAgreesWithItsRows(t *testing.T) {
 		}
 	}
 }
+
+func TestASweepSaysThatItsChoiceMissesTheConfidenceOfABudget(t *testing.T) {
+	var w bytes.Buffer
+	chosen := &karasuv1.RuntimePrediction{MachineType: "m5.xlarge", Nodes: 4, ProbabilityOfMeetingLimits: new(0.75)}
+	printBudgetRisk(&w, &karasuv1.JobGoal{BudgetUsd: 1, Confidence: 0.95}, chosen)
+	if want := "4xm5.xlarge is 75% likely to meet the budget, which is below the goal's confidence.\n"; w.String() != want {
+		t.Errorf("%q, want %q", w.String(), want)
+	}
+}

@@ -345,6 +345,8 @@ const (
 	AcceptedMissPenalty = 1
 	// ClearlySlower is the ratio of runtimes from which one late size is worse than another. It is twice the usual noise.
 	ClearlySlower = 1.1
+	// ClearlyLikelier is the difference in the probability of being in time from which one late size is better than another.
+	ClearlyLikelier = 0.15
 	// MinOnsetSlowdown is the slowdown from which two late runs in a row are taken for a change of the job.
 	MinOnsetSlowdown = 1.2
 	// MaxExtrapolation is how many times the difference between two measured sizes is extended to a third.

@@ -96,10 +96,6 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, finding.New(finding.NoSuccess))
 	case j.Obstacle().Exists():
 		return advise(None, now, j.Obstacle().Finding())
-	case p.holds(now) && p.rules.OverBudget(now) && j.OnSearchResult():
-		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run now costs more than the job's budget. Search again, or raise the budget."))
-	case p.holds(now) && p.oftenOverBudget(now):
-		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run is now too likely to exceed the job's budget. Search again, or raise the budget."))
 	}
 	if result, searched := p.searched(candidates); searched {
 		return p.adviseSearched(result)
@@ -126,7 +122,7 @@ func (p *Planner) lessMemoryIsCheaper(smaller, resized model.Configuration) bool
 	return usd != nil && *usd < min(p.forecasts.Cost(resized), (1-params.MinMemorySaving)*p.forecasts.Cost(now))
 }
 
-func (p *Planner) resize(candidates []model.Configuration) Advice {
+func (p *Planner) resizeWithinLimits(candidates []model.Configuration) Advice {
 	now, chosen := p.job.Current(), p.choose(candidates)
 	furtherOverBudget := p.rules.OverBudget(chosen) && p.forecasts.Cost(chosen) > p.forecasts.Cost(now)
 	needlesslyDearer := furtherOverBudget && p.rules.Check(now, rules.Veto) == nil
@@ -141,30 +137,13 @@ func (p *Planner) resize(candidates []model.Configuration) Advice {
 		return advise(actionTo(now, chosen), chosen, p.whyChange(chosen))
 	case p.rules.Inadequate(now) && p.riskAccepted(now):
 		return p.adviseSearched(now)
-	case p.rules.Inadequate(now) && p.rules.OverBudget(now) && p.job.Deadline == 0:
-		return advise(None, now, finding.New(finding.BudgetUnmet).With(
-			"A run costs more than the job's budget, and no allowed size is likely to meet it within the default slowdown limit. Give a --target to allow slower sizes."))
-	case p.rules.Inadequate(now) && p.rules.OverBudget(now):
-		return advise(None, now, finding.New(finding.BudgetUnmet).With("A run costs more than the job's budget, and no allowed size is likely to meet all limits."))
-	case p.rules.Inadequate(now) && p.budgetIsObstacle(candidates):
-		return advise(None, now, finding.New(finding.BudgetUnmet).With("No allowed size is likely enough to meet the job's budget and its other limits."))
+	case p.rules.Inadequate(now) && p.rules.MissesBudget(now):
+		return advise(None, now, finding.New(finding.BudgetUnmet).With("No allowed size is likely enough to meet the job's budget."))
 	case p.rules.Inadequate(now):
 		best := p.closest(candidates)
 		return advise(None, now, finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.forecasts.Of(best).High))
 	}
 	return p.keep(candidates)
-}
-
-// budgetIsObstacle reports whether a job has a budget, and some candidate would otherwise be fast enough.
-func (p *Planner) budgetIsObstacle(candidates []model.Configuration) bool {
-	return p.job.BudgetUSD > 0 && p.forecasts.Of(p.closest(candidates)).High <= p.job.ApplicationSeconds()
-}
-
-// oftenOverBudget reports whether production clearly misses a confidence that the user stated for a budget.
-func (p *Planner) oftenOverBudget(c model.Configuration) bool {
-	j := p.job
-	hasStrictBudget := j.BudgetUSD > 0 && j.Confidence > params.DefaultConfidence
-	return hasStrictBudget && j.Tuned() && p.rules.InTime(c) < params.DefaultConfidence
 }
 
 // actionTo returns the action that leads from one configuration to another.
@@ -186,6 +165,8 @@ func (p *Planner) whyChange(chosen model.Configuration) finding.Finding {
 	case p.usuallyLate(now) && !p.usuallyLate(chosen) && p.rules.Inadequate(chosen):
 		return finding.New(LessLate).With(fmt.Sprintf("No size is %.0f%% likely to finish within %s, but a typical run on this one does.",
 			100*p.job.Confidence, finding.Seconds(p.job.Deadline)))
+	case p.rules.OnlyBudgetLimits() && !p.rules.Inadequate(chosen):
+		return p.whyWithinBudget(chosen)
 	case p.rules.Check(now, rules.Veto) != nil || p.rules.Inadequate(chosen):
 		return finding.New(finding.UnsafeNow)
 	case p.job.Deadline > 0 && chosen == p.job.Own() && p.rules.InTime(chosen) < p.job.Confidence:
@@ -201,6 +182,9 @@ func (p *Planner) keep(candidates []model.Configuration) Advice {
 	j, now := p.job, p.job.Current()
 	because := func(kind finding.Kind, figures ...float64) Advice {
 		return advise(Keep, now, finding.New(kind, figures...))
+	}
+	if p.rules.OnlyBudgetLimits() {
+		return advise(Keep, now, finding.New(WithinBudget).With("It meets the budget, and no other allowed size saves enough to be worth a change."))
 	}
 	if p.rules.FailedBelowCurrent() {
 		return because(finding.FailureBound, scaling.MinSaving, p.rules.Limit())

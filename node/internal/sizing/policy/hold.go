@@ -8,7 +8,9 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/rules"
+	"github.com/karasu-project/karasu/optimizer/search"
 )
 
 // The engine only lowers cost. A job with another goal keeps the size that it has for that goal, unless
@@ -25,14 +27,28 @@ const (
 
 // holds reports whether the goal keeps the job on a size, whatever another one would save.
 func (p *Planner) holds(c model.Configuration) bool {
-	missesTarget := p.job.Deadline > 0 && p.rules.Inadequate(c) && !p.riskAccepted(c)
+	missesTarget := p.job.Deadline > 0 && p.rules.WithoutBudget().Inadequate(c) && !p.riskAccepted(c)
 	return !p.job.Tunable() && !missesTarget
 }
 
 // searched returns the size on which the job's search has stopped, if that is still the answer.
 func (p *Planner) searched(candidates []model.Configuration) (_ model.Configuration, applies bool) {
 	result, applies := p.job.SearchResult()
-	return result, applies && slices.Contains(candidates, result) && p.rules.Check(result, rules.Veto) == nil && !p.usuallyLate(result)
+	return result, applies && slices.Contains(candidates, result) && p.rules.Check(result, rules.Veto) == nil && !p.hasOutgrownLimits(result)
+}
+
+func (p *Planner) hasOutgrownLimits(c model.Configuration) bool {
+	return p.usuallyLate(c) || p.hasOutgrownBudget(c)
+}
+
+// Supersedes reports whether production contradicts a size as the result of the job's search: the size no
+// longer meets the limits, or the search had found another one before tuning began.
+func (p *Planner) Supersedes(result model.Configuration) bool {
+	j := p.job
+	if !j.InProduction() || j.Latest.Trial {
+		return false
+	}
+	return p.hasOutgrownLimits(result) || j.Tuned() && result != j.History.Search.Size
 }
 
 func (p *Planner) adviseSearched(result model.Configuration) Advice {
@@ -52,6 +68,9 @@ func (p *Planner) adviseHeld() Advice {
 	if p.job.IsStudy() && !p.job.History.Search.Stopped {
 		reason = finding.New(OpenStudy, p.job.MinEfficiency)
 	}
+	if now := p.job.Current(); p.hasOutgrownBudget(now) {
+		reason = p.whyHeldOverBudget(now)
+	}
 	return advise(None, p.job.Current(), reason)
 }
 
@@ -63,6 +82,18 @@ func (t tuner) heldSizes() []model.Configuration {
 		wasChosen := slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Chosen })
 		return c == j.Own() || wasChosen && !j.OnSearchResult()
 	})
+}
+
+// hold keeps the incumbent. If a target has enlarged the job, it first tries the smaller sizes that should
+// be in time, since they are better for every objective but the runtime.
+func (t tuner) hold() {
+	d := t.decision
+	mayStepBack := t.job.Objective() != search.Runtime && d.Trials < params.MaxTrials
+	if smaller := t.stepBack(t.trialCandidates(d.Incumbent)); mayStepBack && !t.job.Proven(smaller) {
+		t.run(smaller, search.TuningTrial, t.whyTrial(smaller))
+		return
+	}
+	t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
 }
 
 func (t tuner) whyHeld() string {

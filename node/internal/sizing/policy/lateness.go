@@ -44,7 +44,7 @@ func (p *Planner) worthTheirPrice(candidates []model.Configuration) []model.Conf
 }
 
 // lessLate replaces a size that is usually late by a measured one that is not or, failing that, by one that is
-// clearly faster. No size is ruled out for its lateness in favour of a later one.
+// clearly faster or likelier to be in time. No size is ruled out for its lateness in favour of a later one.
 func (p *Planner) lessLate(from model.Configuration, candidates []model.Configuration) model.Configuration {
 	if !p.usuallyLate(from) {
 		return from
@@ -59,7 +59,10 @@ func (p *Planner) lessLate(from model.Configuration, candidates []model.Configur
 	}
 	measured = append(measured, from)
 	limit := params.ClearlySlower * slices.Min(seq.Map(measured, seconds))
-	return seq.MinBy(seq.Filter(measured, func(c model.Configuration) bool { return seconds(c) <= limit }), p.forecasts.Cost)
+	asFast := seq.Filter(measured, func(c model.Configuration) bool { return seconds(c) <= limit })
+	minChance := slices.Max(seq.Map(asFast, p.rules.InTime)) - params.ClearlyLikelier
+	asLikely := seq.Filter(asFast, func(c model.Configuration) bool { return p.rules.InTime(c) >= minChance })
+	return seq.MinBy(asLikely, p.forecasts.Cost)
 }
 
 // LaterThanNow reports whether a size is usually late, and clearly slower than the one that tuning has moved
@@ -70,6 +73,20 @@ func (p *Planner) LaterThanNow(c model.Configuration) bool {
 		return false
 	}
 	return p.usuallyLate(c) && p.forecasts.Of(c).Seconds > params.ClearlySlower*p.forecasts.Of(now).Seconds
+}
+
+// InsteadOfLate returns the size to name in place of one that is best for the rest of the goal, but usually late.
+func (p *Planner) InsteadOfLate(best model.Configuration, candidates []model.Configuration) (_ model.Configuration, found bool) {
+	j := p.job
+	if j.Runs() == 0 || !p.usuallyLate(best) {
+		return best, false
+	}
+	if j.BudgetUSD > 0 {
+		if timely := p.resize(candidates).Size; !p.usuallyLate(timely) && slices.Contains(candidates, timely) {
+			return timely, true
+		}
+	}
+	return j.Current(), p.LaterThanNow(best) && j.Listed.Admits(j.Current())
 }
 
 // nextSizeUp replaces a size that has been late by a larger one that was as fast when the job had less input.

@@ -198,7 +198,7 @@ func (t tuner) decide(obstacle string) {
 		d.Incumbent = t.job.Current()
 		t.run(d.Incumbent, search.TuningSettled, "a run was unusually fast; checking whether the job has changed")
 	case t.holds(d.Incumbent):
-		t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
+		t.hold()
 	case t.lastMissLeft():
 		t.sizeTrial()
 		if d.State == search.TuningSettled && !d.AwaitsResume {

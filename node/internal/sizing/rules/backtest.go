@@ -15,7 +15,7 @@ import (
 // backtest rules out a size that makes a punctual run late, or a late run much later. Runs that were slow
 // by chance do so only if there are too many.
 func (k *Checker) backtest(c model.Configuration) string {
-	if k.onlyBudgetLimits() {
+	if k.OnlyBudgetLimits() {
 		return ""
 	}
 	harmed := seq.Filter(k.tester.Replay(c), func(r backtest.Replayed) bool { return k.harms(c, r) })
@@ -29,12 +29,6 @@ func (k *Checker) backtest(c model.Configuration) string {
 		return ""
 	}
 	return fmt.Sprintf("%d of %d runs were slow enough to be late on it; %s", len(missed), len(k.job.Cases), describeWorst(missed))
-}
-
-// onlyBudgetLimits reports whether the default slowdown gives way to a budget that the job's own size
-// exceeds. That default protects a job whose cost is minimised, and no other.
-func (k *Checker) onlyBudgetLimits() bool {
-	return k.job.Deadline == 0 && !k.job.Tunable() && k.OverBudget(k.job.Own())
 }
 
 // expectedMisses returns the number of misses in [params.HarmWindow] runs. Its prior is one miss in as many runs.

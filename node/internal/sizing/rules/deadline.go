@@ -31,7 +31,7 @@ func (k *Checker) deadline(c model.Configuration) string {
 		return ""
 	}
 	limit := finding.Seconds(k.Limit())
-	if k.affordableSeconds(c) < k.Limit() {
+	if k.affordableSeconds(c) < k.Limit() || k.OnlyBudgetLimits() {
 		limit = "the budget"
 	}
 	reason := fmt.Sprintf("it is %.0f%% likely to finish within %s", math.Floor(100*chance), limit)
@@ -55,17 +55,6 @@ func (k *Checker) RequestedSeconds(c model.Configuration) float64 {
 	return min(k.job.ApplicationSeconds(), k.affordableSeconds(c))
 }
 
-func (k *Checker) affordableSeconds(c model.Configuration) float64 {
-	if k.job.BudgetUSD == 0 {
-		return math.Inf(1)
-	}
-	daily := k.job.Price(c, k.forecasts.Held(c), params.Day.Seconds())
-	if daily == nil {
-		return math.Inf(1)
-	}
-	return params.Day.Seconds() * k.job.BudgetUSD / *daily
-}
-
 // InTime returns the probability that a run meets the goal, apart from failures that the job has on
 // any size. A requested deadline must hold on a slow day too, whereas the default limit compares
 // sizes at equal input. Tuning holds each run to that limit, so noise counts for a tuned job.
@@ -73,7 +62,7 @@ func (k *Checker) InTime(c model.Configuration) float64 {
 	j, f := k.job, k.forecasts.Of(c)
 	chance := f.Within(f.Estimate, k.RequestedSeconds(c))
 	switch {
-	case j.Deadline > 0 || c == j.Own():
+	case j.Deadline > 0 || c == j.Own() || k.OnlyBudgetLimits():
 		return chance
 	case j.Tuned():
 		// The limit is a multiple of the baseline's runtime, which is known only from its own noisy runs.
