@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -50,6 +51,8 @@ const (
 	argumentSlope
 	argumentValue
 	settingFeature
+	gapFeature
+	configurationGapFeature
 )
 
 // The indices of the two features that every design has.
@@ -107,6 +110,9 @@ type design struct {
 	vCPUs        func(string) float64
 	// arguments holds the latest value of each argument that is modelled.
 	arguments []argument
+	// gaps are in ascending order. firstInput has the input of each configuration's first run that states one.
+	gaps       []gap
+	firstInput map[model.Configuration]float64
 }
 
 type argument struct {
@@ -185,9 +191,11 @@ func (d *design) row(c model.Configuration, inputBytes float64, arguments model.
 	d.add(&x, feature{kind: interaction}, interactionSD*x.input*x.cores)
 	d.add(&x, feature{kind: machineFeature, name: c.MachineType}, machineSD)
 	x.own = d.add(&x, feature{configurationFeature, c.MachineType, c.ScaleOut}, configurationSD)
-	if values := d.addArguments(&x, arguments); values != "" {
+	values := d.addArguments(&x, arguments)
+	if values != "" {
 		x.own = d.add(&x, feature{settingFeature, c.MachineType + values, c.ScaleOut}, settingSD)
 	}
+	d.addGaps(&x, c, cmp.Or(inputBytes, d.input), values)
 	return x
 }
 

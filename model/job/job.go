@@ -36,6 +36,9 @@ type Options struct {
 	// NoiseFromRepeats keeps the first run on each further configuration out of the estimate of noise.
 	// That run may differ from the others because of its size, as below a memory cliff.
 	NoiseFromRepeats bool
+	// CliffsInInput lets each configuration respond in its own way to a large step in the input size, as it does if
+	// that crosses its memory cliff. Otherwise, such a response counts as noise or as a change of the job.
+	CliffsInInput bool
 	// KnownChanges are the starts of runs at which the runtime is known to have changed, however few runs
 	// show that. Other times are ignored.
 	KnownChanges []time.Time
@@ -75,6 +78,9 @@ func Fit(runs []model.Run, o Options) *Model {
 	}
 	m.inputs = recentInputs(completed)
 	m.design = newDesign(completed, m.inputs.typical, o.VCPUs)
+	if o.CliffsInInput {
+		m.design.findGaps(completed)
+	}
 	m.samples = m.design.samples(completed)
 	if o.NoiseFromRepeats {
 		markNewConfigurations(m.samples)

@@ -148,3 +148,28 @@ func BenchmarkFit(b *testing.B) {
 		})
 	}
 }
+
+// Twice the input makes 4 nodes five times as slow, and 8 nodes twice as slow.
+func TestACliffInTheInputIsNeitherNoiseNorAChange(t *testing.T) {
+	phases := []struct {
+		nodes       int
+		gb, seconds float64
+	}{{8, 100, 600}, {4, 100, 1000}, {8, 200, 1200}, {4, 200, 5000}}
+	const runsPerPhase = 5
+	runs := daily(runsPerPhase*len(phases)).Runs("orders", 1)
+	for i := range runs {
+		r, p := &runs[i], phases[i/runsPerPhase]
+		r.Configuration.ScaleOut, r.Workload.InputBytes, r.RuntimeSeconds = p.nodes, p.gb*1e9, p.seconds
+	}
+	m := job.Fit(runs, job.Options{CliffsInInput: true})
+	if len(m.Changes()) > 0 || m.Noise() > 0.05 {
+		t.Errorf("changes %v, noise %.2f", m.Changes(), m.Noise())
+	}
+	for _, r := range runs {
+		d, err := m.Predict(r.Configuration, r.Workload.InputBytes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		near(t, fmt.Sprint(r.Configuration, " at ", r.Workload.InputBytes), d.Median(), r.RuntimeSeconds, 0.03)
+	}
+}
