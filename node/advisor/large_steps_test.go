@@ -173,3 +173,39 @@ func TestAStudyForecastsNothingBeyondItsFailures(t *testing.T) {
 		t.Errorf("after the trials %v, the curve goes on to %d nodes", tried, largest)
 	}
 }
+
+func failsFrom(nodes float64) secondsOn {
+	return func(n float64) float64 {
+		if n >= nodes {
+			return 0
+		}
+		return 100 + 1200/n
+	}
+}
+
+func TestAComputeBoundJobStaysBelowItsFailures(t *testing.T) {
+	for _, limit := range []float64{4, 5, 8} {
+		f, s := newSlowFixture(t), smoothSearch(100+1200/limit)
+		state, tried := f.follow(t, s, 10, failsFrom(limit).run)
+		var nodes []uint32
+		for _, step := range state.GetSteps() {
+			nodes = append(nodes, step.GetRun().GetConfiguration().GetScaleOut())
+		}
+		nodes = append(nodes, nodesOfRuns(f.produce(t, runOn(2, 0, 0), 8, failsFrom(limit)))...)
+		failures := slices.DeleteFunc(slices.Clone(nodes), func(n uint32) bool { return float64(n) < limit })
+		if slices.Reverse(failures); len(failures) == 0 || !slices.IsSorted(failures) {
+			t.Errorf("a job that fails from %g nodes on runs on %v, of which %d are trials", limit, nodes, len(tried))
+		}
+	}
+}
+
+func TestAComputeBoundJobThatAlwaysFailsOnlyDoubles(t *testing.T) {
+	s := smoothSearch(0)
+	s.ScaleOuts = []uint32{1, 2, 4, 8, 16, 32, 64, 128}
+	state, tried := newFixture(t).follow(t, s, 10, failsFrom(1).run)
+	for _, step := range state.GetSteps() {
+		if step.GetRun().GetConfiguration().GetScaleOut() > 16 || !state.GetNext().GetStop() {
+			t.Fatalf("the search tries %v", tried)
+		}
+	}
+}

@@ -41,7 +41,12 @@ func newSlowFixture(t *testing.T) fixture {
 }
 
 // produce runs the job "new" as karasu run does, and returns the answer for each run.
-func (f fixture) produce(t *testing.T, stated *karasuv1.BeginRunRequest, runs int, job secondsOn) (answers []*karasuv1.BeginRunResponse) {
+func (f fixture) produce(t *testing.T, stated *karasuv1.BeginRunRequest, runs int, job secondsOn) []*karasuv1.BeginRunResponse {
+	t.Helper()
+	return f.produceWith(t, stated, runs, job.run)
+}
+
+func (f fixture) produceWith(t *testing.T, stated *karasuv1.BeginRunRequest, runs int, run func(int, *karasuv1.Configuration) (float64, karasuv1.Outcome)) (answers []*karasuv1.BeginRunResponse) {
 	t.Helper()
 	logs := succeeded(importer.New(config.Home{}, config.Config{}, f.Catalog, f.runs, slog.New(slog.DiscardHandler)))
 	tuner := succeeded(tuning.New(t.Context(), f.runs, f.Advisor, logs))
@@ -49,7 +54,7 @@ func (f fixture) produce(t *testing.T, stated *karasuv1.BeginRunRequest, runs in
 		r := &karasuv1.BeginRunRequest{Job: "new", RunId: f.Now().String()}
 		proto.Merge(r, stated)
 		begun := succeeded(tuner.BeginRun(t.Context(), connect.NewRequest(r))).Msg
-		seconds, outcome := job.run(n, begun.GetConfiguration())
+		seconds, outcome := run(n, begun.GetConfiguration())
 		ending := &karasuv1.FinishRunRequest{Run: r, RuntimeSeconds: seconds, Result: karasuv1.RunResult_RUN_RESULT_SUCCEEDED}
 		if outcome == failed {
 			ending.Result = karasuv1.RunResult_RUN_RESULT_FAILED

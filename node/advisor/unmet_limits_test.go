@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 func TestAnUnreachableConfidenceDoesNotAdviseALateBaseline(t *testing.T) {
@@ -51,5 +53,35 @@ func TestAHeldJobDoesNotStayLargerThanItsTargetNeeds(t *testing.T) {
 	f.produce(t, runOn(3, 1, 0), 7, amdahl(266, 1580).unsteady())
 	if nodes := nodesOfRuns(f.produce(t, runOn(3, 2, 0), 15, amdahl(266, 3160).unsteady())); nodes[14] != 6 {
 		t.Errorf("the job runs on %v nodes", nodes)
+	}
+}
+
+func TestASearchAcceptsNoRiskOfAJobThatHasSinceGrown(t *testing.T) {
+	s := smoothSearch(325)
+	s.ScaleOuts = []uint32{8, 16}
+	f := searchedOn(t, s, amdahl(240, 400), 8, 16)
+	f.produce(t, runOn(8, 0, 0), 5, amdahl(240, 400).unsteady())
+	for _, a := range f.produce(t, runOn(8, 0, 0), 8, amdahl(240, 800)) {
+		if strings.Contains(a.GetReason(), "search accepted") {
+			t.Fatal(a.GetReason())
+		}
+	}
+}
+
+func TestCoreHoursLeaveTheirMachineTypeForABudget(t *testing.T) {
+	f, s := newSlowFixture(t), smoothSearch(400)
+	s.Objective, s.BudgetUsd, s.MachineTypes, s.ScaleOuts = "core-hours", 1.15, []string{"m5.8xlarge", "r5.8xlarge"}, []uint32{4, 12}
+	seconds := func(c *karasuv1.Configuration) float64 {
+		return 100 + map[string]float64{"m5.8xlarge": 1200, "r5.8xlarge": 1000}[c.GetMachineType()]/float64(c.GetScaleOut())
+	}
+	succeeded(f.Start(t.Context(), s))
+	for _, name := range s.GetMachineTypes() {
+		for _, n := range s.GetScaleOuts() {
+			succeeded(f.Report(t.Context(), report("new", name, n, seconds(&karasuv1.Configuration{MachineType: name, ScaleOut: n}), ok)))
+		}
+	}
+	f.produceWith(t, &karasuv1.BeginRunRequest{}, 6, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) { return seconds(c), ok })
+	if advice := f.analysisOf(t, &karasuv1.AnalyzeJobRequest{Job: "new", DeadlineSeconds: 250}).GetAdvice(); advice.GetProposed().GetMachineType() != "m5.8xlarge" {
+		t.Errorf("%v: %v", advice.GetProposed(), advice.GetReason())
 	}
 }

@@ -29,7 +29,7 @@ func DescribeAim(s *karasuv1.SearchSettings) string {
 	text = ObjectiveNoun(text)
 	var limits []string
 	if s.GetTargetSeconds() > 0 {
-		limits = append(limits, statedSeconds(s.GetTargetSeconds()))
+		limits = append(limits, Target(s.GetTargetSeconds()))
 	}
 	if s.GetBudgetUsd() > 0 {
 		limits = append(limits, statedDollars(s.GetBudgetUsd()))
@@ -43,8 +43,8 @@ func DescribeAim(s *karasuv1.SearchSettings) string {
 	return text
 }
 
-// statedSeconds is [Seconds] for a limit, which must not be rounded.
-func statedSeconds(seconds float64) string {
+// Target is [Seconds] for a limit, which must not be rounded.
+func Target(seconds float64) string {
 	exact := time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
 	if printed, err := time.ParseDuration(Seconds(seconds)); err == nil && seconds >= 1 && printed != exact {
 		return exact.String()

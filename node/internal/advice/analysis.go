@@ -188,7 +188,7 @@ func addChance(j *sizing.Assessment, a policy.Advice, out *karasuv1.SizingAdvice
 	var clauses []string
 	if j.Deadline > 0 {
 		out.ProbabilityOfMeetingDeadline = new(o.InTime())
-		clauses = append(clauses, report.Chance(o.InTime())+" likely to finish within "+report.Seconds(j.Deadline))
+		clauses = append(clauses, report.Chance(o.InTime())+" likely to finish within "+report.Target(j.Deadline))
 	}
 	if j.BudgetUSD > 0 && o.CostUSD != nil {
 		clauses = append(clauses, report.Chance(o.WithinBudget())+" likely to meet the budget")

@@ -92,7 +92,7 @@ func describeSlowest(j *sizing.Assessment, r *history.Run, m *karasuv1.Backtest)
 		text += r.When().Format(", on 2 January,")
 	}
 	if text += " would take " + report.Seconds(m.GetSlowest().GetReplayedSeconds()); j.Deadline > 0 {
-		text += " of " + report.Seconds(j.Deadline)
+		text += " of " + report.Target(j.Deadline)
 	}
 	if !m.GetCoversMonthEnd() && j.InputBytes == 0 && m.GetDays() > 1 {
 		text += ". The history is too short to contain a month end"

@@ -13,7 +13,8 @@ func TestTheHeadlineOfASweepAgreesWithItsRows(t *testing.T) {
 		return &karasuv1.RuntimePrediction{MachineType: "m5.xlarge", Nodes: nodes, RuntimeSeconds: 60, ProbabilityOfMeetingDeadline: &chance, Veto: veto}
 	}
 	for want, other := range map[string]*karasuv1.RuntimePrediction{
-		"The closest is\n  8x": row(4, 0.1, ""),
+		"The closest is\n  8x":                             row(4, 0.1, ""),
+		"confidence. The best for the job's goal is\n  8x": row(12, 0.4, ""),
 		"16xm5.xlarge is 96% likely to be in time, but is worse for the rest of the job's goal": row(16, 0.96, ""),
 		"16xm5.xlarge is 75% likely to be in time, but is ruled out: a run failed":              row(16, 0.75, "a run failed"),
 	} {

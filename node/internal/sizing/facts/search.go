@@ -2,10 +2,12 @@ package facts
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
@@ -27,6 +29,20 @@ func (j *Job) hasAimOfSearch() bool {
 
 // OnSearchResult reports whether the job's own size is the best that its search has found.
 func (j *Job) OnSearchResult() bool { return j.Own() == j.History.Search.Size }
+
+// HasGrownSinceSearch reports whether the job has more input than its search had, or whether its latest run on
+// the search's size was late and clearly slower than the trials there.
+func (j *Job) HasGrownSinceSearch() bool {
+	runs := history.Completed(j.On(j.History.Search.Size))
+	trials := seq.Filter(runs, func(r *history.Run) bool { return r.Trial })
+	if len(trials) == 0 {
+		return false
+	}
+	hasMoreInput := calc.Ratio(j.Input(), trials[0].Input()) > params.SameInput
+	latest, slowest := runs[len(runs)-1], slices.Max(seq.Map(trials, runtimeOf))
+	beyondNoise := max(params.ClearlySlower, math.Exp(2*j.Noise()))
+	return hasMoreInput || latest.Late && latest.RuntimeSeconds > beyondNoise*slowest
+}
 
 // CannotStart reports whether the job's search found a size unavailable, and the job has no run on it.
 func (j *Job) CannotStart(c model.Configuration) bool {

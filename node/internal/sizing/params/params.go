@@ -169,6 +169,8 @@ const (
 	MaxMemoryStep = 2
 	// RetryGrowth is the factor by which a job that has never completed grows after a failure or a timeout.
 	RetryGrowth = 2
+	// MaxRetryGrowth is the range of memory over which a compute-bound job may only fail before its search stops.
+	MaxRetryGrowth = 16
 	// ConclusiveFailures is the number of failed profiling runs that keep even a search from as little memory.
 	ConclusiveFailures = 2
 	// CliffMargin is the factor by which a tuned size must exceed the memory with which a run met a cliff.

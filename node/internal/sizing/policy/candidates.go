@@ -21,21 +21,21 @@ func (p *Planner) Candidates() []model.Configuration {
 }
 
 // fitsGoal reports whether the goal allows a configuration. The engine lowers cost, which is proportional
-// to core hours only on one machine type, so such a job leaves its type only for its target.
+// to core hours only on one machine type, so such a job leaves its type only for its limits.
 func (p *Planner) fitsGoal(c model.Configuration) bool {
 	j := p.job
 	leavesType := c.MachineType != j.Own().MachineType && c != j.History.Search.Size
-	if leavesType && j.Objective() == search.CoreHours && !p.lateOnOwnType() {
+	if leavesType && j.Objective() == search.CoreHours && !p.missesLimitsOnOwnType() {
 		return false
 	}
 	return j.Listed.Admits(c)
 }
 
-// lateOnOwnType reports whether all measured and listed sizes of the job's machine type are usually late.
-func (p *Planner) lateOnOwnType() bool {
+// missesLimitsOnOwnType reports whether all measured and listed sizes of the job's machine type miss a limit.
+func (p *Planner) missesLimitsOnOwnType() bool {
 	j, own := p.job, p.job.Own().MachineType
 	measured := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return c.MachineType == own && j.Listed.Admits(c) })
-	return j.Deadline > 0 && j.Runs() > 0 && seq.All(slices.Concat(measured, j.Listed.On(own)), p.usuallyLate)
+	return j.Limited() && j.Runs() > 0 && seq.All(slices.Concat(measured, j.Listed.On(own)), p.hasOutgrownLimits)
 }
 
 // switches returns the platform's other machine types for which there is evidence, at the present total vCPUs.

@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/rules"
@@ -30,7 +31,7 @@ func (p *Planner) riskAccepted(c model.Configuration) bool {
 	j, searched := p.job, p.job.History.Goal.Searched
 	isResult := c == j.Own() && j.OnSearchResult() && p.rules.Check(c, rules.Veto) == nil
 	noStricter := searched.Deadline > 0 && j.Deadline >= searched.Deadline && j.Confidence <= params.DefaultConfidence
-	return isResult && noStricter && p.rules.InTime(c) >= max(searched.Confidence, params.AcceptedChance)
+	return isResult && noStricter && !j.HasGrownSinceSearch() && p.rules.InTime(c) >= max(searched.Confidence, params.AcceptedChance)
 }
 
 // worthTheirPrice removes the candidates that cost more than the risk that the job's search accepted.
@@ -60,6 +61,9 @@ func (p *Planner) lessLate(from model.Configuration, candidates []model.Configur
 	measured = append(measured, from)
 	limit := params.ClearlySlower * slices.Min(seq.Map(measured, seconds))
 	asFast := seq.Filter(measured, func(c model.Configuration) bool { return seconds(c) <= limit })
+	if own := p.job.Own(); slices.Contains(asFast, own) { // a miss on any other would count as harm
+		return own
+	}
 	minChance := slices.Max(seq.Map(asFast, p.rules.InTime)) - params.ClearlyLikelier
 	asLikely := seq.Filter(asFast, func(c model.Configuration) bool { return p.rules.InTime(c) >= minChance })
 	return seq.MinBy(asLikely, p.forecasts.Cost)
@@ -89,22 +93,41 @@ func (p *Planner) InsteadOfLate(best model.Configuration, candidates []model.Con
 	return j.Current(), p.LaterThanNow(best) && j.Listed.Admits(j.Current())
 }
 
-// nextSizeUp replaces a size that has been late by a larger one that was as fast when the job had less input.
-// More input usually scales further, and only a run can show that.
+// nextSizeUp replaces a size that has been late by a larger one that has not had the job's present input.
+// More input usually scales further, or needs more memory, and only a run can show that.
 func (p *Planner) nextSizeUp(from model.Configuration, candidates []model.Configuration) model.Configuration {
 	j := p.job
 	if !p.usuallyLate(from) || !j.Proven(from) {
 		return from
 	}
-	larger := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(from, c) })
+	hadInput := func(c model.Configuration) bool {
+		return slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Covers(j.Input()) })
+	}
+	if slices.ContainsFunc(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(from, c) && hadInput(c) }) {
+		return from
+	}
+	larger := seq.Filter(candidates, func(c model.Configuration) bool {
+		return cluster.Smaller(from, c) && !hadInput(c) && p.mayBeFaster(c, from) && p.rules.AllowedButForLateness(c)
+	})
 	if len(larger) == 0 {
 		return from
 	}
-	next := seq.MinBy(larger, j.Cores)
-	hadLessInput := !slices.ContainsFunc(j.On(next), func(r *history.Run) bool { return r.Covers(j.Input()) })
-	wasAsFast := j.Reliable(next) && p.forecasts.Of(next).Seconds <= params.ClearlySlower*p.forecasts.Of(from).Seconds
-	if hadLessInput && wasAsFast && slices.Contains(candidates, next) && p.rules.AllowedButForLateness(next) {
-		return next
+	// A small step would not show whether the job scales.
+	return seq.MinBy(larger, func(c model.Configuration) float64 {
+		return calc.LogDistance(j.Cores(c), params.MaxUnprovenGrowth*j.Cores(from))
+	})
+}
+
+// mayBeFaster reports whether a larger size is worth one run of a late job: if it was as fast with less input, or
+// if the job keeps missing its target. The latter needs a search, whose user has agreed to larger trials.
+func (p *Planner) mayBeFaster(c, late model.Configuration) bool {
+	j := p.job
+	isAsFast := p.forecasts.Of(c).Seconds <= params.ClearlySlower*p.forecasts.Of(late).Seconds
+	if j.Reliable(c) && isAsFast {
+		return true
 	}
-	return from
+	wasSearched := j.History.Search.Size != model.Configuration{} || p.rules.ListedForLateJob(c)
+	keepsMissing := seq.All(seq.Last(j.Counted, params.ConfirmingStreak), func(r *history.Run) bool { return r.Late })
+	mayNeedMemory := j.Reliable(c) && p.forecasts.Framework().Style != model.ComputeBound
+	return wasSearched && keepsMissing && !j.Logged() && (isAsFast || mayNeedMemory)
 }

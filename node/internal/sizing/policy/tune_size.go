@@ -61,6 +61,9 @@ func (t tuner) needsConfirming(leader model.Configuration) bool {
 // trialCandidates adds other machine types to the decision's candidates, and removes those that may not be tried.
 func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration {
 	j, d := t.job, t.decision
+	// The effect of a new size could not be told from that of a new input.
+	hadInput := slices.ContainsFunc(j.Counted, func(r *history.Run) bool { return r.Covers(j.Input()) })
+	isNewInput := !hadInput && t.exploring()
 	mayGrow := !t.erratic() || t.rules.Inadequate(j.Own())
 	return seq.Filter(t.withinBounds(cluster.Distinct(d.Candidates, t.otherMachines(leader))), func(c model.Configuration) bool {
 		// Another CPU architecture needs the user's consent: bounds that name the type.
@@ -68,7 +71,8 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 		grows := c != d.Incumbent && j.Grows(c)
 		risksSuspension := t.lastMissLeft() && !j.Proven(c)
 		tooRisky := risksSuspension && !t.safeRetreat(c) && !t.onlyLessLate(c)
-		return !needsConsent && !tooRisky && (mayGrow || !grows)
+		changesTwoThings := isNewInput && j.Tried(c) == 0
+		return !needsConsent && !tooRisky && !changesTwoThings && (mayGrow || !grows)
 	})
 }
 

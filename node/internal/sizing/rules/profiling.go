@@ -36,22 +36,32 @@ func (k *Checker) repeatedFailures(c model.Configuration) string {
 // oversized rules out a size that is as large as several on which the job failed, although it has
 // completed only on smaller ones. Its program probably cannot use that many processes.
 func (k *Checker) oversized(c model.Configuration) string {
-	j := k.job
-	if j.InProduction() || j.Tried(c) > 0 {
+	if k.job.Tried(c) > 0 {
 		return ""
 	}
-	worked := slices.Max(seq.Map(j.TriedSizes, j.Cores))
-	above := seq.Filter(j.Counted, func(r *history.Run) bool {
-		return r.Outcome == model.Failed && j.Cores(r.Configuration) > worked && k.hadAnotherCause(r)
-	})
+	above := k.FailuresAbove()
 	if len(above) < params.ConclusiveFailures {
 		return ""
 	}
-	smallest := seq.MinBy(above, func(r *history.Run) float64 { return j.Cores(r.Configuration) }).Configuration
-	if j.Cores(c) < j.Cores(smallest) {
+	smallest := seq.MinBy(above, k.job.Cores)
+	if k.job.Cores(c) < k.job.Cores(smallest) {
 		return ""
 	}
 	return fmt.Sprintf("the job failed on %s and on larger sizes, and has completed only on smaller ones", smallest)
+}
+
+// FailuresAbove returns the size of each profiling run that failed with more vCPUs than the job has ever
+// completed on, and not for a lack of memory. It needs a job with a completed run.
+func (k *Checker) FailuresAbove() (sizes []model.Configuration) {
+	j := k.job
+	worked, inProduction := slices.Max(seq.Map(j.TriedSizes, j.Cores)), j.InProduction()
+	for _, r := range j.Counted {
+		isProfiling := !inProduction || r.Trial && !r.Forgiven
+		if isProfiling && r.Outcome == model.Failed && j.Cores(r.Configuration) > worked && k.hadAnotherCause(r) {
+			sizes = append(sizes, r.Configuration)
+		}
+	}
+	return sizes
 }
 
 // setbacks returns the unfinished profiling runs that predict the same end on a configuration.
