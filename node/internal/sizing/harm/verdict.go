@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -94,7 +95,7 @@ func (a *Attempt) judge(s setting) Verdict {
 	switch {
 	case !verified:
 		return Unverified
-	case a.succeeded() && (!a.Late || a.lessLateThanBaseline(s.later)):
+	case a.succeeded() && (!a.Late || a.lessLateThanBaseline(s)):
 		return Good
 	case shortButPunctual && mayIdle:
 		return Idle
@@ -108,22 +109,33 @@ func (a *Attempt) judge(s setting) Verdict {
 
 // lessLateThanBaseline reports whether a run missed a target that the user's own size would have missed by more.
 // Such a run neither suspends tuning nor rules out its size, since both would make the job later still.
-func (a *Attempt) lessLateThanBaseline(later []*Attempt) bool {
+func (a *Attempt) lessLateThanBaseline(s setting) bool {
 	wasChosenAsFaster := !a.Baseline && a.Expected.Seconds > 0 && a.Expected.Seconds < a.Expected.BaselineSeconds
 	if !wasChosenAsFaster || a.Deadline == 0 {
 		return false
 	}
 	baselineSeconds := a.Expected.BaselineSeconds
 	// A measured size is still the faster one on a heavy day, on which a late baseline would be later still.
-	if !a.Trial && baselineSeconds > params.ClearlySlower*max(a.Expected.Seconds, a.Deadline) {
+	// A smaller one may only seem faster, after a slow run of the baseline.
+	if !a.Trial && !a.belowBaseline(s.earlier) && baselineSeconds > params.ClearlySlower*max(a.Expected.Seconds, a.Deadline) {
 		return true
 	}
 	// The job may have become slower than expected on any size.
-	next := a.firstComparable(slices.Values(seq.First(later, params.ConfirmingStreak)))
+	next := a.firstComparable(slices.Values(seq.First(s.later, params.ConfirmingStreak)))
 	if next != nil && next.InputBytes <= params.SameInput*a.InputBytes {
 		baselineSeconds = max(baselineSeconds, next.Seconds)
 	}
 	return baselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)
+}
+
+// belowBaseline reports whether the attempt had fewer nodes than the last run on the user's own settings.
+func (a *Attempt) belowBaseline(earlier []*Attempt) bool {
+	for other := range backward(earlier) {
+		if other.Baseline {
+			return cluster.Smaller(a.Configuration, other.Configuration)
+		}
+	}
+	return false
 }
 
 // needsDefaultDeadline is false once a run has been found good, so that later drift changes nothing.

@@ -3,6 +3,7 @@ package harm
 import (
 	"testing"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 )
 
@@ -18,5 +19,20 @@ func TestALaterSlowdownWithdrawsNoMiss(t *testing.T) {
 	standing := Judge([]*Attempt{spilled, baseline(history.Ordinary, 740), baseline(history.Peak, 1040)}, nil)
 	if spilled.Verdict != Late || standing.Harmed != 1 {
 		t.Errorf("the verdict is %s, and %d runs count as harmed", spilled.Verdict, standing.Harmed)
+	}
+}
+
+// One slow run of the baseline can make a smaller size seem faster.
+func TestOnlyALargerSizeIsPresumedToBeLessLate(t *testing.T) {
+	on := func(nodes int) model.Configuration {
+		return model.Configuration{MachineType: "m5.xlarge", ScaleOut: nodes}
+	}
+	baseline := &Attempt{Baseline: true, Configuration: on(40), Result: Succeeded, Seconds: 1750}
+	missed := history.Tuning{Chosen: true, Late: true, Deadline: 1500, Expected: history.Expectation{Seconds: 1100, BaselineSeconds: 1750}}
+	for nodes, want := range map[int]Verdict{20: Late, 80: Good} {
+		a := &Attempt{Tuning: missed, Configuration: on(nodes), Result: Succeeded, Seconds: 1850}
+		if got := a.judge(setting{earlier: []*Attempt{baseline}}); got != want {
+			t.Errorf("a miss on %d nodes is %s, want %s", nodes, got, want)
+		}
 	}
 }
