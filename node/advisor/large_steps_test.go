@@ -209,3 +209,35 @@ func TestAComputeBoundJobThatAlwaysFailsOnlyDoubles(t *testing.T) {
 		}
 	}
 }
+
+func TestAComputeBoundJobTakesNoLargeStepOnceItHasFailed(t *testing.T) {
+	f, s := newSlowFixture(t), smoothSearch(150)
+	s.ScaleOuts = []uint32{1, 2, 4, 8, 16, 32, 64, 128, 256}
+	job := secondsOn(func(nodes float64) float64 {
+		if nodes < 2 {
+			return 0
+		}
+		return failsFrom(16)(nodes)
+	})
+	state, tried := f.follow(t, s, 10, job.run)
+	for _, step := range state.GetSteps() {
+		if step.GetRun().GetConfiguration().GetScaleOut() > 32 {
+			t.Errorf("the search tries %v", tried)
+		}
+	}
+	f.produce(t, runOn(8, 0, 0), 4, job)
+	if reason := f.analysis(t, "new").GetAdvice().GetReason().GetText(); !strings.Contains(reason, "The closest size, 8,") {
+		t.Errorf("after %v: %s", tried, reason)
+	}
+}
+
+func TestALateComputeBoundJobStopsGrowingWhereDoublingGainsNothing(t *testing.T) {
+	s := smoothSearch(0)
+	s.ScaleOuts = []uint32{1, 2, 4, 8, 16, 32, 56}
+	job := inTurn(map[float64][]float64{1: {470}, 2: {260}, 4: {190}, 8: {170}, 16: {184}, 32: {200}, 56: {245}})
+	f := searchedOn(t, s, job, 1)
+	f.produce(t, runOn(1, 0, 0), 8, job)
+	if nodes := nodesOfRuns(f.produce(t, runOn(1, 0, 130), 15, job)); slices.Max(nodes) > 16 {
+		t.Errorf("the job runs on %v nodes", nodes)
+	}
+}

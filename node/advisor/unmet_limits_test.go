@@ -85,3 +85,14 @@ func TestCoreHoursLeaveTheirMachineTypeForABudget(t *testing.T) {
 		t.Errorf("%v: %v", advice.GetProposed(), advice.GetReason())
 	}
 }
+
+func TestAJobOverItsBudgetIsOfferedAnUntriedSmallerSize(t *testing.T) {
+	s := smoothSearch(0)
+	s.Objective, s.BudgetUsd, s.ScaleOuts = "runtime", 1.5, []uint32{4, 8, 12}
+	f := searchedOn(t, s, amdahl(300, 400), 8, 12)
+	f.produce(t, runOn(8, 0, 0), 5, amdahl(300, 400).unsteady())
+	f.produce(t, runOn(8, 0, 0), 10, amdahl(450, 600).unsteady())
+	if first := firstOf(f.recommend(t, storedJob())); first.GetConfiguration().GetScaleOut() != 4 {
+		t.Errorf("recommend names %v", first)
+	}
+}

@@ -140,10 +140,18 @@ func (p *Planner) resizeWithinLimits(candidates []model.Configuration) Advice {
 	case p.rules.Inadequate(now) && p.rules.MissesBudget(now):
 		return advise(None, now, finding.New(finding.BudgetUnmet).With("No allowed size is likely enough to meet the job's budget."))
 	case p.rules.Inadequate(now):
-		best := p.closest(candidates)
-		return advise(None, now, finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.forecasts.Of(best).High))
+		return advise(None, now, p.whyDeadlineUnmet(candidates))
 	}
 	return p.keep(candidates)
+}
+
+func (p *Planner) whyDeadlineUnmet(candidates []model.Configuration) finding.Finding {
+	best := p.closest(candidates)
+	reason := finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.forecasts.Of(best).High)
+	if best.MachineType != p.job.Current().MachineType {
+		return reason.With("Its machine type is " + best.MachineType + ".")
+	}
+	return reason
 }
 
 // actionTo returns the action that leads from one configuration to another.

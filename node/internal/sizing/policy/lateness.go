@@ -64,9 +64,18 @@ func (p *Planner) lessLate(from model.Configuration, candidates []model.Configur
 	if own := p.job.Own(); slices.Contains(asFast, own) { // a miss on any other would count as harm
 		return own
 	}
-	minChance := slices.Max(seq.Map(asFast, p.rules.InTime)) - params.ClearlyLikelier
-	asLikely := seq.Filter(asFast, func(c model.Configuration) bool { return p.rules.InTime(c) >= minChance })
+	minChance := slices.Max(seq.Map(asFast, p.punctuality)) - params.ClearlyLikelier
+	asLikely := seq.Filter(asFast, func(c model.Configuration) bool { return p.punctuality(c) >= minChance })
 	return seq.MinBy(asLikely, p.forecasts.Cost)
+}
+
+// punctuality returns a measured size's chance of being in time or, if that is higher, the share of its recent runs
+// that would be. One very slow run lowers the former far more.
+func (p *Planner) punctuality(c model.Configuration) float64 {
+	j := p.job
+	runs := seq.Last(history.Completed(j.On(c)), params.UsualRuns)
+	inTime := seq.Count(runs, func(r *history.Run) bool { return r.Adjusted <= j.ApplicationSeconds() })
+	return max(p.rules.InTime(c), float64(inTime)/float64(max(len(runs), 1)))
 }
 
 // LaterThanNow reports whether a size is usually late, and clearly slower than the one that tuning has moved

@@ -114,10 +114,8 @@ func (p *Planner) score(c model.Configuration) float64 {
 
 // closest returns the candidate that comes closest to meeting the deadline.
 func (p *Planner) closest(candidates []model.Configuration) model.Configuration {
-	cautious := seq.Filter(candidates, func(c model.Configuration) bool {
-		return p.rules.Check(c, rules.Caution) == nil && !p.rules.RejectedAsUnfinished(c)
-	})
-	return seq.MinBy(append(cautious, p.job.Current()), func(c model.Configuration) float64 { return p.forecasts.Of(c).High })
+	allowed := seq.Filter(candidates, p.rules.WithoutBudget().AllowedButForLateness)
+	return seq.MinBy(append(allowed, p.job.Current()), func(c model.Configuration) float64 { return p.forecasts.Of(c).High })
 }
 
 func (p *Planner) byCost(candidates []model.Configuration) []model.Configuration {

@@ -28,6 +28,7 @@ func (k *Checker) evidence(c model.Configuration) string {
 		return "the job does not reach its present maximum"
 	case j.Stance != facts.Conservative || k.forecasts.Basis() != forecast.FromPrior:
 	case j.Tuned() && k.betweenTriedSizes(c):
+	case cluster.Smaller(c, own) && k.OverBudget(own):
 	case cluster.Smaller(c, own) || !k.Inadequate(own): // a job that is late may grow on the prior alone
 		return "the job has not run on it, and no log or related job predicts it"
 	}

@@ -24,8 +24,8 @@ func (k *Checker) passesUpturn(c model.Configuration) string {
 		return ""
 	}
 	onLargest := k.withPresentInput(largest)
-	needed := params.MinRepeats
-	if k.forecasts.Framework().Style == model.ComputeBound { // such jobs often have an upturn
+	needed, isComputeBound := params.MinRepeats, k.forecasts.Framework().Style == model.ComputeBound
+	if isComputeBound { // such jobs often have an upturn
 		needed = 1
 	}
 	if len(onLargest) < needed {
@@ -39,8 +39,21 @@ func (k *Checker) passesUpturn(c model.Configuration) string {
 		if len(runs) > 0 && bestSeconds > params.ClearlySlower*seq.Median(runs, (*history.Run).AdjustedSeconds) {
 			return fmt.Sprintf("the job is already slower on %s than on %s", largest, smaller)
 		}
+		if isComputeBound && k.gainsNothingFromDoubling(smaller, largest, bestSeconds) {
+			return fmt.Sprintf("the job is no faster on %s than on %s", largest, smaller)
+		}
 	}
 	return ""
+}
+
+// gainsNothingFromDoubling reports whether a job that was late on a size has been no faster on twice as many vCPUs.
+func (k *Checker) gainsNothingFromDoubling(from, to model.Configuration, seconds float64) bool {
+	runs := k.withPresentInput(from)
+	if len(runs) == 0 || k.job.Cores(to) < params.MaxUnprovenGrowth*k.job.Cores(from) {
+		return false
+	}
+	latest := runs[len(runs)-1]
+	return latest.Late && seconds >= latest.Adjusted
 }
 
 // withPresentInput returns the completed runs on a configuration that had about the input to plan for,

@@ -104,14 +104,18 @@ func (all overruns) coreSecondsUpTo(cores float64) (sum float64) {
 }
 
 // markUnchecked covers the runs that await a control run, and the larger sizes of a job that left its baseline after an
-// unexplained slowdown. A late baseline gets no control runs, and a new size does not show when the slowdown ends.
+// unexplained slowdown or slow runs. A late baseline gets no control runs, and a new size does not show when the slowdown ends.
 func markUnchecked(j *facts.Job, all map[*history.Run]Comparison) {
 	controls, awaiting := history.Completed(j.On(j.Own())), j.Unchecked()
 	latest := controls[len(controls)-1]
 	hadSlowedDown := slices.ContainsFunc(j.Changes(), func(c job.Change) bool { return c.Factor > 1 && !latest.Start.Before(c.Start) })
 	for r, c := range all {
 		replacedSlowBaseline := hadSlowedDown && enlargedForTarget(j, r) && r.Start.After(latest.Start)
-		c.Unchecked = c.Unchecked || replacedSlowBaseline || slices.Contains(awaiting, r)
+		wasFarFaster := func(control *history.Run) bool {
+			return control.Covers(r.Input()) && params.OrdinarySlowdown*control.RuntimeSeconds < c.Usual
+		}
+		mayHaveBeenUnlucky := enlargedForTarget(j, r) && slices.ContainsFunc(seq.Last(controls, params.RecentRuns), wasFarFaster)
+		c.Unchecked = c.Unchecked || replacedSlowBaseline || mayHaveBeenUnlucky || slices.Contains(awaiting, r)
 		all[r] = c
 	}
 }
