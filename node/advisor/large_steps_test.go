@@ -199,7 +199,7 @@ func TestAComputeBoundJobStaysBelowItsFailures(t *testing.T) {
 	}
 }
 
-func TestAComputeBoundJobThatAlwaysFailsOnlyDoubles(t *testing.T) {
+func TestAComputeBoundJobThatAlwaysFailsStaysSmall(t *testing.T) {
 	s := smoothSearch(0)
 	s.ScaleOuts = []uint32{1, 2, 4, 8, 16, 32, 64, 128}
 	state, tried := newFixture(t).follow(t, s, 10, failsFrom(1).run)

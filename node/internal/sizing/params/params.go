@@ -169,7 +169,7 @@ const (
 	MaxMemoryStep = 2
 	// RetryGrowth is the factor by which a job that has never completed grows after a failure or a timeout.
 	RetryGrowth = 2
-	// MaxRetryGrowth is the range of memory over which a compute-bound job may only fail before its search stops.
+	// MaxRetryGrowth is the range of node counts over which a compute-bound job may only fail before its search stops.
 	MaxRetryGrowth = 16
 	// ConclusiveFailures is the number of failed profiling runs that keep even a search from as little memory.
 	ConclusiveFailures = 2
