@@ -233,6 +233,8 @@ const (
 	SeveralOrganisations = 3
 	// MaxUnprovenGrowth is the factor by which a job may grow to save money without such evidence.
 	MaxUnprovenGrowth = 2
+	// ConclusiveGrowth is the factor of vCPUs from which a run that is no faster shows that a job has stopped scaling.
+	ConclusiveGrowth = 1.5
 	// CoarseWitnesses is how many must have compared a machine type, if jobs share only a class such as sql.
 	CoarseWitnesses = 2
 	// MaxRelatedTypes bounds the machine types that are taken from related jobs.

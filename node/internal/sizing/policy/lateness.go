@@ -40,8 +40,13 @@ func (p *Planner) worthTheirPrice(candidates []model.Configuration) []model.Conf
 	if !slices.Contains(candidates, own) || !p.riskAccepted(own) || !p.rules.Inadequate(own) {
 		return candidates
 	}
-	limit := p.forecasts.Cost(own) * (1 + params.AcceptedMissPenalty*(1-p.rules.InTime(own)))
+	limit := p.costWithMisses(own)
 	return seq.Filter(candidates, func(c model.Configuration) bool { return p.forecasts.Cost(c) <= limit })
+}
+
+// costWithMisses returns the cost of a run, plus the price that a search puts on its risk of being late.
+func (p *Planner) costWithMisses(c model.Configuration) float64 {
+	return p.forecasts.Cost(c) * (1 + params.AcceptedMissPenalty*(1-p.rules.InTime(c)))
 }
 
 // lessLate replaces a size that is usually late by a measured one that is not or, failing that, by one that is
@@ -112,11 +117,14 @@ func (p *Planner) nextSizeUp(from model.Configuration, candidates []model.Config
 	hadInput := func(c model.Configuration) bool {
 		return slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Covers(j.Input()) })
 	}
-	if slices.ContainsFunc(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(from, c) && hadInput(c) }) {
+	measured := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(from, c) && hadInput(c) })
+	measuredCores := slices.Max(append(seq.Map(measured, j.Cores), 0))
+	if measuredCores >= params.ConclusiveGrowth*j.Cores(from) {
 		return from
 	}
 	larger := seq.Filter(candidates, func(c model.Configuration) bool {
-		return cluster.Smaller(from, c) && !hadInput(c) && p.mayBeFaster(c, from) && p.rules.AllowedButForLateness(c)
+		isBeyondMeasured := cluster.Smaller(from, c) && !hadInput(c) && j.Cores(c) > measuredCores
+		return isBeyondMeasured && p.mayBeFaster(c, from) && p.rules.AllowedButForLateness(c)
 	})
 	if len(larger) == 0 {
 		return from
@@ -138,5 +146,7 @@ func (p *Planner) mayBeFaster(c, late model.Configuration) bool {
 	wasSearched := j.History.Search.Size != model.Configuration{} || p.rules.ListedForLateJob(c)
 	keepsMissing := seq.All(seq.Last(j.Counted, params.ConfirmingStreak), func(r *history.Run) bool { return r.Late })
 	mayNeedMemory := j.Reliable(c) && p.forecasts.Framework().Style != model.ComputeBound
-	return wasSearched && keepsMissing && !j.Logged() && (isAsFast || mayNeedMemory)
+	isClearlyLate := p.forecasts.Of(late).Seconds > params.ClearlySlower*j.ApplicationSeconds()
+	isWorthItsPrice := isClearlyLate || p.forecasts.Cost(c) <= p.costWithMisses(late)
+	return wasSearched && keepsMissing && isWorthItsPrice && !j.Logged() && (isAsFast || mayNeedMemory)
 }
