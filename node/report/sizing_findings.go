@@ -120,8 +120,8 @@ var findingTexts = map[FindingKind]string{
 	FindingFailure:    "{runs} failed, the latest on {date}.",
 
 	FindingCheapest:        "This is the cheapest size whose median runtime is 90% likely to stay within the default slowdown limit ({time}). Single runs vary more; set a deadline with --target.",
-	FindingDeadline:        "This is the cheapest size that is likely enough to meet the target of {time}; the current size may take {time}.",
-	FindingDeadlineUnmet:   "No allowed size is likely enough to meet the target of {time}. The closest size, {count}, may take {time}.",
+	FindingDeadline:        "This is the cheapest size that is likely enough to meet the target of {target}; the current size may take {time}.",
+	FindingDeadlineUnmet:   "No allowed size is likely enough to meet the target of {target}. The closest size, {count}, may take {time}.",
 	FindingNoSaving:        "No other size is expected to save more than {share} and finish within {time}.",
 	FindingStudied:         "It is the result of the job's search: the largest size with a parallel efficiency of at least {share}.",
 	FindingOpenStudy:       "The job's study has not finished, so a larger size may also have a parallel efficiency of at least {share}. karasu search next names the size to try.",
@@ -172,7 +172,7 @@ var findingTexts = map[FindingKind]string{
 	FindingFailing:           "The last {runs} failed.",
 	FindingKilled:            "The logs of {runs} just stop, as when a scheduler kills the job.",
 	FindingGPUUnpriced:       "The costs exclude the job's GPUs. To include them, give its --machine-type.",
-	FindingGrantedLess:       "In {runs}, the cluster granted fewer than the {executors} requested, at times only {count}. Sizes are those granted.",
+	FindingGrantedLess:       "In {runs}, the cluster granted fewer executors than requested. A request for {executors} got only {count}. Sizes are those granted.",
 	FindingInputGrowth:       "The input has grown from {size} to {size} in {days}. Analyze again as it grows.",
 	FindingShuffleDisk:       "Each worker would hold up to {size} of shuffle files. Check that its disk has the capacity.",
 	FindingMustShrink:        "This saves money only if the cluster scales down too, or other jobs use the capacity.",
@@ -217,6 +217,8 @@ func inUnit(unit string, v float64) string {
 		return Percent(v)
 	case "time":
 		return Instant(v)
+	case "target":
+		return Target(v)
 	case "usd":
 		return Dollars(v)
 	case "size":

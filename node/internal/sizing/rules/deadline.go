@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
@@ -79,11 +80,29 @@ func (k *Checker) Chance(c model.Configuration) float64 {
 	}
 	f := k.forecasts.Of(c)
 	chance := f.Within(f.Estimate, k.RequestedSeconds(c))
-	// The backtest covers a slow period that has ended, but the next run on the present size is not like those.
-	if hasRecovered := k.job.Tuned() && c == k.job.Current() && k.job.HasBecomeFaster(); !hasRecovered {
-		chance = min(chance, k.tester.Punctuality(c))
+	if !k.pastSlowPeriod(c) {
+		chance = min(chance, k.backtestChance(c, chance))
 	}
 	return k.job.SuccessRate(c) * chance
+}
+
+// backtestChance returns the share of stored runs that would be in time. The backtest takes a forecast
+// for certain, so on an untried size, ordinary runs keep the chance that the forecast gives them.
+func (k *Checker) backtestChance(c model.Configuration, ofOrdinaryRun float64) float64 {
+	punctuality, replayed := k.tester.Punctuality(c), k.tester.Replay(c)
+	if len(k.job.On(c)) > 0 || len(replayed) == 0 {
+		return punctuality
+	}
+	maxSeconds := params.ClearlySlower * k.forecasts.Of(c).Seconds
+	ordinary := seq.Count(replayed, func(r backtest.Replayed) bool { return r.Seconds <= maxSeconds })
+	return max(punctuality, ofOrdinaryRun*float64(ordinary)/float64(len(replayed)))
+}
+
+// pastSlowPeriod reports whether the backtest covers a slow period that has ended, and a size is at least as fast
+// as the one that tuning has chosen since. The next run on it is not like those of that period.
+func (k *Checker) pastSlowPeriod(c model.Configuration) bool {
+	j := k.job
+	return j.Tuned() && j.HasBecomeFaster() && k.forecasts.Of(c).Seconds <= k.forecasts.Of(j.Current()).Seconds
 }
 
 // punctualSoFar reports whether the user's own size has a clean record, which outranks a wide
