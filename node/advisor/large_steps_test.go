@@ -241,3 +241,16 @@ func TestALateComputeBoundJobStopsGrowingWhereDoublingGainsNothing(t *testing.T)
 		t.Errorf("the job runs on %v nodes", nodes)
 	}
 }
+
+func TestAStoppedTrialShowsThatALargerFailureIsNoLackOfMemory(t *testing.T) {
+	for _, failed := range []uint32{8, 16, 32} {
+		f, s := newSlowFixture(t), smoothSearch(100)
+		s.ScaleOuts = []uint32{1, 2, 4, 8, 16, 32, 64, 128}
+		succeeded(f.Start(t.Context(), s))
+		succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", 1, 1100, karasuv1.Outcome_OUTCOME_TIMEOUT)))
+		state := succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", failed, 0, karasuv1.Outcome_OUTCOME_FAILED)))
+		if next := state.GetNext(); next.GetStop() || next.GetPrediction().GetConfiguration().GetScaleOut() >= failed {
+			t.Errorf("after a failure on %d nodes: %v", failed, next)
+		}
+	}
+}
