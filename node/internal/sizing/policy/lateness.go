@@ -118,13 +118,13 @@ func (p *Planner) nextSizeUp(from model.Configuration, candidates []model.Config
 		return slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Covers(j.Input()) })
 	}
 	measured := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(from, c) && hadInput(c) })
-	measuredCores := slices.Max(append(seq.Map(measured, j.Cores), 0))
-	if measuredCores >= params.ConclusiveGrowth*j.Cores(from) {
+	isConclusive := func(c model.Configuration) bool { return j.Cores(c) >= params.ConclusiveGrowth*j.Cores(from) }
+	if slices.ContainsFunc(measured, isConclusive) {
 		return from
 	}
 	larger := seq.Filter(candidates, func(c model.Configuration) bool {
-		isBeyondMeasured := cluster.Smaller(from, c) && !hadInput(c) && j.Cores(c) > measuredCores
-		return isBeyondMeasured && p.mayBeFaster(c, from) && p.rules.AllowedButForLateness(c)
+		isInformative := !hadInput(c) && (len(measured) == 0 || isConclusive(c))
+		return cluster.Smaller(from, c) && isInformative && p.mayBeFaster(c, from) && p.rules.AllowedButForLateness(c)
 	})
 	if len(larger) == 0 {
 		return from
