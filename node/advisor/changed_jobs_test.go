@@ -181,3 +181,35 @@ func TestTheDefaultSlowdownDoesNotOutrankTheBudgetOfAnotherObjective(t *testing.
 		t.Errorf("recommend names %v", firstOf(r))
 	}
 }
+
+func scaledJob(factor float64) secondsOn {
+	return func(nodes float64) float64 { return factor * (100 + 2400/nodes) }
+}
+
+func TestASecondSlowdownSoonAfterTheFirstIsFollowed(t *testing.T) {
+	for between := 3; between <= 7; between++ {
+		s := smoothSearch(1600)
+		s.ScaleOuts = []uint32{2, 4, 8}
+		f := searchedOn(t, s, scaledJob(1), 2, 4)
+		f.produce(t, runOn(2, 0, 0), 3, scaledJob(1))
+		nodes := nodesOfRuns(f.produce(t, runOn(2, 0, 0), between, inTurn(map[float64][]float64{2: {2600}, 4: {1300}, 8: {800}})))
+		nodes = append(nodes, nodesOfRuns(f.produce(t, runOn(2, 0, 1200), 10, scaledJob(4)))...)
+		for _, p := range succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}})).GetPredictions() {
+			if share := p.GetRuntimeSeconds() / scaledJob(4)(float64(p.GetNodes())); share < 0.8 {
+				t.Errorf("after runs on %v nodes, %d are forecast at %.2f of their runtime", nodes, p.GetNodes(), share)
+			}
+		}
+	}
+}
+
+func TestAJobDoesNotGrowBecauseItHasBecomeFaster(t *testing.T) {
+	f := searchedOn(t, smoothSearch(1700), scaledJob(1), 1, 2)
+	f.produce(t, runOn(8, 0, 0), 8, scaledJob(1))
+	for range 5 {
+		ran := nodesOfRuns(f.produce(t, runOn(8, 0, 0), 1, scaledJob(0.5)))[0]
+		named := firstOf(f.recommend(t, storedJob())).GetConfiguration().GetScaleOut()
+		if isControl := ran == 8; ran > 2 && !isControl || named > 2 {
+			t.Errorf("the job runs on %d nodes, and is then advised %d", ran, named)
+		}
+	}
+}

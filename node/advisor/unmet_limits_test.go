@@ -96,3 +96,18 @@ func TestAJobOverItsBudgetIsOfferedAnUntriedSmallerSize(t *testing.T) {
 		t.Errorf("recommend names %v", first)
 	}
 }
+
+func TestATrialThatWasStoppedForLosingHidesNoSize(t *testing.T) {
+	f, s := newSlowFixture(t), smoothSearch(0)
+	s.Objective, s.BudgetUsd, s.ScaleOuts, s.Workload.InputBytes = "runtime", 2.7, []uint32{1, 2, 4, 8}, goalInputBytes
+	job := func(nodes float64) float64 { return 250 + 2100/nodes }
+	succeeded(f.Start(t.Context(), s))
+	succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", 8, job(8), ok)))
+	succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", 4, 1.2*job(8), karasuv1.Outcome_OUTCOME_TIMEOUT)))
+	succeeded(f.Suggest(t.Context(), &karasuv1.NextConfigurationRequest{Job: "new", AtLimit: true}))
+	f.produce(t, runOn(8, 1, 0), 4, job)
+	f.produce(t, runOn(8, 2, 0), 8, func(nodes float64) float64 { return 2 * job(nodes) })
+	if first := firstOf(f.recommend(t, storedJob())); first.GetConfiguration().GetScaleOut() == 8 || first.GetProbabilityOfMeetingTarget() < 0.3 {
+		t.Error(first)
+	}
+}

@@ -99,3 +99,14 @@ func goalOfSearch(s *karasuv1.Search) (goal.Goal, error) {
 	}
 	return g, err
 }
+
+func possibleSizes(m *karasuv1.PossibleSizes) (sizes goal.Sizes) {
+	if m == nil {
+		return sizes
+	}
+	sizes.MachineTypes = []string{m.GetMachineType()}
+	for _, n := range m.GetScaleOuts() {
+		sizes.Nodes = append(sizes.Nodes, int(n))
+	}
+	return sizes
+}

@@ -59,6 +59,7 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 // allocation is not its peak.
 func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool) history.History {
 	h := history.History{Deadline: state.GetSettings().GetTargetSeconds(), Timeout: state.GetSettings().GetLimitSeconds()}
+	h.Possible = possibleSizes(state.GetSettings().GetPossibleSizes())
 	entries, byID := state.GetStatus().GetHistory(), map[string]*history.Run{}
 	for _, original := range runs {
 		r := new(*original)

@@ -173,6 +173,6 @@ func Machines(c *catalog.Catalog, infrastructure string) func(string) cluster.Ma
 			return cluster.Machine{} // reported as an unknown price
 		}
 		logged := func(b model.Billing) catalog.Rate { return c.LoggedRate(infrastructure, m, b) }
-		return cluster.Machine{Resources: m.Resources, Rate: logged(model.Billing{}), Logged: logged}
+		return cluster.Machine{Resources: m.Resources, Rate: logged(model.Billing{}), Logged: logged, MinNodes: m.MinNodes, MaxNodes: m.MaxNodes}
 	}
 }

@@ -71,7 +71,9 @@ func Apply(p *karasuv1.Pricing, machines cluster.Catalog) cluster.Catalog {
 	return func(machineType string) cluster.Machine {
 		plain := machines(machineType)
 		stated := func(logged model.Billing) catalog.Rate { return rate(p, plain, logged) }
-		return cluster.Machine{Resources: plain.Resources, Rate: stated(model.Billing{}), Logged: stated}
+		priced := plain
+		priced.Rate, priced.Logged = stated(model.Billing{}), stated
+		return priced
 	}
 }
 

@@ -201,7 +201,7 @@ func TestASavingSaysWhenItPricedWallTime(t *testing.T) {
 		}
 		got := d.get().GetSavings()
 		headline := report.SavingsHeadline(got)
-		says := strings.HasSuffix(headline, ". Wall time was priced for 12 runs, including any wait in a queue.")
+		says := strings.HasSuffix(headline, ". Wall time was priced for 12 runs, which may include a wait in a queue.")
 		if got.GetSavedUsd() <= 0 || got.GetWallTimeRuns() != want || says == billed {
 			t.Errorf("billed is %t: %s\n%v", billed, headline, got)
 		}

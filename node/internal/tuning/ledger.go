@@ -224,6 +224,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	given.CanSetMemory = r.GetCanSetMemory()
 	given.ObserveOnly = r.GetObserveOnly()
 	given.Pricing = r.GetPricing()
+	given.PossibleSizes = r.GetPossibleSizes()
 	l.setLimit(r.GetLimitSeconds())
 	given.VaryMachineType, given.SizeIsCeiling = r.GetVaryMachineType(), r.GetSizeIsCeiling()
 	if changed {

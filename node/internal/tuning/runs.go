@@ -55,7 +55,8 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 		}
 	}
 	_, err := wire.ToTime("scheduled time", r.GetScheduledUnixMillis())
-	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkLimit(r.GetLimitSeconds()), pricing.Validate(r.GetPricing()))
+	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkLimit(r.GetLimitSeconds()),
+		checkPossibleSizes(r.GetPossibleSizes()), pricing.Validate(r.GetPricing()))
 }
 
 // checkSeconds validates a duration for which 0 means none.
@@ -315,4 +316,16 @@ func (l *ledger) onlySubmitted(e *karasuv1.TunedRun, report *karasuv1.FinishRunR
 	}
 	return report.GetMayBeDetached() && report.GetResult() == succeeded &&
 		report.GetRuntimeSeconds() < model.ShortestJobSeconds(fastest, e.GetTargetSeconds())
+}
+
+func checkPossibleSizes(s *karasuv1.PossibleSizes) error {
+	if count := len(s.GetScaleOuts()); s != nil && (count == 0 || count > model.MaxScaleOut) {
+		return invalid("possible sizes", "must have 1 to %d scale-outs: %d", model.MaxScaleOut, count)
+	}
+	for _, n := range s.GetScaleOuts() {
+		if err := (model.Configuration{MachineType: s.GetMachineType(), ScaleOut: int(n)}).Validate(); err != nil {
+			return invalid("possible sizes", "must be valid configurations: %v", err)
+		}
+	}
+	return nil
 }

@@ -2898,6 +2898,8 @@ type RecommendResponse struct {
 	Scaling *Scaling `protobuf:"bytes,26,opt,name=scaling,proto3" json:"scaling,omitempty"`
 	// Absent unless a part of the goal comes from the job's tuning or search.
 	Goal *JobGoal `protobuf:"bytes,27,opt,name=goal,proto3" json:"goal,omitempty"`
+	// The job has runs, all of which failed or were stopped.
+	NeverCompleted bool `protobuf:"varint,28,opt,name=never_completed,json=neverCompleted,proto3" json:"never_completed,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts        []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3135,6 +3137,13 @@ func (x *RecommendResponse) GetGoal() *JobGoal {
 		return x.Goal
 	}
 	return nil
+}
+
+func (x *RecommendResponse) GetNeverCompleted() bool {
+	if x != nil {
+		return x.NeverCompleted
+	}
+	return false
 }
 
 func (x *RecommendResponse) GetDoubts() []*Doubt {
@@ -4968,7 +4977,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14DeleteSearchResponse\"}\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xe0\t\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\x89\n" +
+	"\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -5005,7 +5015,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\asources\x18[ \x01(\v2\x12.karasu.v1.SourcesR\asources\x12)\n" +
 	"\x04safe\x18\x19 \x01(\v2\x15.karasu.v1.PredictionR\x04safe\x12,\n" +
 	"\ascaling\x18\x1a \x01(\v2\x12.karasu.v1.ScalingR\ascaling\x12&\n" +
-	"\x04goal\x18\x1b \x01(\v2\x12.karasu.v1.JobGoalR\x04goal\x12(\n" +
+	"\x04goal\x18\x1b \x01(\v2\x12.karasu.v1.JobGoalR\x04goal\x12'\n" +
+	"\x0fnever_completed\x18\x1c \x01(\bR\x0eneverCompleted\x12(\n" +
 	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubtsB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +

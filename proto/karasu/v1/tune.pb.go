@@ -202,6 +202,8 @@ type BeginRunRequest struct {
 	SizeUnstated bool `protobuf:"varint,25,opt,name=size_unstated,json=sizeUnstated,proto3" json:"size_unstated,omitempty"`
 	// With clear_target and without target_seconds: use the target of the job's search, if it has one.
 	SearchTarget bool `protobuf:"varint,26,opt,name=search_target,json=searchTarget,proto3" json:"search_target,omitempty"`
+	// Absent if the client can apply every size that the catalog allows. Each request replaces the last.
+	PossibleSizes *PossibleSizes `protobuf:"bytes,27,opt,name=possible_sizes,json=possibleSizes,proto3" json:"possible_sizes,omitempty"`
 	// Those by which karasu run treats the command. They are stored, and unspecified keeps the job's.
 	Conventions   Conventions `protobuf:"varint,70,opt,name=conventions,proto3,enum=karasu.v1.Conventions" json:"conventions,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -420,11 +422,71 @@ func (x *BeginRunRequest) GetSearchTarget() bool {
 	return false
 }
 
+func (x *BeginRunRequest) GetPossibleSizes() *PossibleSizes {
+	if x != nil {
+		return x.PossibleSizes
+	}
+	return nil
+}
+
 func (x *BeginRunRequest) GetConventions() Conventions {
 	if x != nil {
 		return x.Conventions
 	}
 	return Conventions_CONVENTIONS_UNSPECIFIED
+}
+
+// PossibleSizes are the only sizes of a machine type that a job's command can request.
+type PossibleSizes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	MachineType   string                 `protobuf:"bytes,1,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	ScaleOuts     []uint32               `protobuf:"varint,2,rep,packed,name=scale_outs,json=scaleOuts,proto3" json:"scale_outs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PossibleSizes) Reset() {
+	*x = PossibleSizes{}
+	mi := &file_karasu_v1_tune_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PossibleSizes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PossibleSizes) ProtoMessage() {}
+
+func (x *PossibleSizes) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_tune_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PossibleSizes.ProtoReflect.Descriptor instead.
+func (*PossibleSizes) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PossibleSizes) GetMachineType() string {
+	if x != nil {
+		return x.MachineType
+	}
+	return ""
+}
+
+func (x *PossibleSizes) GetScaleOuts() []uint32 {
+	if x != nil {
+		return x.ScaleOuts
+	}
+	return nil
 }
 
 type BeginRunResponse struct {
@@ -460,7 +522,7 @@ type BeginRunResponse struct {
 
 func (x *BeginRunResponse) Reset() {
 	*x = BeginRunResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[1]
+	mi := &file_karasu_v1_tune_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -472,7 +534,7 @@ func (x *BeginRunResponse) String() string {
 func (*BeginRunResponse) ProtoMessage() {}
 
 func (x *BeginRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[1]
+	mi := &file_karasu_v1_tune_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -485,7 +547,7 @@ func (x *BeginRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRunResponse.ProtoReflect.Descriptor instead.
 func (*BeginRunResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BeginRunResponse) GetConfiguration() *Configuration {
@@ -616,7 +678,7 @@ type FinishRunRequest struct {
 
 func (x *FinishRunRequest) Reset() {
 	*x = FinishRunRequest{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[2]
+	mi := &file_karasu_v1_tune_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +690,7 @@ func (x *FinishRunRequest) String() string {
 func (*FinishRunRequest) ProtoMessage() {}
 
 func (x *FinishRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[2]
+	mi := &file_karasu_v1_tune_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +703,7 @@ func (x *FinishRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRunRequest.ProtoReflect.Descriptor instead.
 func (*FinishRunRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *FinishRunRequest) GetRun() *BeginRunRequest {
@@ -756,7 +818,7 @@ type FinishRunResponse struct {
 
 func (x *FinishRunResponse) Reset() {
 	*x = FinishRunResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[3]
+	mi := &file_karasu_v1_tune_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +830,7 @@ func (x *FinishRunResponse) String() string {
 func (*FinishRunResponse) ProtoMessage() {}
 
 func (x *FinishRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[3]
+	mi := &file_karasu_v1_tune_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +843,7 @@ func (x *FinishRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRunResponse.ProtoReflect.Descriptor instead.
 func (*FinishRunResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FinishRunResponse) GetTuning() *TuningStatus {
@@ -813,7 +875,7 @@ type ListTuningsRequest struct {
 
 func (x *ListTuningsRequest) Reset() {
 	*x = ListTuningsRequest{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[4]
+	mi := &file_karasu_v1_tune_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +887,7 @@ func (x *ListTuningsRequest) String() string {
 func (*ListTuningsRequest) ProtoMessage() {}
 
 func (x *ListTuningsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[4]
+	mi := &file_karasu_v1_tune_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +900,7 @@ func (x *ListTuningsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTuningsRequest.ProtoReflect.Descriptor instead.
 func (*ListTuningsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{5}
 }
 
 type ListTuningsResponse struct {
@@ -851,7 +913,7 @@ type ListTuningsResponse struct {
 
 func (x *ListTuningsResponse) Reset() {
 	*x = ListTuningsResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[5]
+	mi := &file_karasu_v1_tune_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -863,7 +925,7 @@ func (x *ListTuningsResponse) String() string {
 func (*ListTuningsResponse) ProtoMessage() {}
 
 func (x *ListTuningsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[5]
+	mi := &file_karasu_v1_tune_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +938,7 @@ func (x *ListTuningsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTuningsResponse.ProtoReflect.Descriptor instead.
 func (*ListTuningsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListTuningsResponse) GetTunings() []*TuningStatus {
@@ -902,7 +964,7 @@ type GetTuningRequest struct {
 
 func (x *GetTuningRequest) Reset() {
 	*x = GetTuningRequest{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[6]
+	mi := &file_karasu_v1_tune_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -914,7 +976,7 @@ func (x *GetTuningRequest) String() string {
 func (*GetTuningRequest) ProtoMessage() {}
 
 func (x *GetTuningRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[6]
+	mi := &file_karasu_v1_tune_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -927,7 +989,7 @@ func (x *GetTuningRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTuningRequest.ProtoReflect.Descriptor instead.
 func (*GetTuningRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetTuningRequest) GetJob() string {
@@ -946,7 +1008,7 @@ type GetTuningResponse struct {
 
 func (x *GetTuningResponse) Reset() {
 	*x = GetTuningResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[7]
+	mi := &file_karasu_v1_tune_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -958,7 +1020,7 @@ func (x *GetTuningResponse) String() string {
 func (*GetTuningResponse) ProtoMessage() {}
 
 func (x *GetTuningResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[7]
+	mi := &file_karasu_v1_tune_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -971,7 +1033,7 @@ func (x *GetTuningResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTuningResponse.ProtoReflect.Descriptor instead.
 func (*GetTuningResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetTuningResponse) GetTuning() *TuningStatus {
@@ -999,7 +1061,7 @@ type UpdateTuningRequest struct {
 
 func (x *UpdateTuningRequest) Reset() {
 	*x = UpdateTuningRequest{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[8]
+	mi := &file_karasu_v1_tune_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1073,7 @@ func (x *UpdateTuningRequest) String() string {
 func (*UpdateTuningRequest) ProtoMessage() {}
 
 func (x *UpdateTuningRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[8]
+	mi := &file_karasu_v1_tune_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1086,7 @@ func (x *UpdateTuningRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTuningRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTuningRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{8}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateTuningRequest) GetJob() string {
@@ -1079,7 +1141,7 @@ type UpdateTuningResponse struct {
 
 func (x *UpdateTuningResponse) Reset() {
 	*x = UpdateTuningResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[9]
+	mi := &file_karasu_v1_tune_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1091,7 +1153,7 @@ func (x *UpdateTuningResponse) String() string {
 func (*UpdateTuningResponse) ProtoMessage() {}
 
 func (x *UpdateTuningResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[9]
+	mi := &file_karasu_v1_tune_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1104,7 +1166,7 @@ func (x *UpdateTuningResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTuningResponse.ProtoReflect.Descriptor instead.
 func (*UpdateTuningResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{9}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpdateTuningResponse) GetTuning() *TuningStatus {
@@ -1128,7 +1190,7 @@ type TuningBounds struct {
 
 func (x *TuningBounds) Reset() {
 	*x = TuningBounds{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[10]
+	mi := &file_karasu_v1_tune_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1140,7 +1202,7 @@ func (x *TuningBounds) String() string {
 func (*TuningBounds) ProtoMessage() {}
 
 func (x *TuningBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[10]
+	mi := &file_karasu_v1_tune_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1153,7 +1215,7 @@ func (x *TuningBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TuningBounds.ProtoReflect.Descriptor instead.
 func (*TuningBounds) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{10}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TuningBounds) GetMinNodes() uint32 {
@@ -1234,7 +1296,7 @@ type TuningStatus struct {
 
 func (x *TuningStatus) Reset() {
 	*x = TuningStatus{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[11]
+	mi := &file_karasu_v1_tune_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1246,7 +1308,7 @@ func (x *TuningStatus) String() string {
 func (*TuningStatus) ProtoMessage() {}
 
 func (x *TuningStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[11]
+	mi := &file_karasu_v1_tune_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1259,7 +1321,7 @@ func (x *TuningStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TuningStatus.ProtoReflect.Descriptor instead.
 func (*TuningStatus) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{11}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TuningStatus) GetJob() string {
@@ -1526,7 +1588,7 @@ type TunedRun struct {
 
 func (x *TunedRun) Reset() {
 	*x = TunedRun{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[12]
+	mi := &file_karasu_v1_tune_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1538,7 +1600,7 @@ func (x *TunedRun) String() string {
 func (*TunedRun) ProtoMessage() {}
 
 func (x *TunedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[12]
+	mi := &file_karasu_v1_tune_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1551,7 +1613,7 @@ func (x *TunedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TunedRun.ProtoReflect.Descriptor instead.
 func (*TunedRun) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{12}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TunedRun) GetRunId() string {
@@ -1866,7 +1928,7 @@ type RunExpectation struct {
 
 func (x *RunExpectation) Reset() {
 	*x = RunExpectation{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[13]
+	mi := &file_karasu_v1_tune_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1878,7 +1940,7 @@ func (x *RunExpectation) String() string {
 func (*RunExpectation) ProtoMessage() {}
 
 func (x *RunExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[13]
+	mi := &file_karasu_v1_tune_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1891,7 +1953,7 @@ func (x *RunExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunExpectation.ProtoReflect.Descriptor instead.
 func (*RunExpectation) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{13}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RunExpectation) GetRuntimeSeconds() float64 {
@@ -1942,7 +2004,7 @@ type GetConventionsRequest struct {
 
 func (x *GetConventionsRequest) Reset() {
 	*x = GetConventionsRequest{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[14]
+	mi := &file_karasu_v1_tune_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2016,7 @@ func (x *GetConventionsRequest) String() string {
 func (*GetConventionsRequest) ProtoMessage() {}
 
 func (x *GetConventionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[14]
+	mi := &file_karasu_v1_tune_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2029,7 @@ func (x *GetConventionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConventionsRequest.ProtoReflect.Descriptor instead.
 func (*GetConventionsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{14}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetConventionsRequest) GetJob() string {
@@ -2000,7 +2062,7 @@ type GetConventionsResponse struct {
 
 func (x *GetConventionsResponse) Reset() {
 	*x = GetConventionsResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[15]
+	mi := &file_karasu_v1_tune_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2074,7 @@ func (x *GetConventionsResponse) String() string {
 func (*GetConventionsResponse) ProtoMessage() {}
 
 func (x *GetConventionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[15]
+	mi := &file_karasu_v1_tune_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2087,7 @@ func (x *GetConventionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConventionsResponse.ProtoReflect.Descriptor instead.
 func (*GetConventionsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{15}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetConventionsResponse) GetConventions() Conventions {
@@ -2039,7 +2101,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\x98\b\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\"\xd9\b\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2072,9 +2134,14 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"first_size\x18\x17 \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSize\x12!\n" +
 	"\fstated_shape\x18\x18 \x01(\tR\vstatedShape\x12#\n" +
 	"\rsize_unstated\x18\x19 \x01(\bR\fsizeUnstated\x12#\n" +
-	"\rsearch_target\x18\x1a \x01(\bR\fsearchTarget\x128\n" +
+	"\rsearch_target\x18\x1a \x01(\bR\fsearchTarget\x12?\n" +
+	"\x0epossible_sizes\x18\x1b \x01(\v2\x18.karasu.v1.PossibleSizesR\rpossibleSizes\x128\n" +
 	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventionsB\x0e\n" +
-	"\f_tune_memory\"\xa7\x05\n" +
+	"\f_tune_memory\"Q\n" +
+	"\rPossibleSizes\x12!\n" +
+	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +
+	"\n" +
+	"scale_outs\x18\x02 \x03(\rR\tscaleOuts\"\xa7\x05\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -2276,98 +2343,100 @@ func file_karasu_v1_tune_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_tune_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_karasu_v1_tune_proto_goTypes = []any{
 	(RunResult)(0),                 // 0: karasu.v1.RunResult
 	(Conventions)(0),               // 1: karasu.v1.Conventions
 	(*BeginRunRequest)(nil),        // 2: karasu.v1.BeginRunRequest
-	(*BeginRunResponse)(nil),       // 3: karasu.v1.BeginRunResponse
-	(*FinishRunRequest)(nil),       // 4: karasu.v1.FinishRunRequest
-	(*FinishRunResponse)(nil),      // 5: karasu.v1.FinishRunResponse
-	(*ListTuningsRequest)(nil),     // 6: karasu.v1.ListTuningsRequest
-	(*ListTuningsResponse)(nil),    // 7: karasu.v1.ListTuningsResponse
-	(*GetTuningRequest)(nil),       // 8: karasu.v1.GetTuningRequest
-	(*GetTuningResponse)(nil),      // 9: karasu.v1.GetTuningResponse
-	(*UpdateTuningRequest)(nil),    // 10: karasu.v1.UpdateTuningRequest
-	(*UpdateTuningResponse)(nil),   // 11: karasu.v1.UpdateTuningResponse
-	(*TuningBounds)(nil),           // 12: karasu.v1.TuningBounds
-	(*TuningStatus)(nil),           // 13: karasu.v1.TuningStatus
-	(*TunedRun)(nil),               // 14: karasu.v1.TunedRun
-	(*RunExpectation)(nil),         // 15: karasu.v1.RunExpectation
-	(*GetConventionsRequest)(nil),  // 16: karasu.v1.GetConventionsRequest
-	(*GetConventionsResponse)(nil), // 17: karasu.v1.GetConventionsResponse
-	nil,                            // 18: karasu.v1.BeginRunResponse.MemoryEntry
-	nil,                            // 19: karasu.v1.TunedRun.MemoryEntry
-	(*Configuration)(nil),          // 20: karasu.v1.Configuration
-	(*Pricing)(nil),                // 21: karasu.v1.Pricing
-	(*Backtest)(nil),               // 22: karasu.v1.Backtest
-	(*PeerEffect)(nil),             // 23: karasu.v1.PeerEffect
-	(*Execution)(nil),              // 24: karasu.v1.Execution
-	(*RealisedSavings)(nil),        // 25: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),               // 26: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),           // 27: karasu.v1.PeerOutcomes
+	(*PossibleSizes)(nil),          // 3: karasu.v1.PossibleSizes
+	(*BeginRunResponse)(nil),       // 4: karasu.v1.BeginRunResponse
+	(*FinishRunRequest)(nil),       // 5: karasu.v1.FinishRunRequest
+	(*FinishRunResponse)(nil),      // 6: karasu.v1.FinishRunResponse
+	(*ListTuningsRequest)(nil),     // 7: karasu.v1.ListTuningsRequest
+	(*ListTuningsResponse)(nil),    // 8: karasu.v1.ListTuningsResponse
+	(*GetTuningRequest)(nil),       // 9: karasu.v1.GetTuningRequest
+	(*GetTuningResponse)(nil),      // 10: karasu.v1.GetTuningResponse
+	(*UpdateTuningRequest)(nil),    // 11: karasu.v1.UpdateTuningRequest
+	(*UpdateTuningResponse)(nil),   // 12: karasu.v1.UpdateTuningResponse
+	(*TuningBounds)(nil),           // 13: karasu.v1.TuningBounds
+	(*TuningStatus)(nil),           // 14: karasu.v1.TuningStatus
+	(*TunedRun)(nil),               // 15: karasu.v1.TunedRun
+	(*RunExpectation)(nil),         // 16: karasu.v1.RunExpectation
+	(*GetConventionsRequest)(nil),  // 17: karasu.v1.GetConventionsRequest
+	(*GetConventionsResponse)(nil), // 18: karasu.v1.GetConventionsResponse
+	nil,                            // 19: karasu.v1.BeginRunResponse.MemoryEntry
+	nil,                            // 20: karasu.v1.TunedRun.MemoryEntry
+	(*Configuration)(nil),          // 21: karasu.v1.Configuration
+	(*Pricing)(nil),                // 22: karasu.v1.Pricing
+	(*Backtest)(nil),               // 23: karasu.v1.Backtest
+	(*PeerEffect)(nil),             // 24: karasu.v1.PeerEffect
+	(*Execution)(nil),              // 25: karasu.v1.Execution
+	(*RealisedSavings)(nil),        // 26: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),               // 27: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),           // 28: karasu.v1.PeerOutcomes
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
-	20, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
-	21, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
-	20, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
-	1,  // 3: karasu.v1.BeginRunRequest.conventions:type_name -> karasu.v1.Conventions
-	20, // 4: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	20, // 5: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	20, // 6: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	22, // 7: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	18, // 8: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	23, // 9: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
-	20, // 10: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
-	2,  // 11: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	20, // 12: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,  // 13: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	24, // 14: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	24, // 15: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	13, // 16: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
-	14, // 17: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	13, // 18: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	25, // 19: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	13, // 20: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	20, // 21: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	12, // 22: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	13, // 23: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	20, // 24: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	20, // 25: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	20, // 26: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	20, // 27: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	12, // 28: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	25, // 29: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	14, // 30: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	20, // 31: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	22, // 32: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	26, // 33: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	23, // 34: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	27, // 35: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	20, // 36: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 37: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	19, // 38: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	21, // 39: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	15, // 40: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	23, // 41: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	1,  // 42: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
-	2,  // 43: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	4,  // 44: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	6,  // 45: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	8,  // 46: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	10, // 47: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	16, // 48: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
-	3,  // 49: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	5,  // 50: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	7,  // 51: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	9,  // 52: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	11, // 53: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	17, // 54: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
-	49, // [49:55] is the sub-list for method output_type
-	43, // [43:49] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	21, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
+	22, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
+	21, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
+	3,  // 3: karasu.v1.BeginRunRequest.possible_sizes:type_name -> karasu.v1.PossibleSizes
+	1,  // 4: karasu.v1.BeginRunRequest.conventions:type_name -> karasu.v1.Conventions
+	21, // 5: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	21, // 6: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	21, // 7: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	23, // 8: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	19, // 9: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	24, // 10: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	21, // 11: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
+	2,  // 12: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
+	21, // 13: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,  // 14: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
+	25, // 15: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	25, // 16: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	14, // 17: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
+	15, // 18: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
+	14, // 19: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	26, // 20: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	14, // 21: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 22: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	13, // 23: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	14, // 24: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 25: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	21, // 26: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	21, // 27: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	21, // 28: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	13, // 29: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	26, // 30: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	15, // 31: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	21, // 32: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	23, // 33: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	27, // 34: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	24, // 35: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	28, // 36: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	21, // 37: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 38: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	20, // 39: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	22, // 40: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	16, // 41: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	24, // 42: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	1,  // 43: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
+	2,  // 44: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	5,  // 45: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	7,  // 46: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	9,  // 47: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	11, // 48: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	17, // 49: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
+	4,  // 50: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	6,  // 51: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	8,  // 52: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	10, // 53: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	12, // 54: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	18, // 55: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
+	50, // [50:56] is the sub-list for method output_type
+	44, // [44:50] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }
@@ -2380,15 +2449,15 @@ func file_karasu_v1_tune_proto_init() {
 	file_karasu_v1_api_proto_init()
 	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_tune_proto_msgTypes[0].OneofWrappers = []any{}
-	file_karasu_v1_tune_proto_msgTypes[8].OneofWrappers = []any{}
-	file_karasu_v1_tune_proto_msgTypes[12].OneofWrappers = []any{}
+	file_karasu_v1_tune_proto_msgTypes[9].OneofWrappers = []any{}
+	file_karasu_v1_tune_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_tune_proto_rawDesc), len(file_karasu_v1_tune_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

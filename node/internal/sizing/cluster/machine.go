@@ -9,6 +9,8 @@ import (
 type Machine struct {
 	model.Resources
 	Rate catalog.Rate
+	// MinNodes and MaxNodes bound the size of one job in a partition. Both are 0 for other machine types.
+	MinNodes, MaxNodes int
 	// Logged, if set, returns the rate given what a log states.
 	Logged func(model.Billing) catalog.Rate
 }

@@ -78,7 +78,7 @@ func withoutLateTrials(runs []*history.Run, known model.Configuration) []*histor
 
 func (j *Job) onsetBetween(before, slow []*history.Run) onset {
 	r := slow[0]
-	former := seq.Median(runsLike(r, before), runtimeOf)
+	former := latestLevel(runsLike(r, before))
 	o := onset{start: r.Start, size: r.Configuration, formerSeconds: former, extraSeconds: r.RuntimeSeconds - former}
 	if last, ended := firstFastRun(slow); ended {
 		slow, o.end = slow[:last], slow[last].Start
@@ -155,6 +155,15 @@ func runsLike(r *history.Run, runs []*history.Run) (like []*history.Run) {
 	return like
 }
 
+// latestLevel returns the typical runtime among runs, newest first. If the latest ones
+// repeatedly missed the target, the older ones may precede an earlier slowdown.
+func latestLevel(like []*history.Run) float64 {
+	if misses := slices.IndexFunc(like, func(r *history.Run) bool { return !missedTarget(r) }); misses >= params.MinRepeats {
+		like = like[:misses]
+	}
+	return seq.Median(like, runtimeOf)
+}
+
 func runtimeOf(r *history.Run) float64 { return r.RuntimeSeconds }
 
 // parallelTime returns how long parallel work takes on a size, relative to that of an onset.
@@ -198,7 +207,7 @@ func (j *Job) hasRecovered(o onset, before, since []*history.Run) bool {
 // law to the onset's size and the nearest other one. Without another, it assumes linear scaling.
 func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) float64 {
 	if like := runsLike(r, before); len(like) > 0 {
-		return seq.Median(like, runtimeOf)
+		return latestLevel(like)
 	}
 	share := j.parallelTime(o, r.Configuration)
 	linear := o.formerSeconds * min(1, share)
@@ -217,7 +226,7 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 		others = farEnough
 	}
 	nearest := seq.MinBy(others, func(other *history.Run) float64 { return math.Abs(j.parallelTime(o, other.Configuration) - share) })
-	parallelSeconds := (seq.Median(runsLike(nearest, before), runtimeOf) - o.formerSeconds) / (j.parallelTime(o, nearest.Configuration) - 1)
+	parallelSeconds := (latestLevel(runsLike(nearest, before)) - o.formerSeconds) / (j.parallelTime(o, nearest.Configuration) - 1)
 	return max(linear, o.formerSeconds+parallelSeconds*(share-1))
 }
 

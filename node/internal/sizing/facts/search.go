@@ -71,3 +71,18 @@ func (j *Job) HasOutgrownSearch() bool {
 func (j *Job) Disturbed() []*history.Run {
 	return seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Disturbed })
 }
+
+// StoppedEarly reports whether a trial of a job that is now in production was stopped only because it could not win.
+// It had neither missed the present target nor taken longer than linear scaling from the search's result explains.
+func (j *Job) StoppedEarly(r *history.Run) bool {
+	isStoppedTrial := r.Trial && r.Outcome == model.Timeout
+	if !isStoppedTrial || !j.InProduction() || r.RuntimeSeconds >= j.ApplicationSeconds() {
+		return false
+	}
+	best := j.History.Search.Size
+	slowdown := max(1, j.Cores(best)/j.Cores(r.Configuration))
+	return slices.ContainsFunc(j.On(best), func(winner *history.Run) bool {
+		isComparable := winner.Trial && winner.Completed() && winner.HadInput(r.Input())
+		return isComparable && r.RuntimeSeconds < slowdown*winner.RuntimeSeconds
+	})
+}

@@ -33,6 +33,8 @@ type History struct {
 	Deadline, Overhead float64
 	// Timeout is when the job's scheduler stops a run, in seconds; 0 is never.
 	Timeout float64
+	// Possible, if it names a machine type, has the only sizes of it that the job's command can request.
+	Possible goal.Sizes
 	// Goal is what requests about the job inherit.
 	Goal goal.Stored
 	// Search is zero unless the job has trials and a search.

@@ -16,7 +16,8 @@ import (
 func (p *Planner) Candidates() []model.Configuration {
 	j := p.job
 	neededIfLate := seq.Filter(j.Listed.Configurations, p.rules.ListedForLateJob)
-	all := cluster.Distinct(j.History.Sizes(j.InputBytes), p.switches(), j.TriedSizes, j.Listed.On(j.Current().MachineType), neededIfLate)
+	defaults := seq.Map(j.History.Sizes(j.InputBytes), j.NearestPossible)
+	all := cluster.Distinct(defaults, p.switches(), j.TriedSizes, j.Listed.On(j.Current().MachineType), neededIfLate)
 	return seq.Filter(all, p.fitsGoal)
 }
 

@@ -136,7 +136,8 @@ func (p *Planner) nextSizeUp(from model.Configuration, candidates []model.Config
 }
 
 // mayBeFaster reports whether a larger size is worth one run of a late job: if it was as fast with less input, or
-// if the job keeps missing its target. The latter needs a search, whose user has agreed to larger trials.
+// if the job keeps missing its target. The latter needs a search, whose user has agreed to larger trials,
+// unless the size may be in time and the cluster has no safer one.
 func (p *Planner) mayBeFaster(c, late model.Configuration) bool {
 	j := p.job
 	isAsFast := p.forecasts.Of(c).Seconds <= params.ClearlySlower*p.forecasts.Of(late).Seconds
@@ -148,5 +149,7 @@ func (p *Planner) mayBeFaster(c, late model.Configuration) bool {
 	mayNeedMemory := j.Reliable(c) && p.forecasts.Framework().Style != model.ComputeBound
 	isClearlyLate := p.forecasts.Of(late).Seconds > params.ClearlySlower*j.ApplicationSeconds()
 	isWorthItsPrice := isClearlyLate || p.forecasts.Cost(c) <= p.costWithMisses(late)
-	return wasSearched && keepsMissing && isWorthItsPrice && !j.Logged() && (isAsFast || mayNeedMemory)
+	isLastChance := j.IsLargestPossible(c) && p.forecasts.Of(c).Low <= j.ApplicationSeconds()
+	mayTry := wasSearched || isLastChance
+	return mayTry && keepsMissing && isWorthItsPrice && !j.Logged() && (isAsFast || mayNeedMemory)
 }

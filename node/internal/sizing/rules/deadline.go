@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/stat/distuv"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
@@ -42,6 +44,22 @@ func (k *Checker) deadline(c model.Configuration) string {
 	return reason
 }
 
+// withinRequested returns the probability that a completed run takes at most [Checker.RequestedSeconds].
+// Unusually fast runs widen the forecast on both sides until they are confirmed as a change. Meanwhile, the
+// present size is taken to be no worse than its slowest recent run, with the usual noise.
+func (k *Checker) withinRequested(c model.Configuration) float64 {
+	j, f, limit := k.job, k.forecasts.Of(c), k.RequestedSeconds(c)
+	chance := f.Within(f.Estimate, limit)
+	if c != j.Current() || !j.MayHaveBecomeFaster() {
+		return chance
+	}
+	slowest := f.Seconds
+	for _, r := range seq.Last(j.On(c), params.RecentRuns) {
+		slowest = max(slowest, r.RuntimeSeconds)
+	}
+	return max(chance, distuv.LogNormal{Mu: math.Log(slowest), Sigma: params.UsualNoise}.CDF(limit))
+}
+
 // Limit returns the deadline in effect for a typical run, in seconds.
 func (k *Checker) Limit() float64 {
 	if k.job.Deadline > 0 {
@@ -61,7 +79,7 @@ func (k *Checker) RequestedSeconds(c model.Configuration) float64 {
 // sizes at equal input. Tuning holds each run to that limit, so noise counts for a tuned job.
 func (k *Checker) InTime(c model.Configuration) float64 {
 	j, f := k.job, k.forecasts.Of(c)
-	chance := f.Within(f.Estimate, k.RequestedSeconds(c))
+	chance := k.withinRequested(c)
 	switch {
 	case j.Deadline > 0 || c == j.Own() || k.OnlyBudgetLimits():
 		return chance
@@ -78,8 +96,7 @@ func (k *Checker) Chance(c model.Configuration) float64 {
 	if len(k.job.On(c)) == 0 && k.failures(c) != "" {
 		return 0
 	}
-	f := k.forecasts.Of(c)
-	chance := f.Within(f.Estimate, k.RequestedSeconds(c))
+	chance := k.withinRequested(c)
 	if !k.pastSlowPeriod(c) {
 		chance = min(chance, k.backtestChance(c, chance))
 	}

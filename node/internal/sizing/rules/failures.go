@@ -112,7 +112,7 @@ func (k *Checker) onlySlowDay(bad []*history.Run) bool {
 func (k *Checker) speaksAgainstSize(r *history.Run) bool {
 	j := k.job
 	switch {
-	case r.Forgiven, j.BeyondGoal(r):
+	case r.Forgiven, j.BeyondGoal(r), j.StoppedEarly(r):
 		return false
 	case r.Outcome != model.OK:
 		return true

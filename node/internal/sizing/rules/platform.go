@@ -26,7 +26,7 @@ func (k *Checker) platform(c model.Configuration) string {
 	case c.ScaleOut == 1 && j.DriverNeedsNode(c):
 		return "the driver and an executor do not fit on one worker"
 	}
-	return j.Obstacle().Reason
+	return cmp.Or(j.WhyImpossible(c), j.Obstacle().Reason)
 }
 
 // barrier keeps a slot for each task of a barrier stage. With fewer, Spark fails the job.

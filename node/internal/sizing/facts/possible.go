@@ -1,0 +1,47 @@
+package facts
+
+import (
+	"fmt"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+)
+
+// WhyImpossible returns why the job's partition or its command cannot provide a size, or "".
+func (j *Job) WhyImpossible(c model.Configuration) string {
+	if j.withinPartition(c) != c {
+		m := j.Machine(c)
+		return fmt.Sprintf("a job on %s can have a size of %d to %d", c.MachineType, m.MinNodes, m.MaxNodes)
+	}
+	if possible := j.History.Possible; possible.NamesType(c.MachineType) && !possible.Admits(c) {
+		return "the job's command cannot request this size"
+	}
+	return ""
+}
+
+// NearestPossible replaces a size for which [Job.WhyImpossible] has a reason, unless it is the job's own.
+func (j *Job) NearestPossible(c model.Configuration) model.Configuration {
+	if c == j.Own() {
+		return c
+	}
+	c = j.withinPartition(c)
+	if j.WhyImpossible(c) == "" {
+		return c
+	}
+	distance := func(nodes int) float64 { return calc.LogDistance(float64(nodes), float64(c.ScaleOut)) }
+	return cluster.Resized(c, seq.MinBy(j.History.Possible.Nodes, distance))
+}
+
+// IsLargestPossible reports whether the job cannot have more of a configuration's machine type.
+func (j *Job) IsLargestPossible(c model.Configuration) bool {
+	return j.NearestPossible(cluster.Resized(c, model.MaxScaleOut)) == c
+}
+
+func (j *Job) withinPartition(c model.Configuration) model.Configuration {
+	if m := j.Machine(c); m.MaxNodes > 0 {
+		c.ScaleOut = min(max(c.ScaleOut, m.MinNodes), m.MaxNodes)
+	}
+	return c
+}
