@@ -82,6 +82,9 @@ func PeersEfficiency(s *karasuv1.Scaling, p *karasuv1.ScalingSize) float64 {
 // studyHeadline is the first sentence of a recommendation whose goal is a parallel efficiency.
 func studyHeadline(r *karasuv1.RecommendResponse) string {
 	s := r.GetScaling()
+	if r.GetNeverCompleted() {
+		return "No size is recommended, because no run of the job has completed. Read its logs before you pay for another size."
+	}
 	if r.GetNoEvidence() {
 		return fmt.Sprintf("No evidence yet of how this job scales. For a typical program, %s is the largest size with %s.", ChosenSize(s), goalOfStudy(s))
 	}

@@ -37,6 +37,8 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 		amount = fmt.Sprintf("saved %s of %s (%s)", Dollars(usd), Dollars(s.GetBaselineCostUsd()), Percent(usd/s.GetBaselineCostUsd()))
 	} else if usd < 0 {
 		amount = fmt.Sprintf("cost %s extra", Dollars(-usd))
+	} else if noneIsPriced := s.GetRuns() > 0 && s.GetUnpricedRuns() == s.GetRuns(); noneIsPriced {
+		amount = "had an unknown effect on cost"
 	}
 	text := fmt.Sprintf("Tuning has %s in %s: %s, %s, %s", amount, Counted(s.GetRuns(), "run"),
 		Counted(s.GetTrials(), "trial"), Counted(s.GetFailures(), "failure"), Counted(s.GetDeadlineMisses(), "missed deadline"))
@@ -53,7 +55,7 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 		}
 	}
 	if n := s.GetWallTimeRuns(); n > 0 && s.GetSavedUsd() != 0 {
-		text += fmt.Sprintf(". Wall time was priced for %s, including any wait in a queue", Counted(n, "run"))
+		text += fmt.Sprintf(". Wall time was priced for %s, which may include a wait in a queue", Counted(n, "run"))
 	}
 	return text + "."
 }

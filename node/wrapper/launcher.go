@@ -166,3 +166,12 @@ var overheadKey = regexp.MustCompile(`^spark\.(executor|yarn\.executor|kubernete
 func (s *submit) statesOverhead() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(s.properties)), overheadKey.MatchString)
 }
+
+// StatesOtherSize reports whether karasu run would take a size other than c from the command, and not the result of a search.
+func (l *Launcher) StatesOtherSize(c *karasuv1.Configuration) bool {
+	r := new(karasuv1.BeginRunRequest)
+	l.command.describe(r)
+	own := r.GetBaseline()
+	isSame := own.GetMachineType() == c.GetMachineType() && own.GetScaleOut() == c.GetScaleOut()
+	return own != nil && !r.GetSizeUnstated() && !isSame
+}

@@ -75,6 +75,7 @@ func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 		return c.obstacle()
 	}
 	own := c.ownSize()
+	r.PossibleSizes = c.possibleSizes(cmp.Or(r.GetBaseline().GetMachineType(), own.MachineType))
 	r.SizeUnconfirmed = r.GetVaryMachineType() && !c.hasType() && own.MachineType == ""
 	if r.GetBaseline() == nil && !c.hasNodes() && own.Validate() == nil {
 		// A size in the script is a default, which the result of a search replaces.
@@ -166,6 +167,29 @@ func refusalOf(kind command, size *karasuv1.Configuration) string {
 		return fmt.Sprintf("a job in the partition %s can have %d to %d nodes", node.Name, node.MinNodes, node.MaxNodes)
 	}
 	return layout.Misfit(units)
+}
+
+// possibleSizes returns the sizes for which [refusalOf] has no reason, or nil if they are all that the catalog allows.
+func (c *slurmCommand) possibleSizes(machineType string) *karasuv1.PossibleSizes {
+	if c.site.Catalog == nil {
+		return nil
+	}
+	m, err := c.site.Catalog.Lookup(c.site.Infrastructure, machineType)
+	if isPartition := err == nil && m.MaxNodes > 0; !isPartition {
+		return nil
+	}
+	possible, refusesSome := &karasuv1.PossibleSizes{MachineType: machineType}, false
+	for n := uint32(max(m.MinNodes, 1)); n <= uint32(m.MaxNodes); n++ {
+		if refusalOf(c, &karasuv1.Configuration{MachineType: machineType, ScaleOut: n}) != "" {
+			refusesSome = true
+			continue
+		}
+		possible.ScaleOuts = append(possible.ScaleOuts, n)
+	}
+	if !refusesSome || len(possible.GetScaleOuts()) == 0 {
+		return nil
+	}
+	return possible
 }
 
 func (c *slurmCommand) detaches() (detached, certain bool) {

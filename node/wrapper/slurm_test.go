@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -127,5 +128,35 @@ func TestTrialsOfAnEarlierReleaseThatTimedTheQueueAreFound(t *testing.T) {
 	}
 	if got := spool.QueueTimedRuns(); len(got) != 1 || got[0] != (QueueTimedRun{"queued", 42}) {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestARunStatesTheSizesThatItsCommandCanRequest(t *testing.T) {
+	node := catalog.Partition{Name: "gpu", Default: true, VCPUs: 32, MemoryGiB: 250, GPUs: 4, MinNodes: 1, MaxNodes: 3}
+	cluster := catalog.Cluster{Infrastructure: "uni", Partitions: []catalog.Partition{node}}
+	machines, err := catalog.Builtin().WithCluster("sinfo", cluster)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		line, machineType string
+		want              []uint32
+	}{
+		{"srun -N2 a", "gpu", nil},
+		{"srun --gres=gpu:1 -c2 a", "gpu-2cpu-1gpu", []uint32{1, 2, 3, 4}},
+		{"srun --gres=gpu:2 --ntasks-per-node=2 -c2 a", "gpu-2cpu-1gpu", []uint32{1, 2, 3, 4, 6, 8, 9, 12}},
+	} {
+		l, err := NewLauncher(strings.Fields(c.line), nil, nil, withDefaults(t, ""))
+		if err == nil {
+			l, err = l.At(Site{Cluster: &cluster, Catalog: machines, Infrastructure: "uni"})
+		}
+		if err != nil {
+			t.Fatal(c.line, err)
+		}
+		r := &karasuv1.BeginRunRequest{Baseline: &karasuv1.Configuration{MachineType: c.machineType, ScaleOut: 2}}
+		l.command.describe(r)
+		if got := r.GetPossibleSizes().GetScaleOuts(); !slices.Equal(got, c.want) {
+			t.Errorf("%s can request %v, want %v", c.line, got, c.want)
+		}
 	}
 }

@@ -149,6 +149,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 			r.fail(r.settle(ctx, t))
 			r.fail(r.reconsiderSkipped(ctx))
 			r.fail(r.retryCrowded(ctx))
+			r.fail(r.tryOwnSize(ctx))
 			r.renewLimits()
 			end = r.fill(ctx)
 		case s := <-r.signals:
