@@ -2,6 +2,7 @@ package advisor_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/karasu-project/karasu/node/advisor"
@@ -30,13 +31,60 @@ func TestALateJobGetsOnlySizesThatItsClusterCanRun(t *testing.T) {
 		job := func(nodes float64) float64 { return 100 + 2400/nodes }
 		nodes := nodesOfRuns(f.produce(t, stated, 8, job))
 		stated.TargetSeconds = 1.04 * job(float64(largest))
-		nodes = append(nodes, nodesOfRuns(f.produce(t, stated, 10, job))...)
+		for range 10 {
+			ran := nodesOfRuns(f.produce(t, stated, 1, job))[0]
+			recommended, analysed := firstOf(f.recommend(t, storedJob())).GetConfiguration(), f.analysis(t, "new").GetAdvice().GetProposed()
+			nodes = append(nodes, recommended.GetScaleOut(), analysed.GetScaleOut(), ran)
+		}
 		if last := nodes[len(nodes)-1]; job(float64(last)) > 1.1*stated.GetTargetSeconds() {
 			t.Errorf("%+v: the job stays late on %v nodes", c, nodes)
 		}
-		nodes = append(nodes, firstOf(f.recommend(t, storedJob())).GetConfiguration().GetScaleOut(), f.analysis(t, "new").GetAdvice().GetProposed().GetScaleOut())
 		if slices.Min(nodes) < c.minNodes || slices.Max(nodes) > largest {
 			t.Errorf("%+v: the runs, recommend and analyze have %v nodes", c, nodes)
 		}
+	}
+}
+
+func TestNoSizeAboveOneThatTheSearchCouldNotStartIsUsed(t *testing.T) {
+	s := smoothSearch(1500)
+	s.ScaleOutsAssumed = true
+	f := searchedOn(t, s, scaledJob(1), 1, 2)
+	refused := []*karasuv1.Configuration{{MachineType: "m5.8xlarge", ScaleOut: 3}}
+	succeeded(f.Suggest(t.Context(), &karasuv1.NextConfigurationRequest{Job: "new", AtLimit: true, Unavailable: refused}))
+	nodes := nodesOfRuns(f.produce(t, runOn(2, 1, 900), 8, scaledJob(1)))
+	nodes = append(nodes, firstOf(f.recommend(t, storedJob())).GetConfiguration().GetScaleOut())
+	if slices.Max(nodes) > 2 {
+		t.Errorf("the runs and recommend have %v nodes", nodes)
+	}
+}
+
+func TestALateJobUsesAnotherListedPartitionOrSaysWhyNot(t *testing.T) {
+	f := world{}.open(t, func(o *advisor.Options) {
+		partitions := []catalog.Partition{{Name: "single", VCPUs: 8, MemoryGiB: 32, MinNodes: 1, MaxNodes: 1}, {Name: "large", VCPUs: 8, MemoryGiB: 32, MinNodes: 3, MaxNodes: 8}}
+		o.Catalog = succeeded(o.Catalog.WithCluster("sinfo", catalog.Cluster{Infrastructure: "uni", Partitions: partitions}))
+	})
+	s, job := smoothSearch(3000), scaledJob(1)
+	s.Workload.Infrastructure, s.MachineTypes, s.ScaleOuts = "uni", nil, nil
+	s.Configurations = []*karasuv1.Configuration{{MachineType: "single", ScaleOut: 1}, {MachineType: "large", ScaleOut: 4}}
+	succeeded(f.Start(t.Context(), s))
+	succeeded(f.Report(t.Context(), report("new", "single", 1, job(1), ok)))
+	succeeded(f.Report(t.Context(), report("new", "large", 4, job(4), ok)))
+	stated := &karasuv1.BeginRunRequest{Baseline: s.GetConfigurations()[0], TargetSeconds: 1200}
+	if reason := f.produce(t, stated, 3, job)[2].GetReason(); !strings.Contains(reason, "4xlarge would be in time") {
+		t.Error(reason)
+	}
+	stated.VaryMachineType = true
+	if a := f.produce(t, stated, 3, job)[2]; a.GetConfiguration().GetScaleOut() != 4 || strings.Contains(a.GetReason(), "no allowed size") {
+		t.Error(a)
+	}
+}
+
+func TestATrialThatWasStoppedForItsCostCanStillBeInTime(t *testing.T) {
+	f := searchedOn(t, smoothSearch(3000), scaledJob(1), 1, 2)
+	succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", 8, 380, karasuv1.Outcome_OUTCOME_TIMEOUT)))
+	succeeded(f.Suggest(t.Context(), &karasuv1.NextConfigurationRequest{Job: "new", AtLimit: true}))
+	asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{8}}
+	if p := succeeded(f.Sweep(t.Context(), asked)).GetPredictions()[0]; p.GetProbabilityOfMeetingDeadline() < 0.9 {
+		t.Error(p)
 	}
 }

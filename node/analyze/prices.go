@@ -11,8 +11,9 @@ import (
 // price is what the catalog knows of a machine type; the zero value is nothing.
 type price struct {
 	model.Resources
-	rate  catalog.Rate
-	basis string
+	minNodes, maxNodes int
+	rate               catalog.Rate
+	basis              string
 }
 
 type priceKey struct {
@@ -44,13 +45,13 @@ func (p *prices) lookup(key priceKey) price {
 	if err != nil {
 		return price{} // reported as an unknown price
 	}
-	return price{m.Resources, p.catalog.LoggedRate(key.infrastructure, m, key.billing), p.catalog.LoggedCostBasis(key.infrastructure, m, key.billing)}
+	return price{m.Resources, m.MinNodes, m.MaxNodes, p.catalog.LoggedRate(key.infrastructure, m, key.billing), p.catalog.LoggedCostBasis(key.infrastructure, m, key.billing)}
 }
 
 func (p *prices) machine(infrastructure, name string) cluster.Machine {
 	plain := p.get(priceKey{infrastructure: infrastructure, machineType: name})
 	logged := func(b model.Billing) catalog.Rate { return p.get(priceKey{infrastructure, name, b}).rate }
-	return cluster.Machine{Resources: plain.Resources, Rate: plain.rate, Logged: logged}
+	return cluster.Machine{Resources: plain.Resources, Rate: plain.rate, Logged: logged, MinNodes: plain.minNodes, MaxNodes: plain.maxNodes}
 }
 
 // spent returns the cost of a run in USD; nil is unknown.

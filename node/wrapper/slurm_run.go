@@ -21,12 +21,19 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 			j.Note("%s", f.job.Progress)
 		}
 	}
-	p, refusal := f.start(ctx, *j, call.Argv, env, nil)
+	job, errorOutput := *j, &refusalWriter{next: j.Stderr}
+	if call.Slurm.Batch() && j.Stderr != nil { // srun must keep its terminal
+		job.Stderr = errorOutput
+	}
+	p, refusal := f.start(ctx, job, call.Argv, env, nil)
 	if p == nil {
 		return refusal
 	}
 	result := f.follow(ctx)
 	endLauncher(p)
+	if result.Kind == NotStarted && errorOutput.refused.Load() {
+		result.Confirmed = true
+	}
 	if result.Kind == Lost && result.JobID != "" {
 		j.Note("Slurm job %s may still be in the queue; to end it: scancel %[1]s", result.JobID)
 	}

@@ -21,6 +21,8 @@ type sizing struct {
 	Layout      slurm.Layout
 	// Partition is the only one that the job asks for, or "" if Slurm or the site chooses.
 	Partition string
+	// Listed are the partitions of a search over several. The layout counts their whole nodes.
+	Listed []string `json:",omitempty"`
 	// Given is true if the machine type was settled before the search, so that it need not be the job's own.
 	Given bool
 	// Provisional is true while the machine type is only what sinfo and the job's options suggest.
@@ -106,6 +108,8 @@ func (c *slurmCommand) sizingOfGiven(want Counting) (*sizing, error) {
 	s := &sizing{Given: true}
 	if len(want.MachineTypes) == 1 {
 		s.MachineType = want.MachineTypes[0]
+	} else {
+		s.Listed = c.site.partitionsAmong(want.MachineTypes)
 	}
 	node, part := c.site.nodeOf(s.MachineType)
 	s.Node = node
@@ -124,6 +128,16 @@ func (c *slurmCommand) sizingOfGiven(want Counting) (*sizing, error) {
 		err = fmt.Errorf("the machine type of the job is a whole node; to count %s, name a part of one, as in --machine-types %s", unitNames[unit], example)
 	}
 	return s, err
+}
+
+// partitionsAmong returns the machine types that are the whole nodes of a partition.
+func (s Site) partitionsAmong(machineTypes []string) (names []string) {
+	for _, name := range machineTypes {
+		if p, isMachineType := s.partition(name); isMachineType {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 // layoutFor returns the options that give the job some of a machine type.
@@ -154,6 +168,12 @@ func (l *Launcher) Unit() (unit, plural string) {
 		counted = s.Layout.Unit
 	}
 	return string(counted), unitNames[counted]
+}
+
+// VariesPartition reports whether the search of a Slurm job compares partitions, although its command has no placeholder for them.
+func (l *Launcher) VariesPartition() bool {
+	c, onSlurm := l.command.(*slurmCommand)
+	return onSlurm && !c.hasType() && c.site.sizing != nil && len(c.site.sizing.Listed) > 1
 }
 
 // HoldsNodes reports whether a Slurm job gets whole nodes although its sizes count less.
@@ -210,7 +230,13 @@ func (s Spool) AsSearched(site Site, job string) (_ Site, found bool) {
 // SlurmOptions returns those that the trials of a job had or would have had on a configuration, or nil if they are unknown.
 func (s Spool) SlurmOptions(job string, c model.Configuration) ([]string, error) {
 	stored := s.sizingOf(job)
-	if stored == nil || !strings.EqualFold(stored.MachineType, c.MachineType) {
+	if stored == nil {
+		return nil, nil
+	}
+	isAsked := func(machineType string) bool { return strings.EqualFold(machineType, c.MachineType) }
+	if at := slices.IndexFunc(stored.Listed, isAsked); at >= 0 {
+		stored.Partition = stored.Listed[at]
+	} else if !isAsked(stored.MachineType) {
 		return nil, nil
 	}
 	if misfit := stored.Layout.Misfit(c.ScaleOut); misfit != "" {

@@ -112,3 +112,16 @@ func (w *rejectionWriter) Write(p []byte) (int, error) {
 	}
 	return w.next.Write(p)
 }
+
+// refusalWriter passes on the error output of sbatch, and notes whether that is a [slurm.RefusedRequest].
+type refusalWriter struct {
+	next    io.Writer
+	refused atomic.Bool
+}
+
+func (w *refusalWriter) Write(p []byte) (int, error) {
+	if slurm.RefusedRequest(string(p)) {
+		w.refused.Store(true)
+	}
+	return w.next.Write(p)
+}

@@ -131,7 +131,7 @@ func (j *Job) reasonToRepeat(a *attempt, end ending) string {
 	switch {
 	case a.report.GetOnBaseline():
 		return ""
-	case onSlurm.Kind == NotStarted && onSlurm.Confirmed: // it was cancelled while pending, so repeating it is safe
+	case onSlurm.Kind == NotStarted && onSlurm.Confirmed: // it was rejected, or cancelled while pending, so repeating it is safe
 		return "the job cannot start on that size"
 	case j.Rerun && failed:
 		return fmt.Sprintf("the job failed with exit code %d", end.code)
@@ -360,6 +360,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	r.Result, r.Note = end.result, end.note
 	if end.onSlurm != nil {
 		r.RuntimeSeconds = end.onSlurm.WallSeconds
+		r.NotStarted = end.onSlurm.Kind == NotStarted && end.onSlurm.Confirmed
 	} else if end.started {
 		r.RuntimeSeconds = max(time.Since(start), time.Millisecond).Seconds()
 	}

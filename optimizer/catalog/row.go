@@ -88,7 +88,7 @@ func (r row) over(base MachineType, known bool) (MachineType, error) {
 		m.MinNodes, m.MaxNodes = r.minNodes, r.maxNodes
 	}
 	if m.VCPUs == 0 {
-		return m, r.fieldError(fieldVCPUs, "is missing, and %s/%s is not in the catalog yet", m.Cloud, r.name)
+		return m, r.fieldError(fieldVCPUs, "is missing, and %s/%s is not in the catalog yet; add it, or for a Slurm partition, first run karasu catalog slurm without this file", m.Cloud, r.name)
 	}
 	if m.MemoryGiB == 0 {
 		return m, r.fieldError(fieldMemory, "is missing, and %s/%s is not in the catalog yet", m.Cloud, r.name)

@@ -34,3 +34,25 @@ func testStatedSize(t *testing.T, u *slurmUser) {
 	}
 	u.begin(printed[1]).ends(0, "md on 4xbatch")
 }
+
+func testSeveralPartitions(t *testing.T, u *slurmUser) {
+	u.script("#SBATCH -N1 -n2 -p small", "sleep $((24 / SLURM_NTASKS))")
+	u.search("--target 8s --configs 1xsmall,4xwide --min-runs 2 -- sbatch md.sh").ends(0, "karasu run --job md --vary-machine-type -- ")
+	u.begin("run --job md --vary-machine-type -- sbatch md.sh").ends(0, "md on 4xwide", "0 missed deadlines")
+	if options := u.must("recommend", "--job", "md", "--format", "sbatch"); !strings.Contains(options, "--nodes=4 --ntasks=8 --partition=wide") {
+		t.Errorf("recommend prints %s", options)
+	}
+}
+
+// testRefusedInProduction has a late job whose quality of service forbids every larger size, which its search has not found out.
+func testRefusedInProduction(t *testing.T, u *slurmUser) {
+	u.script("#SBATCH --qos=short -n2 -c64", "sleep $((12 / SLURM_NTASKS))")
+	u.search("--unit task --max-runs 1 -- sbatch md.sh").ends(0)
+	var out strings.Builder
+	for range 7 {
+		out.WriteString(u.begin("run --job md --target 5s -- sbatch -n2 md.sh").ends(0))
+	}
+	if refusals := strings.Count(out.String(), "running it again"); refusals < 1 || refusals > 2 {
+		t.Errorf("two larger sizes were refused %d times:\n%s", refusals, out.String())
+	}
+}

@@ -60,6 +60,7 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool) history.History {
 	h := history.History{Deadline: state.GetSettings().GetTargetSeconds(), Timeout: state.GetSettings().GetLimitSeconds()}
 	h.Possible = possibleSizes(state.GetSettings().GetPossibleSizes())
+	h.Refused = refusedSizes(state.GetStatus().GetHistory())
 	entries, byID := state.GetStatus().GetHistory(), map[string]*history.Run{}
 	for _, original := range runs {
 		r := new(*original)
@@ -114,10 +115,26 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 	return h
 }
 
+// refusedSizes returns the sizes of the runs that did not start, unless the next run did not either, the job
+// has since succeeded on that size, or the user has resumed tuning.
+func refusedSizes(entries []*karasuv1.TunedRun) (sizes []model.Configuration) {
+	for i, e := range entries {
+		c := Configuration(e.GetConfiguration())
+		wasOutage := i+1 < len(entries) && entries[i+1].GetNotStarted() && entries[i+1].GetOnBaseline()
+		switch {
+		case e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED:
+			sizes = slices.DeleteFunc(sizes, func(refused model.Configuration) bool { return refused == c })
+		case e.GetNotStarted() && !e.GetOnBaseline() && !e.GetForgiven() && !wasOutage:
+			sizes = append(sizes, c)
+		}
+	}
+	return sizes
+}
+
 // outcome returns how an entry ended, before its work is examined; 0 is unknown.
 func outcome(e *karasuv1.TunedRun) model.Outcome {
 	switch result := e.GetResult(); {
-	case e.GetConfiguration() == nil:
+	case e.GetConfiguration() == nil, e.GetNotStarted():
 		return 0
 	case result == karasuv1.RunResult_RUN_RESULT_SUCCEEDED || e.GetIncomplete():
 		return model.OK

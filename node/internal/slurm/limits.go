@@ -17,6 +17,12 @@ var submissionLimit = regexp.MustCompile(`(Max|Grp)SubmitJob`)
 // AtSubmissionLimit reports whether the error output of a rejected submission names a limit on queued jobs.
 func AtSubmissionLimit(printed string) bool { return submissionLimit.MatchString(printed) }
 
+// refusedRequest matches the errors of sbatch after which no job exists. After a timeout, one may.
+var refusedRequest = regexp.MustCompile(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors)`)
+
+// RefusedRequest reports whether the error output of sbatch says that the job may not have its resources.
+func RefusedRequest(printed string) bool { return refusedRequest.MatchString(printed) }
+
 // HasJobs reports whether the user has any job in the queue. It is also true if Slurm does not answer.
 func (c Client) HasJobs(ctx context.Context) bool {
 	lines, err := c.run(ctx, "squeue", "--noheader", "--all", "--me", "--Format=JobID")

@@ -159,6 +159,9 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 	if r.neverStarted != nil && r.signal == nil {
 		r.fail(r.neverStarted)
 	}
+	if safe := r.state.GetSafe(); safe != nil && !r.available(configuration(safe.GetConfiguration())) {
+		r.state.Safe = nil
+	}
 	result := Result{State: r.state, End: end, Signal: r.signal, Best: r.best(), Spent: r.Spent()}
 	result.Launcher, result.Futility, result.Changed = r.Launch.Launcher, r.futility(), r.Changed()
 	if r.signal != nil {

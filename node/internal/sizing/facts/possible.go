@@ -2,6 +2,7 @@ package facts
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
@@ -44,4 +45,23 @@ func (j *Job) withinPartition(c model.Configuration) model.Configuration {
 		c.ScaleOut = min(max(c.ScaleOut, m.MinNodes), m.MaxNodes)
 	}
 	return c
+}
+
+// RefusedInProduction returns the size that the job's scheduler has refused to start, if that rules out c.
+func (j *Job) RefusedInProduction(c model.Configuration) (_ model.Configuration, found bool) {
+	for _, refused := range j.History.Refused {
+		if c == refused || j.exceedsRefused(c, refused) {
+			return refused, true
+		}
+	}
+	return model.Configuration{}, false
+}
+
+// exceedsRefused reports whether a size is above a refused one that was itself larger than any that has run.
+// A quota then probably ends below both.
+func (j *Job) exceedsRefused(c, refused model.Configuration) bool {
+	isAsLarge := func(other model.Configuration) bool {
+		return other.MachineType == refused.MachineType && other.ScaleOut >= refused.ScaleOut
+	}
+	return isAsLarge(c) && !slices.ContainsFunc(j.AttemptedSizes(), isAsLarge)
 }

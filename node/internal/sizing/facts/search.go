@@ -44,9 +44,14 @@ func (j *Job) HasGrownSinceSearch() bool {
 	return hasMoreInput || latest.Late && latest.RuntimeSeconds > beyondNoise*slowest
 }
 
-// CannotStart reports whether the job's search found a size unavailable, and the job has no run on it.
+// CannotStart reports whether the job has no run on a size, and its search found that or a smaller one unavailable.
+// The search has judged each listed size by itself.
 func (j *Job) CannotStart(c model.Configuration) bool {
-	return len(j.On(c)) == 0 && slices.Contains(j.History.Search.Unavailable, c)
+	listed := j.History.Goal.Searched.Listed
+	isListed := listed.ListsNodes() && listed.Admits(c)
+	return len(j.On(c)) == 0 && slices.ContainsFunc(j.History.Search.Unavailable, func(refused model.Configuration) bool {
+		return c == refused || !isListed && j.exceedsRefused(c, refused)
+	})
 }
 
 // HasOutgrownSearch reports whether production says more than the job's search: since the last trial, the
@@ -72,11 +77,12 @@ func (j *Job) Disturbed() []*history.Run {
 	return seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Disturbed })
 }
 
-// StoppedEarly reports whether a trial of a job that is now in production was stopped only because it could not win.
+// StoppedEarly reports whether a trial was stopped only because it could not win.
 // It had neither missed the present target nor taken longer than linear scaling from the search's result explains.
+// It is false within the search, whose history omits its result.
 func (j *Job) StoppedEarly(r *history.Run) bool {
 	isStoppedTrial := r.Trial && r.Outcome == model.Timeout
-	if !isStoppedTrial || !j.InProduction() || r.RuntimeSeconds >= j.ApplicationSeconds() {
+	if !isStoppedTrial || r.RuntimeSeconds >= j.ApplicationSeconds() {
 		return false
 	}
 	best := j.History.Search.Size

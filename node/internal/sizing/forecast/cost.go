@@ -15,7 +15,7 @@ func (f *Forecaster) CostUSD(c model.Configuration) *float64 {
 	return f.job.Price(c, f.Held(c), f.Of(c).Seconds)
 }
 
-// Cost compares configurations: in USD, or in node-seconds if the price is unknown.
+// Cost compares configurations: in USD, or in node-seconds of the job's own machine type if the price is unknown.
 func (f *Forecaster) Cost(c model.Configuration) float64 {
 	cost, known := f.costs[c]
 	if !known {
@@ -32,8 +32,17 @@ func (f *Forecaster) CostAt(c model.Configuration) func(seconds float64) float64
 		if usd := f.job.Price(c, held, seconds); usd != nil {
 			return *usd
 		}
-		return held * seconds
+		return held * seconds * f.relativeCores(c)
 	}
+}
+
+// relativeCores returns the vCPUs of a configuration's machine type, relative to those of the job's own; 1 if either is unknown.
+func (f *Forecaster) relativeCores(c model.Configuration) float64 {
+	vcpus, own := f.job.Machine(c).VCPUs, f.job.Machine(f.job.Own()).VCPUs
+	if vcpus == 0 || own == 0 {
+		return 1
+	}
+	return vcpus / own
 }
 
 // Held returns the mean number of workers that a typical run is billed for.

@@ -277,7 +277,7 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 		d.Reason = fmt.Sprintf("the job's search accepted that this size may be late, and no safer one is worth its cost; it is %.0f%% likely to finish within %s",
 			math.Floor(100*t.rules.Chance(own)), finding.Seconds(j.Deadline))
 	case j.Deadline > 0 && t.rules.Inadequate(d.Incumbent):
-		d.Reason = fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
+		d.Reason = t.whyNoSizeIsSafe()
 	case d.Incumbent == own && slices.ContainsFunc(candidates, func(c model.Configuration) bool { return c != own && t.works(c) }):
 		d.Reason = "no tried size saves more than the noise between runs"
 	default:

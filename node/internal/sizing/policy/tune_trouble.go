@@ -6,6 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -60,4 +61,14 @@ func (t tuner) whyFallback() string {
 		return t.guard.Fallback.String()
 	}
 	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, j.TriedSizes[larger])
+}
+
+// whyNoSizeIsSafe names a measured size that would meet the target, if only the caller could apply it.
+func (t tuner) whyNoSizeIsSafe() string {
+	j := t.job
+	withheld := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return !t.applicable(c) && t.permits(c) && !t.rules.Inadequate(c) })
+	if len(withheld) > 0 {
+		return fmt.Sprintf("this size risks being late, and %s would be in time, but this command does not vary the machine type", seq.MinBy(withheld, t.forecasts.Cost))
+	}
+	return fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
 }

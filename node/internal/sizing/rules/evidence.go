@@ -63,7 +63,9 @@ func (k *Checker) comparable(c model.Configuration) string {
 	own := k.job.Own()
 	priced := k.forecasts.CostUSD(c) != nil && k.forecasts.CostUSD(own) != nil
 	sameUnit := cluster.InExecutors(c) == cluster.InExecutors(own)
-	if c.MachineType == own.MachineType || priced && sameUnit {
+	neitherPriced := k.forecasts.CostUSD(c) == nil && k.forecasts.CostUSD(own) == nil
+	byCoreHours := neitherPriced && k.job.Listed.NamesType(c.MachineType)
+	if c.MachineType == own.MachineType || (priced || byCoreHours) && sameUnit {
 		return ""
 	}
 	return "its cost cannot be compared"

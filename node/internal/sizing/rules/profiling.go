@@ -103,7 +103,10 @@ func (k *Checker) noLarger(c model.Configuration, unfinished *history.Run) bool 
 // unavailable does not bind the search itself, whose history omits its result.
 func (k *Checker) unavailable(c model.Configuration) string {
 	if k.job.CannotStart(c) {
-		return "the job's search could not start a trial on it"
+		return "the job's search could not start a trial on it, or on a smaller size"
+	}
+	if refused, found := k.job.RefusedInProduction(c); found {
+		return fmt.Sprintf("the scheduler refused to start the job on %s; karasu tune resume allows it again", refused)
 	}
 	return ""
 }
