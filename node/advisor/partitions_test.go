@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"connectrpc.com/connect"
+
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -86,5 +88,31 @@ func TestATrialThatWasStoppedForItsCostCanStillBeInTime(t *testing.T) {
 	asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{8}}
 	if p := succeeded(f.Sweep(t.Context(), asked)).GetPredictions()[0]; p.GetProbabilityOfMeetingDeadline() < 0.9 {
 		t.Error(p)
+	}
+}
+
+func TestAQuotaIsNotProbedOneSizeAtATime(t *testing.T) {
+	for _, measured := range [][]uint32{{8, 16}, {8, 16, 24, 32, 48}} {
+		const quota = 16
+		s, job := smoothSearch(500), scaledJob(1)
+		s.ScaleOutsAssumed = true
+		f := searchedOn(t, s, job, measured...)
+		tuner, refusals := f.tuner(t), 0
+		var begun *karasuv1.BeginRunResponse
+		for range 16 {
+			r := runOn(8, 1, 225)
+			r.Job, r.RunId = "new", f.Now().String()
+			begun = succeeded(tuner.BeginRun(t.Context(), connect.NewRequest(r))).Msg
+			nodes := float64(begun.GetConfiguration().GetScaleOut())
+			ending := &karasuv1.FinishRunRequest{Run: r, RuntimeSeconds: job(nodes), Result: karasuv1.RunResult_RUN_RESULT_SUCCEEDED}
+			if nodes > quota {
+				ending = &karasuv1.FinishRunRequest{Run: r, NotStarted: true, Result: karasuv1.RunResult_RUN_RESULT_EXCUSED}
+				refusals++
+			}
+			succeeded(tuner.FinishRun(t.Context(), connect.NewRequest(ending)))
+		}
+		if refusals > 2 || begun.GetConfiguration().GetScaleOut() != quota {
+			t.Errorf("after a search on %v and %d refusals: %v", measured, refusals, begun)
+		}
 	}
 }

@@ -46,10 +46,15 @@ func (f fixture) produce(t *testing.T, stated *karasuv1.BeginRunRequest, runs in
 	return f.produceWith(t, stated, runs, job.run)
 }
 
-func (f fixture) produceWith(t *testing.T, stated *karasuv1.BeginRunRequest, runs int, run func(int, *karasuv1.Configuration) (float64, karasuv1.Outcome)) (answers []*karasuv1.BeginRunResponse) {
+func (f fixture) tuner(t *testing.T) *tuning.Service {
 	t.Helper()
 	logs := succeeded(importer.New(config.Home{}, config.Config{}, f.Catalog, f.runs, slog.New(slog.DiscardHandler)))
-	tuner := succeeded(tuning.New(t.Context(), f.runs, f.Advisor, logs))
+	return succeeded(tuning.New(t.Context(), f.runs, f.Advisor, logs))
+}
+
+func (f fixture) produceWith(t *testing.T, stated *karasuv1.BeginRunRequest, runs int, run func(int, *karasuv1.Configuration) (float64, karasuv1.Outcome)) (answers []*karasuv1.BeginRunResponse) {
+	t.Helper()
+	tuner := f.tuner(t)
 	for n := range runs {
 		r := &karasuv1.BeginRunRequest{Job: "new", RunId: f.Now().String()}
 		proto.Merge(r, stated)

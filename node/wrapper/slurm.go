@@ -27,6 +27,8 @@ type slurmCommand struct {
 	asWritten bool
 	// inSearch is true for the command of a search, which chooses the unit of its sizes itself.
 	inSearch bool
+	// keepsPartition is true if the command names another partition with the nodes of its search.
+	keepsPartition bool
 }
 
 func (c *slurmCommand) client() slurm.Client {
@@ -74,12 +76,14 @@ func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 		r.SizeUnconfirmed = !c.hasNodes() || r.GetVaryMachineType() && !c.hasType()
 		return c.obstacle()
 	}
+	c.followOwnOptions()
 	own := c.ownSize()
 	r.PossibleSizes = c.possibleSizes(cmp.Or(r.GetBaseline().GetMachineType(), own.MachineType))
 	r.SizeUnconfirmed = r.GetVaryMachineType() && !c.hasType() && own.MachineType == ""
 	if r.GetBaseline() == nil && !c.hasNodes() && own.Validate() == nil {
 		// A size in the script is a default, which the result of a search replaces.
-		r.Baseline, r.SizeUnstated = wire.FromConfiguration(own), !c.own.StatesSize(c.layoutFor(own.MachineType))
+		isStated := c.own.StatesSize(c.layoutFor(own.MachineType)) || c.departsFromSearch()
+		r.Baseline, r.SizeUnstated = wire.FromConfiguration(own), !isStated
 	}
 	return c.obstacle()
 }
@@ -148,7 +152,7 @@ func (c *slurmCommand) placed(command *slurm.Command, machineType string) *slurm
 	s := c.site.sizing
 	isRouted := s != nil && s.MachineType == machineType && s.Partition == ""
 	isOwn := own.Name == target.Name || slices.Contains(listed, target.Name) && isRouted
-	if isOwn && !hasOtherNodes || isRouted && len(listed) <= 1 {
+	if (isOwn || c.keepsPartition) && !hasOtherNodes || isRouted && len(listed) <= 1 {
 		return command
 	}
 	return command.InPartition(target.Name)
@@ -162,6 +166,9 @@ func refusalOf(kind command, size *karasuv1.Configuration) string {
 	}
 	layout, units := c.layoutFor(size.GetMachineType()), int(size.GetScaleOut())
 	node, _ := c.site.nodeOf(size.GetMachineType())
+	if c.keepsPartition {
+		node, _ = c.site.partition(firstPartition(c.own))
+	}
 	nodes := layout.Nodes(units)
 	if isKnown := node.MaxNodes > 0 && nodes > 0; isKnown && (nodes < node.MinNodes || nodes > node.MaxNodes) {
 		return fmt.Sprintf("a job in the partition %s can have %d to %d nodes", node.Name, node.MinNodes, node.MaxNodes)

@@ -14,8 +14,8 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 	if end, stopped := stoppedEarly(signals); stopped {
 		return end
 	}
-	// Only a size that tuning chose is given up, because the job can then run on its own.
-	f := &follower{job: call.Slurm, signals: signals, runtimePath: runtimePath, keepsWaiting: a.report.GetOnBaseline() || a.report.GetRun().GetNoTrial()}
+	// Only a size that Karasu chose is given up, because the job can then run on its own.
+	f := &follower{job: call.Slurm, signals: signals, runtimePath: runtimePath, keepsWaiting: a.retreat() == noRetreat}
 	f.changed = func() {
 		if f.job.Progress != "" {
 			j.Note("%s", f.job.Progress)
@@ -31,7 +31,7 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 	}
 	result := f.follow(ctx)
 	endLauncher(p)
-	if result.Kind == NotStarted && errorOutput.refused.Load() {
+	if result.Kind == NotStarted && errorOutput.refusedResources() {
 		result.Confirmed = true
 	}
 	if result.Kind == Lost && result.JobID != "" {

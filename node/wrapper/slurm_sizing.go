@@ -21,6 +21,10 @@ type sizing struct {
 	Layout      slurm.Layout
 	// Partition is the only one that the job asks for, or "" if Slurm or the site chooses.
 	Partition string
+	// Asked is the machine type that the job's options suggested before its first trial, or "".
+	Asked string `json:",omitempty"`
+	// departed is true if the sizing is that of a production run which asks for other machines than its search did.
+	departed bool
 	// Listed are the partitions of a search over several. The layout counts their whole nodes.
 	Listed []string `json:",omitempty"`
 	// Given is true if the machine type was settled before the search, so that it need not be the job's own.
@@ -67,6 +71,7 @@ func (c *slurmCommand) newSizing(want Counting) (*sizing, error) {
 	var err error
 	s.Layout, err = c.chooseLayout(want, node)
 	s.place(node, catalog.Part{CPUs: s.Layout.CPUs, GPUs: s.Layout.GPUs})
+	s.Asked = s.MachineType
 	return s, err
 }
 

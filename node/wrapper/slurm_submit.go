@@ -115,13 +115,19 @@ func (w *rejectionWriter) Write(p []byte) (int, error) {
 
 // refusalWriter passes on the error output of sbatch, and notes whether that is a [slurm.RefusedRequest].
 type refusalWriter struct {
-	next    io.Writer
-	refused atomic.Bool
+	next             io.Writer
+	refused, atLimit atomic.Bool
 }
+
+// refusedResources is false at a limit on submitted jobs, which applies to every size.
+func (w *refusalWriter) refusedResources() bool { return w.refused.Load() && !w.atLimit.Load() }
 
 func (w *refusalWriter) Write(p []byte) (int, error) {
 	if slurm.RefusedRequest(string(p)) {
 		w.refused.Store(true)
+	}
+	if slurm.AtSubmissionLimit(string(p)) {
+		w.atLimit.Store(true)
 	}
 	return w.next.Write(p)
 }

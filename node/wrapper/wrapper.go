@@ -88,7 +88,7 @@ type attempt struct {
 // DryRun returns the environment variables and the command of the next run. It stores nothing.
 func (j *Job) DryRun(ctx context.Context) (env, argv []string, err error) {
 	j.adoptFirstSize(ctx)
-	a, err := j.prepare(ctx, &karasuv1.BeginRunRequest{DryRun: true})
+	a, err := j.prepare(ctx, &karasuv1.BeginRunRequest{DryRun: true}, noRetreat)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -105,38 +105,14 @@ func (j *Job) Run(ctx context.Context) (int, error) {
 	if err := j.Spool.setConventions(j.Request); err != nil {
 		j.Note("the job's conventions will be unknown if the daemon is unreachable: %v", err)
 	}
-	a, err := j.prepare(ctx, &karasuv1.BeginRunRequest{RunId: rand.Text()})
+	a, err := j.prepare(ctx, &karasuv1.BeginRunRequest{RunId: rand.Text()}, noRetreat)
 	if err != nil {
 		return 0, err
 	}
 	signals := catchSignals(ctx)
 	ctx = context.WithoutCancel(ctx) // an interrupted job is reported too
 	end := j.execute(ctx, a, signals)
-	reason := j.reasonToRepeat(a, end)
-	if reason == "" {
-		return end.code, nil
-	}
-	j.Note("%s; running it again", reason)
-	if a, err = j.prepare(ctx, &karasuv1.BeginRunRequest{RunId: rand.Text(), NoTrial: true}); err != nil {
-		j.Note("%v", err)
-		return end.code, nil
-	}
-	return j.execute(ctx, a, signals).code, nil
-}
-
-// reasonToRepeat returns why a run on a tuned configuration is repeated, or "".
-func (j *Job) reasonToRepeat(a *attempt, end ending) string {
-	onSlurm := cmp.Or(end.onSlurm, new(Ending))
-	failed := a.report.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || onSlurm.Kind == Stopped || onSlurm.Kind == NotStarted
-	switch {
-	case a.report.GetOnBaseline():
-		return ""
-	case onSlurm.Kind == NotStarted && onSlurm.Confirmed: // it was rejected, or cancelled while pending, so repeating it is safe
-		return "the job cannot start on that size"
-	case j.Rerun && failed:
-		return fmt.Sprintf("the job failed with exit code %d", end.code)
-	}
-	return ""
+	return j.repeatIfNeeded(ctx, a, end, signals).code, nil
 }
 
 // detaches is as in [command], unless the user has stated it.
@@ -150,13 +126,16 @@ func (j *Job) detaches(c command) (detached, certain bool) {
 func (j *Job) trusted() bool { return j.Detached != nil && !*j.Detached }
 
 // prepare completes a request and chooses the configuration.
-func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest) (*attempt, error) {
+func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back retreat) (*attempt, error) {
 	proto.Merge(r, j.Request)
 	a := &attempt{command: j.parse()}
 	given := r.GetBaseline()
 	obstacle := a.command.describe(r)
 	if given != nil && !proto.Equal(given, r.GetBaseline()) {
 		j.Note("--baseline %s is ignored: spark-submit sets executors, and its own settings are the baseline", report.Configuration(given))
+	}
+	if back == toOwnSize {
+		r.SizeUnstated = false
 	}
 	question := proto.CloneOf(r)
 	question.DryRun = r.GetDryRun() || obstacle != "" // do not begin a trial that cannot be applied
@@ -169,6 +148,9 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest) (*attemp
 	if obstacle != "" {
 		a.answer.Configuration, a.answer.State, a.answer.Memory = a.answer.GetBaseline(), "baseline", nil
 		a.answer.Reason = "not tuned, because " + obstacle
+	}
+	if back != noRetreat && a.answer.GetBaseline() != nil {
+		a.answer.Configuration, a.answer.State, a.answer.Reason = a.answer.GetBaseline(), "fallback", "Slurm refused the previous size"
 	}
 	if refusal := refusalOf(a.command, a.answer.GetConfiguration()); refusal != "" && a.answer.GetBaseline() != nil {
 		a.answer.Reason = fmt.Sprintf("%s is not used, because %s", report.Configuration(a.answer.GetConfiguration()), refusal)
@@ -360,7 +342,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	r.Result, r.Note = end.result, end.note
 	if end.onSlurm != nil {
 		r.RuntimeSeconds = end.onSlurm.WallSeconds
-		r.NotStarted = end.onSlurm.Kind == NotStarted && end.onSlurm.Confirmed
+		r.NotStarted = end.wasRefused()
 	} else if end.started {
 		r.RuntimeSeconds = max(time.Since(start), time.Millisecond).Seconds()
 	}

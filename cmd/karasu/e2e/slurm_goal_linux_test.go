@@ -56,3 +56,24 @@ func testRefusedInProduction(t *testing.T, u *slurmUser) {
 		t.Errorf("two larger sizes were refused %d times:\n%s", refusals, out.String())
 	}
 }
+
+// testNewLimit forbids both the size that tuning has chosen and the search's result.
+func testNewLimit(_ *testing.T, u *slurmUser) {
+	u.script("#SBATCH --nodes=1", "sleep 1")
+	u.search("--nodes 3 -- sbatch md.sh").ends(0)
+	u.begin("run --job md -- sbatch md.sh").ends(0, "md on 3xbatch")
+	u.must("tune", "pin", "--job", "md", "--nodes", "4")
+	u.begin("run --job md -- sbatch --qos=short md.sh").ends(0, "md on 4xbatch", "md on 3xbatch", "md on 1xbatch")
+	u.begin("run --job md --dry-run -- sbatch --qos=short md.sh").ends(0, "md on 1xbatch")
+}
+
+// testChangedOptions departs from the searched command in several ways, and returns to it after each.
+func testChangedOptions(_ *testing.T, u *slurmUser) {
+	u.script("#SBATCH -n2", "sleep 1")
+	u.search("--unit task --nodes 4 --objective runtime -- sbatch md.sh").ends(0, "Best: 4xbatch")
+	for _, c := range []struct{ options, want string }{{"-p gpu", "md on 2xgpu"}, {"-n3", "md on 3xbatch"}, {"-c2", "md on 2xbatch-2cpu"}} {
+		u.begin("run --job md -- sbatch "+c.options+" md.sh").ends(0, c.want)
+		u.begin("run --job md -- sbatch md.sh").ends(0, "md on 4xbatch")
+	}
+	u.begin("run --job md --dry-run -- sbatch -p small md.sh").ends(0, "md on 4xbatch", "sbatch -p small ")
+}

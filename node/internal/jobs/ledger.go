@@ -115,16 +115,15 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 	return h
 }
 
-// refusedSizes returns the sizes of the runs that did not start, unless the next run did not either, the job
+// refusedSizes returns the sizes of the runs that did not start, unless the job
 // has since succeeded on that size, or the user has resumed tuning.
 func refusedSizes(entries []*karasuv1.TunedRun) (sizes []model.Configuration) {
-	for i, e := range entries {
+	for _, e := range entries {
 		c := Configuration(e.GetConfiguration())
-		wasOutage := i+1 < len(entries) && entries[i+1].GetNotStarted() && entries[i+1].GetOnBaseline()
 		switch {
 		case e.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED:
 			sizes = slices.DeleteFunc(sizes, func(refused model.Configuration) bool { return refused == c })
-		case e.GetNotStarted() && !e.GetOnBaseline() && !e.GetForgiven() && !wasOutage:
+		case e.GetNotStarted() && !e.GetForgiven():
 			sizes = append(sizes, c)
 		}
 	}

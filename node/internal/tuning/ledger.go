@@ -209,6 +209,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	beginsTuning := len(l.status.GetHistory()) == 0 || given.GetObserveOnly() && !r.GetObserveOnly()
 	replacesSearch := l.state.GetBaselineFromSearch() && !r.GetSizeUnstated()
 	changed := r.GetBaseline() != nil && (replacesSearch || !proto.Equal(r.GetBaseline(), given.GetBaseline()))
+	returnsToDefault := changed && r.GetSizeUnstated() && !given.GetSizeUnstated()
 	if r.GetBudgetUsd()+r.GetBudgetRuns() > 0 {
 		given.BudgetUsd, given.BudgetRuns = 0, 0
 	}
@@ -223,6 +224,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	// These describe the client as it is now, so a request without them clears them.
 	given.CanSetMemory = r.GetCanSetMemory()
 	given.ObserveOnly = r.GetObserveOnly()
+	given.SizeUnstated = r.GetSizeUnstated()
 	given.Pricing = r.GetPricing()
 	given.PossibleSizes = r.GetPossibleSizes()
 	l.setLimit(r.GetLimitSeconds())
@@ -243,8 +245,8 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	for _, e := range l.current() { // older clients did not say so
 		e.SizeIsCeiling = e.GetSizeIsCeiling() || r.GetSizeIsCeiling()
 	}
-	if beginsTuning || l.status.GetBaseline() == nil {
-		if err := l.adoptSearch(ctx, r); err != nil {
+	if beginsTuning || returnsToDefault || l.status.GetBaseline() == nil {
+		if err := l.adoptSearch(ctx, r, returnsToDefault); err != nil {
 			return err
 		}
 	}

@@ -18,7 +18,8 @@ import (
 )
 
 // adoptSearch starts tuning from the best size of the job's search, unless the user states a size.
-func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest) error {
+// returnsToDefault is true if the previous run stated one, and this one does not.
+func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest, returnsToDefault bool) error {
 	// This also brings the search's stored result up to date, which tuning reads even if it keeps the job's size.
 	searched, size, err := l.advisor.Searched(ctx, l.status.GetJob())
 	if errors.Is(err, advisor.ErrMachinesGone) {
@@ -28,7 +29,7 @@ func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest) e
 		return err
 	}
 	hasBaseline := l.status.GetBaseline() != nil
-	hasOnlyDefault := r.GetSizeUnstated() && len(l.status.GetHistory()) == 0
+	hasOnlyDefault := returnsToDefault || r.GetSizeUnstated() && len(l.status.GetHistory()) == 0
 	keepsOwnSize := hasBaseline && !hasOnlyDefault
 	if keepsOwnSize || !canApply(r, size) {
 		return nil

@@ -672,7 +672,7 @@ type FinishRunRequest struct {
 	// been killed, had all been slower by the same factor. It limits later runs like
 	// BeginRunRequest.limit_seconds. 0 is none.
 	LimitSeconds float64 `protobuf:"fixed64,14,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
-	// The scheduler refused to start the job. If the next run starts, the size is taken to be unavailable.
+	// The scheduler refused the resources of the run. Its size is not chosen again until tuning is resumed.
 	NotStarted    bool `protobuf:"varint,15,opt,name=not_started,json=notStarted,proto3" json:"not_started,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -104,12 +104,14 @@ func printStep(w *bytes.Buffer, s *karasuv1.SearchState, index int) {
 		}
 	case !step.GetValid() || !isBest(step):
 	case equalsBest(s.GetSteps()[:index+1]):
-		fmt.Fprint(w, ": still the best so far")
+		fmt.Fprint(w, stillBest)
 	default:
 		fmt.Fprint(w, ": the best so far")
 	}
 	fmt.Fprintln(w)
 }
+
+const stillBest = ": still the best so far"
 
 // isAdjusted reports whether input size or a change of the job moved a runtime noticeably.
 func isAdjusted(step *karasuv1.SearchStep) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
 // WhyImpossible returns why the job's partition or its command cannot provide a size, or "".
@@ -47,10 +48,16 @@ func (j *Job) withinPartition(c model.Configuration) model.Configuration {
 	return c
 }
 
-// RefusedInProduction returns the size that the job's scheduler has refused to start, if that rules out c.
+// RefusedInProduction returns a size that the job's scheduler has refused to start, if that rules out c. A refusal above
+// the baseline rules out all larger sizes. Several also rule out untried ones near them, so that a quota is not probed.
 func (j *Job) RefusedInProduction(c model.Configuration) (_ model.Configuration, found bool) {
 	for _, refused := range j.History.Refused {
-		if c == refused || j.exceedsRefused(c, refused) {
+		isQuota := cluster.Smaller(j.Own(), refused)
+		hasRunBetween := slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool {
+			return (tried == c || cluster.Smaller(c, tried)) && cluster.Smaller(tried, refused)
+		})
+		probes := len(j.History.Refused) >= params.ConclusiveFailures && cluster.Smaller(j.Own(), c) && !hasRunBetween
+		if c == refused || isQuota && (cluster.Smaller(refused, c) || probes) {
 			return refused, true
 		}
 	}

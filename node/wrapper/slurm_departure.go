@@ -1,0 +1,35 @@
+package wrapper
+
+import (
+	"slices"
+	"strings"
+)
+
+// followOwnOptions replaces the sizing of the job's search, if the command now asks for another partition, or
+// for other resources in each unit. A partition with the same nodes keeps the machine type.
+func (c *slurmCommand) followOwnOptions() {
+	searched := c.site.sizing
+	if searched == nil || searched.Asked == "" || c.inSearch || c.hasNodes() {
+		return
+	}
+	now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)})
+	if isKnown := err == nil && now.Asked != "" && now.Node.VCPUs > 0; !isKnown || now.Asked == searched.Asked {
+		return
+	}
+	hasOtherPartition := now.Partition != searched.Partition && searched.Partition != ""
+	if hasOtherPartition && len(c.own.Partitions()) != 1 { // the search's partition completes the command
+		return
+	}
+	hasSameUnit := strings.TrimPrefix(now.Asked, now.Partition) == strings.TrimPrefix(searched.Asked, searched.Partition)
+	if hasSameUnit && slices.Contains(c.site.partitionsLike(now.Node), searched.Partition) {
+		c.keepsPartition = true
+		return
+	}
+	now.departed = true
+	c.site.sizing = now
+}
+
+// departsFromSearch reports whether [slurmCommand.followOwnOptions] has replaced the sizing.
+func (c *slurmCommand) departsFromSearch() bool {
+	return c.site.sizing != nil && c.site.sizing.departed
+}
