@@ -114,5 +114,26 @@ func TestAQuotaIsNotProbedOneSizeAtATime(t *testing.T) {
 		if refusals > 2 || begun.GetConfiguration().GetScaleOut() != quota {
 			t.Errorf("after a search on %v and %d refusals: %v", measured, refusals, begun)
 		}
+		caveats := strings.Join(f.recommend(t, storedJob()).GetCaveats(), "; ")
+		for _, text := range []string{begun.GetReason(), caveats, f.analysis(t, "new").GetAdvice().GetReason().GetText()} {
+			if !strings.Contains(text, "scheduler refused") {
+				t.Errorf("the refusal is not named: %s", text)
+			}
+		}
+	}
+}
+
+func TestAStoppedTrialIsNoFailureOfASizeThatTakesAsLong(t *testing.T) {
+	s := smoothSearch(0)
+	s.Objective = "runtime"
+	f := searchedOn(t, s, scaledJob(1), 4)
+	succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", 8, 900, karasuv1.Outcome_OUTCOME_TIMEOUT)))
+	repeated := report("new", "m5.8xlarge", 8, 900, ok)
+	repeated.Repeat = true
+	succeeded(f.Report(t.Context(), repeated))
+	f.produce(t, runOn(4, 1, 9000), 3, scaledJob(1))
+	asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{8}}
+	if p := succeeded(f.Sweep(t.Context(), asked)).GetPredictions()[0]; p.GetProbabilityOfMeetingDeadline() < 0.9 {
+		t.Error(p)
 	}
 }

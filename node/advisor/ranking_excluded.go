@@ -22,6 +22,7 @@ func (ev *evaluation) ruledOutCaveats(ranked []int, asked goal.Sizes) (out []str
 	if len(eligible) == 0 { // the notes explain an empty answer
 		return nil
 	}
+	out = ev.job.Refusals()
 	covered := map[string]bool{}
 	for _, i := range eligible {
 		covered[machineType(i)] = true

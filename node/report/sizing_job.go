@@ -40,7 +40,7 @@ func PrintAdvice(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 		fmt.Fprintf(w, " (%s)", Clean(infrastructure))
 	}
 	if n := j.GetFailedRuns(); n > 0 {
-		fmt.Fprintf(w, ", %s failed", Number(n))
+		fmt.Fprintf(w, ", %s failed or stopped", Number(n))
 	}
 	if j.GetInputBytes() > 0 {
 		fmt.Fprintf(w, ", for %s of input", Size(j.GetInputBytes()))

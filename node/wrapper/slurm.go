@@ -166,9 +166,6 @@ func refusalOf(kind command, size *karasuv1.Configuration) string {
 	}
 	layout, units := c.layoutFor(size.GetMachineType()), int(size.GetScaleOut())
 	node, _ := c.site.nodeOf(size.GetMachineType())
-	if c.keepsPartition {
-		node, _ = c.site.partition(firstPartition(c.own))
-	}
 	nodes := layout.Nodes(units)
 	if isKnown := node.MaxNodes > 0 && nodes > 0; isKnown && (nodes < node.MinNodes || nodes > node.MaxNodes) {
 		return fmt.Sprintf("a job in the partition %s can have %d to %d nodes", node.Name, node.MinNodes, node.MaxNodes)

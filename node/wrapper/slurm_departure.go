@@ -6,7 +6,7 @@ import (
 )
 
 // followOwnOptions replaces the sizing of the job's search, if the command now asks for another partition, or
-// for other resources in each unit. A partition with the same nodes keeps the machine type.
+// for other resources in each unit. A partition with the same nodes and no tighter limits keeps the machine type.
 func (c *slurmCommand) followOwnOptions() {
 	searched := c.site.sizing
 	if searched == nil || searched.Asked == "" || c.inSearch || c.hasNodes() {
@@ -21,7 +21,8 @@ func (c *slurmCommand) followOwnOptions() {
 		return
 	}
 	hasSameUnit := strings.TrimPrefix(now.Asked, now.Partition) == strings.TrimPrefix(searched.Asked, searched.Partition)
-	if hasSameUnit && slices.Contains(c.site.partitionsLike(now.Node), searched.Partition) {
+	hasSameSizes := now.Node.MinNodes <= searched.Node.MinNodes && now.Node.MaxNodes >= searched.Node.MaxNodes
+	if hasSameUnit && hasSameSizes && slices.Contains(c.site.partitionsLike(now.Node), searched.Partition) {
 		c.keepsPartition = true
 		return
 	}

@@ -152,7 +152,8 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	if back != noRetreat && a.answer.GetBaseline() != nil {
 		a.answer.Configuration, a.answer.State, a.answer.Reason = a.answer.GetBaseline(), "fallback", "Slurm refused the previous size"
 	}
-	if refusal := refusalOf(a.command, a.answer.GetConfiguration()); refusal != "" && a.answer.GetBaseline() != nil {
+	isTuned := a.answer.GetBaseline() != nil && !proto.Equal(a.answer.GetConfiguration(), a.answer.GetBaseline())
+	if refusal := refusalOf(a.command, a.answer.GetConfiguration()); refusal != "" && isTuned {
 		a.answer.Reason = fmt.Sprintf("%s is not used, because %s", report.Configuration(a.answer.GetConfiguration()), refusal)
 		a.answer.Configuration, a.answer.State = a.answer.GetBaseline(), "baseline"
 	}

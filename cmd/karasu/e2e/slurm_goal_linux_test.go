@@ -75,5 +75,7 @@ func testChangedOptions(_ *testing.T, u *slurmUser) {
 		u.begin("run --job md -- sbatch "+c.options+" md.sh").ends(0, c.want)
 		u.begin("run --job md -- sbatch md.sh").ends(0, "md on 4xbatch")
 	}
-	u.begin("run --job md --dry-run -- sbatch -p small md.sh").ends(0, "md on 4xbatch", "sbatch -p small ")
+	u.begin("run --job md --dry-run -- sbatch -p debug md.sh").ends(0, "md on 4xbatch", "sbatch -p debug ")
+	u.begin("run --job md -- sbatch -p small md.sh").ends(0, "md on 2xsmall")
+	u.begin("recommend --job md --nodes 4 --format sbatch").ends(0, "the job's latest run had small")
 }

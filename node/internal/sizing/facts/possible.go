@@ -72,3 +72,11 @@ func (j *Job) exceedsRefused(c, refused model.Configuration) bool {
 	}
 	return isAsLarge(c) && !slices.ContainsFunc(j.AttemptedSizes(), isAsLarge)
 }
+
+// Refusals returns a clause for users on the latest size that the scheduler has refused, if there is one.
+func (j *Job) Refusals() []string { return seq.Map(seq.Last(j.History.Refused, 1), DescribeRefusal) }
+
+// DescribeRefusal returns a clause for users on a refused size.
+func DescribeRefusal(c model.Configuration) string {
+	return fmt.Sprintf("the scheduler refused to start the job on %s, which limits its sizes until karasu tune resume", c)
+}

@@ -78,7 +78,7 @@ func (j *Job) Disturbed() []*history.Run {
 }
 
 // StoppedEarly reports whether a trial was stopped only because it could not win.
-// It had neither missed the present target nor taken longer than linear scaling from the search's result explains.
+// It had neither missed the present target nor taken longer than a completed run, or linear scaling from the search's result, explains.
 // It is false within the search, whose history omits its result.
 func (j *Job) StoppedEarly(r *history.Run) bool {
 	isStoppedTrial := r.Trial && r.Outcome == model.Timeout
@@ -86,6 +86,12 @@ func (j *Job) StoppedEarly(r *history.Run) bool {
 		return false
 	}
 	best := j.History.Search.Size
+	tookAsLong := func(other *history.Run) bool {
+		return other.Completed() && other.HadInput(r.Input()) && r.RuntimeSeconds <= params.ClearlySlower*other.RuntimeSeconds
+	}
+	if best != (model.Configuration{}) && slices.ContainsFunc(j.On(r.Configuration), tookAsLong) {
+		return true
+	}
 	slowdown := max(1, j.Cores(best)/j.Cores(r.Configuration))
 	return slices.ContainsFunc(j.On(best), func(winner *history.Run) bool {
 		isComparable := winner.Trial && winner.Completed() && winner.HadInput(r.Input())

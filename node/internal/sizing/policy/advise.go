@@ -151,6 +151,9 @@ func (p *Planner) whyDeadlineUnmet(candidates []model.Configuration) finding.Fin
 	if best.MachineType != p.job.Current().MachineType {
 		return reason.With("Its machine type is " + best.MachineType + ".")
 	}
+	if refusals := p.job.Refusals(); len(refusals) > 0 {
+		return reason.With("Note that " + refusals[0] + ".")
+	}
 	return reason
 }
 

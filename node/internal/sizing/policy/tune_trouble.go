@@ -3,6 +3,7 @@ package policy
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
@@ -70,5 +71,6 @@ func (t tuner) whyNoSizeIsSafe() string {
 	if len(withheld) > 0 {
 		return fmt.Sprintf("this size risks being late, and %s would be in time, but this command does not vary the machine type", seq.MinBy(withheld, t.forecasts.Cost))
 	}
-	return fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
+	reason := fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
+	return strings.Join(append([]string{reason}, j.Refusals()...), "; ")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -106,7 +107,7 @@ func (k *Checker) unavailable(c model.Configuration) string {
 		return "the job's search could not start a trial on it, or on a smaller size"
 	}
 	if refused, found := k.job.RefusedInProduction(c); found {
-		return fmt.Sprintf("the scheduler refused to start the job on %s; karasu tune resume allows it again", refused)
+		return facts.DescribeRefusal(refused)
 	}
 	return ""
 }
