@@ -213,3 +213,28 @@ func TestAJobDoesNotGrowBecauseItHasBecomeFaster(t *testing.T) {
 		}
 	}
 }
+
+func TestLessInputDoesNotOutdateTheRunsWithMore(t *testing.T) {
+	s := smoothSearch(700)
+	s.ScaleOuts = []uint32{2, 4, 8, 16}
+	f := searchedOn(t, s, inTurn(map[float64][]float64{2: {800}, 4: {600}}), 2, 4)
+	heavy := inTurn(map[float64][]float64{4: {1200}, 8: {900}, 16: {600}})
+	f.produce(t, runOn(4, 2, 0), 8, heavy)
+	f.produce(t, runOn(4, 1, 0), 7, inTurn(map[float64][]float64{2: {800}, 4: {500}, 8: {400}, 16: {400}}))
+	if nodes := nodesOfRuns(f.produce(t, runOn(4, 2, 0), 4, heavy)); slices.Min(nodes) < 16 {
+		t.Errorf("with the larger input again, the job runs on %v nodes", nodes)
+	}
+}
+
+func TestASearchAcceptsNoRiskOfARecurringLargerInput(t *testing.T) {
+	s := smoothSearch(1900)
+	s.ScaleOuts = []uint32{2, 4, 8}
+	f := searchedOn(t, s, scaledJob(1), 2)
+	for night := range 13 {
+		inputs := float64(1 + night%2)
+		f.produce(t, &karasuv1.BeginRunRequest{InputBytes: inputs * goalInputBytes}, 1, func(nodes float64) float64 { return inputs * (400 + 1800/nodes) })
+	}
+	if first := firstOf(f.recommend(t, storedJob())); first.GetProbabilityOfMeetingTarget() < 0.9 {
+		t.Error(first)
+	}
+}

@@ -160,7 +160,11 @@ func (j *Job) excludeConfounded(runs []*history.Run) {
 		followsTunedRuns := len(controls) >= params.MinBaselineRuns && runs[i-1].Chosen
 		confirmable := followsTunedRuns && i+1 < len(runs)
 		if confirmable && fasterThan(r, controls) && fasterThan(runs[i+1], controls) {
-			exclude(j.uncontrolled(runs[:i]))
+			// A run with less input shows nothing about the sizes that a larger one needed.
+			neededForMoreInput := func(other *history.Run) bool {
+				return cluster.Smaller(r.Configuration, other.Configuration) && !r.Covers(other.Input())
+			}
+			exclude(slices.DeleteFunc(j.uncontrolled(runs[:i]), neededForMoreInput))
 		}
 		controls = append(controls, r)
 	}

@@ -78,5 +78,5 @@ func (j *Job) Refusals() []string { return seq.Map(seq.Last(j.History.Refused, 1
 
 // DescribeRefusal returns a clause for users on a refused size.
 func DescribeRefusal(c model.Configuration) string {
-	return fmt.Sprintf("the scheduler refused to start the job on %s, which limits its sizes until karasu tune resume", c)
+	return fmt.Sprintf("the scheduler refused to start the job on %s, which limits its sizes until its tuning is resumed (karasu tune resume --job NAME)", c)
 }

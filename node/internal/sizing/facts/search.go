@@ -30,7 +30,7 @@ func (j *Job) hasAimOfSearch() bool {
 // OnSearchResult reports whether the job's own size is the best that its search has found.
 func (j *Job) OnSearchResult() bool { return j.Own() == j.History.Search.Size }
 
-// HasGrownSinceSearch reports whether the job has more input than its search had, or whether its latest run on
+// HasGrownSinceSearch reports whether the largest input to plan for exceeds that of the search, or whether its latest run on
 // the search's size was late and clearly slower than the trials there.
 func (j *Job) HasGrownSinceSearch() bool {
 	runs := history.Completed(j.On(j.History.Search.Size))
@@ -38,7 +38,7 @@ func (j *Job) HasGrownSinceSearch() bool {
 	if len(trials) == 0 {
 		return false
 	}
-	hasMoreInput := calc.Ratio(j.Input(), trials[0].Input()) > params.SameInput
+	hasMoreInput := calc.Ratio(j.PeakInput, trials[0].Input()) > params.SameInput
 	latest, slowest := runs[len(runs)-1], slices.Max(seq.Map(trials, runtimeOf))
 	beyondNoise := max(params.ClearlySlower, math.Exp(2*j.Noise()))
 	return hasMoreInput || latest.Late && latest.RuntimeSeconds > beyondNoise*slowest
