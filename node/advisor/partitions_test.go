@@ -137,3 +137,33 @@ func TestAStoppedTrialIsNoFailureOfASizeThatTakesAsLong(t *testing.T) {
 		t.Error(p)
 	}
 }
+
+func TestAdviceNamesAnotherPartitionOnlyOnRequest(t *testing.T) {
+	f := world{}.open(t, func(o *advisor.Options) {
+		partitions := []catalog.Partition{{Name: "batch", VCPUs: 8, MemoryGiB: 32, MinNodes: 1, MaxNodes: 2}, {Name: "fat", VCPUs: 16, MemoryGiB: 64, MinNodes: 1, MaxNodes: 8}}
+		o.Catalog = succeeded(o.Catalog.WithCluster("sinfo", catalog.Cluster{Infrastructure: "uni", Partitions: partitions}))
+	})
+	s := smoothSearch(1500)
+	s.Workload.Infrastructure, s.MachineTypes, s.MachineTypesAssumed, s.ScaleOuts = "uni", []string{"batch"}, true, nil
+	succeeded(f.Start(t.Context(), s))
+	succeeded(f.Report(t.Context(), report("new", "batch", 1, 2500, ok)))
+	succeeded(f.Report(t.Context(), report("new", "batch", 2, 1300, ok)))
+	for want, listed := range map[string][]string{"batch": nil, "fat": {"batch", "fat"}} {
+		asked := storedJob()
+		asked.TargetSeconds, asked.MachineTypes = 900, listed
+		if c := firstOf(f.recommend(t, asked)).GetConfiguration(); c.GetMachineType() != want {
+			t.Errorf("among %v, recommend names %v", listed, c)
+		}
+	}
+}
+
+func TestAStudyThatTheClusterEndsHasAResult(t *testing.T) {
+	s := ladderStudy()
+	s.MachineTypes = []string{"m5.8xlarge"}
+	f := searchedOn(t, s, scaledJob(1), 1, 2)
+	refused := []*karasuv1.Configuration{{MachineType: "m5.8xlarge", ScaleOut: 4}}
+	succeeded(f.Suggest(t.Context(), &karasuv1.NextConfigurationRequest{Job: "new", AtLimit: true, Unavailable: refused}))
+	if advice := f.analysis(t, "new").GetAdvice(); advice.GetAction() == "none" || advice.GetProposed().GetScaleOut() != 2 {
+		t.Error(advice)
+	}
+}

@@ -176,3 +176,9 @@ func Machines(c *catalog.Catalog, infrastructure string) func(string) cluster.Ma
 		return cluster.Machine{Resources: m.Resources, Rate: logged(model.Billing{}), Logged: logged, MinNodes: m.MinNodes, MaxNodes: m.MaxNodes}
 	}
 }
+
+// SearchesPartition reports whether a search has one machine type, which is that of a Slurm partition.
+func SearchesPartition(c *catalog.Catalog, s *karasuv1.SearchSettings) bool {
+	types := s.GetMachineTypes()
+	return len(types) == 1 && Machines(c, s.GetWorkload().GetInfrastructure())(types[0]).MaxNodes > 0
+}

@@ -53,8 +53,10 @@ func (p *Planner) Supersedes(result model.Configuration) bool {
 
 func (p *Planner) adviseSearched(result model.Configuration) Advice {
 	reason := finding.New(Searched).With("It is the result of the job's search.")
-	if p.job.IsStudy() {
-		if !p.job.History.Search.Stopped {
+	searched := p.job.History.Search
+	endedByCluster := !searched.Stopped && len(searched.Unavailable) > 0
+	if p.job.IsStudy() && !endedByCluster {
+		if !searched.Stopped {
 			return p.adviseHeld()
 		}
 		reason = finding.New(Studied, p.job.MinEfficiency)
