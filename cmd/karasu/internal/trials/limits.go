@@ -294,3 +294,22 @@ func CostOf(step *karasuv1.SearchStep, priced bool) float64 {
 func (t *trial) costAfter() float64 {
 	return t.Estimate.CostPerSecond * cmp.Or(t.ending.StatedSeconds, t.ending.WallSeconds)
 }
+
+func (r *Runner) noteRefusal(c model.Configuration) {
+	if refusal := r.Launch.Launcher.Refusal(c); refusal != "" {
+		r.Note("skipping %s, because %s", c, refusal)
+	}
+}
+
+// noteNeverSuggested explains the unavailable sizes that the user listed, but that the search has ruled out by itself.
+func (r *Runner) noteNeverSuggested(unavailable []*karasuv1.Configuration) {
+	if r.state.GetSettings().GetScaleOutsAssumed() {
+		return
+	}
+	for _, m := range unavailable {
+		c := configuration(m)
+		if wasSuggested := slices.ContainsFunc(r.trials, func(t *trial) bool { return t.Configuration == c }); !wasSuggested {
+			r.noteRefusal(c)
+		}
+	}
+}

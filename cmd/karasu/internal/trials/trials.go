@@ -168,6 +168,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 		result.End = Interrupted
 	}
 	atLimit, unavailable := result.Futility != "" || r.endedAtLimit(result.End), r.unavailable()
+	r.noteNeverSuggested(unavailable)
 	r.fail(r.releaseSkipped(ctx))
 	if atLimit {
 		r.fail(r.reportLimit(ctx, unavailable))
@@ -331,9 +332,7 @@ func (r *Runner) startNext(ctx context.Context) error {
 	if err != nil || t == nil {
 		return err
 	}
-	if refusal := r.Launch.Launcher.Refusal(t.Configuration); refusal != "" {
-		r.Note("skipping %s, because %s", t.Configuration, refusal)
-	}
+	r.noteRefusal(t.Configuration)
 	if !r.available(t.Configuration) || r.interrupted() {
 		return nil
 	}
