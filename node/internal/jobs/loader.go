@@ -177,8 +177,13 @@ func Machines(c *catalog.Catalog, infrastructure string) func(string) cluster.Ma
 	}
 }
 
-// SearchesPartition reports whether a search has one machine type, which is that of a Slurm partition.
+// SearchesPartition reports whether a search has one machine type, which is the Slurm partition of its command.
+// It is false for the searches of earlier releases, which restrict no advice.
 func SearchesPartition(c *catalog.Catalog, s *karasuv1.SearchSettings) bool {
 	types := s.GetMachineTypes()
-	return len(types) == 1 && Machines(c, s.GetWorkload().GetInfrastructure())(types[0]).MaxNodes > 0
+	if !s.GetMachineTypesAssumed() || len(types) != 1 {
+		return false
+	}
+	m, err := c.Lookup(s.GetWorkload().GetInfrastructure(), types[0])
+	return err == nil && m.MaxNodes > 0
 }
