@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/slurm"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -152,7 +153,9 @@ func (c *slurmCommand) placed(command *slurm.Command, machineType string) *slurm
 	s := c.site.sizing
 	isRouted := s != nil && s.MachineType == machineType && s.Partition == ""
 	isOwn := own.Name == target.Name || slices.Contains(listed, target.Name) && isRouted
-	if (isOwn || c.keepsPartition) && !hasOtherNodes || isRouted && len(listed) <= 1 {
+	namesRightNodes := (isOwn || c.keepsPartition) && !hasOtherNodes
+	siteChooses := isRouted && len(listed) <= 1
+	if namesRightNodes || siteChooses {
 		return command
 	}
 	return command.InPartition(target.Name)
@@ -164,8 +167,12 @@ func refusalOf(kind command, size *karasuv1.Configuration) string {
 	if !onSlurm || size == nil || c.asWritten {
 		return ""
 	}
-	layout, units := c.layoutFor(size.GetMachineType()), int(size.GetScaleOut())
 	node, _ := c.site.nodeOf(size.GetMachineType())
+	return refusalOn(node, c.layoutFor(size.GetMachineType()), int(size.GetScaleOut()))
+}
+
+// refusalOn is [refusalOf] for a number of a layout's units.
+func refusalOn(node catalog.Partition, layout slurm.Layout, units int) string {
 	nodes := layout.Nodes(units)
 	if isKnown := node.MaxNodes > 0 && nodes > 0; isKnown && (nodes < node.MinNodes || nodes > node.MaxNodes) {
 		return fmt.Sprintf("a job in the partition %s can have %d to %d nodes", node.Name, node.MinNodes, node.MaxNodes)
@@ -182,9 +189,11 @@ func (c *slurmCommand) possibleSizes(machineType string) *karasuv1.PossibleSizes
 	if isPartition := err == nil && m.MaxNodes > 0; !isPartition {
 		return nil
 	}
+	node, _ := c.site.nodeOf(machineType)
+	layout := c.layoutFor(machineType)
 	possible, refusesSome := &karasuv1.PossibleSizes{MachineType: machineType}, false
 	for n := uint32(max(m.MinNodes, 1)); n <= uint32(m.MaxNodes); n++ {
-		if refusalOf(c, &karasuv1.Configuration{MachineType: machineType, ScaleOut: n}) != "" {
+		if refusalOn(node, layout, int(n)) != "" {
 			refusesSome = true
 			continue
 		}

@@ -9,11 +9,13 @@ import (
 // for other resources in each unit. A partition with the same nodes and no tighter limits keeps the machine type.
 func (c *slurmCommand) followOwnOptions() {
 	searched := c.site.sizing
-	if searched == nil || searched.Asked == "" || c.inSearch || c.hasNodes() {
+	isComparable := searched != nil && searched.Asked != ""
+	if !isComparable || c.inSearch || c.hasNodes() {
 		return
 	}
 	now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)})
-	if isKnown := err == nil && now.Asked != "" && now.Node.VCPUs > 0; !isKnown || now.Asked == searched.Asked {
+	isKnown := err == nil && now.Asked != "" && now.Node.VCPUs > 0
+	if !isKnown || now.Asked == searched.Asked {
 		return
 	}
 	hasOtherPartition := now.Partition != searched.Partition && searched.Partition != ""

@@ -27,12 +27,12 @@ func (f *Forecaster) Cost(c model.Configuration) float64 {
 
 // CostAt returns [Forecaster.Cost] as a function of the runtime.
 func (f *Forecaster) CostAt(c model.Configuration) func(seconds float64) float64 {
-	held := f.Held(c)
+	held, cores := f.Held(c), f.relativeCores(c)
 	return func(seconds float64) float64 {
 		if usd := f.job.Price(c, held, seconds); usd != nil {
 			return *usd
 		}
-		return held * seconds * f.relativeCores(c)
+		return held * seconds * cores
 	}
 }
 

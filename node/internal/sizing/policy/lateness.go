@@ -151,5 +151,7 @@ func (p *Planner) mayBeFaster(c, late model.Configuration) bool {
 	isWorthItsPrice := isClearlyLate || p.forecasts.Cost(c) <= p.costWithMisses(late)
 	isLastChance := j.IsLargestPossible(c) && p.forecasts.Of(c).Low <= j.ApplicationSeconds()
 	mayTry := wasSearched || isLastChance
-	return mayTry && keepsMissing && isWorthItsPrice && !j.Logged() && (isAsFast || mayNeedMemory)
+	isNeeded := keepsMissing && isWorthItsPrice
+	onlyARunCanTell := !j.Logged() && (isAsFast || mayNeedMemory)
+	return mayTry && isNeeded && onlyARunCanTell
 }

@@ -72,7 +72,8 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 		risksSuspension := t.lastMissLeft() && !j.Proven(c)
 		tooRisky := risksSuspension && !t.safeRetreat(c) && !t.onlyLessLate(c)
 		changesTwoThings := isNewInput && j.Tried(c) == 0
-		return !needsConsent && !tooRisky && !changesTwoThings && (mayGrow || !grows)
+		growsOnNoise := grows && !mayGrow
+		return !needsConsent && !tooRisky && !changesTwoThings && !growsOnNoise
 	})
 }
 

@@ -58,7 +58,8 @@ func (k *Checker) FailuresAbove() (sizes []model.Configuration) {
 	worked, inProduction := slices.Max(seq.Map(j.TriedSizes, j.Cores)), j.InProduction()
 	for _, r := range j.Counted {
 		isProfiling := !inProduction || r.Trial && !r.Forgiven
-		if isProfiling && r.Outcome == model.Failed && j.Cores(r.Configuration) > worked && k.hadAnotherCause(r) {
+		failedAbove := r.Outcome == model.Failed && j.Cores(r.Configuration) > worked
+		if isProfiling && failedAbove && k.hadAnotherCause(r) {
 			sizes = append(sizes, r.Configuration)
 		}
 	}
