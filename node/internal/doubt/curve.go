@@ -32,9 +32,15 @@ func OfCurve(points []model.Point, style model.Style) (doubts []Doubt) {
 	if style != model.ComputeBound && scalesFromFewestCores(doubling) {
 		doubling = nil // on larger machines, the job has merely run out of partitions
 	}
-	flat := curve.flat
-	if style == model.ComputeBound {
-		flat = curve.flatAtFirst
+	flat := func(c curve) (Doubt, bool) {
+		switch {
+		case c.beatsStoppedSize(points):
+			return Doubt{}, false
+		case style == model.ComputeBound:
+			return c.flatAtFirst()
+		default:
+			return c.flat()
+		}
 	}
 	superlinear := func(c curve) (Doubt, bool) { return c.superlinear(style) }
 	return slices.Concat(ofHalf(doubling, flat), ofHalf(curves, superlinear), oneSize(points, style))
@@ -111,6 +117,15 @@ func (c curve) scalesFrom(from int) bool {
 		}
 	}
 	return false
+}
+
+// beatsStoppedSize reports whether a size below the curve had clearly taken longer than its first when it was stopped.
+func (c curve) beatsStoppedSize(points []model.Point) bool {
+	first := c[0]
+	return slices.ContainsFunc(points, func(p model.Point) bool {
+		isBelow := p.Configuration.MachineType == first.Configuration.MachineType && p.Configuration.ScaleOut < first.Configuration.ScaleOut
+		return p.IsBound() && isBelow && curve{p, first}.scalesFrom(0)
+	})
 }
 
 func (c curve) compare(from, to int) string {

@@ -36,6 +36,11 @@ func failedBut(completed int, points []model.Point) []model.Point {
 	return points
 }
 
+func firstStopped(points []model.Point) []model.Point {
+	points[0].OK, points[0].Timeout = 0, 1
+	return points
+}
+
 func kindOf(points []model.Point, style model.Style) Kind {
 	for _, d := range OfCurve(points, style) {
 		return d.Kind
@@ -49,6 +54,8 @@ func TestCurves(t *testing.T) {
 		style  model.Style
 		want   Kind
 	}{
+		"stopped late":         {firstStopped(doubling(80, 60, 60, 70)), model.ComputeBound, ""},
+		"stopped early":        {firstStopped(doubling(62, 60, 60, 70)), model.ComputeBound, Flat},
 		"fixed ranks":          {doubling(49, 50, 49), model.ComputeBound, Flat},
 		"a rate as seconds":    {doubling(1.9, 3.6, 6.6, 11), model.Caching, Flat},
 		"a hidden crash":       {doubling(61, 14, 14), model.ComputeBound, Superlinear},
