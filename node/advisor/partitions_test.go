@@ -58,6 +58,13 @@ func TestNoSizeAboveOneThatTheSearchCouldNotStartIsUsed(t *testing.T) {
 	if slices.Max(nodes) > 2 {
 		t.Errorf("the runs and recommend have %v nodes", nodes)
 	}
+	if reason := f.produce(t, runOn(2, 1, 900), 1, scaledJob(1))[0].GetReason(); !strings.Contains(reason, "3xm5.8xlarge") || !strings.Contains(reason, "tune resume") {
+		t.Errorf("the refusal is not named: %s", reason)
+	}
+	succeeded(f.tuner(t).UpdateTuning(t.Context(), connect.NewRequest(&karasuv1.UpdateTuningRequest{Job: "new", Paused: new(false)})))
+	if nodes := nodesOfRuns(f.produce(t, runOn(2, 1, 900), 6, scaledJob(1))); nodes[5] <= 2 {
+		t.Errorf("after resuming, the runs have %v nodes", nodes)
+	}
 }
 
 func TestALateJobUsesAnotherListedPartitionOrSaysWhyNot(t *testing.T) {

@@ -156,15 +156,8 @@ func (r request) edited(change func(*karasuv1.SearchSettings)) request {
 // among returns the request with exactly some candidates.
 func (r request) among(candidates []model.Configuration) request {
 	return r.edited(func(s *karasuv1.SearchSettings) {
-		s.MachineTypes, s.ScaleOuts, s.Configurations = nil, nil, configurationMessages(candidates)
+		s.MachineTypes, s.ScaleOuts, s.Configurations = nil, nil, jobs.FromConfigurations(candidates)
 	})
-}
-
-func configurationMessages(all []model.Configuration) (out []*karasuv1.Configuration) {
-	for _, c := range all {
-		out = append(out, wire.FromConfiguration(c))
-	}
-	return out
 }
 
 // advising is true for a recommendation.

@@ -184,7 +184,7 @@ func (a *Advisor) reported(t *session, req *karasuv1.ReportRunRequest) (model.Ru
 // save stores a search, and with it, in one transaction, runs that are new.
 func (a *Advisor) save(ctx context.Context, t *session, runs ...model.Run) error {
 	s := &karasuv1.Search{Settings: t.settings, Stated: t.stated, SoloSettings: t.soloSettings, CreatedUnixMillis: t.created, ClaimedRuns: t.claimedRuns, ImportedRuns: t.importedRuns}
-	s.Claims, s.RepeatClaims, s.Result = configurationMessages(t.claims), configurationMessages(t.repeatClaims), t.result.message()
+	s.Claims, s.RepeatClaims, s.Result = jobs.FromConfigurations(t.claims), jobs.FromConfigurations(t.repeatClaims), t.result.message()
 	for _, r := range t.reports {
 		s.Runs = append(s.Runs, wire.FromRun(r))
 	}

@@ -24,7 +24,7 @@ func (a *Advisor) Suggest(ctx context.Context, req *karasuv1.NextConfigurationRe
 	if n := len(req.GetUnavailable()); n > search.MaxCandidates || n > 0 && !req.GetAtLimit() {
 		return nil, badInput("unavailable", "needs at_limit, and cannot have more entries than a search can have candidates")
 	}
-	if _, err := toConfigurations(req.GetUnavailable()); err != nil {
+	if _, err := jobs.ToConfigurations(req.GetUnavailable()); err != nil {
 		return nil, err
 	}
 	if !req.GetClaim() && !req.GetAtLimit() {

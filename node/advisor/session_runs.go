@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -32,26 +33,14 @@ func (a *Advisor) readSession(ctx context.Context, s *karasuv1.Search) (*session
 			t.reports = append(t.reports, run)
 		}
 	}
-	if t.claims, err = toConfigurations(s.GetClaims()); err != nil {
+	if t.claims, err = jobs.ToConfigurations(s.GetClaims()); err != nil {
 		return nil, err
 	}
-	if t.repeatClaims, err = toConfigurations(s.GetRepeatClaims()); err != nil {
+	if t.repeatClaims, err = jobs.ToConfigurations(s.GetRepeatClaims()); err != nil {
 		return nil, err
 	}
 	t.result, err = toResult(s.GetResult())
 	return t, err
-}
-
-func toConfigurations(messages []*karasuv1.Configuration) ([]model.Configuration, error) {
-	out := make([]model.Configuration, 0, len(messages))
-	for _, m := range messages {
-		c, err := wire.ToConfiguration(m)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, c)
-	}
-	return out, nil
 }
 
 // hasRunOn reports whether a configuration has a run, plausible or not.

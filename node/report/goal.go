@@ -61,6 +61,14 @@ func statedDollars(usd float64) string {
 	return Dollars(usd)
 }
 
+// SizeNoun returns what the sizes of some machine types count: "node", or "unit" if one of them is part of a node.
+func SizeNoun(machineTypes ...string) string {
+	if slices.ContainsFunc(machineTypes, catalog.IsPart) {
+		return "unit"
+	}
+	return "node"
+}
+
 // DescribeCandidates returns a phrase such as "4 or 9 nodes of m5.xlarge", or "" if settings list none.
 func DescribeCandidates(s *karasuv1.SearchSettings) string {
 	var nodes, configurations []string
@@ -70,10 +78,7 @@ func DescribeCandidates(s *karasuv1.SearchSettings) string {
 	for _, c := range s.GetConfigurations() {
 		configurations = append(configurations, Configuration(c))
 	}
-	noun := "node"
-	if slices.ContainsFunc(s.GetMachineTypes(), catalog.IsPart) {
-		noun = "unit"
-	}
+	noun := SizeNoun(s.GetMachineTypes()...)
 	counts := anyOf(nodes, "numbers of") + " " + noun + "s"
 	if len(nodes) == 1 {
 		counts = Counted(s.GetScaleOuts()[0], noun)

@@ -37,7 +37,7 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 		amount = fmt.Sprintf("saved %s of %s (%s)", Dollars(usd), Dollars(s.GetBaselineCostUsd()), Percent(usd/s.GetBaselineCostUsd()))
 	} else if usd < 0 {
 		amount = fmt.Sprintf("cost %s extra", Dollars(-usd))
-	} else if noneIsPriced := s.GetRuns() > 0 && s.GetUnpricedRuns() == s.GetRuns(); noneIsPriced {
+	} else if noneIsPriced(s) {
 		amount = "had an unknown effect on cost"
 	}
 	text := fmt.Sprintf("Tuning has %s in %s: %s, %s, %s", amount, Counted(s.GetRuns(), "run"),
@@ -58,6 +58,10 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 		text += fmt.Sprintf(". Wall time was priced for %s, which may include a wait in a queue", Counted(n, "run"))
 	}
 	return text + "."
+}
+
+func noneIsPriced(s *karasuv1.RealisedSavings) bool {
+	return s.GetRuns() > 0 && s.GetUnpricedRuns() == s.GetRuns()
 }
 
 func printRealised(w *bytes.Buffer, s *karasuv1.RealisedSavings) {
@@ -108,8 +112,12 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 	table := NewTable("JOB", "STATE", "BASELINE", "NEXT RUN", ">RUNS", ">TRIALS", ">FAILED", ">LATE", ">SAVED")
 	for _, t := range list.GetTunings() {
 		s := t.GetSavings()
+		saved := savedDollars(s.GetSavedUsd())
+		if noneIsPriced(s) {
+			saved = Unknown
+		}
 		table.Add(TableName(t.GetJob()), t.GetState(), TunedConfiguration(t.GetBaseline()), TunedConfiguration(t.GetNext()),
-			Number(s.GetRuns()), Number(s.GetTrials()), Number(s.GetFailures()), Number(s.GetDeadlineMisses()), savedDollars(s.GetSavedUsd()))
+			Number(s.GetRuns()), Number(s.GetTrials()), Number(s.GetFailures()), Number(s.GetDeadlineMisses()), saved)
 	}
 	fmt.Fprintf(w, "%s\n\n%s", SavingsHeadline(list.GetTotal()), table)
 	for _, t := range list.GetTunings() {

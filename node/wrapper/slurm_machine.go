@@ -132,7 +132,7 @@ func (l *Launcher) Doubt(end Ending, asked model.Configuration) string {
 	case isPartition && !node.Alike(got.Node), isLargerHiddenNode:
 		return fmt.Sprintf("a trial of %s ran on %s%s", asked.MachineType, got.MachineType, oneKind)
 	case gotLess, gotMore:
-		return fmt.Sprintf("a trial of %s got %s for each; state the job's tasks per node, or start again without a machine type", asked.MachineType, report.Counted(cpus, "CPU"))
+		return fmt.Sprintf("a trial of %s got %s for each; make the job's tasks per node fit that machine type, or start again without it", asked.MachineType, report.Counted(cpus, "CPU"))
 	}
 	return ""
 }

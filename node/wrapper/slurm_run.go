@@ -21,7 +21,7 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 			j.Note("%s", f.job.Progress)
 		}
 	}
-	job, errorOutput := *j, &refusalWriter{next: j.Stderr}
+	job, errorOutput := *j, &rejectionWriter{next: j.Stderr}
 	if call.Slurm.Batch() && j.Stderr != nil { // srun must keep its terminal
 		job.Stderr = errorOutput
 	}

@@ -51,7 +51,7 @@ func (s *supervisor) submitAndFollow(ctx context.Context, job Job, f *follower) 
 	stderr, unsubmitted := lenientWriter{job.Stderr}, *f.job
 	pause, hadJobs := firstPause, true
 	for deadline := time.Now().Add(submitPatience); time.Now().Before(deadline); pause = min(2*pause, maxPause) {
-		rejection := &rejectionWriter{next: stderr}
+		rejection := &rejectionWriter{next: stderr, hidesLimit: true}
 		job.Stderr, job.Stdin = rejection, fromBeginning(os.Stdin)
 		s.unwatch()
 		f.submission = &submission{begun: time.Now()}
@@ -94,40 +94,32 @@ func (f *follower) sleep(pause time.Duration) bool {
 	}
 }
 
-// rejectionWriter passes on the error output of a submission, until that names a limit on submitted jobs.
+// rejectionWriter passes on the error output of a submission, and notes why Slurm rejects it.
 type rejectionWriter struct {
-	next    io.Writer
-	atLimit atomic.Bool
-	written int
-}
-
-func (w *rejectionWriter) Write(p []byte) (int, error) {
-	const maxRejectionBytes = 4096 // later output is that of a job of srun
-	if w.written < maxRejectionBytes && slurm.AtSubmissionLimit(string(p)) {
-		w.atLimit.Store(true)
-	}
-	w.written += len(p)
-	if w.atLimit.Load() && w.written < maxRejectionBytes {
-		return len(p), nil
-	}
-	return w.next.Write(p)
-}
-
-// refusalWriter passes on the error output of sbatch, and notes whether that is a [slurm.RefusedRequest].
-type refusalWriter struct {
-	next             io.Writer
+	next io.Writer
+	// hidesLimit omits the message about a limit on submitted jobs, for a caller that waits and tries again.
+	hidesLimit       bool
 	refused, atLimit atomic.Bool
+	written          int
 }
 
 // refusedResources is false at a limit on submitted jobs, which applies to every size.
-func (w *refusalWriter) refusedResources() bool { return w.refused.Load() && !w.atLimit.Load() }
+func (w *rejectionWriter) refusedResources() bool { return w.refused.Load() && !w.atLimit.Load() }
 
-func (w *refusalWriter) Write(p []byte) (int, error) {
+func (w *rejectionWriter) Write(p []byte) (int, error) {
+	const maxRejectionBytes = 4096 // later output is that of a job of srun
+	if w.written >= maxRejectionBytes {
+		return w.next.Write(p)
+	}
+	w.written += len(p)
 	if slurm.RefusedRequest(string(p)) {
 		w.refused.Store(true)
 	}
 	if slurm.AtSubmissionLimit(string(p)) {
 		w.atLimit.Store(true)
+	}
+	if w.hidesLimit && w.atLimit.Load() && w.written < maxRejectionBytes {
+		return len(p), nil
 	}
 	return w.next.Write(p)
 }

@@ -343,12 +343,16 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	r.Result, r.Note = end.result, end.note
 	if end.onSlurm != nil {
 		r.RuntimeSeconds = end.onSlurm.WallSeconds
+		r.ExcludesQueue = true
 		r.NotStarted = end.wasRefused()
 	} else if end.started {
 		r.RuntimeSeconds = max(time.Since(start), time.Millisecond).Seconds()
 	}
 	if r.BilledSeconds, err = e.billedSeconds(); err != nil {
 		j.Note("the wall time is priced instead: %v", err)
+	}
+	if end.onSlurm != nil { // Slurm counts only whole seconds
+		r.RuntimeSeconds = max(r.GetRuntimeSeconds(), r.GetBilledSeconds())
 	}
 	detached, certain := j.detaches(a.command)
 	r.MayBeDetached = !certain

@@ -78,4 +78,5 @@ func testChangedOptions(_ *testing.T, u *slurmUser) {
 	u.begin("run --job md --dry-run -- sbatch -p debug md.sh").ends(0, "md on 4xbatch", "sbatch -p debug ")
 	u.begin("run --job md -- sbatch -p small md.sh").ends(0, "md on 2xsmall")
 	u.begin("recommend --job md --nodes 4 --format sbatch").ends(0, "the job's latest run had small")
+	u.begin("recommend --job md --nodes 4").ends(0, "the job's latest run had small")
 }

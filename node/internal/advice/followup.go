@@ -175,7 +175,7 @@ func describeSize(from, to *history.Setup) string {
 	differs := func(key string) bool {
 		return slices.ContainsFunc(from.To(to), func(d history.Difference) bool { return d.Key == key })
 	}
-	noun := " nodes"
+	noun := " " + report.SizeNoun(to.Get(history.KeyMachineType)) + "s"
 	if _, shape := model.ParseExecutorShape(to.Get(history.KeyMachineType)); shape {
 		noun = " executors"
 	}

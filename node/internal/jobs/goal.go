@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/wire"
 )
 
 // GoalOf returns the goal that settings state. It checks only the names of the objectives.
@@ -56,9 +55,7 @@ func WithGoal(settings *karasuv1.SearchSettings, g goal.Goal) *karasuv1.SearchSe
 	if len(g.Listed.Configurations) > 0 {
 		s.MachineTypes, s.ScaleOuts, s.Configurations = nil, nil, nil
 	}
-	for _, c := range g.Listed.Configurations {
-		s.Configurations = append(s.Configurations, wire.FromConfiguration(c))
-	}
+	s.Configurations = append(s.Configurations, FromConfigurations(g.Listed.Configurations)...)
 	if len(g.Listed.MachineTypes) > 0 {
 		s.MachineTypes = g.Listed.MachineTypes
 	}

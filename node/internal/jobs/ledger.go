@@ -23,11 +23,6 @@ const ReportOrigin = job.ProductionOrigin
 // UnknownFramework labels a tuned command of which nothing else is known.
 const UnknownFramework = "command"
 
-// Configuration converts a validated message; nil is the zero value.
-func Configuration(m *karasuv1.Configuration) model.Configuration {
-	return model.Configuration{MachineType: m.GetMachineType(), ScaleOut: int(m.GetScaleOut())}
-}
-
 // Start returns when a tuned run began.
 func Start(e *karasuv1.TunedRun) time.Time {
 	return time.UnixMilli(int64(e.GetStartUnixMillis())).UTC()

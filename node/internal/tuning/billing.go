@@ -118,6 +118,7 @@ func (b biller) wasEnlarged(e *karasuv1.TunedRun) bool {
 func recordTime(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) {
 	wall := r.GetRuntimeSeconds()
 	e.Billed = r.GetBilledSeconds() > 0
+	e.ExcludesQueue = r.GetExcludesQueue()
 	e.RuntimeSeconds = wall
 	if e.GetBilled() {
 		e.RuntimeSeconds = min(r.GetBilledSeconds(), wall)

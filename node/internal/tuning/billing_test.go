@@ -273,3 +273,15 @@ func TestACommandThatStatesItsBilledTimeHasWaitedForItsJob(t *testing.T) {
 		}
 	}
 }
+
+func TestASchedulersTimeIncludesNoQueue(t *testing.T) {
+	d := newDaily(t)
+	for range 12 {
+		r := d.begin("")
+		r.ExcludesQueue = true
+		d.finish(r)
+	}
+	if got := d.get().GetSavings(); got.GetSavedUsd() <= 0 || got.GetWallTimeRuns() > 0 {
+		t.Error(got)
+	}
+}

@@ -84,6 +84,6 @@ func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
 		out.CostUsd, out.BaselineCostUsd, out.SavedUsd, out.MarginUsd = e.GetCostUsd(), e.GetBaselineCostUsd(), e.GetBaselineCostUsd()-e.GetCostUsd(), e.GetMarginUsd()
 	}
 	out.UnpricedRuns = one(out.GetWithheldReason() != "")
-	out.WallTimeRuns = one(out.GetCostUsd() > 0 && !jobs.ExcludesOverhead(e))
+	out.WallTimeRuns = one(out.GetCostUsd() > 0 && !jobs.ExcludesOverhead(e) && !e.GetExcludesQueue())
 	return out
 }

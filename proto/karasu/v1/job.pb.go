@@ -193,7 +193,7 @@ type RealisedSavings struct {
 	MarginUsd float64 `protobuf:"fixed64,9,opt,name=margin_usd,json=marginUsd,proto3" json:"margin_usd,omitempty"`
 	// Why the latest of unpriced_runs is left out.
 	WithheldReason string `protobuf:"bytes,10,opt,name=withheld_reason,json=withheldReason,proto3" json:"withheld_reason,omitempty"`
-	// Runs without a log or a billed time. Their cost is that of their wall time, including any wait in a queue.
+	// Runs without a log, a billed time or a scheduler's time. Their cost is that of their wall time, including any wait in a queue.
 	WallTimeRuns  uint32 `protobuf:"varint,11,opt,name=wall_time_runs,json=wallTimeRuns,proto3" json:"wall_time_runs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

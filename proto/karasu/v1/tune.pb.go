@@ -673,7 +673,9 @@ type FinishRunRequest struct {
 	// BeginRunRequest.limit_seconds. 0 is none.
 	LimitSeconds float64 `protobuf:"fixed64,14,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	// The scheduler refused the resources of the run. Its size is not chosen again until tuning is resumed.
-	NotStarted    bool `protobuf:"varint,15,opt,name=not_started,json=notStarted,proto3" json:"not_started,omitempty"`
+	NotStarted bool `protobuf:"varint,15,opt,name=not_started,json=notStarted,proto3" json:"not_started,omitempty"`
+	// The runtime is that of the job's allocation, as its scheduler states it, without any wait in a queue.
+	ExcludesQueue bool `protobuf:"varint,16,opt,name=excludes_queue,json=excludesQueue,proto3" json:"excludes_queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -809,6 +811,13 @@ func (x *FinishRunRequest) GetLimitSeconds() float64 {
 func (x *FinishRunRequest) GetNotStarted() bool {
 	if x != nil {
 		return x.NotStarted
+	}
+	return false
+}
+
+func (x *FinishRunRequest) GetExcludesQueue() bool {
+	if x != nil {
+		return x.ExcludesQueue
 	}
 	return false
 }
@@ -1591,6 +1600,8 @@ type TunedRun struct {
 	Expected *RunExpectation `protobuf:"bytes,41,opt,name=expected,proto3" json:"expected,omitempty"`
 	// As in FinishRunRequest.
 	NotStarted bool `protobuf:"varint,42,opt,name=not_started,json=notStarted,proto3" json:"not_started,omitempty"`
+	// As in FinishRunRequest.
+	ExcludesQueue bool `protobuf:"varint,43,opt,name=excludes_queue,json=excludesQueue,proto3" json:"excludes_queue,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1921,6 +1932,13 @@ func (x *TunedRun) GetNotStarted() bool {
 	return false
 }
 
+func (x *TunedRun) GetExcludesQueue() bool {
+	if x != nil {
+		return x.ExcludesQueue
+	}
+	return false
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -2178,7 +2196,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfb\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa2\x05\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2198,7 +2216,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x0ebilled_seconds\x18\r \x01(\x01R\rbilledSeconds\x12#\n" +
 	"\rlimit_seconds\x18\x0e \x01(\x01R\flimitSeconds\x12\x1f\n" +
 	"\vnot_started\x18\x0f \x01(\bR\n" +
-	"notStarted\"\x89\x01\n" +
+	"notStarted\x12%\n" +
+	"\x0eexcludes_queue\x18\x10 \x01(\bR\rexcludesQueue\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -2257,7 +2276,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\x8b\r\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xb2\r\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -2310,7 +2329,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x05quiet\x18( \x01(\bR\x05quiet\x125\n" +
 	"\bexpected\x18) \x01(\v2\x19.karasu.v1.RunExpectationR\bexpected\x12\x1f\n" +
 	"\vnot_started\x18* \x01(\bR\n" +
-	"notStarted\x12+\n" +
+	"notStarted\x12%\n" +
+	"\x0eexcludes_queue\x18+ \x01(\bR\rexcludesQueue\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

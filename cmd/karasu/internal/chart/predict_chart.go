@@ -54,7 +54,7 @@ func SweepCurve(s *karasuv1.SweepResponse, machineType string) string {
 		}
 		grid[row(p.GetRuntimeSeconds())][x*step] = '●'
 	}
-	return fmt.Sprintf("runtime on %s, with 80%% intervals\n%s", report.Clean(machineType), frame(v, grid, nodes, step))
+	return fmt.Sprintf("runtime on %s, with 80%% intervals\n%s %ss\n\n", report.Clean(machineType), frame(v, grid, nodes, step), report.SizeNoun(machineType))
 }
 
 // frame puts axes around a chart.
@@ -78,7 +78,7 @@ func frame(v axis, grid [][]rune, nodes []uint32, step int) string {
 		}
 	}
 	fmt.Fprintf(&b, " %*s └%s\n", width, "", strings.Repeat("─", len(grid[0])))
-	fmt.Fprintf(&b, " %*s  %s nodes\n\n", width, "", strings.TrimRight(ticks.String(), " "))
+	fmt.Fprintf(&b, " %*s  %s", width, "", strings.TrimRight(ticks.String(), " "))
 	return b.String()
 }
 

@@ -120,24 +120,7 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	for _, note := range plan.Notes {
 		a.Note("%s", note)
 	}
-	if err := c.noteChangedOptions(a, r); err != nil {
-		return err
-	}
 	_, err = fmt.Fprintln(a.Stdout, text)
-	return err
-}
-
-// noteChangedOptions warns if Slurm's options are for another machine type than the job has in production.
-// They do not undo an edit of its script.
-func (c RecommendCmd) noteChangedOptions(a *cmdutil.App, r *karasuv1.RecommendResponse) error {
-	if c.Format != "sbatch" || c.Job == "" || len(r.GetPredictions()) == 0 {
-		return nil
-	}
-	latest, err := newjob.LatestRun(a, c.Job)
-	had, advised := latest.GetConfiguration().GetMachineType(), r.GetPredictions()[0].GetConfiguration().GetMachineType()
-	if latest != nil && !latest.GetTrial() && had != advised {
-		a.Note("warning: the job's latest run had %s; the forecast holds only if the script uses all CPUs and GPUs of each %s", report.Clean(had), report.Clean(advised))
-	}
 	return err
 }
 

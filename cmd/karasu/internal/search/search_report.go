@@ -103,15 +103,11 @@ func printStep(w *bytes.Buffer, s *karasuv1.SearchState, index int) {
 			fmt.Fprint(w, ": on the Pareto front")
 		}
 	case !step.GetValid() || !isBest(step):
-	case equalsBest(s.GetSteps()[:index+1]):
-		fmt.Fprint(w, stillBest)
 	default:
-		fmt.Fprint(w, ": the best so far")
+		fmt.Fprint(w, ": "+describeBest(s.GetSteps()[:index+1]))
 	}
 	fmt.Fprintln(w)
 }
-
-const stillBest = ": still the best so far"
 
 // isAdjusted reports whether input size or a change of the job moved a runtime noticeably.
 func isAdjusted(step *karasuv1.SearchStep) bool {
@@ -126,15 +122,19 @@ func toInput(s *karasuv1.SearchState) string {
 	return ""
 }
 
-// equalsBest says whether an earlier run was as good as the last, which is the best.
-func equalsBest(steps []*karasuv1.SearchStep) bool {
+// describeBest relates the last run, which has the best value, to the earlier run that first had it.
+func describeBest(steps []*karasuv1.SearchStep) string {
 	last := steps[len(steps)-1]
 	for _, s := range steps[:len(steps)-1] {
-		if s.Best != nil && s.GetBest() == last.GetBest() {
-			return true
+		if s.Best == nil || s.GetBest() != last.GetBest() {
+			continue
 		}
+		if size := report.Configuration(s.GetRun().GetConfiguration()); size != report.Configuration(last.GetRun().GetConfiguration()) {
+			return "as good as " + size
+		}
+		return "still the best so far"
 	}
-	return false
+	return "the best so far"
 }
 
 // stepOutcome says what a run is worth to its search.

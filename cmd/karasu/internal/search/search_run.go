@@ -255,7 +255,6 @@ func noteStep(a *cmdutil.App, state *karasuv1.SearchState, index int) {
 	ranOn := report.Configuration(state.GetSteps()[index].GetRun().GetConfiguration())
 	hasOneBest := !report.Several(state.GetSettings().GetObjective()) && !isStudy(state.GetSettings())
 	if config != report.Unknown && config != ranOn && hasOneBest {
-		text = strings.TrimSuffix(text, stillBest) // it ties with another size
 		text += fmt.Sprintf("; the best so far is %s at %s", config, value)
 		if undercutsIncumbent(state, state.GetSteps()[index]) {
 			text += ", " + allowance(state.GetSettings())

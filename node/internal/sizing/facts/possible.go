@@ -73,10 +73,36 @@ func (j *Job) exceedsRefused(c, refused model.Configuration) bool {
 	return isAsLarge(c) && !slices.ContainsFunc(j.AttemptedSizes(), isAsLarge)
 }
 
-// Refusals returns a clause for users on the latest size that the scheduler has refused, if there is one.
-func (j *Job) Refusals() []string { return seq.Map(seq.Last(j.History.Refused, 1), DescribeRefusal) }
+// Refusals returns a clause for users on a refused size that limits a tuned job, if there is one.
+func (j *Job) Refusals() []string {
+	if len(j.History.Refused) > 0 {
+		return seq.Map(seq.Last(j.History.Refused, 1), DescribeRefusal)
+	}
+	limiting := seq.Filter(j.History.Search.Unavailable, func(c model.Configuration) bool {
+		return j.CannotStart(c) && cluster.Smaller(j.Current(), c) && j.WhyImpossible(c) == ""
+	})
+	if len(limiting) == 0 || !j.Tuned() {
+		return nil
+	}
+	return []string{fmt.Sprintf("the job's search could not start a trial on %s, %s", seq.MinBy(limiting, j.Cores), untilResumed)}
+}
 
 // DescribeRefusal returns a clause for users on a refused size.
 func DescribeRefusal(c model.Configuration) string {
-	return fmt.Sprintf("the scheduler refused to start the job on %s, which limits its sizes until its tuning is resumed (karasu tune resume --job NAME)", c)
+	return fmt.Sprintf("the scheduler refused to start the job on %s, %s", c, untilResumed)
+}
+
+const untilResumed = "which limits its sizes until its tuning is resumed with karasu tune resume"
+
+// LayoutCaveats warns of a Slurm size that has another machine type than the job's latest production run.
+// The options for a size do not change how the job's script uses each node.
+func (j *Job) LayoutCaveats(c model.Configuration) []string {
+	if j.Runs() == 0 || j.Latest.Trial {
+		return nil
+	}
+	had, isOnSlurm := j.Latest.Configuration.MachineType, j.Machine(c).MaxNodes > 0
+	if !isOnSlurm || had == c.MachineType {
+		return nil
+	}
+	return []string{fmt.Sprintf("the job's latest run had %s; the forecast holds only if the script uses all CPUs and GPUs of each %s", had, c.MachineType)}
 }

@@ -45,13 +45,23 @@ func (j *Job) HasGrownSinceSearch() bool {
 }
 
 // CannotStart reports whether the job has no run on a size, and its search found that or a smaller one unavailable.
-// The search has judged each listed size by itself.
+// The search has judged each listed size by itself. Resuming the job's tuning ends the restriction.
 func (j *Job) CannotStart(c model.Configuration) bool {
 	listed := j.History.Goal.Searched.Listed
 	isListed := listed.ListsNodes() && listed.Admits(c)
-	return len(j.On(c)) == 0 && slices.ContainsFunc(j.History.Search.Unavailable, func(refused model.Configuration) bool {
+	wasRefused := slices.ContainsFunc(j.History.Search.Unavailable, func(refused model.Configuration) bool {
 		return c == refused || !isListed && j.exceedsRefused(c, refused)
 	})
+	return wasRefused && len(j.On(c)) == 0 && !j.resumedSinceSearch()
+}
+
+func (j *Job) resumedSinceSearch() bool {
+	for _, r := range slices.Backward(j.Counted) {
+		if r.Trial || r.Forgiven {
+			return !r.Trial
+		}
+	}
+	return false
 }
 
 // HasOutgrownSearch reports whether production says more than the job's search: since the last trial, the

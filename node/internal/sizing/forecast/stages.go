@@ -120,6 +120,11 @@ func (f *Forecaster) Slowdown(r *history.Run, c model.Configuration) (factor, ma
 			a := f.nearest(c)
 			typical = max(typical, a.seconds*j.Cores(a.on)/j.Cores(c)/from.Seconds)
 		}
+		if heavyShare > 0 && !r.HadInput(j.Input()) {
+			if measured, found := f.measuredSlowdown(r, c); found {
+				return measured, margin
+			}
+		}
 		// Without stages, a heavy run's extra time is assumed to be parallel work.
 		linear := j.Cores(r.Configuration) / j.Cores(c)
 		return (1-heavyShare)*typical + heavyShare*max(typical, linear), margin
@@ -134,4 +139,17 @@ func (f *Forecaster) Slowdown(r *history.Run, c model.Configuration) (factor, ma
 		margin *= math.Sqrt(replayed.High / replayed.Seconds)
 	}
 	return correction * replayed.Seconds, margin
+}
+
+// measuredSlowdown compares a configuration with that of a run, if both have completed the run's input.
+func (f *Forecaster) measuredSlowdown(r *history.Run, c model.Configuration) (factor float64, found bool) {
+	j := f.job
+	hadSameInput := func(other *history.Run) bool {
+		return other.Completed() && other.Input() > 0 && other.HadInput(r.Input())
+	}
+	here, there := seq.Filter(j.On(r.Configuration), hadSameInput), seq.Filter(j.On(c), hadSameInput)
+	if len(here) == 0 || len(there) == 0 {
+		return 0, false
+	}
+	return seq.Median(there, j.SecondsToday) / seq.Median(here, j.SecondsToday), true
 }

@@ -272,6 +272,9 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 		d.Reason = "checking whether this size was late only because of slow days"
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:
 		d.Reason = "further trials could exceed the trial budget"
+		if t.usuallyLate(d.Incumbent) {
+			d.Reason = "this size is late, but " + d.Reason
+		}
 	case t.rules.Inadequate(d.Incumbent) && t.riskAccepted(d.Incumbent) && t.rules.Chance(own) >= j.Confidence:
 		d.Reason = "the size that the job's search found is in time again"
 	case t.rules.Inadequate(d.Incumbent) && t.riskAccepted(d.Incumbent):

@@ -69,8 +69,11 @@ func (t tuner) whyNoSizeIsSafe() string {
 	j := t.job
 	withheld := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return !t.applicable(c) && t.permits(c) && !t.rules.Inadequate(c) })
 	if len(withheld) > 0 {
-		return fmt.Sprintf("this size risks being late, and %s would be in time, but this command does not vary the machine type", seq.MinBy(withheld, t.forecasts.Cost))
+		return fmt.Sprintf("this size risks being late, and %s would be in time, but this command does not vary the machine type (--vary-machine-type)", seq.MinBy(withheld, t.forecasts.Cost))
 	}
 	reason := fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
+	if now := j.Current(); now != t.decision.Incumbent && j.Latest.Late {
+		reason = fmt.Sprintf("%s was late, and this size may be better, but %s", now, reason)
+	}
 	return strings.Join(append([]string{reason}, j.Refusals()...), "; ")
 }

@@ -97,6 +97,7 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, o
 		return
 	}
 	baseline := baselineSeconds(seq.Map(controls, seconds))
+	slowestControl := slices.Max(seq.Map(controls, seconds))
 	workers := seq.Median(controls, func(i int) float64 { return j.Counted[i].MeanScaleOut() })
 	baselineCores := workers * j.Cores(j.Own()) / float64(j.Own().ScaleOut)
 	for _, there := range on {
@@ -109,6 +110,9 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, o
 			// If its input is unknown, that may have been parallel work, which costs the same on any size.
 			ordinaryShare := min(1, params.OrdinarySlowdown*typical/seconds(i))
 			total := ordinaryShare * r.RuntimeSeconds * baseline / typical
+			if j.Shrinks(r.Configuration) { // bad luck counts only as far as the baseline has had it
+				total = min(total, usual*slowestControl/baseline)
+			}
 			if r.Input() == 0 {
 				cores := j.Cores(r.Configuration) * r.MeanScaleOut() / float64(r.Configuration.ScaleOut)
 				total += (1 - ordinaryShare) * r.RuntimeSeconds * min(baseline/typical, cores/baselineCores)
