@@ -254,3 +254,45 @@ func TestAStoppedTrialShowsThatALargerFailureIsNoLackOfMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestPeersCannotMakeASearchExpensive(t *testing.T) {
+	c := newCommunity()
+	for i := range 3 {
+		c.publish(fmt.Sprint("org", i), amdahlRuns(labelled("mpi", "gromacs", "theirs", 0), "c5.4xlarge", serialShare(0.0003).seconds, 1, 4, 16, 64, 256, 1024))
+	}
+	for _, communication := range []float64{2, 10, 60} {
+		job := func(nodes float64) float64 { return 900/nodes + communication*nodes }
+		fastest := job(math.Sqrt(900 / communication))
+		for objective, target := range map[string]float64{"runtime": 0, "core-hours,runtime": 0, "core-hours": 0.8 * fastest} {
+			spentBy := func(f fixture) (nodeSeconds float64) {
+				s := ladderStudy()
+				s.MinEfficiency, s.Objective, s.TargetSeconds = 0, objective, target
+				s.ScaleOuts = nil
+				state, tried := f.follow(t, s, 10, secondsOn(func(nodes float64) float64 {
+					nodeSeconds += nodes * job(nodes)
+					return job(nodes)
+				}).run)
+				if objective == "runtime" && state.GetIncumbent().GetRuntimeSeconds() > 1.3*fastest {
+					t.Errorf("the job can take %.0f s, but trials on %v find %v", fastest, tried, state.GetIncumbent())
+				}
+				return nodeSeconds
+			}
+			if ratio := spentBy(c.open(t)) / spentBy(newFixture(t)); ratio > 4 {
+				t.Errorf("with %g s of communication per node, peers make the search for %s %.1f times as expensive", communication, objective, ratio)
+			}
+		}
+	}
+}
+
+func TestStoppedTrialsBoundTheForecastsOfTheirNeighbours(t *testing.T) {
+	f := searchedOn(t, smoothSearch(700), func(nodes float64) float64 { return 4000 / nodes }, 1, 4)
+	for _, nodes := range []uint32{8, 16, 32} {
+		succeeded(f.Report(t.Context(), report("new", "m5.8xlarge", nodes, 700, karasuv1.Outcome_OUTCOME_TIMEOUT)))
+	}
+	asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{12, 24, 48}}
+	for _, p := range succeeded(f.Sweep(t.Context(), asked)).GetPredictions() {
+		if p.GetProbabilityOfMeetingDeadline() > 0.5 {
+			t.Error(p)
+		}
+	}
+}

@@ -1,6 +1,9 @@
 package search
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // The streams of random numbers that are drawn from a problem's seed.
 const (
@@ -48,7 +51,7 @@ func newState(p *Problem, observed []Observation) (*state, error) {
 	}
 	s.open = make([]bool, len(p.Candidates))
 	for i := range s.open {
-		s.open[i] = s.known[i] && !s.history.tried[i]
+		s.open[i] = s.known[i] && !s.history.tried[i] && !slices.Contains(p.Deferred, p.Candidates[i].Configuration)
 	}
 	for i := range s.history.points {
 		pt := &s.history.points[i]
