@@ -84,6 +84,9 @@ func RunResult(r *karasuv1.TunedRun) string {
 		return "running"
 	}
 	text := strings.ToLower(strings.TrimPrefix(r.GetResult().String(), "RUN_RESULT_"))
+	if r.GetTimedOut() {
+		text = "timed out"
+	}
 	if r.GetMissedDeadline() {
 		text += " late"
 	}

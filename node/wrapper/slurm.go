@@ -77,6 +77,7 @@ func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 		r.SizeUnconfirmed = !c.hasNodes() || r.GetVaryMachineType() && !c.hasType()
 		return c.obstacle()
 	}
+	r.LimitSeconds = cmp.Or(r.GetLimitSeconds(), c.own.TimeLimitSeconds())
 	c.followOwnOptions()
 	own := c.ownSize()
 	r.PossibleSizes = c.possibleSizes(cmp.Or(r.GetBaseline().GetMachineType(), own.MachineType))

@@ -344,6 +344,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	if end.onSlurm != nil {
 		r.RuntimeSeconds = end.onSlurm.WallSeconds
 		r.ExcludesQueue = true
+		r.TimedOut = end.onSlurm.Kind == Stopped
 		r.NotStarted = end.wasRefused()
 	} else if end.started {
 		r.RuntimeSeconds = max(time.Since(start), time.Millisecond).Seconds()

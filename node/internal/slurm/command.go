@@ -31,11 +31,15 @@ var variables = map[Program]map[string]string{
 	Sbatch: {
 		"SBATCH_ARRAY_INX": "array", "SBATCH_CLUSTERS": "clusters", "SLURM_CLUSTERS": "clusters", "SBATCH_GPUS": "gpus", "SBATCH_PARTITION": "partition",
 		"SBATCH_EXCLUSIVE": "exclusive", "SBATCH_EXPORT": "export", "SBATCH_GPUS_PER_NODE": "gpus-per-node", "SBATCH_GRES": "gres", "SBATCH_WAIT": "wait",
+		"SBATCH_TIMELIMIT": "time",
 	},
-	Salloc: {"SALLOC_CLUSTERS": "clusters", "SLURM_CLUSTERS": "clusters", "SALLOC_EXCLUSIVE": "exclusive", "SALLOC_GPUS": "gpus", "SALLOC_PARTITION": "partition"},
+	Salloc: {
+		"SALLOC_CLUSTERS": "clusters", "SLURM_CLUSTERS": "clusters", "SALLOC_EXCLUSIVE": "exclusive", "SALLOC_GPUS": "gpus", "SALLOC_PARTITION": "partition",
+		"SALLOC_TIMELIMIT": "time",
+	},
 	Srun: {
 		"SLURM_CLUSTERS": "clusters", "SLURM_GPUS": "gpus", "SLURM_JOB_ID": "jobid", "SLURM_JOB_NUM_NODES": "nodes", "SLURM_NTASKS": "ntasks",
-		"SLURM_NTASKS_PER_NODE": "ntasks-per-node", "SLURM_PARTITION": "partition", "SLURM_EXCLUSIVE": "exclusive",
+		"SLURM_NTASKS_PER_NODE": "ntasks-per-node", "SLURM_PARTITION": "partition", "SLURM_EXCLUSIVE": "exclusive", "SLURM_TIMELIMIT": "time",
 	},
 }
 

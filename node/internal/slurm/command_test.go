@@ -119,11 +119,24 @@ func FuzzOptionsSurviveSpelling(f *testing.F) {
 		noEnv := func(string) string { return "" }
 		command := Parse(append([]string{"srun"}, strings.Split(line, " ")...), noEnv)
 		again := Parse(command.Words(), noEnv)
-		if !slices.Equal(again.Words(), command.Words()) || again.Nodes() != command.Nodes() {
+		if !slices.Equal(again.Words(), command.Words()) || again.Nodes() != command.Nodes() || again.TimeLimitSeconds() != command.TimeLimitSeconds() {
 			t.Errorf("%q became %q and then %q", line, command.Words(), again.Words())
 		}
 		if scaled := Parse(onNodes(command, 7).Words(), noEnv); command.Unsupported() == nil && scaled.Nodes() != 7 {
 			t.Errorf("%q on 7 nodes is %q", line, scaled.Words())
 		}
 	})
+}
+
+func TestTimeLimits(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for line, minutes := range map[string]float64{
+		"sbatch md.sh": 30, "SBATCH_TIMELIMIT=7 sbatch md.sh": 7, "sbatch -t5 md.sh": 5, "srun a.out": 0,
+		"srun --time=1:01 a.out": 2, "salloc -t 2:03:00 a.out": 123, "srun -t 1-2 a.out": 1560, "srun -t 1-0:5 a.out": 1445, "srun -t 0-1:1:1 a.out": 62,
+		"srun -t 0 a.out": 0, "srun -t UNLIMITED a.out": 0, "srun --time=-1 a.out": 0, "srun -t 1:1:1:1 a.out": 0,
+	} {
+		if got := parse(t, line, "#SBATCH --time=30").TimeLimitSeconds(); got != 60*minutes {
+			t.Errorf("%s: %g s", line, got)
+		}
+	}
 }

@@ -129,7 +129,7 @@ func storedOutcome(e *karasuv1.TunedRun) model.Outcome {
 		return model.OK
 	case e.GetResult() == failed:
 		return model.Failed
-	case e.GetResult() == cancelled && e.GetMissedDeadline():
+	case e.GetResult() == cancelled && (e.GetMissedDeadline() || e.GetTimedOut()):
 		return model.Timeout
 	}
 	return 0

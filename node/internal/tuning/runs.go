@@ -289,6 +289,7 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 	e.Note = strings.ToValidUTF8(r.GetNote()[:min(len(r.GetNote()), maxNote)], "")
 	e.Killed, e.Overdue = r.GetKilled(), false
 	e.NotStarted = r.GetNotStarted() && r.GetResult() != succeeded
+	e.TimedOut = r.GetTimedOut() && r.GetResult() == cancelled && e.GetRuntimeSeconds() >= model.MinRuntime.Seconds()
 	upgradeNote(e)
 	if l.onlySubmitted(e, r) {
 		e.Result, e.Note = unknown, fmt.Sprintf("the command returned after %s, so it may only have submitted the job", report.Seconds(e.GetRuntimeSeconds()))

@@ -70,7 +70,8 @@ func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
 		}
 		return 0
 	}
-	lost := e.GetResult() == failed || e.GetResult() == excused || e.GetVerdict() == string(harm.Lost) && !e.GetOnBaseline()
+	lostOnTunedSize := e.GetVerdict() == string(harm.Lost) && !e.GetOnBaseline()
+	lost := e.GetResult() == failed || e.GetResult() == excused || e.GetTimedOut() || lostOnTunedSize
 	out := &karasuv1.RealisedSavings{Runs: 1, Trials: one(e.GetState() == stateTrial), Failures: one(lost), DeadlineMisses: one(e.GetMissedDeadline())}
 	switch {
 	case e.GetRuntimeSeconds() == 0:

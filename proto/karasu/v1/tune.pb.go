@@ -184,8 +184,8 @@ type BeginRunRequest struct {
 	CanSetMemory bool `protobuf:"varint,18,opt,name=can_set_memory,json=canSetMemory,proto3" json:"can_set_memory,omitempty"`
 	// Tune executor memory. Absent keeps the job's choice, which is true unless release 0.2.0 began its tuning.
 	TuneMemory *bool `protobuf:"varint,19,opt,name=tune_memory,json=tuneMemory,proto3,oneof" json:"tune_memory,omitempty"`
-	// The time after which the run is killed, such as a task's timeout. It only limits shrinking:
-	// it never relaxes the deadline and never justifies growth. 0 is none. Each request replaces the last.
+	// The time after which the run is killed, such as a task's timeout. It never relaxes the deadline,
+	// and never justifies growth beyond a size that the client has stated. 0 is none. Each request replaces the last.
 	LimitSeconds float64 `protobuf:"fixed64,20,opt,name=limit_seconds,json=limitSeconds,proto3" json:"limit_seconds,omitempty"`
 	// The client does not resize the job. Its runs get the baseline, even if it is pinned, until a
 	// request omits this.
@@ -676,6 +676,9 @@ type FinishRunRequest struct {
 	NotStarted bool `protobuf:"varint,15,opt,name=not_started,json=notStarted,proto3" json:"not_started,omitempty"`
 	// The runtime is that of the job's allocation, as its scheduler states it, without any wait in a queue.
 	ExcludesQueue bool `protobuf:"varint,16,opt,name=excludes_queue,json=excludesQueue,proto3" json:"excludes_queue,omitempty"`
+	// With RUN_RESULT_CANCELLED: the scheduler ended the run at its time limit. It counts as a failure, and its
+	// runtime is stored as a lower bound.
+	TimedOut      bool `protobuf:"varint,17,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -818,6 +821,13 @@ func (x *FinishRunRequest) GetNotStarted() bool {
 func (x *FinishRunRequest) GetExcludesQueue() bool {
 	if x != nil {
 		return x.ExcludesQueue
+	}
+	return false
+}
+
+func (x *FinishRunRequest) GetTimedOut() bool {
+	if x != nil {
+		return x.TimedOut
 	}
 	return false
 }
@@ -1602,6 +1612,8 @@ type TunedRun struct {
 	NotStarted bool `protobuf:"varint,42,opt,name=not_started,json=notStarted,proto3" json:"not_started,omitempty"`
 	// As in FinishRunRequest.
 	ExcludesQueue bool `protobuf:"varint,43,opt,name=excludes_queue,json=excludesQueue,proto3" json:"excludes_queue,omitempty"`
+	// As in FinishRunRequest.
+	TimedOut bool `protobuf:"varint,44,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1939,6 +1951,13 @@ func (x *TunedRun) GetExcludesQueue() bool {
 	return false
 }
 
+func (x *TunedRun) GetTimedOut() bool {
+	if x != nil {
+		return x.TimedOut
+	}
+	return false
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -2196,7 +2215,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa2\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbf\x05\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2217,7 +2236,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rlimit_seconds\x18\x0e \x01(\x01R\flimitSeconds\x12\x1f\n" +
 	"\vnot_started\x18\x0f \x01(\bR\n" +
 	"notStarted\x12%\n" +
-	"\x0eexcludes_queue\x18\x10 \x01(\bR\rexcludesQueue\"\x89\x01\n" +
+	"\x0eexcludes_queue\x18\x10 \x01(\bR\rexcludesQueue\x12\x1b\n" +
+	"\ttimed_out\x18\x11 \x01(\bR\btimedOut\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -2276,7 +2296,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xb2\r\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xcf\r\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -2330,7 +2350,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bexpected\x18) \x01(\v2\x19.karasu.v1.RunExpectationR\bexpected\x12\x1f\n" +
 	"\vnot_started\x18* \x01(\bR\n" +
 	"notStarted\x12%\n" +
-	"\x0eexcludes_queue\x18+ \x01(\bR\rexcludesQueue\x12+\n" +
+	"\x0eexcludes_queue\x18+ \x01(\bR\rexcludesQueue\x12\x1b\n" +
+	"\ttimed_out\x18, \x01(\bR\btimedOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -94,9 +94,9 @@ func DescribeRefusal(c model.Configuration) string {
 
 const untilResumed = "which limits its sizes until its tuning is resumed with karasu tune resume"
 
-// LayoutCaveats warns of a Slurm size that has another machine type than the job's latest production run.
+// layoutCaveats warns of a Slurm size that has another machine type than the job's latest production run.
 // The options for a size do not change how the job's script uses each node.
-func (j *Job) LayoutCaveats(c model.Configuration) []string {
+func (j *Job) layoutCaveats(c model.Configuration) []string {
 	if j.Runs() == 0 || j.Latest.Trial {
 		return nil
 	}

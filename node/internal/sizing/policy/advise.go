@@ -97,6 +97,9 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 	case j.Obstacle().Exists():
 		return advise(None, now, j.Obstacle().Finding())
 	}
+	if r, found := p.replaceOutgrown(candidates); found {
+		return p.adviseReplacement(r)
+	}
 	if result, searched := p.searched(candidates); searched {
 		return p.adviseSearched(result)
 	}

@@ -93,9 +93,13 @@ func (p *Planner) LaterThanNow(c model.Configuration) bool {
 	return p.usuallyLate(c) && p.forecasts.Of(c).Seconds > params.ClearlySlower*p.forecasts.Of(now).Seconds
 }
 
-// InsteadOfLate returns the size to name in place of one that is best for the rest of the goal, but usually late.
+// InsteadOfLate returns the size to name in place of one that is best for the rest of the goal, but usually late,
+// or too small to complete at all.
 func (p *Planner) InsteadOfLate(best model.Configuration, candidates []model.Configuration) (_ model.Configuration, found bool) {
 	j := p.job
+	if r, found := p.replaceOutgrown(candidates); found && cluster.Smaller(best, r.size) {
+		return r.size, true
+	}
 	if j.Runs() == 0 || !p.usuallyLate(best) {
 		return best, false
 	}

@@ -31,6 +31,8 @@ type Guard struct {
 	harm.Standing
 	// Obstacle, if set, says why the job cannot be tuned yet.
 	Obstacle string
+	// BaselineFromSearch is true if the user has stated no size, so that the baseline is the result of the job's search.
+	BaselineFromSearch bool
 	// Rerun asks for a configuration that is known to work.
 	Rerun bool
 	// Memory is true if executor memory is tuned. MaxMemoryBytes bounds an increase; 0 is the default.
@@ -170,16 +172,19 @@ func (t tuner) decide(obstacle string) {
 	switch {
 	case pinned && !retryAfterBadRun:
 		t.run(g.Pin, search.TuningPinned, "the configuration is pinned")
+	case t.leaveOutgrown(obstacle):
 	case g.Suspension != "":
 		d.Incumbent = baseline
 		t.run(baseline, Suspended, g.Suspension)
 	case t.rescueMemory():
 		d.Incumbent = baseline
+	case obstacle == Unmeasured:
+		t.run(baseline, search.TuningBaseline, cmp.Or(t.whyBaselineFails(), obstacle))
 	case obstacle != "":
 		t.run(baseline, search.TuningBaseline, obstacle)
 	case g.Fallback != harm.NoFallback:
 		d.Incumbent = t.safest()
-		t.run(d.Incumbent, search.TuningFallback, t.whyFallback())
+		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyBaselineFails(), g.Fallback.String()))
 	case g.Paused:
 		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
 	case t.holds(baseline) && d.Incumbent == baseline:

@@ -47,21 +47,22 @@ func (t tuner) punctualButFailed() (_ model.Configuration, found bool) {
 	return seq.MinBy(sizes, t.forecasts.Cost), len(sizes) > 0 && t.usuallyLate(t.decision.Incumbent)
 }
 
-// whyFallback names the remedy if the baseline itself keeps failing. Tuning does not leave it, since the cause is unknown.
-func (t tuner) whyFallback() string {
+// whyBaselineFails names the remedy if the baseline itself keeps failing, and is otherwise "". Tuning
+// keeps it if the user has stated it, or if the cause is unknown.
+func (t tuner) whyBaselineFails() string {
 	j, baseline := t.job, t.job.History.Baseline
-	failures := 0
-	for _, r := range slices.Backward(j.Counted) {
-		if r.Configuration != baseline || r.Completed() {
-			break
-		}
-		failures++
+	failures := min(j.FailuresInARow(), len(j.Unrecovered(baseline)))
+	if failures < params.ConclusiveFailures || j.Runs() == 0 {
+		return ""
 	}
-	larger := slices.IndexFunc(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && j.Reliable(c) })
-	if failures < params.ConclusiveFailures || larger < 0 {
-		return t.guard.Fallback.String()
+	larger := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && len(j.Unrecovered(c)) == 0 })
+	if r, found := t.replaceOutgrown(t.Candidates()); found {
+		larger = []model.Configuration{r.size}
 	}
-	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, j.TriedSizes[larger])
+	if len(larger) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, larger[0])
 }
 
 // whyNoSizeIsSafe names a measured size that would meet the target, if only the caller could apply it.

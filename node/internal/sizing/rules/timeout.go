@@ -14,8 +14,8 @@ func (k *Checker) NearTimeout(c model.Configuration) bool {
 	return k.timeout(cluster.Resized(c, c.ScaleOut/2)) != ""
 }
 
-// timeout rules out a slower configuration on which the scheduler might stop a run. Unlike a
-// deadline, a timeout is never a reason to leave the job's own size.
+// timeout rules out a slower configuration on which the scheduler might stop a run. It
+// does not apply to the job's own size.
 func (k *Checker) timeout(c model.Configuration) string {
 	limit := k.job.History.Timeout - k.job.History.Overhead
 	f, own := k.forecasts.Of(c), k.forecasts.Of(k.job.Own())

@@ -1,0 +1,115 @@
+package advisor_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const timeLimit = 3000
+
+func mostlyParallel(work float64) secondsOn {
+	return func(nodes float64) float64 { return work * (400 + 2000/nodes) }
+}
+
+func searchFromOneNode(target float64) *karasuv1.SearchSettings {
+	s := smoothSearch(target)
+	s.ScaleOuts, s.ScaleOutsAssumed = []uint32{1, 2, 4, 8, 16}, true
+	return s
+}
+
+// growingJob is a job that is ended at the time limit, and that fails on too few nodes.
+type growingJob struct {
+	work                                 float64
+	minNodes                             uint32
+	statesInput, statesLimit, statesSize bool
+}
+
+// produce returns the job's sizes, and the number of runs that did not complete.
+func (job growingJob) produce(t *testing.T, f fixture, runs int) (nodes []uint32, lost int) {
+	t.Helper()
+	tuner := f.tuner(t)
+	for range runs {
+		r := runOn(1, 0, 0)
+		r.Job, r.RunId, r.SizeUnstated = "new", f.Now().String(), !job.statesSize
+		if job.statesInput {
+			r.InputBytes = job.work * goalInputBytes
+		}
+		if job.statesLimit {
+			r.LimitSeconds = timeLimit
+		}
+		n := succeeded(tuner.BeginRun(t.Context(), connect.NewRequest(r))).Msg.GetConfiguration().GetScaleOut()
+		ending := &karasuv1.FinishRunRequest{Run: r, RuntimeSeconds: mostlyParallel(job.work)(float64(n)), Result: karasuv1.RunResult_RUN_RESULT_SUCCEEDED}
+		switch {
+		case n < job.minNodes:
+			ending.RuntimeSeconds, ending.Result = 200, karasuv1.RunResult_RUN_RESULT_FAILED
+			lost++
+		case ending.GetRuntimeSeconds() > timeLimit:
+			ending.RuntimeSeconds, ending.Result, ending.TimedOut = timeLimit, karasuv1.RunResult_RUN_RESULT_CANCELLED, true
+			lost++
+		}
+		succeeded(tuner.FinishRun(t.Context(), connect.NewRequest(ending)))
+		nodes = append(nodes, n)
+	}
+	return nodes, lost
+}
+
+func TestAJobLeavesTheResultOfItsSearchOnceItHasOutgrownIt(t *testing.T) {
+	for job, maxLost := range map[growingJob]int{
+		{work: 2, statesInput: true, statesLimit: true}: 0,
+		{work: 2, statesLimit: true}:                    1,
+		{work: 2}:                                       1,
+		{work: 3, statesLimit: true}:                    2,
+		{work: 2, statesInput: true, minNodes: 2}:       2,
+		{work: 2, statesInput: true, minNodes: 4}:       3,
+	} {
+		for _, target := range []float64{0, 2900, 20000} {
+			for _, before := range []int{0, 4} {
+				f := searchedOn(t, searchFromOneNode(target), mostlyParallel(1), 1, 2, 4)
+				first := growingJob{work: 1, statesInput: job.statesInput, statesLimit: job.statesLimit}
+				first.produce(t, f, before)
+				nodes, lost := job.produce(t, f, 12)
+				last, stated := nodes[11], succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings()
+				if lost > maxLost || last > 6 || int(stated.GetFailures()) != lost || stated.GetSavedUsd() > 0 {
+					t.Errorf("%+v, target %g, after %d runs: %d runs are lost on %v: %v", job, target, before, lost, nodes, stated)
+				}
+				named := f.nodesNamed(t, 0)
+				for command, n := range named[:2] { // the third is a run without the limit
+					if n > 0 && (n < job.minNodes || mostlyParallel(job.work)(float64(n)) > timeLimit) {
+						t.Errorf("%+v, target %g, after %d runs: command %d names %d nodes after %v", job, target, before, command, n, nodes)
+					}
+				}
+				if nodes, _ = first.produce(t, f, 12); nodes[11] > 1 && target != 2900 {
+					t.Errorf("%+v, target %g, after %d runs: with its former work, the job runs on %v", job, target, before, nodes)
+				}
+			}
+		}
+	}
+}
+
+func TestAJobKeepsAStatedSizeAndOneThatFailsForNoKnownCause(t *testing.T) {
+	for _, job := range []growingJob{{work: 2, statesLimit: true, statesSize: true}, {work: 1, minNodes: 100, statesInput: true}} {
+		f := searchedOn(t, searchFromOneNode(0), mostlyParallel(1), 1, 2, 4)
+		growingJob{work: 1, statesInput: job.statesInput, statesSize: job.statesSize}.produce(t, f, 3)
+		if nodes, _ := job.produce(t, f, 5); slices.Max(nodes) > 1 {
+			t.Errorf("%+v runs on %v nodes", job, nodes)
+		}
+		reason := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetReason()
+		caveats := strings.Join(f.recommend(t, storedJob()).GetCaveats(), "; ")
+		if !strings.Contains(reason, "such as 2xm5.8xlarge") || !strings.Contains(caveats, "last 5 runs") {
+			t.Errorf("%+v:\n%s\n%s", job, reason, caveats)
+		}
+	}
+}
+
+func TestAJobThatFailsOnEverySizeStopsGrowing(t *testing.T) {
+	f := searchedOn(t, searchFromOneNode(0), mostlyParallel(1), 1, 2, 4, 8, 16)
+	growingJob{work: 1, statesInput: true}.produce(t, f, 3)
+	if nodes, _ := (growingJob{work: 2, minNodes: 100, statesInput: true}).produce(t, f, 10); slices.Max(nodes) > 4 || slices.Max(nodes[4:]) > 1 {
+		t.Errorf("the job runs on %v nodes", nodes)
+	}
+}

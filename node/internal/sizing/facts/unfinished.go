@@ -1,0 +1,52 @@
+package facts
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Unrecovered returns the production runs on a size that failed or were stopped, and whose input the size has not completed
+// since, latest first. It omits those with more input than is planned for, and those before tuning was resumed.
+func (j *Job) Unrecovered(c model.Configuration) (out []*history.Run) {
+	var largestSince *history.Run
+	for _, r := range slices.Backward(j.On(c)) {
+		hasRecovered := largestSince != nil && !HadMoreInput(r, largestSince.Input())
+		switch {
+		case hasRecovered:
+		case r.Completed():
+			largestSince = r
+		case !r.Trial && !r.Forgiven && r.Outcome != model.OK && !HadMoreInput(r, j.InputBytes):
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// HadMoreInput reports whether a run had clearly more than some input, and both are known.
+func HadMoreInput(r *history.Run, bytes float64) bool {
+	return calc.Ratio(r.Input(), bytes) > params.SameInput
+}
+
+// FailuresInARow counts the job's latest production runs that did not complete.
+func (j *Job) FailuresInARow() (count int) {
+	for _, r := range slices.Backward(j.Counted) {
+		if r.Trial || r.Outcome == model.OK {
+			break
+		}
+		count++
+	}
+	return count
+}
+
+// SizeCaveats returns clauses for users on why the forecast for a size may not hold.
+func (j *Job) SizeCaveats(c model.Configuration) (out []string) {
+	if n := j.FailuresInARow(); n >= params.ConclusiveFailures && j.Runs() > 0 && j.History.IsTuning() {
+		out = append(out, fmt.Sprintf("the job's last %d runs did not succeed, and the runtimes are based on those before", n))
+	}
+	return append(out, j.layoutCaveats(c)...)
+}
