@@ -88,6 +88,18 @@ func knownTopics(a *cmdutil.App) ([]knownTopic, error) {
 	return topics, nil
 }
 
+// topicsOfOwnRuns returns those of the latest runs, which may not be published.
+func topicsOfOwnRuns(a *cmdutil.App) (topics []knownTopic, err error) {
+	const latestRuns = 500
+	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Limit: latestRuns})
+	for _, r := range res.GetRuns() {
+		w := r.GetWorkload()
+		t := model.Topic{Infrastructure: w.GetInfrastructure(), Framework: w.GetFramework(), Algorithm: w.GetAlgorithm()}
+		topics = append(topics, knownTopic{t, t})
+	}
+	return topics, err
+}
+
 // framework returns the only one under which the algorithm is known. If there is none, it is the one that the
 // name implies, else MPI for a Slurm job, and Spark for a job without a command.
 func framework(topics []knownTopic, algorithm string, launcher *wrapper.Launcher) (string, error) {
@@ -114,7 +126,7 @@ func framework(topics []knownTopic, algorithm string, launcher *wrapper.Launcher
 }
 
 // infrastructure returns the only one on which the job can be sized and its program is known, or else
-// the user's only cluster. For spark-submit, it may also be the label that an import would assign to its log.
+// the user's only cluster, or that of the user's runs. For spark-submit, it may also be the label that an import would assign to its log.
 func infrastructure(a *cmdutil.App, topics []knownTopic, w *karasuv1.Workload, launcher *wrapper.Launcher) (string, error) {
 	isSpark := launcher != nil && launcher.Spark
 	if isSpark && launcher.Manager == "kubernetes" {
@@ -134,6 +146,13 @@ func infrastructure(a *cmdutil.App, topics []knownTopic, w *karasuv1.Workload, l
 	names := infrastructuresOf(topics, w)
 	if len(names) == 0 {
 		names = clusters
+	}
+	if len(names) == 0 && !isSpark {
+		own, err := topicsOfOwnRuns(a)
+		if err != nil {
+			return "", err
+		}
+		names = infrastructuresOf(own, w)
 	}
 	switch {
 	case len(names) == 1:
