@@ -47,6 +47,9 @@ func (c Comparison) within(low, high float64) Comparison {
 		c.Seconds *= high
 	}
 	c.Margin = max(c.Margin, low-1, 1/high-1)
+	if mayHaveSpedUp := low*params.ClearlySlower < min(1, high); mayHaveSpedUp {
+		c.Margin = max(c.Margin, 1-low/min(1, high))
+	}
 	return c
 }
 
