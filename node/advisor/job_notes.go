@@ -29,7 +29,7 @@ func (t *evidence) notes() []string {
 		out = append(out, text)
 	}
 	for _, f := range t.job.InputMemoryWarnings() {
-		out = append(out, asClause(report.Finding(report.FindingInputMemory, f.Figures...).GetText()))
+		out = append(out, advice.AsClause(report.Finding(report.FindingInputMemory, f.Figures...).GetText()))
 	}
 	if n := t.job.InitialFailures; n > 0 {
 		out = append(out, fmt.Sprintf("ignoring %s before the job's first success on the same configuration", english.Plural(n, "failed run", "")))
@@ -38,11 +38,6 @@ func (t *evidence) notes() []string {
 		out = append(out, fmt.Sprintf("the job caches or spills data; with less memory than %s it may be much slower than predicted", t.job.Current()))
 	}
 	return out
-}
-
-// asClause gives a sentence the form of a note.
-func asClause(sentence string) string {
-	return strings.ToLower(sentence[:1]) + strings.TrimSuffix(sentence[1:], ".")
 }
 
 // cliffNotes warns if the job itself or related jobs had too little memory on a configuration.

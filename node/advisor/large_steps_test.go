@@ -296,3 +296,28 @@ func TestStoppedTrialsBoundTheForecastsOfTheirNeighbours(t *testing.T) {
 		}
 	}
 }
+
+func TestAStudyThatContinuesAfterItsAnswerTakesSmallSteps(t *testing.T) {
+	f, s := amongLargeProblems(t, 0), ladderStudy()
+	s.ScaleOuts = nil
+	state := succeeded(f.Start(t.Context(), s))
+	for range 5 {
+		c := state.GetNext().GetPrediction().GetConfiguration()
+		if c.GetScaleOut() > 6 {
+			t.Fatalf("a job that is efficient only on one node is tried on %v", c)
+		}
+		state = succeeded(f.Report(t.Context(), report("new", c.GetMachineType(), c.GetScaleOut(), 600+400/float64(c.GetScaleOut()), ok)))
+	}
+}
+
+func TestAdviceStaysWithinAMeasuredPlateau(t *testing.T) {
+	f, s := amongLargeProblems(t, 0), ladderStudy()
+	s.MinEfficiency, s.ScaleOuts, s.TargetSeconds = 0, nil, 250
+	succeeded(f.Start(t.Context(), s))
+	for _, nodes := range []uint32{1, 4, 8} {
+		succeeded(f.Report(t.Context(), report("new", "c5.4xlarge", nodes, max(1000/float64(nodes), 300)-float64(nodes), ok)))
+	}
+	if first := firstOf(f.recommend(t, storedJob())); first.GetConfiguration().GetScaleOut() > 8 {
+		t.Error(first)
+	}
+}

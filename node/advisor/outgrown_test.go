@@ -1,6 +1,7 @@
 package advisor_test
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -111,5 +112,50 @@ func TestAJobThatFailsOnEverySizeStopsGrowing(t *testing.T) {
 	growingJob{work: 1, statesInput: true}.produce(t, f, 3)
 	if nodes, _ := (growingJob{work: 2, minNodes: 100, statesInput: true}).produce(t, f, 10); slices.Max(nodes) > 4 || slices.Max(nodes[4:]) > 1 {
 		t.Errorf("the job runs on %v nodes", nodes)
+	}
+}
+
+// However often it grows and shrinks, a job loses no run on a size that has been too small for that much work.
+func TestAJobDoesNotReturnToASizeThatItHasOutgrown(t *testing.T) {
+	for seed := range uint64(12) {
+		random := rand.New(rand.NewPCG(seed, 5))
+		f := searchedOn(t, searchFromOneNode(oneOf(random, 0.0, 20000)), mostlyParallel(1), oneOf(random, []uint32{1}, []uint32{1, 2}, []uint32{1, 4})...)
+		growingJob{work: 1, statesInput: true}.produce(t, f, 2)
+		var story [][]uint32
+		heaviest := 1.0
+		for range 5 {
+			work := oneOf(random, 1.0, 2, 3)
+			nodes, lost := growingJob{work: work, minNodes: uint32(work), statesInput: true}.produce(t, f, 6)
+			story = append(story, nodes)
+			if lost > 3 || work == heaviest && lost > 0 {
+				t.Fatalf("seed %d: with %g times the input, %d runs are lost in the last of %v", seed, work, lost, story)
+			}
+			heaviest = max(heaviest, work)
+		}
+	}
+}
+
+func TestAJobThatHasTimedOutGoesOnToMeetItsTarget(t *testing.T) {
+	for _, measured := range [][]uint32{{1}, {1, 2}, {1, 4}} {
+		f := searchedOn(t, searchFromOneNode(2000), mostlyParallel(0.25), measured...)
+		growingJob{work: 0.25, statesLimit: true}.produce(t, f, 2)
+		nodes, lost := growingJob{work: 2, statesLimit: true}.produce(t, f, 7)
+		answer := f.recommend(t, storedJob())
+		if lost > 1 || nodes[6] < 4 || nodes[6] > 8 || firstOf(answer).GetConfiguration().GetScaleOut() < 4 || answer.GetSafe().GetConfiguration().GetScaleOut() == 1 {
+			t.Errorf("after trials on %v, the job runs on %v, and is advised %v or %v", measured, nodes, firstOf(answer).GetConfiguration(), answer.GetSafe())
+		}
+	}
+}
+
+func TestAStudySaysThatProductionHasOutgrownItsResult(t *testing.T) {
+	s := searchFromOneNode(0)
+	s.MinEfficiency = 0.95
+	f := searchedOn(t, s, mostlyParallel(1), 1, 2, 4)
+	growingJob{work: 2}.produce(t, f, 3)
+	sweep := succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}}))
+	for _, notes := range [][]string{f.recommend(t, storedJob()).GetCaveats(), sweep.GetBasis().GetNotes()} {
+		if !strings.Contains(strings.Join(notes, "; "), "ran out of time") {
+			t.Error(notes)
+		}
 	}
 }

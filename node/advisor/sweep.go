@@ -51,6 +51,7 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 	case f.job == nil || f.target.GetMethod() != "":
 		f.basis.Notes = append(f.basis.Notes, "no size is chosen for the job's goal; karasu recommend names one")
 	case wanted.IsStudy():
+		f.basis.Notes = append(f.basis.Notes, advice.StudyCaveats(wanted.Goal, q.tuned.GetStatus())...)
 		out.Scaling, err = a.studyInSweep(ctx, req, f)
 	default:
 		out.Choice, err = a.bestInSweep(ctx, req, f)

@@ -71,6 +71,7 @@ func (s Study) witness(choices Curve) Size {
 }
 
 // leastCovered returns the open size with the largest ratio of nodes to the nearest one that is tried or claimed.
+// It is within the limit on a step, or else the smallest.
 func (s Study) leastCovered(open, claimed []model.Configuration) model.Configuration {
 	isCovered := func(size Size) bool { return size.Runs > 0 || slices.Contains(claimed, s.configuration(size)) }
 	covered := slices.Concat(s.Curve.where(isCovered), s.above)
@@ -81,7 +82,8 @@ func (s Study) leastCovered(open, claimed []model.Configuration) model.Configura
 		}
 		return nearest
 	}
-	return slices.MaxFunc(open, func(a, b model.Configuration) int { return cmp.Compare(distance(a), distance(b)) })
+	near := slices.DeleteFunc(slices.Clone(open), func(c model.Configuration) bool { return c != open[0] && c.ScaleOut > MaxGrowth*s.result.Nodes })
+	return slices.MaxFunc(near, func(a, b model.Configuration) int { return cmp.Compare(distance(a), distance(b)) })
 }
 
 // conclusion says why no untried size can be the answer.

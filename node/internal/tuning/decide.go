@@ -49,7 +49,8 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*view, error) {
 	if given.GetVaryMachineType() && guard.Obstacle == "" {
 		guard.Machines = l.advisor.Alternatives(w.Infrastructure, v.all.Baseline)
 	}
-	v.guard, v.job = guard, v.current(v.calendar.Heaviest())
+	v.guard = guard
+	v.job = cmp.Or(v.ifOutgrown(0), v.current(v.calendar.Heaviest()))
 	v.decision = l.decide(v.job, v.guard)
 	l.publish(v)
 	return v, ctx.Err()

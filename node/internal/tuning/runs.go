@@ -120,7 +120,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	case j.History.Class.AtPeak() && (d.State == search.TuningTrial || d.State == search.TuningSettled):
 		out.Reason = fmt.Sprintf("sized for the peaks %s; %s", v.calendar.Peaks(), d.Reason)
 	}
-	if l.state.GetBaselineFromSearch() && !l.measured(nil) {
+	if l.state.GetBaselineFromSearch() && !l.measured(nil) && d.Configuration == v.all.Baseline {
 		out.Reason = originOf(v.all) + "; " + out.Reason
 	}
 	if d.State == search.TuningTrial {

@@ -120,6 +120,9 @@ func (v *view) current(c history.Class) *sizing.Assessment {
 // assessRun returns the assessment for a run that is due at a time. An unusual input is planned for
 // with all of the job's runs, since it says more about the run than its time does.
 func (v *view) assessRun(due time.Time, inputBytes float64) *sizing.Assessment {
+	if whole := v.ifOutgrown(inputBytes); whole != nil {
+		return whole
+	}
 	j := v.current(v.calendar.SizeFor(due))
 	switch {
 	case inputBytes == 0:
@@ -128,6 +131,18 @@ func (v *view) assessRun(due time.Time, inputBytes float64) *sizing.Assessment {
 		return v.assess(j.History, inputBytes)
 	}
 	return v.assess(v.all, inputBytes)
+}
+
+// ifOutgrown returns the assessment of all runs if they show that the job has outgrown the result of its search, and else
+// nil. Each class would otherwise lose runs of its own to find that out.
+func (v *view) ifOutgrown(inputBytes float64) *sizing.Assessment {
+	if !v.guard.BaselineFromSearch || !v.calendar.Varies() {
+		return nil
+	}
+	if whole := v.assess(v.all, inputBytes); whole.HasOutgrownBaseline() {
+		return whole
+	}
+	return nil
 }
 
 // expect stores an entry's class and forecast. The entry's result must not be in the view.

@@ -1,12 +1,15 @@
 package facts
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
@@ -14,7 +17,7 @@ import (
 // since, latest first. It omits those with more input than is planned for, and those before tuning was resumed.
 func (j *Job) Unrecovered(c model.Configuration) (out []*history.Run) {
 	var largestSince *history.Run
-	for _, r := range slices.Backward(j.On(c)) {
+	for _, r := range slices.Backward(j.attemptsOn(c)) {
 		hasRecovered := largestSince != nil && !HadMoreInput(r, largestSince.Input())
 		switch {
 		case hasRecovered:
@@ -25,6 +28,44 @@ func (j *Job) Unrecovered(c model.Configuration) (out []*history.Run) {
 		}
 	}
 	return out
+}
+
+// attemptsOn adds to [Job.On] the failures on a chosen size that were excused. The baseline's own
+// failure excuses them, but does not show that the size was large enough.
+func (j *Job) attemptsOn(c model.Configuration) []*history.Run {
+	excused := seq.Filter(j.History.Runs, func(r *history.Run) bool {
+		return r.Excluded && r.Chosen && r.Outcome == model.Failed && r.Configuration == c
+	})
+	if len(excused) == 0 {
+		return j.On(c)
+	}
+	return history.Chronological(append(excused, j.On(c)...))
+}
+
+// StoppedAfter returns the time that a size has not sufficed for in production, or 0. A stop no longer counts once
+// the runs on larger sizes show that it would not recur, even under linear scaling: the job has less to do, or more time.
+func (j *Job) StoppedAfter(c model.Configuration) (seconds float64) {
+	isAtLeastBaseline := c == j.History.Baseline || cluster.Smaller(j.History.Baseline, c)
+	if !isAtLeastBaseline {
+		return 0
+	}
+	for _, r := range j.Unrecovered(c) {
+		if r.Outcome == model.Timeout && !j.wouldCompleteNow(r) {
+			seconds = max(seconds, r.RuntimeSeconds)
+		}
+	}
+	return seconds
+}
+
+func (j *Job) wouldCompleteNow(stopped *history.Run) bool {
+	since := seq.Filter(j.Counted, func(r *history.Run) bool {
+		return r.Completed() && r.Start.After(stopped.Start) && !HadMoreInput(stopped, r.Input())
+	})
+	allowed := cmp.Or(j.History.Timeout, stopped.RuntimeSeconds)
+	wouldComplete := func(r *history.Run) bool {
+		return r.RuntimeSeconds*max(1, j.Cores(r.Configuration)/j.Cores(stopped.Configuration)) < allowed
+	}
+	return seq.Count(seq.Last(since, params.ConfirmingStreak), wouldComplete) == params.ConfirmingStreak
 }
 
 // HadMoreInput reports whether a run had clearly more than some input, and both are known.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
@@ -70,4 +72,23 @@ func (f *Forecaster) floorOfStops(a *anchor, c model.Configuration) (seconds flo
 		return seconds
 	}
 	return min(seconds, a.seconds)
+}
+
+// raiseStoppedAnchors covers a tuned job that no longer completes on a size. The job model sees only completed runs, so it
+// would take the old runtime there and the new one on a larger size for a job that more nodes slow down.
+func (f *Forecaster) raiseStoppedAnchors() {
+	j := f.job
+	for _, a := range f.anchors {
+		hadMoreInput := func(r *history.Run) bool { return facts.HadMoreInput(r, j.Input()) }
+		stop := j.StoppedAfter(a.on)
+		if stop <= a.seconds || slices.ContainsFunc(j.Unrecovered(a.on), hadMoreInput) {
+			continue
+		}
+		a.seconds = stop
+		if now := f.nearest(j.Current()); cluster.Smaller(a.on, now.on) {
+			// The runtime lies between the stop and what linear scaling implies.
+			linear := now.seconds * j.Cores(now.on) / j.Cores(a.on)
+			a.seconds = max(stop, math.Sqrt(stop*linear))
+		}
+	}
 }

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -28,36 +27,25 @@ type replacement struct {
 	cause string
 }
 
+// HasOutgrownBaseline reports whether the job has completed on its baseline, but no longer can.
+func (p *Planner) HasOutgrownBaseline() bool {
+	baseline := p.job.History.Baseline
+	return p.job.Tried(baseline) > 0 && p.whyOutgrown(baseline) != ""
+}
+
 // whyOutgrown returns why a size is too small for the job to complete, or "".
 func (p *Planner) whyOutgrown(c model.Configuration) string {
 	j, unrecovered := p.job, p.job.Unrecovered(c)
 	limit := j.History.Timeout
 	switch {
-	case slices.ContainsFunc(unrecovered, p.wouldBeStoppedAgain):
+	case j.StoppedAfter(c) > 0:
 		return fmt.Sprintf("the job ran out of time on %s", c)
-	case seq.Count(unrecovered, p.failedOnNewInput) >= params.ConclusiveFailures:
+	case slices.ContainsFunc(unrecovered, p.failedOnNewInput) && seq.Count(j.On(c), p.failedOnNewInput) >= params.ConclusiveFailures:
 		return fmt.Sprintf("the job keeps failing on %s with more input than it has completed there", c)
 	case limit > 0 && p.forecasts.Of(c).Seconds > limit:
 		return fmt.Sprintf("a run on %s is expected to exceed the time limit of %s", c, finding.Seconds(limit))
 	}
 	return ""
-}
-
-// wouldBeStoppedAgain is false if the runs on larger sizes since show that the stopped one would now complete,
-// even under linear scaling. The job may have less to do, or more time.
-func (p *Planner) wouldBeStoppedAgain(stopped *history.Run) bool {
-	j := p.job
-	if stopped.Outcome != model.Timeout {
-		return false
-	}
-	since := seq.Filter(j.Counted, func(r *history.Run) bool {
-		return r.Completed() && r.Start.After(stopped.Start) && !facts.HadMoreInput(stopped, r.Input())
-	})
-	allowed := cmp.Or(j.History.Timeout, stopped.RuntimeSeconds)
-	wouldComplete := func(r *history.Run) bool {
-		return r.RuntimeSeconds*max(1, j.Cores(r.Configuration)/j.Cores(stopped.Configuration)) < allowed
-	}
-	return seq.Count(seq.Last(since, params.ConfirmingStreak), wouldComplete) < params.ConfirmingStreak
 }
 
 // failedOnNewInput is false for a run whose log shows the cause.
@@ -69,16 +57,20 @@ func (p *Planner) failedOnNewInput(r *history.Run) bool {
 // replaceOutgrown returns the smallest larger size that is in time, or else the fastest, if the job has
 // outgrown its baseline.
 func (p *Planner) replaceOutgrown(candidates []model.Configuration) (_ replacement, found bool) {
-	j, baseline := p.job, p.job.History.Baseline
-	if j.Tried(baseline) == 0 {
+	if !p.HasOutgrownBaseline() {
 		return replacement{}, false
 	}
-	cause := p.whyOutgrown(baseline)
-	if cause == "" {
-		return replacement{}, false
-	}
+	j, cause := p.job, p.whyOutgrown(p.job.History.Baseline)
 	usable := p.replacements(candidates)
-	if timely := seq.Filter(usable, func(c model.Configuration) bool { return !p.usuallyLate(c) }); len(timely) > 0 {
+	timely := seq.Filter(usable, func(c model.Configuration) bool { return !p.usuallyLate(c) })
+	// A size that works is not left for one that is only just expected to be in time.
+	sure := seq.Filter(timely, func(c model.Configuration) bool {
+		return p.hasReplacedBaseline(c) || p.forecasts.Of(c).High <= j.ApplicationSeconds()
+	})
+	if slices.ContainsFunc(timely, p.hasReplacedBaseline) {
+		timely = sure
+	}
+	if len(timely) > 0 {
 		return replacement{seq.MinBy(timely, j.Cores), cause}, true
 	}
 	return replacement{p.smallestOfFastest(usable), cause}, len(usable) > 0
@@ -87,34 +79,30 @@ func (p *Planner) replaceOutgrown(candidates []model.Configuration) (_ replaceme
 // replacements returns the candidates that may replace an outgrown baseline. A size that has not done the job's
 // present work must be twice as large as any that could not, and few such sizes are tried.
 func (p *Planner) replacements(candidates []model.Configuration) []model.Configuration {
-	j, baseline, lost := p.job, p.job.History.Baseline, p.lostOnLargerSizes()
-	tooSmall := []model.Configuration{baseline}
-	for _, r := range lost {
-		hasOnlyFailed := r.Outcome == model.Failed && !p.hasReplacedBaseline(r.Configuration)
-		if hasOnlyFailed || p.whyOutgrown(r.Configuration) != "" {
-			tooSmall = append(tooSmall, r.Configuration)
-		}
-	}
-	largestLost := seq.MinBy(tooSmall, func(c model.Configuration) float64 { return -j.Cores(c) })
+	j, baseline, lost := p.job, p.job.History.Baseline, p.lostReplacements()
 	possible := seq.Filter(candidates, func(c model.Configuration) bool {
-		return cluster.Smaller(baseline, c) && p.rules.CanStart(c) && p.whyOutgrown(c) == ""
+		isLargeEnough := cluster.Smaller(baseline, c) && !slices.Contains(lost, c) && p.whyOutgrown(c) == ""
+		return isLargeEnough && p.rules.CanStart(c)
 	})
 	if len(possible) == 0 {
 		return nil
 	}
-	minCores := min(params.RetryGrowth*j.Cores(largestLost), slices.Max(seq.Map(possible, j.Cores)))
-	lostInARow := seq.Count(lost, func(r *history.Run) bool { return r.Start.After(j.Latest.Start) })
-	mayTry := lostInARow < params.ConclusiveFailures && minCores > j.Cores(largestLost)
+	lostInARow := seq.Count(lost, func(c model.Configuration) bool { return j.Unrecovered(c)[0].Start.After(j.Latest.Start) })
+	lostCores := slices.Max(seq.Map(append(lost, baseline), j.Cores))
+	minCores := min(params.RetryGrowth*lostCores, slices.Max(seq.Map(possible, j.Cores)))
+	mayTry := lostInARow < params.ConclusiveFailures && minCores > lostCores
 	return seq.Filter(possible, func(c model.Configuration) bool { return p.hasReplacedBaseline(c) || mayTry && j.Cores(c) >= minCores })
 }
 
-// lostOnLargerSizes returns the chosen runs above the baseline that did not complete, with no more input than
-// is planned for. It includes those that were excused because the baseline failed too.
-func (p *Planner) lostOnLargerSizes() []*history.Run {
+// lostReplacements returns the sizes above the baseline that have been too small for the job's present work.
+func (p *Planner) lostReplacements() []model.Configuration {
 	j := p.job
-	return seq.Filter(j.History.Runs, func(r *history.Run) bool {
-		wasEnlarged := r.Chosen && cluster.Smaller(j.History.Baseline, r.Configuration)
-		return wasEnlarged && r.Outcome != model.OK && !r.Forgiven && !facts.HadMoreInput(r, j.InputBytes)
+	lost := seq.Filter(j.History.Runs, func(r *history.Run) bool {
+		return r.Chosen && r.Outcome != model.OK && cluster.Smaller(j.History.Baseline, r.Configuration)
+	})
+	sizes := cluster.Distinct(seq.Map(lost, func(r *history.Run) model.Configuration { return r.Configuration }))
+	return seq.Filter(sizes, func(c model.Configuration) bool {
+		return j.StoppedAfter(c) > 0 || slices.ContainsFunc(j.Unrecovered(c), p.failedOnNewInput)
 	})
 }
 

@@ -55,14 +55,16 @@ func (t tuner) whyBaselineFails() string {
 	if failures < params.ConclusiveFailures || j.Runs() == 0 {
 		return ""
 	}
-	larger := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && len(j.Unrecovered(c)) == 0 })
-	if r, found := t.replaceOutgrown(t.Candidates()); found {
-		larger = []model.Configuration{r.size}
+	minCores := params.RetryGrowth * slices.Max(seq.Map(append(t.lostReplacements(), baseline), j.Cores))
+	larger := seq.Filter(t.Candidates(), func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && j.Cores(c) >= minCores })
+	mayBeTooSmall := t.guard.BaselineFromSearch || t.HasOutgrownBaseline()
+	if measured := seq.Filter(larger, j.Reliable); len(measured) > 0 || !mayBeTooSmall {
+		larger = measured
 	}
 	if len(larger) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, larger[0])
+	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, seq.MinBy(larger, j.Cores))
 }
 
 // whyNoSizeIsSafe names a measured size that would meet the target, if only the caller could apply it.

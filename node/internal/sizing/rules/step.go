@@ -22,6 +22,8 @@ func (k *Checker) step(c model.Configuration) string {
 	switch {
 	case k.job.Proven(c):
 		return ""
+	case !k.job.InProduction() && k.job.Deadline > 0 && k.forecasts.Framework().Style == model.ComputeBound:
+		return cmp.Or(k.risksMemory(c), k.passesUpturn(c))
 	case !k.job.InProduction():
 		return k.risksMemory(c)
 	}

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -53,6 +54,9 @@ func (k *Checker) gainsNothingFromDoubling(from, to model.Configuration, seconds
 		return false
 	}
 	latest := runs[len(runs)-1]
+	if !k.job.InProduction() { // a single trial must gain more than its noise
+		return latest.Adjusted > k.job.ApplicationSeconds() && seconds*math.Exp(params.UsualNoise) >= latest.Adjusted
+	}
 	return latest.Late && seconds >= latest.Adjusted
 }
 

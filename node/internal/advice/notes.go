@@ -1,0 +1,26 @@
+package advice
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/karasu-project/karasu/node/internal/goal"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// StudyCaveats says if production has had to leave the result of a study, whose curve shows only its trials.
+func StudyCaveats(g goal.Goal, tuned *karasuv1.TuningStatus) []string {
+	isEnlarged := tuned.GetNext().GetScaleOut() > tuned.GetBaseline().GetScaleOut()
+	if !g.IsStudy() || !isEnlarged || tuned.GetState() != string(search.TuningFallback) {
+		return nil
+	}
+	reason, _, _ := strings.Cut(tuned.GetReason(), "; ")
+	return []string{fmt.Sprintf("production uses %s instead of the study's result: %s", report.Configuration(tuned.GetNext()), reason)}
+}
+
+// AsClause gives a sentence the form of a note.
+func AsClause(sentence string) string {
+	return strings.ToLower(sentence[:1]) + strings.TrimSuffix(sentence[1:], ".")
+}
