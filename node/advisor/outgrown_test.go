@@ -1,6 +1,7 @@
 package advisor_test
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	reports "github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -25,7 +27,7 @@ func searchFromOneNode(target float64) *karasuv1.SearchSettings {
 
 // growingJob is a job that is ended at the time limit, and that fails on too few nodes.
 type growingJob struct {
-	work                                 float64
+	work, target                         float64
 	minNodes                             uint32
 	statesInput, statesLimit, statesSize bool
 }
@@ -35,7 +37,7 @@ func (job growingJob) produce(t *testing.T, f fixture, runs int) (nodes []uint32
 	t.Helper()
 	tuner := f.tuner(t)
 	for range runs {
-		r := runOn(1, 0, 0)
+		r := runOn(1, 0, job.target)
 		r.Job, r.RunId, r.SizeUnstated = "new", f.Now().String(), !job.statesSize
 		if job.statesInput {
 			r.InputBytes = job.work * goalInputBytes
@@ -157,5 +159,53 @@ func TestAStudySaysThatProductionHasOutgrownItsResult(t *testing.T) {
 		if !strings.Contains(strings.Join(notes, "; "), "ran out of time") {
 			t.Error(notes)
 		}
+	}
+}
+
+func TestAnEnlargedJobThatOutgrowsItsSizeSoonCompletesAgain(t *testing.T) {
+	for job, maxLost := range map[growingJob]int{{work: 1.3, minNodes: 4, statesInput: true}: 2, {work: 2.5}: 1} {
+		for _, job.target = range []float64{1500, 1700, 1900, 2200} {
+			f := searchedOn(t, searchFromOneNode(20000), mostlyParallel(1), 1)
+			growingJob{work: 1, target: job.target, statesInput: job.statesInput}.produce(t, f, 3)
+			if nodes, lost := job.produce(t, f, 10); lost > maxLost {
+				t.Errorf("%+v loses %d runs on %v", job, lost, nodes)
+			}
+		}
+	}
+}
+
+func TestNoAnswerOffersASizeThatTheJobHasOutgrown(t *testing.T) {
+	for _, budget := range []float64{0, 2.2} {
+		s := searchFromOneNode(0)
+		s.BudgetUsd = budget
+		f, light := searchedOn(t, s, mostlyParallel(1), 1, 2), growingJob{work: 1, statesInput: true}
+		light.produce(t, f, 3)
+		growingJob{work: 2, minNodes: 3, statesInput: true}.produce(t, f, 6)
+		light.produce(t, f, 4)
+		asked := storedJob()
+		asked.Workload.InputBytes = 2 * goalInputBytes
+		var printed bytes.Buffer
+		reports.PrintRecommendation(&printed, asked, f.recommend(t, asked))
+		headline, _, _ := strings.Cut(printed.String(), "\n")
+		if !strings.Contains(headline, "4xm5") || strings.Contains(headline, "Keep") || strings.Contains(headline, "safer") {
+			t.Error(printed.String())
+		}
+	}
+}
+
+func TestARunThatReplacesATimeoutIsNeitherLateNorComparedWithLessWork(t *testing.T) {
+	s := searchFromOneNode(0)
+	s.ScaleOuts, s.ScaleOutsAssumed = []uint32{1, 4, 8}, false
+	f, light := searchedOn(t, s, mostlyParallel(0.2), 1), growingJob{work: 0.2, statesLimit: true}
+	light.produce(t, f, 3)
+	growingJob{work: 1.6, statesLimit: true}.produce(t, f, 5)
+	extraUSD := 4 * 1.536 / 3600 * (4*mostlyParallel(1.6)(4) - mostlyParallel(1.6)(1))
+	got := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings()
+	if got.GetDeadlineMisses() > 1 || got.GetSavedUsd() > 0 || -got.GetSavedUsd()-got.GetMarginUsd() > extraUSD {
+		t.Errorf("the extra cost is $%.2f, but: %v", extraUSD, got)
+	}
+	light.produce(t, f, 6)
+	if status := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus(); status.GetHarmedRuns() > 0 {
+		t.Error(status.GetReason())
 	}
 }

@@ -74,3 +74,20 @@ func TestALateJobSaysWhyItChangesItsSize(t *testing.T) {
 		t.Errorf("the job runs on %v nodes", nodes)
 	}
 }
+
+func TestALargerTrialIsComparedWithTheBaselineRunsAroundIt(t *testing.T) {
+	s := smoothSearch(1000)
+	s.ScaleOuts = []uint32{2, 4}
+	before := inTurn(map[float64][]float64{2: {750, 800}, 4: {820}})
+	f := searchedOn(t, s, before, 2)
+	f.produce(t, runOn(2, 0, 0), 4, before)
+	for range 6 {
+		f.produce(t, runOn(2, 0, 0), 1, inTurn(map[float64][]float64{2: {1550}, 4: {1640}}))
+		runs := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetHistory()[4:]
+		for _, r := range runs[:len(runs)-1] {
+			if r.BaselineCostUsd != nil && r.GetBaselineCostUsd() < 0.9*runs[0].GetCostUsd() {
+				t.Fatalf("the baseline costs $%.2f, but: %v", runs[0].GetCostUsd(), r)
+			}
+		}
+	}
+}

@@ -36,7 +36,7 @@ func ExcludesOverhead(e *karasuv1.TunedRun) bool { return e.GetImported() || e.G
 func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 	t := history.Tuning{
 		Chosen: !e.GetOnBaseline() && e.GetState() != string(search.TuningPinned), Unconfirmed: e.GetSizeUnconfirmed(), Forgiven: e.GetForgiven(),
-		Reported: !e.GetResultFromLog(), Late: e.GetMissedDeadline(), Deadline: e.GetTargetSeconds(),
+		Reported: !e.GetResultFromLog(), Late: e.GetMissedDeadline(), Deadline: e.GetTargetSeconds(), OutOfTime: e.GetTimedOut(),
 		Expected: history.Expectation{
 			Seconds: e.GetExpected().GetRuntimeSeconds(), BaselineSeconds: e.GetExpected().GetBaselineSeconds(),
 			LateFactor: e.GetExpected().GetLateFactor(), InputBytes: e.GetExpected().GetInputBytes(), Slowdown: e.GetExpected().GetSlowdown(),

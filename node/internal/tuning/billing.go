@@ -2,12 +2,14 @@ package tuning
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/savings"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -77,7 +79,7 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 	case verdict == harm.Excused && b.wasEnlarged(e): // the excuse does not cover the further workers
 		own := b.job.History.Baseline
 		e.BaselineCostUsd = e.CostUsd
-		if usual := cost(own.MachineType, float64(own.ScaleOut), e.GetExpected().GetBaselineSeconds()); usual != nil && *usual < e.GetCostUsd() {
+		if usual := cost(own.MachineType, float64(own.ScaleOut), b.excusingSeconds(e)); usual != nil && *usual < e.GetCostUsd() {
 			e.BaselineCostUsd = usual
 		}
 	case e.GetOnBaseline() || verdict == harm.Excused || verdict == harm.Idle: // it would have happened without tuning
@@ -96,6 +98,18 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 			e.UnpricedReason = uncheckedReason
 		}
 	}
+}
+
+// excusingSeconds returns what the baseline would have taken in place of an excused run: its forecast or, if both
+// that run and the baseline's next one were late, the time of the latter.
+func (b biller) excusingSeconds(e *karasuv1.TunedRun) float64 {
+	seconds := e.GetExpected().GetBaselineSeconds()
+	controls := history.Completed(b.job.On(b.job.History.Baseline))
+	next := slices.IndexFunc(controls, func(r *history.Run) bool { return r.Start.After(jobs.Start(e)) })
+	if e.GetMissedDeadline() && next >= 0 && controls[next].Late {
+		return max(seconds, controls[next].RuntimeSeconds)
+	}
+	return seconds
 }
 
 // keepsAmounts reports whether a priced entry stays as it is, because a change of the job has left it without

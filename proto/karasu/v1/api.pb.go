@@ -2900,6 +2900,8 @@ type RecommendResponse struct {
 	Goal *JobGoal `protobuf:"bytes,27,opt,name=goal,proto3" json:"goal,omitempty"`
 	// The job has runs, all of which failed or were stopped.
 	NeverCompleted bool `protobuf:"varint,28,opt,name=never_completed,json=neverCompleted,proto3" json:"never_completed,omitempty"`
+	// Why the job can no longer complete on the size of its latest successful run; empty if it can.
+	Outgrown string `protobuf:"bytes,29,opt,name=outgrown,proto3" json:"outgrown,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts        []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3144,6 +3146,13 @@ func (x *RecommendResponse) GetNeverCompleted() bool {
 		return x.NeverCompleted
 	}
 	return false
+}
+
+func (x *RecommendResponse) GetOutgrown() string {
+	if x != nil {
+		return x.Outgrown
+	}
+	return ""
 }
 
 func (x *RecommendResponse) GetDoubts() []*Doubt {
@@ -4977,7 +4986,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14DeleteSearchResponse\"}\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\x89\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xa5\n" +
 	"\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
@@ -5016,7 +5025,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x04safe\x18\x19 \x01(\v2\x15.karasu.v1.PredictionR\x04safe\x12,\n" +
 	"\ascaling\x18\x1a \x01(\v2\x12.karasu.v1.ScalingR\ascaling\x12&\n" +
 	"\x04goal\x18\x1b \x01(\v2\x12.karasu.v1.JobGoalR\x04goal\x12'\n" +
-	"\x0fnever_completed\x18\x1c \x01(\bR\x0eneverCompleted\x12(\n" +
+	"\x0fnever_completed\x18\x1c \x01(\bR\x0eneverCompleted\x12\x1a\n" +
+	"\boutgrown\x18\x1d \x01(\tR\boutgrown\x12(\n" +
 	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubtsB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +

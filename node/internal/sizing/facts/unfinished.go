@@ -1,12 +1,10 @@
 package facts
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -42,40 +40,14 @@ func (j *Job) attemptsOn(c model.Configuration) []*history.Run {
 	return history.Chronological(append(excused, j.On(c)...))
 }
 
-// StoppedAfter returns the time that a size has not sufficed for in production, or 0. A stop no longer counts once
-// the runs on larger sizes show that it would not recur, even under linear scaling: the job has less to do, or more time.
-func (j *Job) StoppedAfter(c model.Configuration) (seconds float64) {
-	isAtLeastBaseline := c == j.History.Baseline || cluster.Smaller(j.History.Baseline, c)
-	if !isAtLeastBaseline {
-		return 0
-	}
-	for _, r := range j.Unrecovered(c) {
-		if r.Outcome == model.Timeout && !j.wouldCompleteNow(r) {
-			seconds = max(seconds, r.RuntimeSeconds)
-		}
-	}
-	return seconds
-}
-
-func (j *Job) wouldCompleteNow(stopped *history.Run) bool {
-	since := seq.Filter(j.Counted, func(r *history.Run) bool {
-		return r.Completed() && r.Start.After(stopped.Start) && !HadMoreInput(stopped, r.Input())
-	})
-	allowed := cmp.Or(j.History.Timeout, stopped.RuntimeSeconds)
-	wouldComplete := func(r *history.Run) bool {
-		return r.RuntimeSeconds*max(1, j.Cores(r.Configuration)/j.Cores(stopped.Configuration)) < allowed
-	}
-	return seq.Count(seq.Last(since, params.ConfirmingStreak), wouldComplete) == params.ConfirmingStreak
-}
-
 // HadMoreInput reports whether a run had clearly more than some input, and both are known.
 func HadMoreInput(r *history.Run, bytes float64) bool {
 	return calc.Ratio(r.Input(), bytes) > params.SameInput
 }
 
-// FailuresInARow counts the job's latest production runs that did not complete.
+// FailuresInARow counts the job's production runs that have not succeeded since one did, including excused ones.
 func (j *Job) FailuresInARow() (count int) {
-	for _, r := range slices.Backward(j.Counted) {
+	for _, r := range slices.Backward(history.Chronological(slices.Clone(j.History.Runs))) {
 		if r.Trial || r.Outcome == model.OK {
 			break
 		}

@@ -8,8 +8,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
-	"github.com/karasu-project/karasu/node/internal/sizing/facts"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
@@ -79,9 +77,8 @@ func (f *Forecaster) floorOfStops(a *anchor, c model.Configuration) (seconds flo
 func (f *Forecaster) raiseStoppedAnchors() {
 	j := f.job
 	for _, a := range f.anchors {
-		hadMoreInput := func(r *history.Run) bool { return facts.HadMoreInput(r, j.Input()) }
 		stop := j.StoppedAfter(a.on)
-		if stop <= a.seconds || slices.ContainsFunc(j.Unrecovered(a.on), hadMoreInput) {
+		if stop <= a.seconds {
 			continue
 		}
 		a.seconds = stop

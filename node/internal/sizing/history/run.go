@@ -45,6 +45,8 @@ type Tuning struct {
 	Chosen, Unconfirmed bool
 	// Forgiven is true if the user has resumed tuning since.
 	Forgiven bool
+	// OutOfTime is true if the scheduler ended the run at its time limit.
+	OutOfTime bool
 	// Reported is true if the outcome is the platform's rather than the log's.
 	Reported bool
 	// Late is true if the run missed Deadline, which is 0 for the default.

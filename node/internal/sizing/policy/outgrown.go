@@ -30,28 +30,16 @@ type replacement struct {
 // HasOutgrownBaseline reports whether the job has completed on its baseline, but no longer can.
 func (p *Planner) HasOutgrownBaseline() bool {
 	baseline := p.job.History.Baseline
-	return p.job.Tried(baseline) > 0 && p.whyOutgrown(baseline) != ""
+	return p.job.Tried(baseline) > 0 && p.WhyOutgrown(baseline) != ""
 }
 
-// whyOutgrown returns why a size is too small for the job to complete, or "".
-func (p *Planner) whyOutgrown(c model.Configuration) string {
-	j, unrecovered := p.job, p.job.Unrecovered(c)
-	limit := j.History.Timeout
-	switch {
-	case j.StoppedAfter(c) > 0:
-		return fmt.Sprintf("the job ran out of time on %s", c)
-	case slices.ContainsFunc(unrecovered, p.failedOnNewInput) && seq.Count(j.On(c), p.failedOnNewInput) >= params.ConclusiveFailures:
-		return fmt.Sprintf("the job keeps failing on %s with more input than it has completed there", c)
-	case limit > 0 && p.forecasts.Of(c).Seconds > limit:
+// WhyOutgrown returns why a size is too small for a tuned job to complete, or "".
+func (p *Planner) WhyOutgrown(c model.Configuration) string {
+	reason, limit := p.job.WhyTooSmall(c), p.job.History.Timeout
+	if reason == "" && limit > 0 && p.forecasts.Of(c).Seconds > limit {
 		return fmt.Sprintf("a run on %s is expected to exceed the time limit of %s", c, finding.Seconds(limit))
 	}
-	return ""
-}
-
-// failedOnNewInput is false for a run whose log shows the cause.
-func (p *Planner) failedOnNewInput(r *history.Run) bool {
-	hadLess := func(other *history.Run) bool { return facts.HadMoreInput(r, other.Input()) }
-	return r.Outcome == model.Failed && !r.Logged() && seq.All(history.Completed(p.job.On(r.Configuration)), hadLess)
+	return reason
 }
 
 // replaceOutgrown returns the smallest larger size that is in time, or else the fastest, if the job has
@@ -60,7 +48,7 @@ func (p *Planner) replaceOutgrown(candidates []model.Configuration) (_ replaceme
 	if !p.HasOutgrownBaseline() {
 		return replacement{}, false
 	}
-	j, cause := p.job, p.whyOutgrown(p.job.History.Baseline)
+	j, cause := p.job, p.WhyOutgrown(p.job.History.Baseline)
 	usable := p.replacements(candidates)
 	timely := seq.Filter(usable, func(c model.Configuration) bool { return !p.usuallyLate(c) })
 	// A size that works is not left for one that is only just expected to be in time.
@@ -79,42 +67,48 @@ func (p *Planner) replaceOutgrown(candidates []model.Configuration) (_ replaceme
 // replacements returns the candidates that may replace an outgrown baseline. A size that has not done the job's
 // present work must be twice as large as any that could not, and few such sizes are tried.
 func (p *Planner) replacements(candidates []model.Configuration) []model.Configuration {
-	j, baseline, lost := p.job, p.job.History.Baseline, p.lostReplacements()
+	j := p.job
 	possible := seq.Filter(candidates, func(c model.Configuration) bool {
-		isLargeEnough := cluster.Smaller(baseline, c) && !slices.Contains(lost, c) && p.whyOutgrown(c) == ""
-		return isLargeEnough && p.rules.CanStart(c)
+		return cluster.Smaller(j.History.Baseline, c) && p.WhyOutgrown(c) == "" && p.rules.CanStart(c)
 	})
 	if len(possible) == 0 {
 		return nil
 	}
-	lostInARow := seq.Count(lost, func(c model.Configuration) bool { return j.Unrecovered(c)[0].Start.After(j.Latest.Start) })
-	lostCores := slices.Max(seq.Map(append(lost, baseline), j.Cores))
-	minCores := min(params.RetryGrowth*lostCores, slices.Max(seq.Map(possible, j.Cores)))
-	mayTry := lostInARow < params.ConclusiveFailures && minCores > lostCores
+	minCores := min(params.RetryGrowth*p.largestLostCores(), slices.Max(seq.Map(possible, j.Cores)))
+	mayTry := p.futileReplacements() < params.ConclusiveFailures
 	return seq.Filter(possible, func(c model.Configuration) bool { return p.hasReplacedBaseline(c) || mayTry && j.Cores(c) >= minCores })
 }
 
-// lostReplacements returns the sizes above the baseline that have been too small for the job's present work.
-func (p *Planner) lostReplacements() []model.Configuration {
-	j := p.job
-	lost := seq.Filter(j.History.Runs, func(r *history.Run) bool {
-		return r.Chosen && r.Outcome != model.OK && cluster.Smaller(j.History.Baseline, r.Configuration)
-	})
-	sizes := cluster.Distinct(seq.Map(lost, func(r *history.Run) model.Configuration { return r.Configuration }))
-	return seq.Filter(sizes, func(c model.Configuration) bool {
-		return j.StoppedAfter(c) > 0 || slices.ContainsFunc(j.Unrecovered(c), p.failedOnNewInput)
-	})
+// largestLostCores returns the vCPUs of the baseline, or of the largest size on which the job has been lost.
+func (p *Planner) largestLostCores() float64 {
+	cores := p.job.Cores(p.job.History.Baseline)
+	for _, r := range p.job.Losses() {
+		cores = max(cores, p.job.Cores(r.Configuration))
+	}
+	return cores
+}
+
+// futileReplacements counts the sizes above the last that worked on which the job has been lost since.
+func (p *Planner) futileReplacements() int {
+	j, sizes := p.job, map[model.Configuration]bool{}
+	for _, r := range j.Losses() {
+		isAbove := r.Chosen && (j.Latest.Trial || cluster.Smaller(j.Current(), r.Configuration))
+		if isAbove && r.Start.After(j.Latest.Start) {
+			sizes[r.Configuration] = true
+		}
+	}
+	return len(sizes)
 }
 
 // hasReplacedBaseline reports whether a size has completed work that the baseline could not.
 func (p *Planner) hasReplacedBaseline(c model.Configuration) bool {
 	j := p.job
-	lost := j.Unrecovered(j.History.Baseline)
+	lost := j.Losses()
 	return slices.ContainsFunc(history.Completed(j.On(c)), func(r *history.Run) bool {
 		if len(lost) == 0 { // the baseline is only forecast to be too slow
 			return r.Chosen && r.HadInput(j.Input())
 		}
-		return r.Start.After(lost[len(lost)-1].Start) && !facts.HadMoreInput(lost[0], r.Input())
+		return r.Start.After(lost[0].Start) && !facts.HadMoreInput(lost[len(lost)-1], r.Input())
 	})
 }
 
@@ -124,13 +118,13 @@ func (p *Planner) adviseReplacement(r replacement) Advice {
 }
 
 // leaveOutgrown decides on a replacement, if the baseline is a search's result and not the user's own choice.
+// It overrides a suspension, under which every run would be lost.
 func (t tuner) leaveOutgrown(obstacle string) (decided bool) {
 	if mayResize := obstacle == "" || obstacle == Unmeasured; !mayResize || !t.guard.BaselineFromSearch || t.job.Runs() == 0 {
 		return false
 	}
 	r, found := t.replaceOutgrown(t.withinBounds(t.Candidates()))
-	mayTry := !t.guard.Paused && t.guard.Suspension == ""
-	if !found || !mayTry && !t.hasReplacedBaseline(r.size) {
+	if !found || t.guard.Paused && !t.hasReplacedBaseline(r.size) {
 		return false
 	}
 	t.decision.Incumbent = r.size

@@ -100,7 +100,7 @@ func (p *Planner) Expect(c model.Configuration) history.Expectation {
 		return history.Expectation{}
 	}
 	baseline := p.forecasts.Of(j.Own()).Seconds
-	if measured := j.RecentBaselineSeconds(); len(measured) >= params.MinBaselineRuns {
+	if measured := j.RecentBaselineSeconds(); len(measured) >= params.MinBaselineRuns && j.StoppedAfter(j.Own()) == 0 {
 		baseline = min(baseline, slices.Max(measured))
 	}
 	return history.Expectation{Seconds: p.forecasts.Of(c).Seconds, BaselineSeconds: baseline, LateFactor: j.LateFactor(c), InputBytes: j.Input()}

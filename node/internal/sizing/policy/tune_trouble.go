@@ -55,7 +55,7 @@ func (t tuner) whyBaselineFails() string {
 	if failures < params.ConclusiveFailures || j.Runs() == 0 {
 		return ""
 	}
-	minCores := params.RetryGrowth * slices.Max(seq.Map(append(t.lostReplacements(), baseline), j.Cores))
+	minCores := params.RetryGrowth * t.largestLostCores()
 	larger := seq.Filter(t.Candidates(), func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && j.Cores(c) >= minCores })
 	mayBeTooSmall := t.guard.BaselineFromSearch || t.HasOutgrownBaseline()
 	if measured := seq.Filter(larger, j.Reliable); len(measured) > 0 || !mayBeTooSmall {

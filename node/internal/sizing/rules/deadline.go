@@ -93,7 +93,8 @@ func (k *Checker) InTime(c model.Configuration) float64 {
 
 // Chance returns the probability that a run succeeds within the requested deadline and budget.
 func (k *Checker) Chance(c model.Configuration) float64 {
-	if len(k.job.On(c)) == 0 && k.failures(c) != "" {
+	isBelowFailure := len(k.job.On(c)) == 0 && k.failures(c) != ""
+	if isBelowFailure || k.outgrown(c) != "" {
 		return 0
 	}
 	chance := k.withinRequested(c)

@@ -76,3 +76,22 @@ func around(runs []*history.Run, at int, matches func(*history.Run) bool) (out [
 	}
 	return out
 }
+
+// raiseToTimeout covers the runs on larger sizes that follow a timeout of the baseline, and are long enough to have had as
+// much work. The baseline would have taken between that time and what linear scaling implies, which supports no saving.
+func raiseToTimeout(j *facts.Job, all map[*history.Run]Comparison) {
+	var control *history.Run
+	for _, r := range j.Counted {
+		if r.Configuration == j.Own() {
+			control = r
+		}
+		if control == nil || !control.OutOfTime || !j.Grows(r.Configuration) {
+			continue
+		}
+		stop, linear := control.RuntimeSeconds, r.RuntimeSeconds*j.Cores(r.Configuration)/j.Cores(j.Own())
+		if c := all[r]; c.Seconds > 0 && c.Seconds < stop && stop < linear {
+			c.Seconds, c.Margin, c.Unchecked = stop, linear/stop-1, true
+			all[r] = c
+		}
+	}
+}

@@ -44,6 +44,7 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 	widenForRareInput(j, out)
 	widenForUnseenInput(j, out)
 	widenForLateBaseline(j, out)
+	raiseToTimeout(j, out)
 	markUnchecked(j, out)
 	for i := range j.All {
 		if r := &j.All[i]; r.Outdated {

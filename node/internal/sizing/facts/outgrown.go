@@ -1,0 +1,104 @@
+package facts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
+)
+
+// Losses returns the runs which show that a tuned job's work has outgrown its baseline, oldest first, or nil. They
+// ran on the baseline or above, and timed out or failed with more input than their size has ever completed.
+func (j *Job) Losses() []*history.Run { return j.losses() }
+
+func (j *Job) findLosses() []*history.Run {
+	if j.Tried(j.History.Baseline) == 0 {
+		return nil
+	}
+	unfinished := seq.Filter(j.History.Runs, func(r *history.Run) bool {
+		return r.Outcome != model.OK && !r.Trial && !r.Forgiven && j.isAtLeastBaseline(r.Configuration)
+	})
+	var losses []*history.Run
+	for _, c := range cluster.Distinct(seq.Map(unfinished, func(r *history.Run) model.Configuration { return r.Configuration })) {
+		losses = append(losses, seq.Filter(j.Unrecovered(c), j.isLoss)...)
+	}
+	// One failure may be chance, and a size that has never worked may not suit the program.
+	hasFailedRepeatedly := seq.Count(unfinished, j.failedOnNewInput) >= params.ConclusiveFailures
+	isConclusive := func(r *history.Run) bool {
+		return j.Tried(r.Configuration) > 0 && (r.Outcome == model.Timeout || hasFailedRepeatedly)
+	}
+	if !slices.ContainsFunc(losses, isConclusive) {
+		return nil
+	}
+	return history.Chronological(losses)
+}
+
+func (j *Job) isAtLeastBaseline(c model.Configuration) bool {
+	return c == j.History.Baseline || cluster.Smaller(j.History.Baseline, c)
+}
+
+func (j *Job) isLoss(r *history.Run) bool {
+	if r.Outcome != model.Timeout {
+		return j.failedOnNewInput(r)
+	}
+	refutes := func(later *history.Run) bool {
+		isSmaller := cluster.Smaller(later.Configuration, r.Configuration)
+		return isSmaller && later.Completed() && later.Start.After(r.Start) && !HadMoreInput(r, later.Input())
+	}
+	return r.OutOfTime && !j.wouldCompleteNow(r) && !slices.ContainsFunc(j.Counted, refutes)
+}
+
+// failedOnNewInput is false for a run whose log shows the cause.
+func (j *Job) failedOnNewInput(r *history.Run) bool {
+	hasDoneAsMuch := func(other *history.Run) bool {
+		isNoLarger := other.Configuration == r.Configuration || cluster.Smaller(other.Configuration, r.Configuration)
+		return isNoLarger && other.Completed() && !HadMoreInput(r, other.Input())
+	}
+	return r.Outcome == model.Failed && !r.Logged() && !slices.ContainsFunc(j.Counted, hasDoneAsMuch)
+}
+
+// wouldCompleteNow reports whether the runs since a stop show that it would not recur, even under
+// linear scaling. The job then has less to do, or more time.
+func (j *Job) wouldCompleteNow(stopped *history.Run) bool {
+	since := seq.Filter(j.Counted, func(r *history.Run) bool {
+		return r.Completed() && r.Start.After(stopped.Start) && !HadMoreInput(stopped, r.Input())
+	})
+	allowed := cmp.Or(j.History.Timeout, stopped.RuntimeSeconds)
+	wouldComplete := func(r *history.Run) bool {
+		return r.RuntimeSeconds*max(1, j.Cores(r.Configuration)/j.Cores(stopped.Configuration)) < allowed
+	}
+	return seq.Count(seq.Last(since, params.ConfirmingStreak), wouldComplete) == params.ConfirmingStreak
+}
+
+// LossesFrom returns the [Job.Losses] on a size or on larger ones.
+func (j *Job) LossesFrom(c model.Configuration) []*history.Run {
+	return seq.Filter(j.Losses(), func(r *history.Run) bool { return r.Configuration == c || cluster.Smaller(c, r.Configuration) })
+}
+
+// WhyTooSmall returns a clause for users if the job's losses rule out a size, or "".
+func (j *Job) WhyTooSmall(c model.Configuration) string {
+	losses := j.LossesFrom(c)
+	if len(losses) == 0 {
+		return ""
+	}
+	largest := seq.MinBy(losses, func(r *history.Run) float64 { return -j.Cores(r.Configuration) })
+	if largest.Outcome == model.Timeout {
+		return fmt.Sprintf("the job ran out of time on %s", largest.Configuration)
+	}
+	return fmt.Sprintf("the job failed on %s with more input than it has completed there", largest.Configuration)
+}
+
+// StoppedAfter returns the time within which the job's losses show that a size cannot complete its input, or 0.
+func (j *Job) StoppedAfter(c model.Configuration) (seconds float64) {
+	for _, r := range j.LossesFrom(c) {
+		if r.Outcome == model.Timeout && !HadMoreInput(r, j.Input()) {
+			seconds = max(seconds, r.RuntimeSeconds)
+		}
+	}
+	return seconds
+}
