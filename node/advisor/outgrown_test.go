@@ -154,8 +154,9 @@ func TestAStudySaysThatProductionHasOutgrownItsResult(t *testing.T) {
 	s.MinEfficiency = 0.95
 	f := searchedOn(t, s, mostlyParallel(1), 1, 2, 4)
 	growingJob{work: 2}.produce(t, f, 3)
+	answer := f.recommend(t, storedJob())
 	sweep := succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}}))
-	for _, notes := range [][]string{f.recommend(t, storedJob()).GetCaveats(), sweep.GetBasis().GetNotes()} {
+	for _, notes := range [][]string{answer.GetCaveats(), {answer.GetFirstOutgrown()}, sweep.GetBasis().GetNotes()} {
 		if !strings.Contains(strings.Join(notes, "; "), "ran out of time") {
 			t.Error(notes)
 		}
@@ -207,5 +208,38 @@ func TestARunThatReplacesATimeoutIsNeitherLateNorComparedWithLessWork(t *testing
 	light.produce(t, f, 6)
 	if status := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus(); status.GetHarmedRuns() > 0 {
 		t.Error(status.GetReason())
+	}
+}
+
+func TestAPeakThatTimedOutDoesNotBendTheCurveOnceItHasPassed(t *testing.T) {
+	s := searchFromOneNode(0)
+	s.ScaleOuts, s.ScaleOutsAssumed = []uint32{1, 4, 8}, false
+	f, light := searchedOn(t, s, mostlyParallel(0.5), 1), growingJob{work: 0.5, statesLimit: true}
+	light.produce(t, f, 1)
+	growingJob{work: 2, statesLimit: true}.produce(t, f, 4)
+	light.produce(t, f, 10)
+	asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{4}}
+	if p := succeeded(f.Sweep(t.Context(), asked)).GetPredictions()[0]; p.GetRuntimeSeconds() > 1.2*mostlyParallel(0.5)(4) {
+		t.Error(p)
+	}
+}
+
+func TestAnOutgrownJobKeepsItsConfidence(t *testing.T) {
+	f := searchedOn(t, searchFromOneNode(2410), mostlyParallel(0.75), 1, 2)
+	growingJob{work: 0.75, statesLimit: true}.produce(t, f, 1)
+	nodes, _ := growingJob{work: 3, statesLimit: true}.produce(t, f, 13)
+	if first := firstOf(f.recommend(t, storedJob())); nodes[12] < 6 || first.GetProbabilityOfMeetingTarget() < 0.9 {
+		t.Errorf("after runs on %v nodes: %v", nodes, first)
+	}
+}
+
+func TestASearchedJobAnswersATighterTargetAtOnce(t *testing.T) {
+	job := func(nodes float64) float64 { return 330 + 1670/nodes }
+	f, r := searchedOn(t, searchFromOneNode(2500), job, 1), runOn(1, 1, 0)
+	r.SizeUnstated = true
+	f.produce(t, r, 1, job)
+	r.TargetSeconds = 900
+	if nodes := nodesOfRuns(f.produce(t, r, 5, job)); nodes[0] < 3 || nodes[4] < 3 {
+		t.Errorf("the job runs on %v nodes", nodes)
 	}
 }

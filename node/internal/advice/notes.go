@@ -1,9 +1,12 @@
 package advice
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/goal"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -18,6 +21,19 @@ func StudyCaveats(g goal.Goal, tuned *karasuv1.TuningStatus) []string {
 	}
 	reason, _, _ := strings.Cut(tuned.GetReason(), "; ")
 	return []string{fmt.Sprintf("production uses %s instead of the study's result: %s", report.Configuration(tuned.GetNext()), reason)}
+}
+
+// OutgrownStudy returns that caveat if it applies to a size and an input, of which 0 is any, and otherwise "".
+func OutgrownStudy(g goal.Goal, tuned *karasuv1.TuningStatus, c model.Configuration, inputBytes float64) string {
+	wasLost := slices.ContainsFunc(tuned.GetHistory(), func(e *karasuv1.TunedRun) bool {
+		isUnfinished := e.GetTimedOut() || e.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED
+		hadNoMoreInput := inputBytes == 0 || e.GetInputBytes() <= inputBytes
+		return isUnfinished && hadNoMoreInput && int(e.GetConfiguration().GetScaleOut()) >= c.ScaleOut
+	})
+	if !wasLost {
+		return ""
+	}
+	return cmp.Or(StudyCaveats(g, tuned)...)
 }
 
 // AsClause gives a sentence the form of a note.

@@ -2902,6 +2902,8 @@ type RecommendResponse struct {
 	NeverCompleted bool `protobuf:"varint,28,opt,name=never_completed,json=neverCompleted,proto3" json:"never_completed,omitempty"`
 	// Why the job can no longer complete on the size of its latest successful run; empty if it can.
 	Outgrown string `protobuf:"bytes,29,opt,name=outgrown,proto3" json:"outgrown,omitempty"`
+	// Why production shows that the job cannot complete on the first prediction; empty unless it does.
+	FirstOutgrown string `protobuf:"bytes,30,opt,name=first_outgrown,json=firstOutgrown,proto3" json:"first_outgrown,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts        []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3151,6 +3153,13 @@ func (x *RecommendResponse) GetNeverCompleted() bool {
 func (x *RecommendResponse) GetOutgrown() string {
 	if x != nil {
 		return x.Outgrown
+	}
+	return ""
+}
+
+func (x *RecommendResponse) GetFirstOutgrown() string {
+	if x != nil {
+		return x.FirstOutgrown
 	}
 	return ""
 }
@@ -4986,7 +4995,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14DeleteSearchResponse\"}\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xa5\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xcc\n" +
 	"\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
@@ -5026,7 +5035,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\ascaling\x18\x1a \x01(\v2\x12.karasu.v1.ScalingR\ascaling\x12&\n" +
 	"\x04goal\x18\x1b \x01(\v2\x12.karasu.v1.JobGoalR\x04goal\x12'\n" +
 	"\x0fnever_completed\x18\x1c \x01(\bR\x0eneverCompleted\x12\x1a\n" +
-	"\boutgrown\x18\x1d \x01(\tR\boutgrown\x12(\n" +
+	"\boutgrown\x18\x1d \x01(\tR\boutgrown\x12%\n" +
+	"\x0efirst_outgrown\x18\x1e \x01(\tR\rfirstOutgrown\x12(\n" +
 	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubtsB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +

@@ -89,6 +89,9 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if reason := mixedJob(r); reason != "" {
 		return errors.New(reason)
 	}
+	if cause := r.GetFirstOutgrown(); cause != "" {
+		return fmt.Errorf("no size is printed, because %s; choose a larger one, or repeat the search with the job's present input", report.Clean(cause))
+	}
 	machines, err := a.Catalog("")
 	if err != nil {
 		return err

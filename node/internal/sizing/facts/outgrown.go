@@ -68,11 +68,15 @@ func (j *Job) wouldCompleteNow(stopped *history.Run) bool {
 	since := seq.Filter(j.Counted, func(r *history.Run) bool {
 		return r.Completed() && r.Start.After(stopped.Start) && !HadMoreInput(stopped, r.Input())
 	})
-	allowed := cmp.Or(j.History.Timeout, stopped.RuntimeSeconds)
-	wouldComplete := func(r *history.Run) bool {
-		return r.RuntimeSeconds*max(1, j.Cores(r.Configuration)/j.Cores(stopped.Configuration)) < allowed
-	}
+	wouldComplete := func(r *history.Run) bool { return j.fitsTimeOf(stopped, r) }
 	return seq.Count(seq.Last(since, params.ConfirmingStreak), wouldComplete) == params.ConfirmingStreak
+}
+
+// fitsTimeOf reports whether a run would have completed in the time and on the size of a stopped one, under linear scaling.
+func (j *Job) fitsTimeOf(stopped, r *history.Run) bool {
+	sameType := r.Configuration.MachineType == stopped.Configuration.MachineType
+	slowdown := max(1, float64(r.Configuration.ScaleOut)/float64(stopped.Configuration.ScaleOut))
+	return sameType && slowdown*r.RuntimeSeconds < cmp.Or(j.History.Timeout, stopped.RuntimeSeconds)
 }
 
 // LossesFrom returns the [Job.Losses] on a size or on larger ones.
@@ -101,4 +105,26 @@ func (j *Job) StoppedAfter(c model.Configuration) (seconds float64) {
 		}
 	}
 	return seconds
+}
+
+// excludePassedPeaks excludes the runs on larger sizes between a timeout of the baseline and its recovery, if they had
+// more work and no input to show it. No completed run of the baseline relates them to the job's other runs.
+func (j *Job) excludePassedPeaks(runs []*history.Run) {
+	baseline := j.History.Baseline
+	var stopped *history.Run
+	var heavy []*history.Run
+	for _, r := range runs {
+		switch {
+		case r.Configuration == baseline && r.OutOfTime:
+			stopped = r
+		case stopped == nil || !r.Completed():
+		case r.Configuration == baseline:
+			if hasLessWork := r.RuntimeSeconds < stopped.RuntimeSeconds; hasLessWork && r.HadInput(stopped.Input()) {
+				exclude(heavy)
+			}
+			stopped, heavy = nil, nil
+		case cluster.Smaller(baseline, r.Configuration) && r.OnlyRuntimeKnown() && !j.fitsTimeOf(stopped, r):
+			heavy = append(heavy, r)
+		}
+	}
 }

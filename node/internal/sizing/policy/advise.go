@@ -100,6 +100,9 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 	if r, found := p.replaceOutgrown(candidates); found {
 		return p.adviseReplacement(r)
 	}
+	if cause := j.WhyTooSmall(now); cause != "" {
+		return advise(None, now, finding.New(Outgrown).With("No allowed size is known to work: "+cause+"."))
+	}
 	if result, searched := p.searched(candidates); searched {
 		return p.adviseSearched(result)
 	}

@@ -27,23 +27,14 @@ type replacement struct {
 	cause string
 }
 
-// HasOutgrownBaseline reports whether the job has completed on its baseline, but no longer can.
-func (p *Planner) HasOutgrownBaseline() bool {
-	baseline := p.job.History.Baseline
-	return p.job.Tried(baseline) > 0 && p.WhyOutgrown(baseline) != ""
-}
+// HasOutgrownBaseline is [rules.Checker.HasOutgrownBaseline].
+func (p *Planner) HasOutgrownBaseline() bool { return p.rules.HasOutgrownBaseline() }
 
-// WhyOutgrown returns why a size is too small for a tuned job to complete, or "".
-func (p *Planner) WhyOutgrown(c model.Configuration) string {
-	reason, limit := p.job.WhyTooSmall(c), p.job.History.Timeout
-	if reason == "" && limit > 0 && p.forecasts.Of(c).Seconds > limit {
-		return fmt.Sprintf("a run on %s is expected to exceed the time limit of %s", c, finding.Seconds(limit))
-	}
-	return reason
-}
+// WhyOutgrown is [rules.Checker.WhyOutgrown].
+func (p *Planner) WhyOutgrown(c model.Configuration) string { return p.rules.WhyOutgrown(c) }
 
-// replaceOutgrown returns the smallest larger size that is in time, or else the fastest, if the job has
-// outgrown its baseline.
+// replaceOutgrown returns a larger size if the job has outgrown its baseline. It is the smallest that is likely enough to
+// be in time, if that is near. Failing that, it is one that is usually in time, or else the fastest.
 func (p *Planner) replaceOutgrown(candidates []model.Configuration) (_ replacement, found bool) {
 	if !p.HasOutgrownBaseline() {
 		return replacement{}, false
@@ -51,17 +42,18 @@ func (p *Planner) replaceOutgrown(candidates []model.Configuration) (_ replaceme
 	j, cause := p.job, p.WhyOutgrown(p.job.History.Baseline)
 	usable := p.replacements(candidates)
 	timely := seq.Filter(usable, func(c model.Configuration) bool { return !p.usuallyLate(c) })
-	// A size that works is not left for one that is only just expected to be in time.
-	sure := seq.Filter(timely, func(c model.Configuration) bool {
-		return p.hasReplacedBaseline(c) || p.forecasts.Of(c).High <= j.ApplicationSeconds()
-	})
-	if slices.ContainsFunc(timely, p.hasReplacedBaseline) {
-		timely = sure
-	}
-	if len(timely) > 0 {
-		return replacement{seq.MinBy(timely, j.Cores), cause}, true
+	maxCores := params.MaxUnprovenGrowth * j.Cores(seq.MinBy(timely, j.Cores))
+	safe := seq.Filter(timely, func(c model.Configuration) bool { return j.Cores(c) <= maxCores && !p.risksTarget(c) })
+	for _, sizes := range [][]model.Configuration{safe, seq.Filter(timely, p.hasReplacedBaseline), timely} {
+		if len(sizes) > 0 {
+			return replacement{seq.MinBy(sizes, j.Cores), cause}, true
+		}
 	}
 	return replacement{p.smallestOfFastest(usable), cause}, len(usable) > 0
+}
+
+func (p *Planner) risksTarget(c model.Configuration) bool {
+	return p.job.Deadline > 0 && p.rules.WithoutBudget().InTime(c) < p.job.Confidence
 }
 
 // replacements returns the candidates that may replace an outgrown baseline. A size that has not done the job's
@@ -128,6 +120,10 @@ func (t tuner) leaveOutgrown(obstacle string) (decided bool) {
 		return false
 	}
 	t.decision.Incumbent = r.size
-	t.run(r.size, search.TuningFallback, r.cause+", so it gets more than its search found")
+	reason := r.cause + ", so it gets more than its search found"
+	if t.risksTarget(r.size) {
+		reason += fmt.Sprintf("; this size is less than %.0f%% likely to meet the target", 100*t.job.Confidence)
+	}
+	t.run(r.size, search.TuningFallback, reason)
 	return true
 }

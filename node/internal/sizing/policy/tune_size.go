@@ -299,14 +299,24 @@ func (t tuner) returnsToLateSize() bool {
 }
 
 // neededForTarget returns the size to which a late job moves whatever it has spent, or else the incumbent. That is one
-// that it has measured, if only with less input. A job whose target has already enlarged it may also try a new one.
+// that it has measured, if only with less input. A job whose target has already enlarged it, or is clearly missed by the
+// result of its search, may also try a new one.
 func (t tuner) neededForTarget(candidates []model.Configuration) model.Configuration {
 	from := t.decision.Incumbent
 	measured := t.nextSizeUp(t.lessLate(from, candidates), candidates)
-	if isEnlargedButLate := t.job.Grows(from) && t.usuallyLate(from); measured == from && isEnlargedButLate {
+	isEnlargedButLate := t.job.Grows(from) && t.usuallyLate(from)
+	if measured == from && (isEnlargedButLate || t.searchResultIsLate()) {
 		return t.rescue(t.choose(candidates), candidates)
 	}
 	return measured
+}
+
+// searchResultIsLate reports whether a baseline that the user did not choose clearly misses the target, and no stated budget limits trials.
+func (t tuner) searchResultIsLate() bool {
+	g, j := &t.guard, t.job
+	hasBudget := g.Budget+g.BudgetUSD > 0
+	isClearlyLate := t.forecasts.Of(t.decision.Incumbent).Seconds > params.ClearlySlower*j.ApplicationSeconds()
+	return g.BaselineFromSearch && !hasBudget && isClearlyLate
 }
 
 // stepBack returns a smaller trial for a job that its target has enlarged, or else the incumbent. The budget

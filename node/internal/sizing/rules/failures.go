@@ -156,6 +156,3 @@ func (k *Checker) unfinished(c model.Configuration) string {
 	}
 	return ""
 }
-
-// outgrown is no veto, so that it also applies to the baseline.
-func (k *Checker) outgrown(c model.Configuration) string { return k.job.WhyTooSmall(c) }

@@ -101,6 +101,9 @@ func (k *Checker) growsTooFar(c model.Configuration) string {
 	if j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Own()) || k.searchReached(c) || k.ListedForLateJob(c) {
 		return ""
 	}
+	if k.HasOutgrownBaseline() && j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Current()) {
+		return ""
+	}
 	requested := j.InputBytes > 0 || j.Deadline > 0 && k.Inadequate(j.Own())
 	if requested && !j.Tuned() {
 		return ""
