@@ -243,3 +243,38 @@ func TestASearchedJobAnswersATighterTargetAtOnce(t *testing.T) {
 		t.Errorf("the job runs on %v nodes", nodes)
 	}
 }
+
+func TestALateJobThatDoesNotScaleMeasuresItsBaselineWithTheNewInput(t *testing.T) {
+	for _, perNode := range []float64{0, 30, 70} {
+		job := func(inputs float64) secondsOn {
+			return func(nodes float64) float64 { return inputs * (850 + perNode*nodes) }
+		}
+		f, r := searchedOn(t, searchFromOneNode(1200), job(1), 1), runOn(1, 1, 0)
+		r.SizeUnstated = true
+		f.produce(t, r, 3, job(1))
+		r.InputBytes *= 2
+		if nodes := nodesOfRuns(f.produce(t, r, 8, job(2))); nodes[1] > 1 || nodes[7] > 1 {
+			t.Errorf("with %g s more per node, the job runs on %v", perNode, nodes)
+		}
+	}
+}
+
+func TestATimeoutOutdatesTheRuntimesOfLargerSizes(t *testing.T) {
+	f := searchedOn(t, searchFromOneNode(0), mostlyParallel(1), 1, 4)
+	growingJob{work: 1}.produce(t, f, 1)
+	growingJob{work: 2}.produce(t, f, 3)
+	asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{4}}
+	if p := succeeded(f.Sweep(t.Context(), asked)).GetPredictions()[0]; p.GetRuntimeSeconds() < 0.75*mostlyParallel(2)(4) {
+		t.Error(p)
+	}
+}
+
+func TestATrialForTheTargetIsNoAttemptToReplaceTheBaseline(t *testing.T) {
+	s := searchFromOneNode(3500)
+	s.ScaleOutsAssumed = false
+	f := searchedOn(t, s, mostlyParallel(1), 1, 2)
+	growingJob{work: 1, statesInput: true}.produce(t, f, 2)
+	if nodes, lost := (growingJob{work: 2, minNodes: 8, statesInput: true}).produce(t, f, 8); lost > 3 {
+		t.Errorf("the job runs on %v nodes", nodes)
+	}
+}

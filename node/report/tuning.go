@@ -100,6 +100,10 @@ func RunResult(r *karasuv1.TunedRun) string {
 }
 
 func savedDollars(usd float64) string {
+	const roundingError = 1e-9
+	if math.Abs(usd) < roundingError {
+		usd = 0
+	}
 	if usd < 0 {
 		return "-" + Dollars(-usd)
 	}

@@ -20,7 +20,7 @@ func StudyCaveats(g goal.Goal, tuned *karasuv1.TuningStatus) []string {
 		return nil
 	}
 	reason, _, _ := strings.Cut(tuned.GetReason(), "; ")
-	return []string{fmt.Sprintf("production uses %s instead of the study's result: %s", report.Configuration(tuned.GetNext()), reason)}
+	return []string{fmt.Sprintf("for its heaviest runs, production uses %s instead of the study's result: %s", report.Configuration(tuned.GetNext()), reason)}
 }
 
 // OutgrownStudy returns that caveat if it applies to a size and an input, of which 0 is any, and otherwise "".

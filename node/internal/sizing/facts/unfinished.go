@@ -61,5 +61,8 @@ func (j *Job) SizeCaveats(c model.Configuration) (out []string) {
 	if n := j.FailuresInARow(); n >= params.ConclusiveFailures && j.Runs() > 0 && j.History.IsTuning() {
 		out = append(out, fmt.Sprintf("the job's last %d runs did not succeed, and the runtimes are based on those before", n))
 	}
+	if cause := j.WhyTooSmall(c); cause != "" {
+		out = append(out, fmt.Sprintf("a run on %s is not expected to complete, because %s", c, cause))
+	}
 	return append(out, j.layoutCaveats(c)...)
 }

@@ -77,15 +77,24 @@ func (f *Forecaster) floorOfStops(a *anchor, c model.Configuration) (seconds flo
 func (f *Forecaster) raiseStoppedAnchors() {
 	j := f.job
 	for _, a := range f.anchors {
-		stop := j.StoppedAfter(a.on)
+		now, stop := f.nearest(j.Current()), j.StoppedAfter(a.on)
+		linear := now.seconds * j.Cores(now.on) / j.Cores(a.on)
+		if cluster.Smaller(now.on, a.on) && f.predatesTimeout(a) && !f.predatesTimeout(now) {
+			a.seconds = max(a.seconds, linear)
+		}
 		if stop <= a.seconds {
 			continue
 		}
 		a.seconds = stop
-		if now := f.nearest(j.Current()); cluster.Smaller(a.on, now.on) {
+		if cluster.Smaller(a.on, now.on) {
 			// The runtime lies between the stop and what linear scaling implies.
-			linear := now.seconds * j.Cores(now.on) / j.Cores(a.on)
 			a.seconds = max(stop, math.Sqrt(stop*linear))
 		}
 	}
+}
+
+// predatesTimeout reports whether the job has outgrown its baseline's time since an anchor's latest run.
+func (f *Forecaster) predatesTimeout(a *anchor) bool {
+	j := f.job
+	return j.StoppedAfter(j.History.Baseline) > 0 && a.runs[len(a.runs)-1].Start.Before(j.Losses()[0].Start)
 }

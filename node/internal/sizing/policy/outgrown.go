@@ -83,9 +83,9 @@ func (p *Planner) largestLostCores() float64 {
 // futileReplacements counts the sizes above the last that worked on which the job has been lost since.
 func (p *Planner) futileReplacements() int {
 	j, sizes := p.job, map[model.Configuration]bool{}
-	for _, r := range j.Losses() {
+	for i, r := range j.Losses() {
 		isAbove := r.Chosen && (j.Latest.Trial || cluster.Smaller(j.Current(), r.Configuration))
-		if isAbove && r.Start.After(j.Latest.Start) {
+		if isReplacement := i > 0 && isAbove; isReplacement && r.Start.After(j.Latest.Start) {
 			sizes[r.Configuration] = true
 		}
 	}

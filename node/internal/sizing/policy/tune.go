@@ -182,6 +182,8 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, cmp.Or(t.whyBaselineFails(), obstacle))
 	case obstacle != "":
 		t.run(baseline, search.TuningBaseline, obstacle)
+	case t.mayNotScale():
+		t.run(baseline, search.TuningBaseline, fmt.Sprintf("checking whether %s is any faster than the baseline with this input", t.job.Current()))
 	case g.Fallback != harm.NoFallback:
 		d.Incumbent = t.safest()
 		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyBaselineFails(), g.Fallback.String()))

@@ -7,7 +7,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -79,4 +81,25 @@ func (t tuner) whyNoSizeIsSafe() string {
 		reason = fmt.Sprintf("%s was late, and this size may be better, but %s", now, reason)
 	}
 	return strings.Join(append([]string{reason}, j.Refusals()...), "; ")
+}
+
+// mayNotScale reports whether a compute-bound job was enlarged for a new input, and was as late as its baseline
+// would be if its runtime grew with that input. Only a run there can tell the size's effect from the input's.
+func (t tuner) mayNotScale() bool {
+	j, latest := t.job, t.job.Latest
+	isEnlargedButLate := latest.Late && j.Grows(latest.Configuration) && latest.HadInput(j.Input())
+	if !isEnlargedButLate || t.guard.Paused || t.forecasts.Framework().Style != model.ComputeBound {
+		return false
+	}
+	// A run that was excused leaves no control, so the check must not wait for one.
+	runsWithInput := seq.Count(j.Counted, func(r *history.Run) bool { return r.HadInput(latest.Input()) })
+	if runsWithInput > params.MinRepeats || t.guard.Fallback == harm.RunFailed {
+		return false
+	}
+	controls := j.On(j.Own())
+	if !seq.All(controls, func(r *history.Run) bool { return facts.HadMoreInput(latest, r.Input()) }) {
+		return false
+	}
+	proportional := seq.Median(history.Completed(controls), func(r *history.Run) float64 { return r.RuntimeSeconds * latest.Input() / r.Input() })
+	return proportional <= params.ClearlySlower*latest.RuntimeSeconds
 }
