@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
@@ -68,7 +69,7 @@ func (ev *evaluation) firstRunCaveats(q question, ranked ranking) []string {
 func (ev *evaluation) frameworkCaveats(q question) []string {
 	switch f := ev.framework; {
 	case !f.Known():
-		return []string{fmt.Sprintf("the framework %q is unknown, so the job is assumed to keep its input in memory, as Spark does; for a simulation or a training job, pass --framework mpi or pytorch", ev.workload.Framework)}
+		return []string{advice.UnknownFramework(ev.workload.Framework)}
 	case f.Training && !kindsOf(ev.problem.Candidates).with && len(q.goal.Listed.Types()) == 0:
 		return []string{"no machine type with GPUs was considered; name some with --machine-types, or plan the training with karasu elastic plan"}
 	}

@@ -31,3 +31,14 @@ func TestAFirstAnswerSaysWhatItAssumesOfTheFramework(t *testing.T) {
 		}
 	}
 }
+
+func TestASearchNamesAnUnknownFramework(t *testing.T) {
+	for framework, isUnknown := range map[string]bool{"inhouse": true, "gromacs": false, "spark": false} {
+		s := smoothSearch(0)
+		s.Workload.Framework = framework
+		note := succeeded(newFixture(t).Start(t.Context(), s)).GetNext().GetFrameworkNote()
+		if strings.Contains(note, "is unknown") != isUnknown {
+			t.Errorf("%s: %q", framework, note)
+		}
+	}
+}

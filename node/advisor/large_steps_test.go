@@ -321,3 +321,43 @@ func TestAdviceStaysWithinAMeasuredPlateau(t *testing.T) {
 		t.Error(first)
 	}
 }
+
+func TestAStudyRepeatsItsOnlyCrashOnItsLargestSize(t *testing.T) {
+	for crashes, want := range map[int]uint32{1: 8, 10: 4} {
+		f, s, attempts := newFixture(t), ladderStudy(), 0
+		s.ScaleOuts = []uint32{1, 2, 4, 8}
+		_, tried := f.follow(t, s, 10, secondsOn(func(nodes float64) float64 {
+			if nodes == 8 {
+				if attempts++; attempts <= crashes {
+					return 0
+				}
+			}
+			return scalesTo20(nodes)
+		}).run)
+		if got := f.nodesNamed(t, 0); got != [3]uint32{want, want, want} || attempts != 2 {
+			t.Errorf("after trials on %v, the commands name %v nodes, want %d", tried, got, want)
+		}
+	}
+}
+
+func TestAStudyOfAJobThatAlwaysFailsGivesUp(t *testing.T) {
+	state, tried := newFixture(t).follow(t, ladderStudy(), 10, failsFrom(1).run)
+	if len(tried) > 6 || !state.GetNext().GetStop() {
+		t.Errorf("the study tries %v: %s", tried, state.GetNext().GetAdvice())
+	}
+}
+
+func TestALateJobTriesASizeBetweenItsOwnAndASlowerOne(t *testing.T) {
+	job := func(work float64) secondsOn {
+		return func(nodes float64) float64 { return 100 + work/nodes + 30*nodes }
+	}
+	s := smoothSearch(0)
+	s.Workload.Framework, s.Objective, s.ScaleOuts = "spark", "runtime", []uint32{2, 4, 8, 16, 32}
+	f := searchedOn(t, s, job(3200), 8, 32)
+	f.produce(t, withInputs(1), 3, job(3200))
+	doubled := withInputs(2)
+	doubled.TargetSeconds = 1000
+	if nodes := nodesOfRuns(f.produce(t, doubled, 12, job(6400))); slices.Max(nodes) != 16 || nodes[11] != 16 {
+		t.Errorf("only 16 nodes are in time, but the job runs on %v", nodes)
+	}
+}

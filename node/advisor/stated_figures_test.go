@@ -91,3 +91,25 @@ func TestALargerTrialIsComparedWithTheBaselineRunsAroundIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceSaysThatItCoversAnEarlierInput(t *testing.T) {
+	f := searchedOn(t, smoothSearch(700), amdahl(100, 3200), 6, 12)
+	f.produce(t, withInputs(1), 4, amdahl(100, 3200))
+	f.produce(t, withInputs(2), 15, amdahl(100, 6400))
+	f.produce(t, withInputs(1), 8, amdahl(100, 3200))
+	if caveats := f.recommend(t, storedJob()).GetCaveats(); !strings.Contains(strings.Join(caveats, "; "), "up to 2.0 times the present input") {
+		t.Errorf("recommend notes %q", caveats)
+	}
+	if reason := f.analysis(t, "new").GetAdvice().GetReason().GetText(); !strings.Contains(reason, "may take 19m") {
+		t.Errorf("the earlier input takes over 19 minutes on the current size: %s", reason)
+	}
+}
+
+func TestAMeasuredSpeedUpLimitsTheForecastOfLargerSizes(t *testing.T) {
+	f := searchedOn(t, smoothSearch(0), inTurn(map[float64][]float64{2: {2000}, 8: {700}, 16: {690}}), 2, 8, 16)
+	f.produce(t, runOn(8, 1, 0), 1, amdahl(700, 0))
+	asked := &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}, Nodes: []uint32{32}}
+	if p := succeeded(f.Sweep(t.Context(), asked)).GetPredictions()[0]; p.GetRuntimeSeconds() < 670 {
+		t.Errorf("8 nodes take 700 s and 16 take 690 s, but the forecast is %v", p)
+	}
+}

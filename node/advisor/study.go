@@ -120,9 +120,9 @@ func (t *evidence) studyForecasts(p *search.Problem) ([]search.Prediction, error
 }
 
 // studyTrial chooses the next run of a study.
-func (t *evidence) studyTrial(p *search.Problem, forecasts []search.Prediction) trial {
+func (t *evidence) studyTrial(p *search.Problem, forecasts []search.Prediction, candidates []int) trial {
 	var open []model.Configuration
-	for _, i := range t.openTrials(p) {
+	for _, i := range candidates {
 		open = append(open, p.Candidates[i].Configuration)
 	}
 	var next study.Trial

@@ -120,7 +120,7 @@ var findingTexts = map[FindingKind]string{
 	FindingFailure:    "{runs} failed, the latest on {date}.",
 
 	FindingCheapest:        "This is the cheapest size whose median runtime is 90% likely to stay within the default slowdown limit ({time}). Single runs vary more; set a deadline with --target.",
-	FindingDeadline:        "This is the cheapest allowed size that is likely enough to meet the target of {target}; the current size may take {time}.",
+	FindingDeadline:        "No clearly cheaper allowed size is likely enough to meet the target of {target}; the current size may take {time}.",
 	FindingDeadlineUnmet:   "No allowed size is likely enough to meet the target of {target}. The closest size, {count}, may take {time}.",
 	FindingNoSaving:        "No other size is expected to save more than {share} and finish within {time}.",
 	FindingStudied:         "It is the result of the job's search: the largest size with a parallel efficiency of at least {share}.",

@@ -147,7 +147,7 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 	line(t.GetOffPeak() != nil, "Peaks", "%s, which the size above is for; ordinary runs get %s, and quiet times may get less", Clean(t.GetPeaks()), TunedConfiguration(t.GetOffPeak()))
 	line(t.GetExpectedSaving() > 0.005, "Last good", "%s, %s cheaper per run", TunedConfiguration(t.GetLastGood()), Percent(t.GetExpectedSaving()))
 	line(t.GetTargetSeconds() > 0, "Deadline", "%s", Seconds(t.GetTargetSeconds()))
-	line(t.GetBudgetRuns() > 0, "Trial budget", "%.2f of %.2f baseline runs used", max(t.GetSpentRuns(), 0), t.GetBudgetRuns())
+	line(t.GetBudgetRuns() > 0, "Trial budget", "%s", describeTrialBudget(t))
 	line(t.GetHarmedRuns()+t.GetExcusedRuns() > 0, "Lost or late", "%d of the latest %d runs, and %d excused; tuning is suspended at %d, or %d in all",
 		t.GetHarmedRuns(), params.HarmWindow, t.GetExcusedRuns(), params.MaxHarmed, params.MaxWithExcused)
 	line(t.GetState() == "trial" && t.GetBacktest() != nil, "Backtest", "%s", Clean(t.GetBacktest().GetText()))
@@ -172,4 +172,13 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 			Size(r.GetInputBytes()), Dash(runtime), Optional(r.CostUsd, Dollars), Optional(r.BaselineCostUsd, Dollars), Dash(Clean(r.GetNote())))
 	}
 	fmt.Fprintf(w, "\n%s", table.HideUnknown("INPUT", "NOTE"))
+}
+
+// describeTrialBudget says what is left. Sizes that a target needs use up the budget, but are not limited by it.
+func describeTrialBudget(t *karasuv1.TuningStatus) string {
+	spent, budget := max(t.GetSpentRuns(), 0), t.GetBudgetRuns()
+	if spent > budget {
+		return fmt.Sprintf("%.2f baseline runs, used up; all tuned sizes together have cost %.2f extra", budget, spent)
+	}
+	return fmt.Sprintf("%.2f of %.2f baseline runs used", spent, budget)
 }

@@ -36,6 +36,11 @@ func OutgrownStudy(g goal.Goal, tuned *karasuv1.TuningStatus, c model.Configurat
 	return cmp.Or(StudyCaveats(g, tuned)...)
 }
 
+// UnknownFramework says what is assumed of a job whose framework is unknown.
+func UnknownFramework(name string) string {
+	return fmt.Sprintf("the framework %q is unknown, so the job is assumed to keep its input in memory, as Spark does; for a simulation or a training job, pass --framework mpi or pytorch", name)
+}
+
 // AsClause gives a sentence the form of a note.
 func AsClause(sentence string) string {
 	return strings.ToLower(sentence[:1]) + strings.TrimSuffix(sentence[1:], ".")

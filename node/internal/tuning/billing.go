@@ -19,6 +19,7 @@ const (
 	unbilledReason         = "the billed time is unknown, since the run may have waited in a queue"
 	unbilledBaselineReason = "the billed time of the baseline's runs is unknown"
 	uncheckedReason        = "the job may have changed since its last run on the baseline"
+	enlargedReason         = "Karasu has chosen the baseline, because the result of the job's search would have been late"
 )
 
 // biller prices the entries of one ledger.
@@ -28,11 +29,13 @@ type biller struct {
 	machines cluster.Catalog
 	// baselineBilled is true if the baseline's runtime is known to exclude the time in a queue.
 	baselineBilled bool
+	// baselineEnlarged is [ledger.hasEnlargedBaseline]. Nobody would have run the job there, so leaving it saves nothing.
+	baselineEnlarged bool
 }
 
 func (l *ledger) biller(j *sizing.Assessment) biller {
 	w, _ := l.workload()
-	return biller{job: j, machines: jobs.Machines(l.advisor.Catalog, w.Infrastructure), baselineBilled: l.baselineBilled()}
+	return biller{job: j, machines: jobs.Machines(l.advisor.Catalog, w.Infrastructure), baselineBilled: l.baselineBilled(), baselineEnlarged: l.hasEnlargedBaseline()}
 }
 
 // baselineBilled reports whether at least half of the baseline's recent runs have a billed time.
@@ -92,9 +95,12 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 		baseline := cost(b.job.History.Baseline.MachineType, m.Workers, m.Seconds)
 		// A saving has to be confirmed, whereas extra cost is shown at once.
 		confirmed := m.BaselineRuns >= params.MinBaselineRuns && verdict != harm.Unverified && !m.Unchecked
-		if baseline != nil && (confirmed || *baseline < e.GetCostUsd()) {
+		switch costsMore := baseline != nil && *baseline < e.GetCostUsd(); {
+		case b.baselineEnlarged && !costsMore:
+			e.UnpricedReason = enlargedReason
+		case costsMore, baseline != nil && confirmed:
 			e.BaselineCostUsd, e.MarginUsd = baseline, m.Margin**baseline
-		} else if m.Unchecked {
+		case m.Unchecked:
 			e.UnpricedReason = uncheckedReason
 		}
 	}

@@ -62,7 +62,7 @@ func (l *ledger) guard(w model.Workload) policy.Guard {
 		Pin: jobs.Configuration(t.GetPin()), Paused: t.GetPaused(), Budget: given.GetBudgetRuns(), BudgetUSD: given.GetBudgetUsd(),
 		MinNodes: int(t.GetBounds().GetMinNodes()), MaxNodes: int(t.GetBounds().GetMaxNodes()), MachineTypes: t.GetBounds().GetMachineTypes(),
 	}, Memory: given.GetCanSetMemory() && given.GetTuneMemory(), MaxMemoryBytes: t.GetBounds().GetMaxMemoryBytes()}
-	g.BaselineFromSearch = l.state.GetBaselineFromSearch()
+	g.BaselineFromSearch, g.BaselineEnlarged = l.state.GetBaselineFromSearch(), l.hasEnlargedBaseline()
 	switch _, err := l.advisor.Catalog.Lookup(w.Infrastructure, t.GetBaseline().GetMachineType()); {
 	case given.GetObserveOnly():
 		g.Obstacle = observedReason

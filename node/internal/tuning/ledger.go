@@ -253,6 +253,9 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	if err := l.setTarget(ctx, r, beginsTuning); err != nil {
 		return err
 	}
+	if err := l.relaxBaseline(ctx, r); err != nil {
+		return err
+	}
 	if latest := l.latest(); l.status.GetBaseline() == nil && latest != nil && !latest.Trial {
 		// spark-submit sets executors, so a number of machines is no baseline for it.
 		if _, executors := model.ParseExecutorShape(latest.Configuration.MachineType); executors || r.GetFramework() != "spark" {

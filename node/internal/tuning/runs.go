@@ -121,7 +121,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		out.Reason = fmt.Sprintf("sized for the peaks %s; %s", v.calendar.Peaks(), d.Reason)
 	}
 	if l.state.GetBaselineFromSearch() && !l.measured(nil) && d.Configuration == v.all.Baseline {
-		out.Reason = originOf(v.all) + "; " + out.Reason
+		out.Reason = l.origin() + "; " + out.Reason
 	}
 	if d.State == search.TuningTrial {
 		out.Backtest = advice.Backtest(j, policy.Choice(d.Configuration))

@@ -4,27 +4,24 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // adoptSearch starts tuning from the best size of the job's search, unless the user states a size.
 // returnsToDefault is true if the previous run stated one, and this one does not.
 func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest, returnsToDefault bool) error {
-	// This also brings the search's stored result up to date, which tuning reads even if it keeps the job's size.
-	searched, size, err := l.advisor.Searched(ctx, l.status.GetJob())
-	if errors.Is(err, advisor.ErrMachinesGone) {
-		return nil // karasu search status reports it
-	}
+	searched, size, err := l.searchResult(ctx)
 	if err != nil || size == nil {
 		return err
 	}
@@ -40,20 +37,72 @@ func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest, r
 			return err
 		}
 	}
-	if target := targetForTrials(r, searched); target > 0 && target != searched.GetTargetSeconds() {
-		state, err := l.advisor.Get(ctx, l.status.GetJob())
-		if err != nil {
-			return err
-		}
-		size = sizeForTarget(state.GetSteps(), size, target)
+	return l.startFrom(ctx, r, searched, size)
+}
+
+// startFrom makes a search's result the baseline, or a faster measured size if the result would be late for a request.
+func (l *ledger) startFrom(ctx context.Context, r *karasuv1.BeginRunRequest, searched *karasuv1.SearchSettings, result *karasuv1.Configuration) error {
+	l.status.Baseline, l.state.BaselineFromSearch, l.state.EnlargedForSeconds = result, true, 0
+	target := targetForTrials(r, searched)
+	if target == 0 || target == searched.GetTargetSeconds() {
+		return nil
 	}
-	l.status.Baseline, l.state.BaselineFromSearch = size, true
+	state, err := l.advisor.Get(ctx, l.status.GetJob())
+	if err != nil {
+		return err
+	}
+	if size := sizeForTarget(measuredSizes(r, state.GetSteps(), result), result, target); !proto.Equal(size, result) {
+		l.status.Baseline, l.state.EnlargedForSeconds = size, target
+	}
 	return nil
 }
 
-// originOf describes a baseline that was adopted from the job's search.
-func originOf(h history.History) string {
-	if cluster.Smaller(h.Search.Size, h.Baseline) {
+// hasEnlargedBaseline reports whether neither the user nor the job's search has chosen the baseline.
+func (l *ledger) hasEnlargedBaseline() bool {
+	return l.state.GetBaselineFromSearch() && l.state.GetEnlargedForSeconds() > 0
+}
+
+// relaxBaseline chooses an enlarged baseline again once a run has less input or more time. The request's
+// target must already be stored.
+func (l *ledger) relaxBaseline(ctx context.Context, r *karasuv1.BeginRunRequest) error {
+	if !l.hasEnlargedBaseline() {
+		return nil
+	}
+	searched, result, err := l.searchResult(ctx)
+	if result == nil || !canApply(r, result) {
+		return err
+	}
+	effective := proto.CloneOf(r)
+	effective.TargetSeconds, effective.ClearTarget, effective.SearchTarget = l.state.GetSettings().GetTargetSeconds(), true, false
+	for _, e := range slices.Backward(l.status.GetHistory()) {
+		effective.InputBytes = cmp.Or(effective.GetInputBytes(), e.GetInputBytes())
+	}
+	if target := targetForTrials(effective, searched); target > 0 && target <= l.state.GetEnlargedForSeconds() {
+		return nil
+	}
+	before := l.status.GetBaseline()
+	if err := l.startFrom(ctx, effective, searched, result); err != nil {
+		return err
+	}
+	if !proto.Equal(before, l.status.GetBaseline()) {
+		l.state.Generation++
+	}
+	return nil
+}
+
+// searchResult returns the settings and the best size of the job's search, or nils. It also brings the stored
+// result up to date, which tuning reads even if it keeps the job's size.
+func (l *ledger) searchResult(ctx context.Context) (*karasuv1.SearchSettings, *karasuv1.Configuration, error) {
+	searched, size, err := l.advisor.Searched(ctx, l.status.GetJob())
+	if errors.Is(err, advisor.ErrMachinesGone) {
+		return nil, nil, nil // karasu search status reports it
+	}
+	return searched, size, err
+}
+
+// origin describes a baseline that was adopted from the job's search.
+func (l *ledger) origin() string {
+	if l.hasEnlargedBaseline() {
 		return "a larger size from the job's search, whose result would be late"
 	}
 	return "the result of the job's search"
@@ -99,23 +148,50 @@ func targetForTrials(r *karasuv1.BeginRunRequest, searched *karasuv1.SearchSetti
 	return seconds
 }
 
-// sizeForTarget returns a search's result, unless its trials missed a new target. It then returns the smallest
-// larger size that met the target, or else the fastest.
-func sizeForTarget(steps []*karasuv1.SearchStep, result *karasuv1.Configuration, targetSeconds float64) *karasuv1.Configuration {
-	seconds := map[uint32][]float64{}
+// measuredSize is a size with the medians of its trials.
+type measuredSize struct {
+	size               *karasuv1.Configuration
+	seconds, coreHours float64
+}
+
+// measuredSizes returns a search's result and the sizes that could replace it for a client: larger ones, and
+// those of other machine types if it varies them.
+func measuredSizes(r *karasuv1.BeginRunRequest, steps []*karasuv1.SearchStep, result *karasuv1.Configuration) (out []measuredSize) {
+	var sizes []model.Configuration
+	seconds, coreHours := map[model.Configuration][]float64{}, map[model.Configuration][]float64{}
 	for _, step := range steps {
-		run, c := step.GetRun(), step.GetRun().GetConfiguration()
-		isCandidate := c.GetMachineType() == result.GetMachineType() && c.GetScaleOut() >= result.GetScaleOut()
-		if isCandidate && isMeasuredTrial(step) {
-			seconds[c.GetScaleOut()] = append(seconds[c.GetScaleOut()], run.GetRuntimeSeconds())
+		size := step.GetRun().GetConfiguration()
+		isCandidate := size.GetScaleOut() >= result.GetScaleOut()
+		if size.GetMachineType() != result.GetMachineType() {
+			isCandidate = r.GetVaryMachineType() && canApply(r, size) && !step.GetOutside()
 		}
+		if !isCandidate || !isMeasuredTrial(step) {
+			continue
+		}
+		c := jobs.Configuration(size)
+		if len(seconds[c]) == 0 {
+			sizes = append(sizes, c)
+		}
+		seconds[c] = append(seconds[c], step.GetRun().GetRuntimeSeconds())
+		coreHours[c] = append(coreHours[c], step.GetCoreHours())
 	}
-	if len(seconds[result.GetScaleOut()]) == 0 {
+	for _, c := range sizes {
+		out = append(out, measuredSize{wire.FromConfiguration(c), stats.Median(seconds[c]), stats.Median(coreHours[c])})
+	}
+	return out
+}
+
+// sizeForTarget returns a search's result, unless its trials missed a new target. It then returns the size with
+// the fewest core hours that met the target, or else the fastest.
+func sizeForTarget(measured []measuredSize, result *karasuv1.Configuration, targetSeconds float64) *karasuv1.Configuration {
+	lateness := func(m measuredSize) float64 { return max(m.seconds-targetSeconds, 0) }
+	isLate := slices.ContainsFunc(measured, func(m measuredSize) bool { return proto.Equal(m.size, result) && lateness(m) > 0 })
+	if !isLate {
 		return result
 	}
-	lateness := func(nodes uint32) float64 { return max(stats.Median(seconds[nodes])-targetSeconds, 0) }
-	nodes := slices.MinFunc(slices.Sorted(maps.Keys(seconds)), func(a, b uint32) int { return cmp.Compare(lateness(a), lateness(b)) })
-	return &karasuv1.Configuration{MachineType: result.GetMachineType(), ScaleOut: nodes}
+	return slices.MinFunc(measured, func(a, b measuredSize) int {
+		return cmp.Or(cmp.Compare(lateness(a), lateness(b)), cmp.Compare(a.coreHours, b.coreHours))
+	}).size
 }
 
 // isMeasuredTrial reports whether a step is a trial that completed with a plausible runtime.

@@ -1608,7 +1608,9 @@ type Suggestion struct {
 	// suggested again. Its report needs no repeat.
 	Repeat bool `protobuf:"varint,14,opt,name=repeat,proto3" json:"repeat,omitempty"`
 	// What follows from the stop, one sentence each.
-	StopNotes     []string `protobuf:"bytes,15,rep,name=stop_notes,json=stopNotes,proto3" json:"stop_notes,omitempty"`
+	StopNotes []string `protobuf:"bytes,15,rep,name=stop_notes,json=stopNotes,proto3" json:"stop_notes,omitempty"`
+	// What is assumed of a new job whose framework is unknown, or empty.
+	FrameworkNote string `protobuf:"bytes,110,opt,name=framework_note,json=frameworkNote,proto3" json:"framework_note,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1746,6 +1748,13 @@ func (x *Suggestion) GetStopNotes() []string {
 		return x.StopNotes
 	}
 	return nil
+}
+
+func (x *Suggestion) GetFrameworkNote() string {
+	if x != nil {
+		return x.FrameworkNote
+	}
+	return ""
 }
 
 type SearchStep struct {
@@ -4882,7 +4891,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06author\x18\x03 \x01(\tR\x06author\x12\x1a\n" +
 	"\bworkload\x18\x04 \x01(\tR\bworkload\x12\x14\n" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
-	"\x05share\x18\x06 \x01(\x01R\x05share\"\xb7\x04\n" +
+	"\x05share\x18\x06 \x01(\x01R\x05share\"\xde\x04\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -4904,7 +4913,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05notes\x18\r \x03(\tR\x05notes\x12\x16\n" +
 	"\x06repeat\x18\x0e \x01(\bR\x06repeat\x12\x1d\n" +
 	"\n" +
-	"stop_notes\x18\x0f \x03(\tR\tstopNotes\"\xbd\x04\n" +
+	"stop_notes\x18\x0f \x03(\tR\tstopNotes\x12%\n" +
+	"\x0eframework_note\x18n \x01(\tR\rframeworkNote\"\xbd\x04\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +

@@ -52,8 +52,11 @@ type StoredTuning struct {
 	BaselineFromSearch bool `protobuf:"varint,30,opt,name=baseline_from_search,json=baselineFromSearch,proto3" json:"baseline_from_search,omitempty"`
 	// The target in settings was taken from the job's search, so a later search replaces it.
 	TargetFromSearch bool `protobuf:"varint,31,opt,name=target_from_search,json=targetFromSearch,proto3" json:"target_from_search,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Set while the baseline is a faster size than the search's result, which would have been late. It is how long
+	// a trial of the search may have taken for its size to qualify.
+	EnlargedForSeconds float64 `protobuf:"fixed64,40,opt,name=enlarged_for_seconds,json=enlargedForSeconds,proto3" json:"enlarged_for_seconds,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *StoredTuning) Reset() {
@@ -177,6 +180,13 @@ func (x *StoredTuning) GetTargetFromSearch() bool {
 	return false
 }
 
+func (x *StoredTuning) GetEnlargedForSeconds() float64 {
+	if x != nil {
+		return x.EnlargedForSeconds
+	}
+	return 0
+}
+
 // PendingRun is the wrapper's record of a run that the daemon has not acknowledged.
 type PendingRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -244,7 +254,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xb9\x04\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xeb\x04\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -263,7 +273,8 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	" \x01(\bR\x11suspensionsExpire\x12#\n" +
 	"\rhas_slowdowns\x18\v \x01(\bR\fhasSlowdowns\x120\n" +
 	"\x14baseline_from_search\x18\x1e \x01(\bR\x12baselineFromSearch\x12,\n" +
-	"\x12target_from_search\x18\x1f \x01(\bR\x10targetFromSearch\"\x8c\x01\n" +
+	"\x12target_from_search\x18\x1f \x01(\bR\x10targetFromSearch\x120\n" +
+	"\x14enlarged_for_seconds\x18( \x01(\x01R\x12enlargedForSeconds\"\x8c\x01\n" +
 	"\n" +
 	"PendingRun\x123\n" +
 	"\x06report\x18\x01 \x01(\v2\x1b.karasu.v1.FinishRunRequestR\x06report\x12\x17\n" +

@@ -59,8 +59,10 @@ func firstAnswer(a *cmdutil.App, r *karasuv1.BeginRunRequest, launcher *wrapper.
 	if len(res.GetPredictions()) == 0 {
 		return nil, errors.New("no configuration can be recommended; see karasu recommend")
 	}
-	if text := res.GetPeers().GetText(); text != "" {
-		a.Note("%s", report.Clean(text))
+	for _, text := range []string{res.GetPeers().GetText(), res.GetNext().GetFrameworkNote()} {
+		if text != "" {
+			a.Note("%s", report.Clean(text))
+		}
 	}
 	r.Infrastructure, r.Framework = w.GetInfrastructure(), w.GetFramework()
 	return res.GetPredictions()[0].GetConfiguration(), nil

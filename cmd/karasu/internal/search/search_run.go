@@ -118,6 +118,9 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	}
 	a.NotePrices(state.GetSettings(), state.GetNext().GetPrediction())
 	c.introduce(a, launcher, state, runner.Spent())
+	if note := state.GetNext().GetFrameworkNote(); note != "" {
+		a.Note("%s", report.Clean(note))
+	}
 	if changed := runner.Changed(); changed != nil {
 		a.Note("warning: %s", c.describeChange(changed))
 	}

@@ -64,5 +64,8 @@ func (j *Job) SizeCaveats(c model.Configuration) (out []string) {
 	if cause := j.WhyTooSmall(c); cause != "" {
 		out = append(out, fmt.Sprintf("a run on %s is not expected to complete, because %s", c, cause))
 	}
+	if peak := calc.Ratio(j.PeakInput, j.Input()); peak > params.MaxInputGrowth && j.Deadline > 0 && j.InProduction() {
+		out = append(out, fmt.Sprintf("the size and the probabilities cover earlier runs with up to %.1f times the present input; to plan for one input, pass --input", peak))
+	}
 	return append(out, j.layoutCaveats(c)...)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/memory"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/rules"
@@ -189,9 +190,21 @@ func (p *Planner) whyChange(chosen model.Configuration) finding.Finding {
 	case p.job.Deadline > 0 && chosen == p.job.Own() && p.rules.InTime(chosen) < p.job.Confidence:
 		return finding.New(Punctual).With("It is the job's own size, and all of its runs have met the target.")
 	case p.job.Deadline > 0:
-		return finding.New(finding.Deadline, p.rules.Limit(), p.forecasts.Of(now).High)
+		return finding.New(finding.Deadline, p.rules.Limit(), p.slowSeconds(now))
 	}
 	return finding.New(finding.Cheapest, p.rules.Limit())
+}
+
+// slowSeconds returns how long a slow run on a size takes. If only stored runs make the size late, it is the slowest of those.
+func (p *Planner) slowSeconds(c model.Configuration) float64 {
+	seconds := p.forecasts.Of(c).High
+	if seconds > p.job.ApplicationSeconds() {
+		return seconds
+	}
+	for _, r := range seq.Filter(p.tester.Replay(c), backtest.Replayed.Late) {
+		seconds = max(seconds, r.Seconds)
+	}
+	return seconds
 }
 
 // keep says what holds an adequate job at its size.

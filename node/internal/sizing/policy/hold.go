@@ -31,6 +31,12 @@ func (p *Planner) holds(c model.Configuration) bool {
 	return !p.job.Tunable() && !missesTarget
 }
 
+// holdsBaseline is [Planner.holds] for a baseline that was chosen for the goal.
+func (t tuner) holdsBaseline() bool {
+	isOnlyForTarget := t.guard.BaselineEnlarged && t.job.Objective() != search.Runtime
+	return t.holds(t.job.Own()) && !isOnlyForTarget
+}
+
 // searched returns the size on which the job's search has stopped, if that is still the answer.
 func (p *Planner) searched(candidates []model.Configuration) (_ model.Configuration, applies bool) {
 	result, applies := p.job.SearchResult()
@@ -103,7 +109,7 @@ func (t tuner) whyHeld() string {
 	switch result := t.job.History.Search.Size; {
 	case result == t.decision.Incumbent:
 		return reason + "the result of the job's search"
-	case !t.holds(t.job.Own()):
+	case !t.holdsBaseline():
 		return reason + "this size, to which a target has moved the job"
 	case result == model.Configuration{}:
 		return reason + "the job's size"

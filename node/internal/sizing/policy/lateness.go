@@ -55,23 +55,35 @@ func (p *Planner) lessLate(from model.Configuration, candidates []model.Configur
 	if !p.usuallyLate(from) {
 		return from
 	}
-	seconds := func(c model.Configuration) float64 { return p.forecasts.Of(c).Seconds }
-	measured := seq.Filter(candidates, func(c model.Configuration) bool { return p.job.Reliable(c) && p.rules.AllowedButForLateness(c) })
+	measured := seq.Filter(candidates, p.isMeasuredAlternative)
 	if timely := seq.Filter(measured, func(c model.Configuration) bool { return !p.usuallyLate(c) }); len(timely) > 0 {
 		return seq.MinBy(timely, p.score)
 	}
 	if p.job.Stance != facts.Experimental { // advice says that the deadline cannot be met
 		return from
 	}
-	measured = append(measured, from)
-	limit := params.ClearlySlower * slices.Min(seq.Map(measured, seconds))
-	asFast := seq.Filter(measured, func(c model.Configuration) bool { return seconds(c) <= limit })
+	asFast := p.fastest(append(measured, from))
 	if own := p.job.Own(); slices.Contains(asFast, own) { // a miss on any other would count as harm
 		return own
 	}
-	minChance := slices.Max(seq.Map(asFast, p.punctuality)) - params.ClearlyLikelier
-	asLikely := seq.Filter(asFast, func(c model.Configuration) bool { return p.punctuality(c) >= minChance })
-	return seq.MinBy(asLikely, p.forecasts.Cost)
+	return seq.MinBy(p.likeliest(asFast), p.forecasts.Cost)
+}
+
+func (p *Planner) isMeasuredAlternative(c model.Configuration) bool {
+	return p.job.Reliable(c) && p.rules.AllowedButForLateness(c)
+}
+
+// fastest returns the sizes that no other clearly beats in runtime.
+func (p *Planner) fastest(sizes []model.Configuration) []model.Configuration {
+	seconds := func(c model.Configuration) float64 { return p.forecasts.Of(c).Seconds }
+	best := seq.MinBy(sizes, seconds)
+	return seq.Filter(sizes, func(c model.Configuration) bool { return seconds(c) <= params.ClearlySlower*seconds(best) })
+}
+
+// likeliest returns the sizes that are about as likely to be in time as any.
+func (p *Planner) likeliest(sizes []model.Configuration) []model.Configuration {
+	minChance := slices.Max(seq.Map(sizes, p.punctuality)) - params.ClearlyLikelier
+	return seq.Filter(sizes, func(c model.Configuration) bool { return p.punctuality(c) >= minChance })
 }
 
 // punctuality returns a measured size's chance of being in time or, if that is higher, the share of its recent runs
@@ -108,7 +120,25 @@ func (p *Planner) InsteadOfLate(best model.Configuration, candidates []model.Con
 			return timely, true
 		}
 	}
-	return j.Current(), p.LaterThanNow(best) && j.Listed.Admits(j.Current())
+	if p.LaterThanNow(best) && j.Listed.Admits(j.Current()) {
+		return j.Current(), true
+	}
+	if !j.Tunable() || j.BudgetUSD > 0 {
+		return best, false
+	}
+	size := p.bestOfLate(candidates)
+	return size, size != best && slices.Contains(candidates, size)
+}
+
+// bestOfLate chooses among sizes that all miss the target. A change must make the job clearly less late.
+func (p *Planner) bestOfLate(candidates []model.Configuration) model.Configuration {
+	now := p.job.Current()
+	measured := seq.Filter(candidates, func(c model.Configuration) bool { return c == now || p.isMeasuredAlternative(c) })
+	best := p.likeliest(p.fastest(append(measured, p.closest(candidates))))
+	if slices.Contains(best, now) {
+		return now
+	}
+	return seq.MinBy(best, p.forecasts.Cost)
 }
 
 // nextSizeUp replaces a size that has been late by a larger one that has not had the job's present input.
@@ -150,7 +180,10 @@ func (p *Planner) mayBeFaster(c, late model.Configuration) bool {
 	}
 	wasSearched := j.History.Search.Size != model.Configuration{} || p.rules.ListedForLateJob(c)
 	keepsMissing := seq.All(seq.Last(j.Counted, params.ConfirmingStreak), func(r *history.Run) bool { return r.Late })
-	mayNeedMemory := j.Reliable(c) && p.forecasts.Framework().Style != model.ComputeBound
+	isWithinMeasured := slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool {
+		return j.Reliable(tried) && (c == tried || cluster.Smaller(c, tried))
+	})
+	mayNeedMemory := isWithinMeasured && p.forecasts.Framework().Style != model.ComputeBound
 	isClearlyLate := p.forecasts.Of(late).Seconds > params.ClearlySlower*j.ApplicationSeconds()
 	isWorthItsPrice := isClearlyLate || p.forecasts.Cost(c) <= p.costWithMisses(late)
 	isLastChance := j.IsLargestPossible(c) && p.forecasts.Of(c).Low <= j.ApplicationSeconds()

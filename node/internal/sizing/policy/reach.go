@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
-	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -76,10 +75,7 @@ func (p *Planner) reach(open []model.Configuration) (_ reach, isLimited bool) {
 
 // smallestOfFastest returns the smallest size that no other clearly beats in runtime, or zero if there are none.
 func (p *Planner) smallestOfFastest(sizes []model.Configuration) model.Configuration {
-	seconds := func(c model.Configuration) float64 { return p.forecasts.Of(c).Seconds }
-	fastest := seq.MinBy(sizes, seconds)
-	isAsFast := func(c model.Configuration) bool { return seconds(c) <= params.ClearlySlower*seconds(fastest) }
-	return seq.MinBy(seq.Filter(sizes, isAsFast), p.job.Cores)
+	return seq.MinBy(p.fastest(sizes), p.job.Cores)
 }
 
 func (p *Planner) reaches(r reach, c model.Configuration) bool {

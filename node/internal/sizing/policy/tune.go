@@ -33,6 +33,9 @@ type Guard struct {
 	Obstacle string
 	// BaselineFromSearch is true if the user has stated no size, so that the baseline is the result of the job's search.
 	BaselineFromSearch bool
+	// BaselineEnlarged is true if it is a faster size instead, because that result would have been late. No
+	// goal holds such a baseline, and no saving is measured against it.
+	BaselineEnlarged bool
 	// Rerun asks for a configuration that is known to work.
 	Rerun bool
 	// Memory is true if executor memory is tuned. MaxMemoryBytes bounds an increase; 0 is the default.
@@ -132,7 +135,7 @@ func (t tuner) baselineStillLate() bool {
 func (t tuner) appraise() {
 	j, d, own := t.job, t.decision, t.job.Own()
 	d.Candidates = cluster.Distinct(seq.Filter(t.Candidates(), t.applicable), []model.Configuration{own})
-	if t.holds(own) {
+	if t.holdsBaseline() {
 		d.Candidates = t.heldSizes()
 	}
 	d.Incumbent = t.incumbent(t.withinBounds(d.Candidates))
@@ -189,7 +192,7 @@ func (t tuner) decide(obstacle string) {
 		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyBaselineFails(), g.Fallback.String()))
 	case g.Paused:
 		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
-	case t.holds(baseline) && d.Incumbent == baseline:
+	case t.holdsBaseline() && d.Incumbent == baseline:
 		t.run(baseline, search.TuningSettled, t.whyHeld())
 	case g.Rerun:
 		t.run(d.Incumbent, search.TuningFallback, "a rerun makes no trial")
@@ -199,7 +202,7 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, "the job has never had this much input on its own settings")
 	case t.rules.Inadequate(baseline) && t.job.BaselineInDoubt():
 		t.run(baseline, search.TuningBaseline, "checking whether the late run on the job's own settings was only a slow day")
-	case t.job.ControlDue() && (!t.rules.Inadequate(baseline) || t.job.BaselineMayBeInTime()):
+	case t.needsControlRun():
 		t.run(baseline, search.TuningBaseline, "a control run, to measure the saving")
 	case t.awaitsSpeedUp():
 		d.Incumbent = t.job.Current()
@@ -217,6 +220,14 @@ func (t tuner) decide(obstacle string) {
 			t.memoryTrial()
 		}
 	}
+}
+
+func (t tuner) needsControlRun() bool {
+	j := t.job
+	if t.guard.BaselineEnlarged || !j.ControlDue() {
+		return false
+	}
+	return !t.rules.Inadequate(j.History.Baseline) || j.BaselineMayBeInTime()
 }
 
 // awaitsSpeedUp reports whether an enlarged job must keep its size to show if it has less to do. Another size
@@ -256,6 +267,9 @@ func (t tuner) unseenInput() bool {
 
 // confirmedSaving returns the incumbent's saving, or 0 until the baseline and the size are certain.
 func (t tuner) confirmedSaving() float64 {
+	if t.guard.BaselineEnlarged {
+		return 0
+	}
 	controls, _ := t.job.Controls()
 	latest := history.Latest(t.job.On(t.decision.Incumbent))
 	if len(controls) < params.MinBaselineRuns || latest.Unconfirmed || slices.Contains(t.job.Unchecked(), latest) {

@@ -168,7 +168,12 @@ func (t tuner) rescue(chosen model.Configuration, candidates []model.Configurati
 	if untried && t.rules.InTime(c) >= params.RescueChance && t.rules.Check(c, rules.Veto) == nil {
 		return c
 	}
-	return t.lessLate(chosen, candidates)
+	return t.lessLateTrial(chosen, candidates)
+}
+
+// lessLateTrial is [Planner.lessLate] among the sizes that have only had less input. The incumbent is the best of the others.
+func (t tuner) lessLateTrial(from model.Configuration, candidates []model.Configuration) model.Configuration {
+	return t.lessLate(from, seq.Filter(candidates, func(c model.Configuration) bool { return !t.job.Proven(c) }))
 }
 
 // mostValuable returns the allowed trial whose gain over the horizon most exceeds its own extra
@@ -303,7 +308,7 @@ func (t tuner) returnsToLateSize() bool {
 // result of its search, may also try a new one.
 func (t tuner) neededForTarget(candidates []model.Configuration) model.Configuration {
 	from := t.decision.Incumbent
-	measured := t.nextSizeUp(t.lessLate(from, candidates), candidates)
+	measured := t.nextSizeUp(t.lessLateTrial(from, candidates), candidates)
 	isEnlargedButLate := t.job.Grows(from) && t.usuallyLate(from)
 	if measured == from && (isEnlargedButLate || t.searchResultIsLate()) {
 		return t.rescue(t.choose(candidates), candidates)
@@ -323,7 +328,7 @@ func (t tuner) searchResultIsLate() bool {
 // is relative to the baseline, so it would forbid even a trial that costs less than making none.
 func (t tuner) stepBack(candidates []model.Configuration) model.Configuration {
 	from := t.decision.Incumbent
-	if isEnlarged := t.job.Grows(from) && t.rules.Inadequate(t.job.Own()); !isEnlarged {
+	if isEnlarged := t.job.Grows(from) && t.rules.Inadequate(t.job.Own()); !isEnlarged && !t.guard.BaselineEnlarged {
 		return from
 	}
 	return t.best(seq.Filter(candidates, func(c model.Configuration) bool { return c == from || cluster.Smaller(c, from) }), from)

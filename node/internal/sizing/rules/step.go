@@ -27,7 +27,7 @@ func (k *Checker) step(c model.Configuration) string {
 	case !k.job.InProduction():
 		return k.risksMemory(c)
 	}
-	return cmp.Or(k.shrinksTooFar(c), k.growsTooFar(c), k.passesUpturn(c), k.growsOnHearsay(c), k.nearsFailure(c))
+	return cmp.Or(k.shrinksTooFar(c), k.growsTooFar(c), k.outrunsMeasurements(c), k.passesUpturn(c), k.growsOnHearsay(c), k.nearsFailure(c))
 }
 
 // leap makes even a search approach the sizes on which related jobs failed in limited steps. A peer
@@ -111,6 +111,29 @@ func (k *Checker) growsTooFar(c model.Configuration) string {
 	return fmt.Sprintf("it is over %d times the job's own size", scaling.MaxFactor)
 }
 
+// outrunsMeasurements limits how far a tuned, compute-bound job goes beyond its largest size: to twice what
+// linear scaling needs for the target, unless no nearer size is listed. Such a job can be far slower on too many nodes.
+func (k *Checker) outrunsMeasurements(c model.Configuration) string {
+	j := k.job
+	if !j.Tuned() || j.Deadline == 0 || k.forecasts.Framework().Style != model.ComputeBound {
+		return ""
+	}
+	if isSureAdvice := j.Stance != facts.Experimental && k.InTime(c) >= j.Confidence; isSureAdvice {
+		return ""
+	}
+	largest := k.largestTried()
+	lateness := max(1, k.forecasts.Of(largest).Seconds/j.ApplicationSeconds())
+	listed := j.History.Goal.Searched.Listed
+	isNearer := func(other model.Configuration) bool {
+		return j.Cores(largest) < j.Cores(other) && cluster.Smaller(other, c)
+	}
+	isNextListed := listed.ListsNodes() && !slices.ContainsFunc(listed.On(c.MachineType), isNearer)
+	if isNextListed || j.Cores(c) <= params.MaxUnprovenGrowth*lateness*j.Cores(largest) {
+		return ""
+	}
+	return fmt.Sprintf("the job may stop scaling above %s, so a smaller step comes first", largest)
+}
+
 // ListedForLateJob reports whether the user listed a larger size for the job's search, and the job's own size is usually late.
 func (k *Checker) ListedForLateJob(c model.Configuration) bool {
 	j, listed := k.job, k.job.History.Goal.Searched.Listed
@@ -135,7 +158,7 @@ func (k *Checker) searchReached(c model.Configuration) bool {
 // than doubling a job to save money needs its own stages, or several organisations.
 func (k *Checker) growsOnHearsay(c model.Configuration) string {
 	j := k.job
-	largest := seq.MinBy(j.TriedSizes, func(tried model.Configuration) float64 { return -j.Cores(tried) })
+	largest := k.largestTried()
 	doubled := cluster.Resized(largest, params.MaxUnprovenGrowth*largest.ScaleOut)
 	if j.Cores(c) <= j.Cores(doubled) || k.forecasts.HasStages() {
 		return ""
@@ -148,6 +171,10 @@ func (k *Checker) growsOnHearsay(c model.Configuration) string {
 		return ""
 	}
 	return fmt.Sprintf("it more than doubles the job, which needs a smaller trial first or the runs of %d organisations", params.SeveralOrganisations)
+}
+
+func (k *Checker) largestTried() model.Configuration {
+	return seq.MinBy(k.job.TriedSizes, func(c model.Configuration) float64 { return -k.job.Cores(c) })
 }
 
 // nearsFailure lets a trial go at most halfway towards a size that failed.

@@ -1,0 +1,83 @@
+package advisor_test
+
+import (
+	"slices"
+	"testing"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// The law: a size that Karasu chose for a job's first run neither outlasts its reason nor yields a saving.
+
+// searchedOnTwo returns a job whose search has found 2 nodes, and has otherwise measured only 24.
+func searchedOnTwo(t *testing.T, objective string) fixture {
+	t.Helper()
+	s := smoothSearch(1200)
+	s.Objective, s.ScaleOuts = objective, nil
+	return searchedOn(t, s, amdahl(600, 800), 2, 24)
+}
+
+func withInputs(inputs float64) *karasuv1.BeginRunRequest {
+	return &karasuv1.BeginRunRequest{InputBytes: inputs * goalInputBytes}
+}
+
+func (f fixture) checkNoSaving(t *testing.T) {
+	t.Helper()
+	status := succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus()
+	if status.GetSavings().GetSavedUsd() > 0 || status.GetExpectedSaving() > 0 {
+		t.Errorf("tuning expects to save %.2f, and states %v", status.GetExpectedSaving(), status.GetSavings())
+	}
+}
+
+func TestAnEnlargedStartEndsWithItsReason(t *testing.T) {
+	for name, requests := range map[string][2]*karasuv1.BeginRunRequest{
+		"less input":      {withInputs(1.5), withInputs(1)},
+		"a looser target": {{TargetSeconds: 800}, {TargetSeconds: 1200}},
+		"no target":       {{TargetSeconds: 800}, {ClearTarget: true}},
+	} {
+		for _, objective := range []string{"cost", "energy"} {
+			f := searchedOnTwo(t, objective)
+			first := nodesOfRuns(f.produce(t, requests[0], 1, amdahl(600, 1200)))
+			nodes := nodesOfRuns(f.produce(t, requests[1], 12, amdahl(600, 800)))
+			if first[0] != 24 || slices.Max(nodes) > 2 {
+				t.Errorf("%s, %s: the job runs on %v and then on %v nodes", objective, name, first, nodes)
+			}
+			f.checkNoSaving(t)
+		}
+	}
+}
+
+func TestAnEnlargedStartShrinksWithoutASaving(t *testing.T) {
+	for _, objective := range []string{"cost", "energy", "cost,runtime"} {
+		f := searchedOnTwo(t, objective)
+		nodes := nodesOfRuns(f.produce(t, withInputs(2), 15, amdahl(600, 1600)))
+		if nodes[0] != 24 || slices.Contains(nodes[1:], 24) || slices.Max(nodes[8:]) > 6 {
+			t.Errorf("%s: a job that needs 3 nodes runs on %v", objective, nodes)
+		}
+		f.checkNoSaving(t)
+	}
+}
+
+func TestARunThatStatesNothingKeepsAnEnlargedStart(t *testing.T) {
+	for _, first := range []*karasuv1.BeginRunRequest{withInputs(2), {TargetSeconds: 800}} {
+		f := searchedOnTwo(t, "cost")
+		f.produce(t, first, 1, amdahl(600, 1600))
+		if next := f.firstProductionRun(t, "new"); next.GetBaseline().GetScaleOut() != 24 {
+			t.Errorf("after %v: %v", first, next)
+		}
+	}
+}
+
+func TestTheFirstRunMayNeedAnotherMachineType(t *testing.T) {
+	f, s := newSlowFixture(t), smoothSearch(800)
+	s.MachineTypes, s.ScaleOuts, s.Workload.InputBytes = []string{"m5.xlarge", "m5.2xlarge"}, []uint32{6}, goalInputBytes
+	succeeded(f.Start(t.Context(), s))
+	succeeded(f.Report(t.Context(), report("new", "m5.xlarge", 6, 600, ok)))
+	succeeded(f.Report(t.Context(), report("new", "m5.2xlarge", 6, 370, ok)))
+	for varies, want := range map[bool]string{false: "m5.xlarge", true: "m5.2xlarge"} {
+		first := f.begin(t, &karasuv1.BeginRunRequest{Job: "new", DryRun: true, InputBytes: 2 * goalInputBytes, VaryMachineType: varies})
+		if first.GetConfiguration().GetMachineType() != want {
+			t.Errorf("the first run gets %v, want %s", first.GetConfiguration(), want)
+		}
+	}
+}
