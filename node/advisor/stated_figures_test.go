@@ -113,3 +113,25 @@ func TestAMeasuredSpeedUpLimitsTheForecastOfLargerSizes(t *testing.T) {
 		t.Errorf("8 nodes take 700 s and 16 take 690 s, but the forecast is %v", p)
 	}
 }
+
+func TestPastSavingsDoNotMoveWithALaterInput(t *testing.T) {
+	s := smoothSearch(900)
+	s.ScaleOuts = []uint32{4, 16}
+	f := searchedOn(t, s, amdahl(300, 1600), 4, 16)
+	saved := func() float64 {
+		return succeeded(f.runs.GetTuning(t.Context(), "new")).GetStatus().GetSavings().GetSavedUsd()
+	}
+	run := func(night int, inputs float64) {
+		inputs *= [...]float64{0.94, 1.05, 1.03, 0.97, 1.08, 0.92, 1}[night%7]
+		f.produce(t, runOn(16, inputs, 0), 1, amdahl(300, 1600*inputs))
+	}
+	for night := range 15 {
+		run(night, 1)
+	}
+	before := saved()
+	for night := range 12 {
+		if run(night, 2); before <= 0 || saved() < 0.9*before || saved() > 1.1*before {
+			t.Errorf("after %d runs with twice the input, the saving is $%.2f instead of $%.2f", night+1, saved(), before)
+		}
+	}
+}

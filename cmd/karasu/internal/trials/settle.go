@@ -174,7 +174,7 @@ func (r *Runner) refuse(t *trial, why string) error {
 		return nil
 	}
 	t.refused = true
-	if isRejected := t.OnSlurm() && t.ending.JobID == ""; isRejected && len(r.running) > 0 {
+	if t.wasRejected() && len(r.running) > 0 {
 		t.crowded = true
 		r.Note("Slurm rejected the job on %s; it is submitted again once the other trials have ended", t.Configuration)
 		return nil

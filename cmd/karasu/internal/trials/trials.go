@@ -100,6 +100,8 @@ type Runner struct {
 	neverStarted error
 	// refusals counts the latest trials that did not start.
 	refusals int
+	// hasRepeatedCrash limits [Runner.repeatOnlyCrash] to one trial.
+	hasRepeatedCrash bool
 	// disruptions counts the latest trials that were preempted or lost a node.
 	disruptions int
 	// revisions counts the latest claims that returned another configuration than the search had suggested.
@@ -151,7 +153,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 			r.fail(r.retryCrowded(ctx))
 			r.fail(r.tryOwnSize(ctx))
 			r.renewLimits()
-			end = r.fill(ctx)
+			end = r.repeatOnlyCrash(ctx, r.fill(ctx))
 		case s := <-r.signals:
 			r.forward(s)
 		}

@@ -65,7 +65,7 @@ func (j *Job) SizeCaveats(c model.Configuration) (out []string) {
 		out = append(out, fmt.Sprintf("a run on %s is not expected to complete, because %s", c, cause))
 	}
 	if peak := calc.Ratio(j.PeakInput, j.Input()); peak > params.MaxInputGrowth && j.Deadline > 0 && j.InProduction() {
-		out = append(out, fmt.Sprintf("the size and the probabilities cover earlier runs with up to %.1f times the present input; to plan for one input, pass --input", peak))
+		out = append(out, fmt.Sprintf("the size and its probability also allow for earlier runs with up to %.1f times the present input; to plan for one input, pass --input", peak))
 	}
 	return append(out, j.layoutCaveats(c)...)
 }

@@ -34,6 +34,8 @@ const (
 	SimilarInput = 2
 	// SameInput is the ratio of inputs up to which runtimes are compared without a model.
 	SameInput = 1.1
+	// AdjacentInput is the ratio between two inputs that may each be the same as a third.
+	AdjacentInput = SameInput * SameInput
 	// BurstRuns that overlap are a backfill, unless over MaxBurstShare of the job's runs overlap like that.
 	BurstRuns     = 3
 	MaxBurstShare = 0.3

@@ -292,6 +292,8 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 	default:
 		if r, found := t.nextSmaller(); found {
 			d.Reason = fmt.Sprintf("%s would be cheaper, but %s", r.Configuration, r.Reason)
+		} else if j.Deadline > 0 && j.Grows(d.Incumbent) && t.rules.Inadequate(own) {
+			d.Reason = fmt.Sprintf("%s risks being late, and %s", own, d.Reason)
 		}
 	}
 }

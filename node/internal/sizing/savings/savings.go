@@ -37,8 +37,9 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 		return nil
 	}
 	out := make(map[*history.Run]Comparison, len(j.Counted))
-	for _, members := range classify(j) {
-		compareAmong(j, forecasts, members, out)
+	classes := classify(j)
+	for k, members := range classes {
+		compareAmong(j, forecasts, members, controlsOf(j, classes, k), out)
 	}
 	boundByControls(j, out)
 	widenForRareInput(j, out)
@@ -76,7 +77,27 @@ func classify(j *facts.Job) map[class][]int {
 	return classes
 }
 
-func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, out map[*history.Run]Comparison) {
+// controlsOf returns the latest baseline runs of a class. If it has too few, it adds those of the neighbouring classes
+// that had nearly the input of one of its runs, since a boundary may divide runs that are alike.
+func controlsOf(j *facts.Job, classes map[class][]int, k class) []int {
+	isControl := func(i int) bool { return j.Counted[i].Configuration == j.Own() }
+	controls := seq.Filter(classes[k], isControl)
+	if len(controls) >= params.MinBaselineRuns {
+		return seq.Last(controls, params.UsualRuns)
+	}
+	inputs := seq.Map(classes[k], func(i int) float64 { return j.Counted[i].Input() })
+	low, high := slices.Min(inputs)/params.AdjacentInput, slices.Max(inputs)*params.AdjacentInput
+	adjacent := slices.Concat(classes[class{k.period, k.input - 1}], classes[class{k.period, k.input + 1}])
+	for _, i := range seq.Filter(adjacent, isControl) {
+		if input := j.Counted[i].Input(); low > 0 && low <= input && input <= high {
+			controls = append(controls, i)
+		}
+	}
+	slices.Sort(controls)
+	return seq.Last(controls, params.UsualRuns)
+}
+
+func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members, controls []int, out map[*history.Run]Comparison) {
 	const medianVariance = 1.5 // relative to that of a mean
 	adjusted := j.Adjusted(seq.Median(members, func(i int) float64 { return j.Counted[i].Input() }))
 	seconds := func(i int) float64 { return adjusted[i].RuntimeSeconds }
@@ -84,7 +105,6 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members []int, o
 	for _, i := range members {
 		on[j.Counted[i].Configuration] = append(on[j.Counted[i].Configuration], i)
 	}
-	controls := seq.Last(on[j.Own()], params.UsualRuns)
 	if len(controls) == 0 {
 		for _, i := range members {
 			r := j.Counted[i]
