@@ -111,3 +111,24 @@ func TestATrialThatWasStoppedForLosingHidesNoSize(t *testing.T) {
 		t.Error(first)
 	}
 }
+
+func TestAFastJobOverItsBudgetStepsBackToWhatItsTargetNeeds(t *testing.T) {
+	s := smoothSearch(550)
+	s.Objective, s.BudgetUsd, s.ScaleOuts = "runtime", 1.5, []uint32{4, 8, 12, 16, 32}
+	f := searchedOn(t, s, amdahl(100, 2400), s.GetScaleOuts()...)
+	f.produce(t, withInputs(1), 6, amdahl(100, 2400).unsteady())
+	if nodes := nodesOfRuns(f.produce(t, withInputs(2), 15, amdahl(100, 4800).unsteady())); nodes[14] > 16 {
+		t.Errorf("12 and 16 nodes are in time and nearer to the budget, but the job runs on %v", nodes)
+	}
+}
+
+func TestARunSaysThatItsTargetReplacesAnEfficiency(t *testing.T) {
+	f := newSlowFixture(t)
+	f.follow(t, ladderStudy(), 10, secondsOn(scalesTo20).run)
+	for _, target := range []float64{0, 2000} {
+		reason := f.produce(t, &karasuv1.BeginRunRequest{TargetSeconds: target}, 1, scalesTo20)[0].GetReason()
+		if strings.Contains(reason, "the target replaces") != (target > 0) {
+			t.Errorf("with a target of %g s: %s", target, reason)
+		}
+	}
+}

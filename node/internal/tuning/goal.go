@@ -70,6 +70,9 @@ func goalClauses(j *sizing.Assessment, c model.Configuration) []string {
 	if stored := j.History.Goal; g.Deadline == 0 && stored.Searched.Deadline > 0 && !stored.DeadlineCleared {
 		clauses = append(clauses, "the search's target of "+report.Seconds(stored.Searched.Deadline)+" does not apply unless you state it")
 	}
+	if j.History.Goal.Searched.IsStudy() && !g.IsStudy() {
+		clauses = append(clauses, "the target replaces the parallel efficiency that the job's search asked for")
+	}
 	if concernsSearch := g.From(goal.Search) || g.OverruledDeadline > 0; !concernsSearch || c == (model.Configuration{}) {
 		return clauses
 	}

@@ -8,33 +8,33 @@ import (
 // A crash within the first seconds is not recorded, since the job may not have started. Its size may be beyond
 // a quota, may not suit the program, or may have been unlucky. A study ends there only once a second trial agrees.
 
-// crashesAbove returns a study's unrecorded crashes on sizes above all that have run.
-func (r *Runner) crashesAbove() []*trial {
-	if !r.isStudy() || !r.commandHasWorked() {
+// quickCrashes returns a study's unrecorded crashes, smallest first.
+func (r *Runner) quickCrashes() []*trial {
+	if !r.isStudy() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool {
-		crashedAtOnce := t.refused && t.crashed() && !t.wasRejected()
-		return !crashedAtOnce || !r.isTooLarge(t.Configuration, t.Configuration)
-	})
+	crashes := slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return !t.refused || !t.crashed() || t.wasRejected() })
+	slices.SortStableFunc(crashes, func(a, b *trial) int { return a.Configuration.ScaleOut - b.Configuration.ScaleOut })
+	return crashes
 }
 
 // wasRejected reports whether Slurm did not accept the trial's job.
 func (t *trial) wasRejected() bool { return t.OnSlurm() && t.ending.JobID == "" }
 
-// mayBeException reports whether a trial is the smallest of those crashes, which rules out no other size.
+// mayBeException reports whether a trial is the smallest crash above all sizes that have run. It rules out no other size.
 func (r *Runner) mayBeException(t *trial) bool {
-	crashes := r.crashesAbove()
-	isSmaller := func(other *trial) bool { return other.Configuration.ScaleOut < t.Configuration.ScaleOut }
-	return slices.Contains(crashes, t) && !slices.ContainsFunc(crashes, isSmaller)
+	above := slices.DeleteFunc(r.quickCrashes(), func(crash *trial) bool { return !r.isTooLarge(crash.Configuration, crash.Configuration) })
+	return len(above) > 0 && above[0] == t
 }
 
-// repeatOnlyCrash gives a size a second trial if a study would end because of its crash alone. It
+// repeatOnlyCrash gives a size a second trial if it is the only one above a study's result that crashed. It
 // returns what [Runner.fill] does.
 func (r *Runner) repeatOnlyCrash(ctx context.Context, end End) End {
-	crashes := r.crashesAbove()
+	result := configuration(r.state.GetIncumbent().GetConfiguration())
+	crashes := slices.DeleteFunc(r.quickCrashes(), func(t *trial) bool { return t.Configuration.ScaleOut < result.ScaleOut })
 	hasNoTrialLeft := (end == Concluded || end == Blocked) && len(r.running) == 0 && r.failure == nil
-	if !hasNoTrialLeft || len(crashes) != 1 || r.hasRepeatedCrash || r.begun() >= r.Limits.Runs {
+	mayRepeat := r.commandHasWorked() && !r.hasRepeatedCrash && r.begun() < r.Limits.Runs
+	if !hasNoTrialLeft || !mayRepeat || len(crashes) != 1 {
 		return end
 	}
 	r.hasRepeatedCrash, crashes[0].refused = true, false

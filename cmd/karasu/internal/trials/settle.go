@@ -196,9 +196,10 @@ func (r *Runner) refuse(t *trial, why string) error {
 	}
 	failure := fmt.Errorf("%s; %s", problem, remedy)
 	r.neverStarted = cmp.Or(r.neverStarted, failure)
-	if r.isStudy() && t.crashed() && t.OnSlurm() {
+	if r.isStudy() && t.crashed() {
 		// A program with a master and workers needs two tasks, so one more size is worth a try.
-		if isFirstSize := r.refusals == 1 && r.mayBeTooSmall(t); isFirstSize || len(r.running) > 0 {
+		mayNeedMore := r.mayBeTooSmall(t) || !t.OnSlurm()
+		if isFirstSize := r.refusals == 1 && mayNeedMore; isFirstSize || len(r.running) > 0 {
 			r.Note("%s; skipping it", problem)
 			return nil
 		}

@@ -33,7 +33,7 @@ func (p *Planner) holds(c model.Configuration) bool {
 
 // holdsBaseline is [Planner.holds] for a baseline that was chosen for the goal.
 func (t tuner) holdsBaseline() bool {
-	isOnlyForTarget := t.guard.BaselineEnlarged && t.job.Objective() != search.Runtime
+	isOnlyForTarget := t.guard.BaselineEnlarged && !t.prefersSpeed(t.job.Own())
 	return t.holds(t.job.Own()) && !isOnlyForTarget
 }
 
@@ -93,15 +93,22 @@ func (t tuner) heldSizes() []model.Configuration {
 }
 
 // hold keeps the incumbent. If a target has enlarged the job, it first tries the smaller sizes that should
-// be in time, since they are better for every objective but the runtime.
+// be in time, since they are better for a budget, and for every objective but the runtime.
 func (t tuner) hold() {
 	d := t.decision
-	mayStepBack := t.job.Objective() != search.Runtime && d.Trials < params.MaxTrials
+	mayStepBack := !t.prefersSpeed(d.Incumbent) && d.Trials < params.MaxTrials
 	if smaller := t.stepBack(t.trialCandidates(d.Incumbent)); mayStepBack && !t.job.Proven(smaller) {
 		t.run(smaller, search.TuningTrial, t.whyTrial(smaller))
 		return
 	}
 	t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
+}
+
+// prefersSpeed reports whether the goal is the lowest runtime, and a size is within its budget.
+func (t tuner) prefersSpeed(c model.Configuration) bool {
+	budget, usd := t.job.History.Goal.Searched.BudgetUSD, t.forecasts.CostUSD(c)
+	isOverBudget := budget > 0 && usd != nil && *usd > budget
+	return t.job.Objective() == search.Runtime && !isOverBudget
 }
 
 func (t tuner) whyHeld() string {
