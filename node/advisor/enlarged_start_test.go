@@ -1,10 +1,13 @@
 package advisor_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // The law: a size that Karasu chose for a job's first run neither outlasts its reason nor yields a saving.
@@ -79,5 +82,58 @@ func TestTheFirstRunMayNeedAnotherMachineType(t *testing.T) {
 		if first.GetConfiguration().GetMachineType() != want {
 			t.Errorf("the first run gets %v, want %s", first.GetConfiguration(), want)
 		}
+	}
+}
+
+// searchedAfterImport returns a job with earlier runs on 8xr5.2xlarge, whose search has found 4xc5.xlarge.
+func searchedAfterImport(t *testing.T, objective string) fixture {
+	t.Helper()
+	s := smoothSearch(700)
+	s.Objective, s.Workload.Framework, s.Workload.InputBytes = objective, "spark", goalInputBytes
+	s.MachineTypes, s.ScaleOuts = []string{"c5.xlarge", "r5.2xlarge"}, []uint32{2, 4, 8, 16}
+	runs := (&table{job: "new"}).ok("8xr5.2xlarge", 240, 245, 236, 241, 238, 243).runs
+	for i := range runs {
+		runs[i].Workload = succeeded(wire.ToWorkload(s.GetWorkload()))
+	}
+	f := world{runs: runs}.open(t)
+	succeeded(f.Start(t.Context(), s))
+	succeeded(f.Report(t.Context(), report("new", "c5.xlarge", 2, 970, ok)))
+	succeeded(f.Report(t.Context(), report("new", "c5.xlarge", 4, 540, ok)))
+	return f
+}
+
+func twiceTheWork(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
+	nodes, speed := float64(c.GetScaleOut()), map[string]float64{"c5.xlarge": 1.15, "r5.2xlarge": 2}[c.GetMachineType()]
+	return 100 + 4000/(speed*nodes) + 2*nodes, ok
+}
+
+func TestAnEnlargedStartUsesEarlierRunsAndReturnsToItsType(t *testing.T) {
+	for _, objective := range []string{"cost", "core-hours"} {
+		f, r := searchedAfterImport(t, objective), withInputs(2)
+		r.VaryMachineType = true
+		var sizes []string
+		for _, a := range f.produceWith(t, r, 10, twiceTheWork) {
+			sizes = append(sizes, fmt.Sprint(a.GetConfiguration().GetScaleOut(), "x", a.GetConfiguration().GetMachineType()))
+		}
+		if sizes[0] != "8xr5.2xlarge" || slices.Contains(sizes, "16xr5.2xlarge") || !strings.HasSuffix(sizes[9], "c5.xlarge") {
+			t.Errorf("%s: the job runs on %v", objective, sizes)
+		}
+	}
+}
+
+func TestAnalyzeConsidersTheListedSizesOfTheSearchsType(t *testing.T) {
+	asked := &karasuv1.AnalyzeJobRequest{Job: "new", InputBytes: 1.5 * goalInputBytes}
+	advice := searchedAfterImport(t, "cost").analysisOf(t, asked).GetAdvice()
+	if size := advice.GetProposed(); size.GetMachineType() != "c5.xlarge" || size.GetScaleOut() != 8 {
+		t.Errorf("analyze proposes %v: %v", size, advice.GetReason())
+	}
+}
+
+func TestMoreInputThanInTheSearchIsNoSlowDay(t *testing.T) {
+	s := smoothSearch(700)
+	s.ScaleOuts = []uint32{4, 16}
+	f := searchedOn(t, s, amdahl(20, 2000), 4)
+	if nodes := nodesOfRuns(f.produce(t, withInputs(2), 6, amdahl(20, 4000))); slices.Contains(nodes[1:], 4) {
+		t.Errorf("4 nodes are always late, but the job runs on %v", nodes)
 	}
 }

@@ -51,7 +51,7 @@ func (l *ledger) startFrom(ctx context.Context, r *karasuv1.BeginRunRequest, sea
 	if err != nil {
 		return err
 	}
-	if size := sizeForTarget(measuredSizes(r, state.GetSteps(), result), result, target); !proto.Equal(size, result) {
+	if size := sizeForTarget(measuredSizes(r, measurements(state), result), result, target); !proto.Equal(size, result) {
 		l.status.Baseline, l.state.EnlargedForSeconds = size, target
 	}
 	return nil
@@ -148,7 +148,7 @@ func targetForTrials(r *karasuv1.BeginRunRequest, searched *karasuv1.SearchSetti
 	return seconds
 }
 
-// measuredSize is a size with the medians of its trials.
+// measuredSize is a size with the medians of its runs.
 type measuredSize struct {
 	size               *karasuv1.Configuration
 	seconds, coreHours float64
@@ -165,7 +165,7 @@ func measuredSizes(r *karasuv1.BeginRunRequest, steps []*karasuv1.SearchStep, re
 		if size.GetMachineType() != result.GetMachineType() {
 			isCandidate = r.GetVaryMachineType() && canApply(r, size) && !step.GetOutside()
 		}
-		if !isCandidate || !isMeasuredTrial(step) {
+		if !isCandidate {
 			continue
 		}
 		c := jobs.Configuration(size)
@@ -194,10 +194,23 @@ func sizeForTarget(measured []measuredSize, result *karasuv1.Configuration, targ
 	}).size
 }
 
-// isMeasuredTrial reports whether a step is a trial that completed with a plausible runtime.
-func isMeasuredTrial(step *karasuv1.SearchStep) bool {
-	completed := step.GetRun().GetOutcome() == karasuv1.Outcome_OUTCOME_OK
-	return step.GetRun().GetTrial() && completed && !step.GetImplausible()
+// measurements returns the plausible, completed runs that a search was based on: its trials, and earlier runs with its input.
+func measurements(state *karasuv1.SearchState) []*karasuv1.SearchStep {
+	var lastTrial float64
+	for _, step := range state.GetSteps() {
+		if step.GetRun().GetTrial() {
+			lastTrial = max(lastTrial, step.GetRun().GetStartUnixMillis())
+		}
+	}
+	searchedBytes := state.GetSettings().GetWorkload().GetInputBytes()
+	return slices.DeleteFunc(slices.Clone(state.GetSteps()), func(step *karasuv1.SearchStep) bool {
+		run := step.GetRun()
+		inputBytes := run.GetWorkload().GetInputBytes()
+		hadSameInput := max(inputBytes, searchedBytes) <= params.SameInput*min(inputBytes, searchedBytes)
+		isComparable := hadSameInput && run.GetStartUnixMillis() < lastTrial && !step.GetOutside()
+		completed := run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && !step.GetImplausible()
+		return !completed || !run.GetTrial() && !isComparable
+	})
 }
 
 // canApply reports whether a client can run its job on a size, without changing what the user has stated.

@@ -137,7 +137,8 @@ func (j *Job) BaselineInDoubt() bool {
 	}
 	late := seq.Filter(runs, func(r *history.Run) bool { return r.Late })
 	lateOnce := len(late) == 1 && late[0].Covers(j.Input()) && !j.onsets.latest().lasts()
-	return lateOnce && slices.ContainsFunc(j.Counted, func(r *history.Run) bool {
+	searchHadLessInput := slices.ContainsFunc(runs, func(r *history.Run) bool { return r.Trial && !r.Covers(j.Input()) })
+	return lateOnce && !searchHadLessInput && slices.ContainsFunc(j.Counted, func(r *history.Run) bool {
 		return r.Chosen && r.Completed() && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds
 	})
 }

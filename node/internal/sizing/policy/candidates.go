@@ -17,15 +17,19 @@ func (p *Planner) Candidates() []model.Configuration {
 	j := p.job
 	neededIfLate := seq.Filter(j.Listed.Configurations, p.rules.ListedForLateJob)
 	defaults := seq.Map(j.History.Sizes(j.InputBytes), j.NearestPossible)
-	all := cluster.Distinct(defaults, p.switches(), j.TriedSizes, j.Listed.On(j.Current().MachineType), neededIfLate)
+	listed := j.Listed.On(j.Current().MachineType)
+	if searched := j.History.Search.Size; j.Tried(searched) > 0 {
+		listed = append(listed, j.Listed.On(searched.MachineType)...)
+	}
+	all := cluster.Distinct(defaults, p.switches(), j.TriedSizes, listed, neededIfLate)
 	return seq.Filter(all, p.fitsGoal)
 }
 
 // fitsGoal reports whether the goal allows a configuration. The engine lowers cost, which is proportional
-// to core hours only on one machine type, so such a job leaves its type only for its limits.
+// to core hours only on one machine type, so such a job leaves its own type and its search's only for its limits.
 func (p *Planner) fitsGoal(c model.Configuration) bool {
 	j := p.job
-	leavesType := c.MachineType != j.Own().MachineType && c != j.History.Search.Size
+	leavesType := c.MachineType != j.Own().MachineType && c.MachineType != j.History.Search.Size.MachineType
 	if leavesType && j.Objective() == search.CoreHours && !p.missesLimitsOnOwnType() {
 		return false
 	}

@@ -212,7 +212,7 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 	switch {
 	case j.Logged(), j.Latest.Unconfirmed, alreadyProbed, t.decision.Misses > 0, cluster.Smaller(from, j.Own()):
 		return model.Configuration{}, false
-	case j.OnSearchResult(): // the search has weighed more memory
+	case j.OnSearchResult(), t.guard.BaselineEnlarged: // the search has weighed more memory
 		return model.Configuration{}, false
 	case t.rules.NearTimeout(from): // fewer workers were not tried, so nothing suggests a cliff
 		return model.Configuration{}, false
