@@ -102,9 +102,11 @@ func searchedAfterImport(t *testing.T, objective string) fixture {
 	return f
 }
 
-func twiceTheWork(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
-	nodes, speed := float64(c.GetScaleOut()), map[string]float64{"c5.xlarge": 1.15, "r5.2xlarge": 2}[c.GetMachineType()]
-	return 100 + 4000/(speed*nodes) + 2*nodes, ok
+func onEitherType(work float64) func(int, *karasuv1.Configuration) (float64, karasuv1.Outcome) {
+	return func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
+		nodes, speed := float64(c.GetScaleOut()), map[string]float64{"c5.xlarge": 1.15, "r5.2xlarge": 2}[c.GetMachineType()]
+		return 100 + work/(speed*nodes) + 2*nodes, ok
+	}
 }
 
 func TestAnEnlargedStartUsesEarlierRunsAndReturnsToItsType(t *testing.T) {
@@ -112,7 +114,7 @@ func TestAnEnlargedStartUsesEarlierRunsAndReturnsToItsType(t *testing.T) {
 		f, r := searchedAfterImport(t, objective), withInputs(2)
 		r.VaryMachineType = true
 		var sizes []string
-		for _, a := range f.produceWith(t, r, 10, twiceTheWork) {
+		for _, a := range f.produceWith(t, r, 10, onEitherType(4000)) {
 			sizes = append(sizes, fmt.Sprint(a.GetConfiguration().GetScaleOut(), "x", a.GetConfiguration().GetMachineType()))
 		}
 		if sizes[0] != "8xr5.2xlarge" || slices.Contains(sizes, "16xr5.2xlarge") || !strings.HasSuffix(sizes[9], "c5.xlarge") {
@@ -135,5 +137,15 @@ func TestMoreInputThanInTheSearchIsNoSlowDay(t *testing.T) {
 	f := searchedOn(t, s, amdahl(20, 2000), 4)
 	if nodes := nodesOfRuns(f.produce(t, withInputs(2), 6, amdahl(20, 4000))); slices.Contains(nodes[1:], 4) {
 		t.Errorf("4 nodes are always late, but the job runs on %v", nodes)
+	}
+}
+
+func TestAHeldJobStepsBackToTheSearchsType(t *testing.T) {
+	f, r := searchedAfterImport(t, "energy"), withInputs(1)
+	r.VaryMachineType = true
+	f.produceWith(t, r, 3, onEitherType(2000))
+	r.TargetSeconds = 400
+	if last := f.produceWith(t, r, 10, onEitherType(2000))[9]; last.GetConfiguration().GetMachineType() != "c5.xlarge" {
+		t.Errorf("the job stays on %v: %s", last.GetConfiguration(), last.GetReason())
 	}
 }

@@ -361,3 +361,13 @@ func TestALateJobTriesASizeBetweenItsOwnAndASlowerOne(t *testing.T) {
 		t.Errorf("only 16 nodes are in time, but the job runs on %v", nodes)
 	}
 }
+
+func TestAnAwkwardSizeDoesNotHideANarrowlyEfficientOne(t *testing.T) {
+	s := ladderStudy()
+	s.ScaleOuts = []uint32{1, 2, 4, 8, 16, 32}
+	efficiency := map[float64]float64{1: 1, 2: 0.95, 4: 0.88, 8: 0.4, 16: 0.72, 32: 0.5}
+	state, tried := newFixture(t).follow(t, s, 10, secondsOn(func(nodes float64) float64 { return 9000 / nodes / efficiency[nodes] }).run)
+	if got := state.GetScaling().GetChosenNodes(); got != 16 {
+		t.Errorf("trials on %v end on %d nodes, want 16", tried, got)
+	}
+}

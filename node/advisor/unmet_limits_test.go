@@ -132,3 +132,11 @@ func TestARunSaysThatItsTargetReplacesAnEfficiency(t *testing.T) {
 		}
 	}
 }
+
+func TestAStatedDefaultObjectiveComesFromTheRequest(t *testing.T) {
+	s, asked := smoothSearch(900), storedJob()
+	s.Objective, asked.Objective = "runtime", "cost"
+	if g := searchedOn(t, s, amdahl(100, 2400), 4, 8).recommend(t, asked).GetGoal(); g.GetSources()[0] != "request" {
+		t.Error(g.GetText())
+	}
+}

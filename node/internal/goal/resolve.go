@@ -53,7 +53,8 @@ func Resolve(stated Goal, job Stored) Resolved {
 	}
 	own := stated.over(Goal{Limits: Limits{Deadline: job.TunedDeadline}})
 	out := Resolved{Goal: own.over(searched)}
-	if stated.differs(Goal{}) {
+	replacesObjective := !out.IsStudy() && !slices.Equal(out.Minimised(), searched.Minimised())
+	if stated.differs(Goal{}) || replacesObjective {
 		out.Sources = append(out.Sources, Request)
 	}
 	if own.differs(stated) {

@@ -23,7 +23,7 @@ func TestResolve(t *testing.T) {
 			within(60), Stored{Searched: Goal{Objectives: runtime, Limits: Limits{Deadline: 90, BudgetUSD: 2}}},
 			Goal{Objectives: runtime, Limits: Limits{Deadline: 60, BudgetUSD: 2}}, []Source{Request, Search},
 		},
-		"cost replaces another objective": {Goal{Objectives: cost}, Stored{Searched: Goal{Objectives: runtime}}, Goal{}, nil},
+		"cost replaces another objective": {Goal{Objectives: cost}, Stored{Searched: Goal{Objectives: runtime}}, Goal{}, []Source{Request}},
 		"tuning overrules the search":     {Goal{}, Stored{Searched: within(90), TunedDeadline: 60}, within(60), []Source{Tuning}},
 		"a cleared target stays cleared":  {Goal{}, Stored{Searched: Goal{Limits: Limits{Deadline: 90, Confidence: 0.9}}, DeadlineCleared: true}, Goal{}, nil},
 		"a target ends a study":           {within(60), Stored{Searched: Goal{MinEfficiency: 0.7}}, within(60), []Source{Request}},

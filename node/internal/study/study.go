@@ -90,7 +90,7 @@ func (s Study) pastDoubtfulBound(measured Curve) Study {
 		past.doubtsBound = !past.OwnCurve || s.reaches(others.at(bound.Nodes))
 	case past.OwnCurve:
 		isSudden := s.efficiency(bound) < suddenDrop*s.efficiency(others.at(bound.Nodes))
-		past.doubtsBound = isSudden && s.reaches(past.undecided[0])
+		past.doubtsBound = isSudden && s.reaches(others.at(bound.Nodes))
 	}
 	if past.doubtsBound {
 		return past

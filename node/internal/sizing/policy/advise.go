@@ -154,7 +154,7 @@ func (p *Planner) resizeWithinLimits(candidates []model.Configuration) Advice {
 
 func (p *Planner) whyDeadlineUnmet(candidates []model.Configuration) finding.Finding {
 	best := p.closest(candidates)
-	reason := finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.forecasts.Of(best).High)
+	reason := finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.slowSeconds(best))
 	if best.MachineType != p.job.Current().MachineType {
 		return reason.With("Its machine type is " + best.MachineType + ".")
 	}

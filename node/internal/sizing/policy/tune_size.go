@@ -326,14 +326,18 @@ func (t tuner) searchResultIsLate() bool {
 	return g.BaselineFromSearch && !hasBudget && isClearlyLate
 }
 
-// stepBack returns a smaller trial for a job that its target has enlarged, or else the incumbent. The budget
+// stepBack returns a cheaper trial for a job that its target has enlarged, or else the incumbent. The budget
 // is relative to the baseline, so it would forbid even a trial that costs less than making none.
 func (t tuner) stepBack(candidates []model.Configuration) model.Configuration {
 	from := t.decision.Incumbent
 	if isEnlarged := t.job.Grows(from) && t.rules.Inadequate(t.job.Own()); !isEnlarged && !t.guard.BaselineEnlarged {
 		return from
 	}
-	return t.best(seq.Filter(candidates, func(c model.Configuration) bool { return c == from || cluster.Smaller(c, from) }), from)
+	searchedType := t.job.History.Search.Size.MachineType
+	return t.best(seq.Filter(candidates, func(c model.Configuration) bool {
+		returnsToType := c.MachineType == searchedType && from.MachineType != searchedType
+		return c == from || cluster.Smaller(c, from) || returnsToType && t.forecasts.Cost(c) < t.forecasts.Cost(from)
+	}), from)
 }
 
 // nextSmaller returns the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude.

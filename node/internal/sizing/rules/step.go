@@ -88,10 +88,14 @@ func (k *Checker) shrinksTooFar(c model.Configuration) string {
 	if c.MachineType != k.job.Own().MachineType {
 		factor *= params.NominalMemory
 	}
-	if factor*k.job.MemoryGiB(c) < k.workedGiB*(1-calc.Epsilon) {
-		return "it has less than " + part + " of the memory that has worked"
+	if factor*k.job.MemoryGiB(c) >= k.workedGiB*(1-calc.Epsilon) {
+		return ""
 	}
-	return ""
+	reason := "it has less than " + part + " of the memory that has worked"
+	if !k.job.History.Since.IsZero() {
+		reason += " since the baseline changed"
+	}
+	return reason
 }
 
 // growsTooFar limits growth, unless the user asks about a given input or a target that the job misses.
