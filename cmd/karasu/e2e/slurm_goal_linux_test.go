@@ -69,7 +69,8 @@ func testNewLimit(_ *testing.T, u *slurmUser) {
 
 // testChangedOptions departs from the searched command in several ways, and returns to it after each.
 func testChangedOptions(_ *testing.T, u *slurmUser) {
-	u.script("#SBATCH -n2", "sleep 1")
+	// Slurm's whole seconds could make one size seem twice as slow, which would rule it out.
+	u.script("#SBATCH -n2", "sleep 1; echo 1 >$KARASU_RUNTIME_FILE")
 	u.search("--unit task --nodes 4 --objective runtime -- sbatch md.sh").ends(0, "Best: 4xbatch")
 	for _, c := range []struct{ options, want string }{{"-p gpu", "md on 2xgpu"}, {"-n3", "md on 3xbatch"}, {"-c2", "md on 2xbatch-2cpu"}} {
 		u.begin("run --job md -- sbatch "+c.options+" md.sh").ends(0, c.want)
