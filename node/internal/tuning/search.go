@@ -209,7 +209,8 @@ func measurements(state *karasuv1.SearchState) []*karasuv1.SearchStep {
 		hadSameInput := max(inputBytes, searchedBytes) <= params.SameInput*min(inputBytes, searchedBytes)
 		isComparable := hadSameInput && run.GetStartUnixMillis() < lastTrial && !step.GetOutside()
 		completed := run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && !step.GetImplausible()
-		return !completed || !run.GetTrial() && !isComparable
+		informedSearch := run.GetTrial() || isComparable
+		return !completed || !informedSearch
 	})
 }
 

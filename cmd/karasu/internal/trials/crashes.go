@@ -13,10 +13,13 @@ func (r *Runner) quickCrashes() []*trial {
 	if !r.isStudy() {
 		return nil
 	}
-	crashes := slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return !t.refused || !t.crashed() || t.wasRejected() })
+	crashes := slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return !t.crashedAtOnce() })
 	slices.SortStableFunc(crashes, func(a, b *trial) int { return a.Configuration.ScaleOut - b.Configuration.ScaleOut })
 	return crashes
 }
+
+// crashedAtOnce reports whether the trial's program was started, and failed too soon to be recorded.
+func (t *trial) crashedAtOnce() bool { return t.refused && t.crashed() && !t.wasRejected() }
 
 // wasRejected reports whether Slurm did not accept the trial's job.
 func (t *trial) wasRejected() bool { return t.OnSlurm() && t.ending.JobID == "" }
@@ -32,9 +35,10 @@ func (r *Runner) mayBeException(t *trial) bool {
 func (r *Runner) repeatOnlyCrash(ctx context.Context, end End) End {
 	result := configuration(r.state.GetIncumbent().GetConfiguration())
 	crashes := slices.DeleteFunc(r.quickCrashes(), func(t *trial) bool { return t.Configuration.ScaleOut < result.ScaleOut })
-	hasNoTrialLeft := (end == Concluded || end == Blocked) && len(r.running) == 0 && r.failure == nil
+	hasNoTrialLeft := end == Concluded || end == Blocked
+	wouldEnd := hasNoTrialLeft && r.isIdle()
 	mayRepeat := r.commandHasWorked() && !r.hasRepeatedCrash && r.begun() < r.Limits.Runs
-	if !hasNoTrialLeft || !mayRepeat || len(crashes) != 1 {
+	if !wouldEnd || !mayRepeat || len(crashes) != 1 {
 		return end
 	}
 	r.hasRepeatedCrash, crashes[0].refused = true, false

@@ -33,8 +33,7 @@ func (r *Runner) tryOwnSize(ctx context.Context) error {
 
 func (r *Runner) needsOwnSize() bool {
 	own, steps := r.Launch.Launcher.Own, r.state.GetSteps()
-	isIdle := len(r.running) == 0 && r.failure == nil
-	if !r.Launch.Launcher.Slurm || r.isStudy() || !isIdle {
+	if !r.Launch.Launcher.Slurm || r.isStudy() || !r.isIdle() {
 		return false
 	}
 	hasWorked := slices.ContainsFunc(steps, func(s *karasuv1.SearchStep) bool { return s.GetRun().GetOutcome() != karasuv1.Outcome_OUTCOME_FAILED })

@@ -323,6 +323,9 @@ func (r *Runner) concluded(next *karasuv1.Suggestion) bool {
 	return next.GetStop() && (next.GetExhausted() || r.begun() >= r.Limits.MinRuns)
 }
 
+// isIdle reports whether no trial is running, and no error prevents another.
+func (r *Runner) isIdle() bool { return len(r.running) == 0 && r.failure == nil }
+
 // begun returns the number of trials that have added a run, or are running.
 func (r *Runner) begun() int { return r.Spent().Trials + len(r.running) }
 

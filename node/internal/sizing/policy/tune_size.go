@@ -334,10 +334,13 @@ func (t tuner) stepBack(candidates []model.Configuration) model.Configuration {
 		return from
 	}
 	searchedType := t.job.History.Search.Size.MachineType
-	return t.best(seq.Filter(candidates, func(c model.Configuration) bool {
+	isStepBack := func(c model.Configuration) bool {
+		isNoLarger := c == from || cluster.Smaller(c, from)
 		returnsToType := c.MachineType == searchedType && from.MachineType != searchedType
-		return c == from || cluster.Smaller(c, from) || returnsToType && t.forecasts.Cost(c) < t.forecasts.Cost(from)
-	}), from)
+		savesByReturning := returnsToType && t.forecasts.Cost(c) < t.forecasts.Cost(from)
+		return isNoLarger || savesByReturning
+	}
+	return t.best(seq.Filter(candidates, isStepBack), from)
 }
 
 // nextSmaller returns the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude.
