@@ -23,6 +23,12 @@ const (
 // ProductionOrigin begins the origin of a run that karasu run, or another client of tuning, has reported.
 const ProductionOrigin = "karasu-run/"
 
+// IsProduction reports whether an origin is that of such a run. A site's daemon stores the origins that a user
+// imports below a prefix, which does not change their meaning.
+func IsProduction(origin string) bool {
+	return strings.HasPrefix(origin, ProductionOrigin) || strings.Contains(origin, "/"+ProductionOrigin)
+}
+
 // SameRun reports whether a reported run, whose Start is the time of the report, and an
 // imported run are the same execution. Job, configuration and success must be equal, and
 // one of these must hold:
@@ -43,7 +49,7 @@ func SameRun(reported, imported *model.Run) bool {
 	}
 	sinceStart := reported.Start.Sub(imported.Start)
 	// Production often follows a search at once, on the size and with the runtime of its best trial.
-	followsInProduction := sinceStart < 0 && strings.HasPrefix(imported.Origin, ProductionOrigin)
+	followsInProduction := sinceStart < 0 && IsProduction(imported.Origin)
 	sinceMidpoint, sinceEnd := sinceStart-imported.Runtime()/2, sinceStart-imported.Runtime()
 	switch {
 	case followsInProduction || sinceStart < -clockSkew || sinceEnd > sameWeek:

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -65,7 +64,7 @@ func answersClaim(s *karasuv1.Search, imported *model.Run) bool {
 	claims := slices.Concat(s.GetClaims(), s.GetRepeatClaims(), s.GetResult().GetSpareClaims())
 	isClaimed := slices.ContainsFunc(claims, func(c *karasuv1.Configuration) bool { return proto.Equal(c, size) })
 	endedBefore := !imported.Start.IsZero() && wire.FromTime(imported.Start.Add(imported.Runtime())) < s.GetCreatedUnixMillis()
-	isProduction := strings.HasPrefix(imported.Origin, job.ProductionOrigin)
+	isProduction := job.IsProduction(imported.Origin)
 	return isClaimed && !isProduction && !endedBefore
 }
 

@@ -7,7 +7,6 @@ package doubt
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -114,7 +113,7 @@ func WithoutOtherWork(runs []model.Run, style model.Style) []model.Run {
 		agrees := func(seconds float64) bool {
 			return max(seconds/r.RuntimeSeconds, r.RuntimeSeconds/seconds) <= sameWorkFactor
 		}
-		isProduction := !r.Trial && (r.Start.After(begun) || strings.HasPrefix(r.Origin, job.ProductionOrigin))
+		isProduction := !r.Trial && (r.Start.After(begun) || job.IsProduction(r.Origin))
 		return isProduction && !slices.ContainsFunc(studied[r.Configuration], agrees)
 	})
 }

@@ -107,9 +107,11 @@ func TestOtherWorkIsNotPartOfAStudy(t *testing.T) {
 	}
 	first, second, beforeRestart := run(5, 1, 100), run(5, 2, 50), run(1, 2, 100)
 	first.Trial, second.Trial, beforeRestart.Origin = true, true, job.ProductionOrigin+"1"
+	movedToSite := run(2, 2, 900)
+	movedToSite.Origin = "user:ada/" + job.ProductionOrigin + "2"
 	imported, agreeing, longer := run(1, 4, 30), run(6, 2, 52), run(6, 2, 500)
 	want := []model.Run{imported, first, second, agreeing}
-	if got := WithoutOtherWork(append([]model.Run{beforeRestart, longer}, want...), model.ComputeBound); !reflect.DeepEqual(got, want) {
+	if got := WithoutOtherWork(append([]model.Run{beforeRestart, movedToSite, longer}, want...), model.ComputeBound); !reflect.DeepEqual(got, want) {
 		t.Errorf("the curve has the runs %+v", got)
 	}
 }

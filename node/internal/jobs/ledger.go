@@ -3,7 +3,6 @@ package jobs
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -62,7 +61,7 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 		h.Runs = append(h.Runs, r)
 		if len(entries) > 0 {
 			byID[r.ID()] = r
-			r.Archived = strings.HasPrefix(r.Origin, ReportOrigin) && r.Start.Before(Start(entries[0]))
+			r.Archived = job.IsProduction(r.Origin) && r.Start.Before(Start(entries[0]))
 		}
 	}
 	if requested {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
@@ -118,7 +117,7 @@ func (l *Loader) History(ctx context.Context, runs []model.Run) (history.History
 func (l *Loader) WithLogs(ctx context.Context, runs []model.Run) (out []*history.Run, err error) {
 	out = history.Wrap(runs)
 	db, ok := l.from.(details)
-	logged := slices.DeleteFunc(slices.Clone(out), func(r *history.Run) bool { return !ok || r.Origin == "" || strings.HasPrefix(r.Origin, ReportOrigin) })
+	logged := slices.DeleteFunc(slices.Clone(out), func(r *history.Run) bool { return !ok || r.Origin == "" || job.IsProduction(r.Origin) })
 	for _, r := range history.Sample(history.Chronological(logged)) {
 		if r.Log, err = l.log(ctx, db, r.ID()); err != nil {
 			return nil, err

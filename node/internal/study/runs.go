@@ -2,7 +2,6 @@ package study
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
@@ -22,6 +21,6 @@ func Runs(all []model.Run) []model.Run {
 		return all
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(r model.Run) bool {
-		return !r.Trial && (hasTrial[r.Configuration] || strings.HasPrefix(r.Origin, job.ProductionOrigin))
+		return !r.Trial && (hasTrial[r.Configuration] || job.IsProduction(r.Origin))
 	})
 }

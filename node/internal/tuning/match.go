@@ -5,10 +5,10 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/pricing"
@@ -56,7 +56,7 @@ func (l *ledger) matchImports(ctx context.Context) error {
 			}
 			continue
 		}
-		if r.Trial || strings.HasPrefix(r.Origin, jobs.ReportOrigin) || l.launcherOf(&r, true) == nil {
+		if r.Trial || job.IsProduction(r.Origin) || l.launcherOf(&r, true) == nil {
 			continue
 		}
 		x, err := l.execution(ctx, id)
