@@ -23,7 +23,9 @@ def count_collectives() -> int:
     dist = sys.modules.get("torch.distributed")
     if dist is None or not dist.is_available():
         return 0
-    groups = list(dist.distributed_c10d._world.pg_map)
+    registered = list(dist.distributed_c10d._world.pg_map.items())
+    # The backend "fake" fills unused dimensions of a device mesh. It never waits, and has no count.
+    groups = [group for group, (backend, _) in registered if backend != "fake"]
     return sum(group._get_sequence_number_for_group() for group in groups)
 
 

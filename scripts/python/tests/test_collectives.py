@@ -23,7 +23,7 @@ class Process:
         self.now = 0.0
         self.collectives = 0
         self.looks = 0
-        self.groups: list[object] = [self]
+        self.groups: dict[object, tuple[str, None]] = {self: ("gloo", None)}  # Backend and store.
         clock = SimpleNamespace(monotonic=lambda: self.now)
         monkeypatch.setattr("karasu._step_times.time", clock)
         monkeypatch.setattr("karasu._collectives.time", clock)
@@ -89,6 +89,16 @@ def test_nothing_is_reported_if_collectives_cannot_be_counted(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     process = Process(monkeypatch)
-    process.groups.append(object())
+    process.groups[object()] = ("custom", None)
     assert process.train(early_wait=25) == {}
     assert sum("step times are not reported" in message for message in caplog.messages) == 1
+
+
+def test_groups_that_communicate_nothing_are_skipped(monkeypatch: pytest.MonkeyPatch) -> None:
+    class FakeGroup:
+        def _get_sequence_number_for_group(self) -> int:
+            raise RuntimeError("Backend fake does not yet support sequence numbers.")
+
+    process = Process(monkeypatch)
+    process.groups[FakeGroup()] = ("fake", None)
+    assert process.train(early_wait=25) == {"host": 5}
