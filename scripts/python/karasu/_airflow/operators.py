@@ -22,6 +22,11 @@ _ID_OPTIONS = ("batch_id", "request_id", "idempotency_token", "client_request_to
 _GENERATED_ID = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}")
 _PROGRAM_KEYS = ("mainApplicationFile", "entryPoint", "python_file", "main_python_file_uri")
 
+# The platforms' time limits for a definition that states none, from their API references.
+_EMR_SERVERLESS_MINUTES = 720
+_GLUE_MINUTES, _GLUE_MINUTES_BEFORE_5_0 = 480, 2880
+_DATAPROC_BATCH_SECONDS = 4 * 3600  # Runtimes before 2.1 have no limit.
+
 
 def _find(parent: Any, key: str) -> list[Any]:
     """Return the values of a key at any depth."""
@@ -342,7 +347,7 @@ class _EmrServerless(Adapter):
         return bool(self.task.wait_for_completion)
 
     def limit(self, definition: Any) -> float:
-        minutes = definition.get("executionTimeoutMinutes", 0)
+        minutes = definition.get("executionTimeoutMinutes", _EMR_SERVERLESS_MINUTES)
         return _shortest(_waiter_seconds(self.task), 60 * minutes)
 
 
@@ -392,7 +397,9 @@ class _Glue(Adapter):
 
     def limit(self, definition: Any) -> float:
         waiter = _waiter_seconds(self.task) if self.task.deferrable else 0
-        return _shortest(waiter, 60 * definition.get("Timeout", 0))
+        is_old = _predates(definition.get("GlueVersion"), (5, 0))
+        default = _GLUE_MINUTES_BEFORE_5_0 if is_old else _GLUE_MINUTES
+        return _shortest(waiter, 60 * definition.get("Timeout", default))
 
     def confirm(self, result: Any) -> str:
         # Some versions of the operator also succeed if someone stops the job.
@@ -477,7 +484,14 @@ class _DataprocBatch(Adapter):
 
     def limit(self, definition: Any) -> float:
         execution = definition.get("environment_config", {}).get("execution_config", {})
-        return _seconds(execution.get("ttl"))
+        is_old = _predates(definition.get("runtime_config", {}).get("version"), (2, 1))
+        return _seconds(execution.get("ttl")) or (0 if is_old else _DATAPROC_BATCH_SECONDS)
+
+
+def _predates(version: Any, release: tuple[int, int]) -> bool:
+    """Report whether a version is stated and older. Without one, a platform uses a recent one."""
+    stated = re.match(r"(\d+)\.(\d+)", str(version))
+    return stated is not None and (int(stated[1]), int(stated[2])) < release
 
 
 def _seconds(duration: Any) -> float:
