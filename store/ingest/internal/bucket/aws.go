@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -13,14 +14,28 @@ import (
 
 var errNoAWSCredentials = errors.New("no AWS credentials")
 
+func loadAWSConfig(ctx context.Context) (aws.Config, error) {
+	return config.LoadDefaultConfig(ctx, config.WithDefaultRegion("us-east-1"), // STS needs one
+		config.WithCredentialsCacheOptions(func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = time.Minute }))
+}
+
+// profileEndpoint returns the endpoint_url of the profile's section for S3, or else of the profile; "" is none.
+func profileEndpoint(ctx context.Context, c aws.Config) string {
+	if ignored, _, _ := config.GetIgnoreConfiguredEndpoints(ctx, c.ConfigSources); ignored {
+		return ""
+	}
+	for _, source := range c.ConfigSources {
+		if profile, isProfile := source.(config.SharedConfig); isProfile {
+			ofS3, _, _ := profile.GetServiceBaseEndpoint(ctx, "S3") // a look-up in a map
+			return cmp.Or(ofS3, profile.BaseEndpoint)
+		}
+	}
+	return ""
+}
+
 // awsCredentials selects one source of credentials, as the AWS CLI does, and returns its error
 // instead of continuing under another identity.
-func awsCredentials(ctx context.Context) (*credentials.Credentials, error) {
-	c, err := config.LoadDefaultConfig(ctx, config.WithDefaultRegion("us-east-1"), // STS needs one
-		config.WithCredentialsCacheOptions(func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = time.Minute }))
-	if err != nil {
-		return nil, err
-	}
+func awsCredentials(ctx context.Context, c aws.Config) (*credentials.Credentials, error) {
 	p := awsProvider{c.Credentials}
 	if _, err := p.retrieve(ctx); err != nil {
 		if aws.IsCredentialsProvider(c.Credentials, (*ec2rolecreds.Provider)(nil)) { // nothing else is configured

@@ -28,8 +28,17 @@ type s3Store struct {
 }
 
 func openS3(ctx context.Context, bucket string) (store, error) {
+	return openS3At(ctx, bucket, "https://s3.amazonaws.com")
+}
+
+// openS3At uses the global endpoint unless another is configured.
+func openS3At(ctx context.Context, bucket, global string) (store, error) {
 	s := &s3Store{bucket: bucket, denied: "the credentials need s3:ListBucket and s3:GetObject"}
-	creds, err := awsCredentials(ctx)
+	settings, err := loadAWSConfig(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("get AWS credentials: %w", err)
+	}
+	creds, err := awsCredentials(ctx, settings)
 	if err != nil && !errors.Is(err, errNoAWSCredentials) {
 		return nil, fmt.Errorf("get AWS credentials: %w", err)
 	}
@@ -37,11 +46,22 @@ func openS3(ctx context.Context, bucket string) (store, error) {
 	if creds == nil { // the bucket may be public
 		s.denied = "no AWS credentials were found; set AWS_PROFILE (after aws sso login), or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
 	}
-	endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
+	endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), profileEndpoint(ctx, settings))
 	if endpoint != "" { // AWS itself reports each bucket's region
 		o.Region = cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	}
-	return s, s.connect(cmp.Or(endpoint, "https://s3.amazonaws.com"), o)
+	endpoint = cmp.Or(endpoint, global)
+	if err := s.connect(endpoint, o); err != nil {
+		return nil, err
+	}
+	// The configured region need not be the bucket's, so it is only the fallback. The global endpoint
+	// refuses to locate buckets in the regions that were launched after March 2019.
+	_, err = s.client.GetBucketLocation(ctx, bucket)
+	if refused := minio.ToErrorResponse(err).StatusCode; refused == http.StatusBadRequest || refused == http.StatusForbidden {
+		o.Region = settings.Region
+		return s, s.connect(endpoint, o)
+	}
+	return s, nil // the listing reports any other error
 }
 
 // openGCS uses Google's XML API, which accepts OAuth tokens in place of S3 signatures.
@@ -62,7 +82,7 @@ func openGCS(ctx context.Context, bucket string) (_ store, err error) {
 func (s *s3Store) connect(endpoint string, o minio.Options) error {
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.RequestURI() != "/" {
-		return errors.New("the endpoint in the environment must have the form https://HOST[:PORT]")
+		return errors.New("the configured endpoint must have the form https://HOST[:PORT]")
 	}
 	o.Secure, o.MaxRetries = u.Scheme == "https", attempts
 	o.Creds = cmp.Or(o.Creds, credentials.NewStatic("", "", "", credentials.SignatureAnonymous))
@@ -101,6 +121,8 @@ func (s *s3Store) explain(err error) error {
 	switch r := minio.ToErrorResponse(err); {
 	case r.StatusCode == http.StatusPreconditionFailed:
 		return errChanged
+	case r.Code == "IllegalLocationConstraintException":
+		return fmt.Errorf("%w (set AWS_REGION to the bucket's region)", err)
 	case r.Code == "AccessDenied":
 		return fmt.Errorf("%w (%s)", err, s.denied)
 	}
