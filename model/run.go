@@ -75,6 +75,8 @@ type Run struct {
 	// Doubt says why the run may not be comparable with the job's others, according to its source. Such
 	// a run is published only after the user's approval. The text is private, and has at most [MaxName] bytes.
 	Doubt string
+	// Timing says whether RuntimeSeconds covers the whole run.
+	Timing Timing
 }
 
 // MeanScaleOut is the average number of nodes or executors held: what the run is billed for.
@@ -100,6 +102,9 @@ func (r Run) Validate() error {
 	}
 	if _, known := outcomeNames[r.Outcome]; !known {
 		return invalid("outcome", "must be ok, failed or timeout")
+	}
+	if !r.Timing.known() {
+		return invalid("timing", "is unknown: %d", int(r.Timing))
 	}
 	unknown := r.Outcome == Failed && r.RuntimeSeconds == 0
 	if !unknown {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
@@ -25,11 +26,12 @@ const (
 	autoNamedColumn = "auto_named"
 	trialColumn     = "search_trial"
 	doubtColumn     = "run_doubt"
+	timingColumn    = "run_timing"
 )
 
 // ExportColumns returns the fixed columns, followed by the optional ones that a run needs.
 func ExportColumns(runs []*karasuv1.Run) []string {
-	optional := map[string]bool{heldShareColumn: false, autoNamedColumn: false, trialColumn: false, doubtColumn: false}
+	optional := map[string]bool{heldShareColumn: false, autoNamedColumn: false, trialColumn: false, doubtColumn: false, timingColumn: false}
 	var names []string
 	for _, c := range runtable.Columns() {
 		if _, is := optional[c.Name]; !is && !strings.HasPrefix(c.Name, argumentPrefix) {
@@ -41,6 +43,7 @@ func ExportColumns(runs []*karasuv1.Run) []string {
 		optional[autoNamedColumn] = optional[autoNamedColumn] || r.GetAutoNamed()
 		optional[trialColumn] = optional[trialColumn] || r.GetTrial()
 		optional[doubtColumn] = optional[doubtColumn] || r.GetDoubt() != ""
+		optional[timingColumn] = optional[timingColumn] || r.GetTiming() != karasuv1.Timing_TIMING_UNSPECIFIED
 		for _, a := range r.GetWorkload().GetArguments() {
 			optional[argumentPrefix+a.GetName()] = true
 		}
@@ -74,6 +77,9 @@ func exportRow(r *karasuv1.Run) map[string]any {
 	}
 	if r.GetTrial() {
 		row[trialColumn] = true
+	}
+	if timing := model.Timing(r.GetTiming()); timing != model.TimingMeasured {
+		row[timingColumn] = timing.String()
 	}
 	m := r.GetMetrics()
 	for name, p := range map[string]*karasuv1.Percentiles{"cpu": m.GetCpu(), "memory": m.GetMemory(), "disk": m.GetDisk(), "network": m.GetNetwork()} {

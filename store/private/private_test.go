@@ -368,3 +368,29 @@ func TestConcurrentUse(t *testing.T) {
 		t.Errorf("%d runs, %v", n, err)
 	}
 }
+
+func TestAnImportKeepsTheTimingOfItsReport(t *testing.T) {
+	for _, importFirst := range []bool{true, false} {
+		db, imported := open(t, t.TempDir()), run("a", 1)
+		reported := imported
+		reported.Start, reported.Trial, reported.Timing = imported.Start.Add(imported.Runtime()), true, model.TimingRestarted
+		s := search("a")
+		s.Runs = []*karasuv1.Run{wire.FromRun(reported)}
+		if importFirst {
+			add(t, db, 1, 0, imported)
+		}
+		if err := db.PutSearch(t.Context(), s, reported); err != nil {
+			t.Fatal(err)
+		}
+		if !importFirst {
+			add(t, db, 1, 0, imported)
+		}
+		runs, err := db.Runs(t.Context(), private.Filter{Job: "a"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(runs) != 1 || runs[0].ID() != imported.ID() || runs[0].Timing != model.TimingRestarted {
+			t.Errorf("import first: %t; stored %+v, want the imported run as restarted", importFirst, runs)
+		}
+	}
+}

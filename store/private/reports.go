@@ -1,6 +1,7 @@
 package private
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 const maxReportMatches = 1000
 
 // mergeReport replaces the search's ith run with an imported run, if it is a report of it.
+// The imported run then inherits the report's timing.
 func mergeReport(s *karasuv1.Search, i int, imported *model.Run) bool {
 	m := s.GetRuns()[i]
 	// Searches of older versions also hold the runs from before they began.
@@ -34,6 +36,7 @@ func mergeReport(s *karasuv1.Search, i int, imported *model.Run) bool {
 	if indexOfRun(s, id) >= 0 {
 		return false
 	}
+	imported.Timing = inheritedTiming(&reported, imported)
 	s.Runs[i], s.ImportedRuns = wire.FromRun(*imported), append(s.ImportedRuns, id)
 	return true
 }
@@ -64,11 +67,26 @@ func supersedeReport(t *indexTxn, imported *model.Run) error {
 	}
 	for i, m := range s.GetRuns() {
 		if mergeReport(s, i, imported) {
-			return errors.Join(deleteRun(t, m.GetId()), writeSearch(t, s), markTrials(t, imported.ID()))
+			return errors.Join(deleteRun(t, m.GetId()), writeSearch(t, s), markMerged(t, s, imported.ID()))
 		}
 	}
 	if answersClaim(s, imported) {
 		return markTrials(t, imported.ID())
+	}
+	return nil
+}
+
+// markMerged gives imported runs what their search knows of them.
+func markMerged(t *indexTxn, s *karasuv1.Search, ids ...string) error {
+	for _, id := range ids {
+		reported := model.TimingMeasured
+		if i := indexOfRun(s, id); i >= 0 {
+			reported = model.Timing(s.GetRuns()[i].GetTiming())
+		}
+		err := amendRun(t, id, func(r *model.Run) { r.Trial, r.Timing = true, cmp.Or(r.Timing, reported) })
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -35,7 +35,8 @@ func (d *DB) AddRuns(ctx context.Context, runs []model.Run) (added, unchanged in
 	if err != nil {
 		return 0, 0, err
 	}
-	if added > 0 {
+	mayHaveAmended := slices.ContainsFunc(clean, func(r model.Run) bool { return r.Timing.Partial() })
+	if added > 0 || mayHaveAmended {
 		d.kv.Notify()
 	}
 	return added, len(runs) - added, nil
@@ -71,6 +72,11 @@ func addRuns(t *indexTxn, runs []model.Run) (added int, err error) {
 		present, err := t.Has(append([]byte{runPrefix}, id...))
 		if err != nil {
 			return 0, err
+		}
+		if present && r.Timing.Partial() { // a second source may know more of the same runtime
+			if err := amendRun(t, m.GetId(), func(stored *model.Run) { stored.Timing = r.Timing }); err != nil {
+				return 0, err
+			}
 		}
 		if present {
 			continue

@@ -47,7 +47,7 @@ func (d *DB) PutSearch(ctx context.Context, s *karasuv1.Search, runs ...model.Ru
 		if err := touchLatest(ctx, d, t, s.GetSettings().GetWorkload().GetJob()); err != nil {
 			return err
 		}
-		return markTrials(t, s.GetImportedRuns()...)
+		return markMerged(t, s, s.GetImportedRuns()...)
 	})
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -35,27 +36,41 @@ func (d *DB) MarkTrials(ctx context.Context, ids []string) error {
 
 func markTrials(t *indexTxn, ids ...string) error {
 	for _, id := range ids {
-		raw, err := hex.DecodeString(id)
-		if err != nil {
-			return fmt.Errorf("run ID: %w", err)
-		}
-		r, err := storedRun(t.Txn, raw)
-		if err != nil {
-			return err
-		}
-		if r == nil || r.Trial {
-			continue
-		}
-		r.Trial = true
-		if err := t.setRun(raw, wire.FromRun(*r)); err != nil {
-			return err
-		}
-		// The index holds a copy of the run.
-		if err := errors.Join(t.unindexRun(raw, *r), t.indexRun(raw, *r)); err != nil {
+		if err := amendRun(t, id, func(r *model.Run) { r.Trial = true }); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// amendRun changes facts that are no part of a run's ID. It skips an ID that no run has.
+func amendRun(t *indexTxn, id string, amend func(*model.Run)) error {
+	raw, err := hex.DecodeString(id)
+	if err != nil {
+		return fmt.Errorf("run ID: %w", err)
+	}
+	old, err := storedRun(t.Txn, raw)
+	if err != nil || old == nil {
+		return err
+	}
+	r := *old
+	amend(&r)
+	if sameRun(*old, r) {
+		return nil
+	}
+	// The index holds a copy of the run.
+	return errors.Join(t.setRun(raw, wire.FromRun(r)), t.unindexRun(raw, *old), t.indexRun(raw, r))
+}
+
+// inheritedTiming returns the timing of a run that replaces another record of itself. What is known
+// of a runtime lasts as long as that runtime, and no other source undoes a restart.
+func inheritedTiming(old, r *model.Run) model.Timing {
+	sameRuntime := math.Abs(old.RuntimeSeconds-r.RuntimeSeconds) <= 1
+	stillHolds := sameRuntime || old.Timing == model.TimingRestarted
+	if r.Timing == model.TimingMeasured && stillHolds {
+		return old.Timing
+	}
+	return r.Timing
 }
 
 // answersClaim reports whether an imported run is one that a search is waiting for.

@@ -32,6 +32,7 @@ func FromRun(r model.Run) *karasuv1.Run {
 		Billing:         fromBilling(r.Billing),
 		Trial:           r.Trial,
 		Doubt:           r.Doubt,
+		Timing:          karasuv1.Timing(r.Timing),
 	}
 }
 
@@ -73,7 +74,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Workload: w, Configuration: c, RuntimeSeconds: m.GetRuntimeSeconds(),
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
-		Trial: m.GetTrial(), Doubt: m.GetDoubt(),
+		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()),
 	}
 	if err := r.Validate(); err != nil {
 		return model.Run{}, err

@@ -28,6 +28,7 @@ func TestRunRoundTrip(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := run()
 		r.Outcome = rapid.SampledFrom([]model.Outcome{model.OK, model.Failed, model.Timeout}).Draw(rt, "outcome")
+		r.Timing = model.Timing(rapid.IntRange(0, int(model.TimingClockGap)).Draw(rt, "timing"))
 		r.RuntimeSeconds = rapid.Float64Range(1e-3, 1e8).Draw(rt, "runtime")
 		r.Workload.InputBytes = rapid.SampledFrom([]float64{0, 1, 1e9, 1 << 60}).Draw(rt, "input")
 		r.Workload.Job = model.NormalizeName(rapid.StringOfN(rapid.RuneFrom([]rune("aé\u0301 /\"%")), 0, 20, -1).Draw(rt, "job"))
@@ -75,6 +76,7 @@ func TestToRunRefuses(t *testing.T) {
 		"huge scale-out":    func(m *karasuv1.Run) { m.Configuration.ScaleOut = math.MaxUint32 },
 		"no outcome":        func(m *karasuv1.Run) { m.Outcome = 0 },
 		"unknown outcome":   func(m *karasuv1.Run) { m.Outcome = 99 },
+		"unknown timing":    func(m *karasuv1.Run) { m.Timing = 99 },
 		"NaN runtime":       func(m *karasuv1.Run) { m.RuntimeSeconds = math.NaN() },
 		"zero runtime":      func(m *karasuv1.Run) { m.RuntimeSeconds = 0 },
 		"NaN start":         func(m *karasuv1.Run) { m.StartUnixMillis = math.NaN() },
@@ -102,5 +104,23 @@ func TestToRunRefuses(t *testing.T) {
 	}
 	if o := wire.FromOutcome(model.Outcome(9)); o != karasuv1.Outcome_OUTCOME_UNSPECIFIED {
 		t.Errorf("unknown outcome becomes %v", o)
+	}
+}
+
+func TestTimingKeepsItsMeaningAndTheID(t *testing.T) {
+	want := map[model.Timing]karasuv1.Timing{
+		model.TimingMeasured: karasuv1.Timing_TIMING_UNSPECIFIED, model.TimingStated: karasuv1.Timing_TIMING_STATED,
+		model.TimingRestarted: karasuv1.Timing_TIMING_RESTARTED, model.TimingAmbiguous: karasuv1.Timing_TIMING_AMBIGUOUS,
+		model.TimingClockGap: karasuv1.Timing_TIMING_CLOCK_GAP,
+	}
+	if len(want) != len(karasuv1.Timing_name) {
+		t.Errorf("the schema has %d timings, and the model %d", len(karasuv1.Timing_name), len(want))
+	}
+	for timing, wired := range want {
+		r := run()
+		r.Timing = timing
+		if m := wire.FromRun(r); m.GetTiming() != wired || m.GetId() != run().ID() {
+			t.Errorf("%s became %s, with the ID %s instead of %s", timing, m.GetTiming(), m.GetId(), run().ID())
+		}
 	}
 }

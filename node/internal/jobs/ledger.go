@@ -157,6 +157,7 @@ func wasDisturbed(e *karasuv1.TunedRun) bool {
 func applyEntry(r *history.Run, e *karasuv1.TunedRun, requested bool) {
 	r.Tuning, r.Outcome = TuningOf(e), cmp.Or(outcome(e), r.Outcome)
 	r.Start, r.RuntimeSeconds, r.Workload.InputBytes = Start(e), e.GetRuntimeSeconds(), e.GetInputBytes()
+	r.Timing = cmp.Or(model.Timing(e.GetTiming()), r.Timing)
 	r.Excluded = wasDisturbed(e)
 	r.Lost = e.GetVerdict() == string(harm.Lost)
 	if c := Configuration(e.GetConfiguration()); requested && c.ScaleOut > 0 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing"
@@ -19,6 +20,7 @@ const (
 	unbilledReason         = "the billed time is unknown, since the run may have waited in a queue"
 	unbilledBaselineReason = "the billed time of the baseline's runs is unknown"
 	uncheckedReason        = "the job may have changed since its last run on the baseline"
+	partialReason          = "the runtime may not cover the whole run"
 	enlargedReason         = "Karasu has chosen the baseline, because the result of the job's search would have been late"
 )
 
@@ -89,6 +91,8 @@ func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
 		e.BaselineCostUsd = e.CostUsd
 	case verdict == harm.Lost: // it has to be repeated, so it replaced nothing
 		e.BaselineCostUsd = new(float64)
+	case model.Timing(e.GetTiming()).Partial():
+		e.UnpricedReason = partialReason
 	case (stated.GetUnbilledQueue() || e.GetBilled()) && !b.baselineBilled:
 		e.UnpricedReason = unbilledBaselineReason
 	case m.Seconds > 0:
@@ -139,7 +143,7 @@ func recordTime(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) {
 	wall := r.GetRuntimeSeconds()
 	e.Billed = r.GetBilledSeconds() > 0
 	e.ExcludesQueue = r.GetExcludesQueue()
-	e.RuntimeSeconds = wall
+	e.RuntimeSeconds, e.Timing = wall, r.GetTiming()
 	if e.GetBilled() {
 		e.RuntimeSeconds = min(r.GetBilledSeconds(), wall)
 	}

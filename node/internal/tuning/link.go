@@ -80,6 +80,9 @@ func (l *ledger) link(ctx context.Context, e *karasuv1.TunedRun, ids ...string) 
 		e.Verdict = string(harm.Pending) // it is judged again
 	}
 	e.Imported, e.RuntimeSeconds = true, cmp.Or(seconds, wall)
+	if e.GetTiming() != karasuv1.Timing_TIMING_RESTARTED { // a log has its own clock, but covers only one attempt
+		e.Timing = karasuv1.Timing_TIMING_UNSPECIFIED
+	}
 	e.OverheadSeconds = max(wall-e.GetRuntimeSeconds(), 0)
 	return l.confirmSize(ctx, e, all)
 }

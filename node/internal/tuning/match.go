@@ -149,6 +149,7 @@ func (l *ledger) storeReports() {
 			r := model.Run{
 				Workload: w, Configuration: jobs.Configuration(e.GetConfiguration()), RuntimeSeconds: e.GetRuntimeSeconds(), Outcome: outcome,
 				Start: jobs.Start(e), AutoNamed: inferred, Origin: advisor.ReportOrigin + model.OriginID(w.Job+"\x00"+e.GetRunId()),
+				Timing: model.Timing(e.GetTiming()),
 			}
 			r.Billing = pricing.Billing(e.GetPricing(), r.Configuration.ScaleOut)
 			e.StoredRunId, l.added, l.runs = r.ID(), append(l.added, r), append(l.runs, r)

@@ -166,6 +166,7 @@ func checkFinish(r *karasuv1.FinishRunRequest) (job string, start time.Time, err
 	if r.GetResult() == succeeded {
 		run.Outcome = model.OK
 	}
+	run.Timing = model.Timing(r.GetTiming())
 	return w.Job, start, cmp.Or(err, run.Validate(), checkSeconds("billed time", r.GetBilledSeconds()), checkLimit(r.GetLimitSeconds()))
 }
 

@@ -75,6 +75,68 @@ func (Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_karasu_v1_api_proto_rawDescGZIP(), []int{0}
 }
 
+// Timing is what a run's source knows about its runtime. With RESTARTED, AMBIGUOUS or CLOCK_GAP, the
+// runtime may not cover the whole run, so the run is no measurement.
+type Timing int32
+
+const (
+	// Nothing is known against the runtime.
+	Timing_TIMING_UNSPECIFIED Timing = 0
+	// A trial stated its runtime itself, in place of the time that its command took.
+	Timing_TIMING_STATED Timing = 1
+	// The run was requeued or restarted, and the runtime is that of its last attempt.
+	Timing_TIMING_RESTARTED Timing = 2
+	// The runtime is a difference of local times, one of which is in an hour that the clocks repeated or skipped.
+	Timing_TIMING_AMBIGUOUS Timing = 3
+	// The wall and monotonic clocks disagree on the runtime, as when the computer slept.
+	Timing_TIMING_CLOCK_GAP Timing = 4
+)
+
+// Enum value maps for Timing.
+var (
+	Timing_name = map[int32]string{
+		0: "TIMING_UNSPECIFIED",
+		1: "TIMING_STATED",
+		2: "TIMING_RESTARTED",
+		3: "TIMING_AMBIGUOUS",
+		4: "TIMING_CLOCK_GAP",
+	}
+	Timing_value = map[string]int32{
+		"TIMING_UNSPECIFIED": 0,
+		"TIMING_STATED":      1,
+		"TIMING_RESTARTED":   2,
+		"TIMING_AMBIGUOUS":   3,
+		"TIMING_CLOCK_GAP":   4,
+	}
+)
+
+func (x Timing) Enum() *Timing {
+	p := new(Timing)
+	*p = x
+	return p
+}
+
+func (x Timing) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Timing) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_api_proto_enumTypes[1].Descriptor()
+}
+
+func (Timing) Type() protoreflect.EnumType {
+	return &file_karasu_v1_api_proto_enumTypes[1]
+}
+
+func (x Timing) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Timing.Descriptor instead.
+func (Timing) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{1}
+}
+
 type Workload struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Infrastructure string                 `protobuf:"bytes,1,opt,name=infrastructure,proto3" json:"infrastructure,omitempty"`
@@ -247,6 +309,7 @@ type Run struct {
 	Trial bool `protobuf:"varint,11,opt,name=trial,proto3" json:"trial,omitempty"`
 	// Why the run may not be comparable with the job's others. Such a run is published only after approval.
 	Doubt         string `protobuf:"bytes,12,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	Timing        Timing `protobuf:"varint,13,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -370,6 +433,13 @@ func (x *Run) GetDoubt() string {
 		return x.Doubt
 	}
 	return ""
+}
+
+func (x *Run) GetTiming() Timing {
+	if x != nil {
+		return x.Timing
+	}
+	return Timing_TIMING_UNSPECIFIED
 }
 
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
@@ -2303,6 +2373,7 @@ type ReportRunRequest struct {
 	InputBytes float64 `protobuf:"fixed64,7,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
 	// As in Run.
 	Doubt         string `protobuf:"bytes,8,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	Timing        Timing `protobuf:"varint,9,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2391,6 +2462,13 @@ func (x *ReportRunRequest) GetDoubt() string {
 		return x.Doubt
 	}
 	return ""
+}
+
+func (x *ReportRunRequest) GetTiming() Timing {
+	if x != nil {
+		return x.Timing
+	}
+	return Timing_TIMING_UNSPECIFIED
 }
 
 type ReportRunResponse struct {
@@ -4745,7 +4823,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xf2\x03\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\x9d\x04\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -4762,7 +4840,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\bR\tautoNamed\x12/\n" +
 	"\abilling\x182 \x01(\v2\x15.karasu.v1.RunBillingR\abilling\x12\x14\n" +
 	"\x05trial\x18\v \x01(\bR\x05trial\x12\x14\n" +
-	"\x05doubt\x18\f \x01(\tR\x05doubt\"\x96\x03\n" +
+	"\x05doubt\x18\f \x01(\tR\x05doubt\x12)\n" +
+	"\x06timing\x18\r \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +
@@ -4974,7 +5053,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x19NextConfigurationResponse\x125\n" +
 	"\n" +
 	"suggestion\x18\x01 \x01(\v2\x15.karasu.v1.SuggestionR\n" +
-	"suggestion\"\xa4\x02\n" +
+	"suggestion\"\xcf\x02\n" +
 	"\x10ReportRunRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -4984,7 +5063,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\aabandon\x18\x06 \x01(\bR\aabandon\x12\x1f\n" +
 	"\vinput_bytes\x18\a \x01(\x01R\n" +
 	"inputBytes\x12\x14\n" +
-	"\x05doubt\x18\b \x01(\tR\x05doubt\"t\n" +
+	"\x05doubt\x18\b \x01(\tR\x05doubt\x12)\n" +
+	"\x06timing\x18\t \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\"t\n" +
 	"\x11ReportRunResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x121\n" +
 	"\bexpected\x18\x02 \x01(\v2\x15.karasu.v1.PredictionR\bexpected\"%\n" +
@@ -5204,7 +5284,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"OUTCOME_OK\x10\x01\x12\x12\n" +
 	"\x0eOUTCOME_FAILED\x10\x02\x12\x13\n" +
-	"\x0fOUTCOME_TIMEOUT\x10\x032\xf0\x1b\n" +
+	"\x0fOUTCOME_TIMEOUT\x10\x03*u\n" +
+	"\x06Timing\x12\x16\n" +
+	"\x12TIMING_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rTIMING_STATED\x10\x01\x12\x14\n" +
+	"\x10TIMING_RESTARTED\x10\x02\x12\x14\n" +
+	"\x10TIMING_AMBIGUOUS\x10\x03\x12\x14\n" +
+	"\x10TIMING_CLOCK_GAP\x10\x042\xf0\x1b\n" +
 	"\rKarasuService\x12?\n" +
 	"\x06Status\x12\x18.karasu.v1.StatusRequest\x1a\x19.karasu.v1.StatusResponse\"\x00\x12K\n" +
 	"\n" +
@@ -5268,318 +5354,321 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_api_proto_rawDescData
 }
 
-var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
-	(*Workload)(nil),                     // 1: karasu.v1.Workload
-	(*Configuration)(nil),                // 2: karasu.v1.Configuration
-	(*Run)(nil),                          // 3: karasu.v1.Run
-	(*RunBilling)(nil),                   // 4: karasu.v1.RunBilling
-	(*StatusRequest)(nil),                // 5: karasu.v1.StatusRequest
-	(*StatusResponse)(nil),               // 6: karasu.v1.StatusResponse
-	(*ImportRunsRequest)(nil),            // 7: karasu.v1.ImportRunsRequest
-	(*ImportRunsResponse)(nil),           // 8: karasu.v1.ImportRunsResponse
-	(*ListRunsRequest)(nil),              // 9: karasu.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),             // 10: karasu.v1.ListRunsResponse
-	(*DeleteRunsRequest)(nil),            // 11: karasu.v1.DeleteRunsRequest
-	(*DeleteRunsResponse)(nil),           // 12: karasu.v1.DeleteRunsResponse
-	(*SearchSettings)(nil),               // 13: karasu.v1.SearchSettings
-	(*Prediction)(nil),                   // 14: karasu.v1.Prediction
-	(*Weight)(nil),                       // 15: karasu.v1.Weight
-	(*Suggestion)(nil),                   // 16: karasu.v1.Suggestion
-	(*SearchStep)(nil),                   // 17: karasu.v1.SearchStep
-	(*SearchState)(nil),                  // 18: karasu.v1.SearchState
-	(*StartSearchRequest)(nil),           // 19: karasu.v1.StartSearchRequest
-	(*StartSearchResponse)(nil),          // 20: karasu.v1.StartSearchResponse
-	(*NextConfigurationRequest)(nil),     // 21: karasu.v1.NextConfigurationRequest
-	(*NextConfigurationResponse)(nil),    // 22: karasu.v1.NextConfigurationResponse
-	(*ReportRunRequest)(nil),             // 23: karasu.v1.ReportRunRequest
-	(*ReportRunResponse)(nil),            // 24: karasu.v1.ReportRunResponse
-	(*UndoReportRequest)(nil),            // 25: karasu.v1.UndoReportRequest
-	(*UndoReportResponse)(nil),           // 26: karasu.v1.UndoReportResponse
-	(*GetSearchRequest)(nil),             // 27: karasu.v1.GetSearchRequest
-	(*GetSearchResponse)(nil),            // 28: karasu.v1.GetSearchResponse
-	(*ListSearchesRequest)(nil),          // 29: karasu.v1.ListSearchesRequest
-	(*ListSearchesResponse)(nil),         // 30: karasu.v1.ListSearchesResponse
-	(*DeleteSearchRequest)(nil),          // 31: karasu.v1.DeleteSearchRequest
-	(*DeleteSearchResponse)(nil),         // 32: karasu.v1.DeleteSearchResponse
-	(*RecommendRequest)(nil),             // 33: karasu.v1.RecommendRequest
-	(*RecommendResponse)(nil),            // 34: karasu.v1.RecommendResponse
-	(*Sources)(nil),                      // 35: karasu.v1.Sources
-	(*ListPeersRequest)(nil),             // 36: karasu.v1.ListPeersRequest
-	(*Peer)(nil),                         // 37: karasu.v1.Peer
-	(*ListPeersResponse)(nil),            // 38: karasu.v1.ListPeersResponse
-	(*ListTopicsRequest)(nil),            // 39: karasu.v1.ListTopicsRequest
-	(*Topic)(nil),                        // 40: karasu.v1.Topic
-	(*ListTopicsResponse)(nil),           // 41: karasu.v1.ListTopicsResponse
-	(*PreviewShareRequest)(nil),          // 42: karasu.v1.PreviewShareRequest
-	(*SharePolicy)(nil),                  // 43: karasu.v1.SharePolicy
-	(*PreviewedRecord)(nil),              // 44: karasu.v1.PreviewedRecord
-	(*WithheldWorkload)(nil),             // 45: karasu.v1.WithheldWorkload
-	(*PreviewShareResponse)(nil),         // 46: karasu.v1.PreviewShareResponse
-	(*SharedMethod)(nil),                 // 47: karasu.v1.SharedMethod
-	(*NoiseBudget)(nil),                  // 48: karasu.v1.NoiseBudget
-	(*ExactWorkload)(nil),                // 49: karasu.v1.ExactWorkload
-	(*Sources_Contributor)(nil),          // 50: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 51: karasu.v1.Sources.Omission
-	nil,                                  // 52: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 53: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 54: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 55: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 56: karasu.v1.Pricing
-	(*JobModel)(nil),                     // 57: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 58: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 59: karasu.v1.Doubt
-	(*JobAnalysis)(nil),                  // 60: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 61: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 62: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 63: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 64: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 65: karasu.v1.Refusal
-	(*Record)(nil),                       // 66: karasu.v1.Record
-	(*RunSummary)(nil),                   // 67: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 68: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 69: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 70: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 71: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 72: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 73: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 74: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 75: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 76: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 77: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 78: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 79: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 80: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 81: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 82: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 83: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 84: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 85: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 86: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 87: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 88: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 89: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 90: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 91: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 92: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 93: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 94: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 95: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 96: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 97: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 98: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 99: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 100: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 101: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 102: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 103: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 104: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 105: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 106: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 107: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 108: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 109: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 110: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 111: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 112: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 113: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 114: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 115: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 116: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 117: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 118: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 119: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 120: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 121: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 122: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 123: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 124: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 125: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 126: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 127: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 128: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 129: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 130: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 131: karasu.v1.BackupResponse
+	(Timing)(0),                          // 1: karasu.v1.Timing
+	(*Workload)(nil),                     // 2: karasu.v1.Workload
+	(*Configuration)(nil),                // 3: karasu.v1.Configuration
+	(*Run)(nil),                          // 4: karasu.v1.Run
+	(*RunBilling)(nil),                   // 5: karasu.v1.RunBilling
+	(*StatusRequest)(nil),                // 6: karasu.v1.StatusRequest
+	(*StatusResponse)(nil),               // 7: karasu.v1.StatusResponse
+	(*ImportRunsRequest)(nil),            // 8: karasu.v1.ImportRunsRequest
+	(*ImportRunsResponse)(nil),           // 9: karasu.v1.ImportRunsResponse
+	(*ListRunsRequest)(nil),              // 10: karasu.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),             // 11: karasu.v1.ListRunsResponse
+	(*DeleteRunsRequest)(nil),            // 12: karasu.v1.DeleteRunsRequest
+	(*DeleteRunsResponse)(nil),           // 13: karasu.v1.DeleteRunsResponse
+	(*SearchSettings)(nil),               // 14: karasu.v1.SearchSettings
+	(*Prediction)(nil),                   // 15: karasu.v1.Prediction
+	(*Weight)(nil),                       // 16: karasu.v1.Weight
+	(*Suggestion)(nil),                   // 17: karasu.v1.Suggestion
+	(*SearchStep)(nil),                   // 18: karasu.v1.SearchStep
+	(*SearchState)(nil),                  // 19: karasu.v1.SearchState
+	(*StartSearchRequest)(nil),           // 20: karasu.v1.StartSearchRequest
+	(*StartSearchResponse)(nil),          // 21: karasu.v1.StartSearchResponse
+	(*NextConfigurationRequest)(nil),     // 22: karasu.v1.NextConfigurationRequest
+	(*NextConfigurationResponse)(nil),    // 23: karasu.v1.NextConfigurationResponse
+	(*ReportRunRequest)(nil),             // 24: karasu.v1.ReportRunRequest
+	(*ReportRunResponse)(nil),            // 25: karasu.v1.ReportRunResponse
+	(*UndoReportRequest)(nil),            // 26: karasu.v1.UndoReportRequest
+	(*UndoReportResponse)(nil),           // 27: karasu.v1.UndoReportResponse
+	(*GetSearchRequest)(nil),             // 28: karasu.v1.GetSearchRequest
+	(*GetSearchResponse)(nil),            // 29: karasu.v1.GetSearchResponse
+	(*ListSearchesRequest)(nil),          // 30: karasu.v1.ListSearchesRequest
+	(*ListSearchesResponse)(nil),         // 31: karasu.v1.ListSearchesResponse
+	(*DeleteSearchRequest)(nil),          // 32: karasu.v1.DeleteSearchRequest
+	(*DeleteSearchResponse)(nil),         // 33: karasu.v1.DeleteSearchResponse
+	(*RecommendRequest)(nil),             // 34: karasu.v1.RecommendRequest
+	(*RecommendResponse)(nil),            // 35: karasu.v1.RecommendResponse
+	(*Sources)(nil),                      // 36: karasu.v1.Sources
+	(*ListPeersRequest)(nil),             // 37: karasu.v1.ListPeersRequest
+	(*Peer)(nil),                         // 38: karasu.v1.Peer
+	(*ListPeersResponse)(nil),            // 39: karasu.v1.ListPeersResponse
+	(*ListTopicsRequest)(nil),            // 40: karasu.v1.ListTopicsRequest
+	(*Topic)(nil),                        // 41: karasu.v1.Topic
+	(*ListTopicsResponse)(nil),           // 42: karasu.v1.ListTopicsResponse
+	(*PreviewShareRequest)(nil),          // 43: karasu.v1.PreviewShareRequest
+	(*SharePolicy)(nil),                  // 44: karasu.v1.SharePolicy
+	(*PreviewedRecord)(nil),              // 45: karasu.v1.PreviewedRecord
+	(*WithheldWorkload)(nil),             // 46: karasu.v1.WithheldWorkload
+	(*PreviewShareResponse)(nil),         // 47: karasu.v1.PreviewShareResponse
+	(*SharedMethod)(nil),                 // 48: karasu.v1.SharedMethod
+	(*NoiseBudget)(nil),                  // 49: karasu.v1.NoiseBudget
+	(*ExactWorkload)(nil),                // 50: karasu.v1.ExactWorkload
+	(*Sources_Contributor)(nil),          // 51: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 52: karasu.v1.Sources.Omission
+	nil,                                  // 53: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 54: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 55: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 56: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 57: karasu.v1.Pricing
+	(*JobModel)(nil),                     // 58: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 59: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 60: karasu.v1.Doubt
+	(*JobAnalysis)(nil),                  // 61: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 62: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 63: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 64: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 65: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 66: karasu.v1.Refusal
+	(*Record)(nil),                       // 67: karasu.v1.Record
+	(*RunSummary)(nil),                   // 68: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 69: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 70: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 71: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 72: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 73: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 74: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 75: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 76: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 77: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 78: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 79: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 80: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 81: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 82: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 83: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 84: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 85: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 86: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 87: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 88: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 89: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 90: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 91: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 92: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 93: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 94: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 95: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 96: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 97: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 98: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 99: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 100: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 101: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 102: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 103: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 104: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 105: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 106: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 107: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 108: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 109: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 110: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 111: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 112: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 113: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 114: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 115: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 116: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 117: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 118: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 119: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 120: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 121: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 122: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 123: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 124: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 125: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 126: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 127: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 128: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 129: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 130: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 131: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 132: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	53,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
-	1,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
-	2,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
+	54,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	2,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
+	3,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	54,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
-	4,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	55,  // 6: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	3,   // 7: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	3,   // 8: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	1,   // 9: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	2,   // 10: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	56,  // 11: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	2,   // 12: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	14,  // 13: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	15,  // 14: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	14,  // 15: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	14,  // 16: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	3,   // 17: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	13,  // 18: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	17,  // 19: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	14,  // 20: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	15,  // 21: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	16,  // 22: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	17,  // 23: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	2,   // 24: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	57,  // 25: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	14,  // 26: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	58,  // 27: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	59,  // 28: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	13,  // 29: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	18,  // 30: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	2,   // 31: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	16,  // 32: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	2,   // 33: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 34: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	18,  // 35: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	14,  // 36: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	18,  // 37: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 38: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	18,  // 39: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	18,  // 40: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	13,  // 41: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	2,   // 42: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	14,  // 43: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	15,  // 44: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	14,  // 45: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	14,  // 46: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	16,  // 47: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	60,  // 48: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	57,  // 49: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	2,   // 50: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	14,  // 51: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	61,  // 52: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	62,  // 53: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	14,  // 54: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	63,  // 55: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	35,  // 56: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	14,  // 57: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	58,  // 58: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	64,  // 59: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	59,  // 60: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	50,  // 61: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	51,  // 62: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	65,  // 63: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	37,  // 64: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	40,  // 65: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	66,  // 66: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	67,  // 67: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	68,  // 68: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	69,  // 69: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	70,  // 70: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	71,  // 71: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	72,  // 72: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	73,  // 73: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	74,  // 74: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	75,  // 75: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	44,  // 76: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	45,  // 77: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	43,  // 78: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	44,  // 79: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	52,  // 80: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	48,  // 81: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	47,  // 82: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	49,  // 83: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	5,   // 84: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	7,   // 85: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	9,   // 86: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	11,  // 87: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	76,  // 88: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	77,  // 89: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	78,  // 90: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	79,  // 91: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	80,  // 92: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	19,  // 93: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	21,  // 94: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	23,  // 95: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	25,  // 96: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	27,  // 97: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	29,  // 98: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	31,  // 99: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	33,  // 100: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	81,  // 101: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	82,  // 102: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	83,  // 103: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	84,  // 104: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	85,  // 105: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	86,  // 106: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	87,  // 107: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	88,  // 108: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	89,  // 109: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	90,  // 110: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	91,  // 111: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	92,  // 112: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	36,  // 113: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	93,  // 114: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	94,  // 115: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	39,  // 116: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	95,  // 117: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	96,  // 118: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	97,  // 119: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	98,  // 120: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	99,  // 121: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	42,  // 122: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	100, // 123: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	101, // 124: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	102, // 125: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	103, // 126: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	6,   // 127: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	8,   // 128: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	10,  // 129: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	12,  // 130: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	104, // 131: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	105, // 132: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	106, // 133: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	107, // 134: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	108, // 135: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	20,  // 136: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	22,  // 137: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	24,  // 138: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	26,  // 139: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	28,  // 140: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	30,  // 141: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	32,  // 142: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	34,  // 143: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	109, // 144: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	110, // 145: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	111, // 146: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	112, // 147: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	113, // 148: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	114, // 149: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	115, // 150: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	116, // 151: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	117, // 152: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	118, // 153: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	119, // 154: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	120, // 155: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	38,  // 156: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	121, // 157: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	122, // 158: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	41,  // 159: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	123, // 160: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	124, // 161: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	125, // 162: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	126, // 163: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	127, // 164: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	46,  // 165: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	128, // 166: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	129, // 167: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	130, // 168: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	131, // 169: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	127, // [127:170] is the sub-list for method output_type
-	84,  // [84:127] is the sub-list for method input_type
-	84,  // [84:84] is the sub-list for extension type_name
-	84,  // [84:84] is the sub-list for extension extendee
-	0,   // [0:84] is the sub-list for field type_name
+	55,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	5,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
+	1,   // 6: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
+	56,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	4,   // 8: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	4,   // 9: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	2,   // 10: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	3,   // 11: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	57,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	3,   // 13: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	15,  // 14: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	16,  // 15: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	15,  // 16: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	15,  // 17: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	4,   // 18: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	14,  // 19: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	18,  // 20: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	15,  // 21: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	16,  // 22: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	17,  // 23: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	18,  // 24: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	3,   // 25: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	58,  // 26: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	15,  // 27: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	59,  // 28: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	60,  // 29: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	14,  // 30: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	19,  // 31: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	3,   // 32: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	17,  // 33: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	3,   // 34: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 35: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 36: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	19,  // 37: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	15,  // 38: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	19,  // 39: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 40: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	19,  // 41: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	19,  // 42: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	14,  // 43: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	3,   // 44: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	15,  // 45: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	16,  // 46: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	15,  // 47: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	15,  // 48: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	17,  // 49: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	61,  // 50: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	58,  // 51: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	3,   // 52: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	15,  // 53: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	62,  // 54: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	63,  // 55: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	15,  // 56: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	64,  // 57: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	36,  // 58: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	15,  // 59: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	59,  // 60: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	65,  // 61: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	60,  // 62: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	51,  // 63: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	52,  // 64: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	66,  // 65: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	38,  // 66: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	41,  // 67: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	67,  // 68: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	68,  // 69: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	69,  // 70: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	70,  // 71: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	71,  // 72: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	72,  // 73: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	73,  // 74: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	74,  // 75: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	75,  // 76: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	76,  // 77: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	45,  // 78: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	46,  // 79: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	44,  // 80: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	45,  // 81: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	53,  // 82: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	49,  // 83: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	48,  // 84: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	50,  // 85: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	6,   // 86: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	8,   // 87: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	10,  // 88: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	12,  // 89: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	77,  // 90: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	78,  // 91: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	79,  // 92: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	80,  // 93: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	81,  // 94: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	20,  // 95: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	22,  // 96: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	24,  // 97: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	26,  // 98: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	28,  // 99: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	30,  // 100: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	32,  // 101: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	34,  // 102: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	82,  // 103: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	83,  // 104: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	84,  // 105: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	85,  // 106: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	86,  // 107: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	87,  // 108: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	88,  // 109: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	89,  // 110: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	90,  // 111: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	91,  // 112: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	92,  // 113: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	93,  // 114: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	37,  // 115: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	94,  // 116: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	95,  // 117: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	40,  // 118: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	96,  // 119: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	97,  // 120: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	98,  // 121: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	99,  // 122: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	100, // 123: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	43,  // 124: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	101, // 125: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	102, // 126: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	103, // 127: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	104, // 128: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	7,   // 129: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	9,   // 130: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	11,  // 131: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	13,  // 132: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	105, // 133: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	106, // 134: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	107, // 135: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	108, // 136: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	109, // 137: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	21,  // 138: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	23,  // 139: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	25,  // 140: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	27,  // 141: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	29,  // 142: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	31,  // 143: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	33,  // 144: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	35,  // 145: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	110, // 146: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	111, // 147: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	112, // 148: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	113, // 149: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	114, // 150: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	115, // 151: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	116, // 152: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	117, // 153: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	118, // 154: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	119, // 155: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	120, // 156: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	121, // 157: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	39,  // 158: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	122, // 159: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	123, // 160: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	42,  // 161: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	124, // 162: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	125, // 163: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	126, // 164: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	127, // 165: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	128, // 166: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	47,  // 167: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	129, // 168: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	130, // 169: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	131, // 170: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	132, // 171: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	129, // [129:172] is the sub-list for method output_type
+	86,  // [86:129] is the sub-list for method input_type
+	86,  // [86:86] is the sub-list for extension type_name
+	86,  // [86:86] is the sub-list for extension extendee
+	0,   // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -5612,7 +5701,7 @@ func file_karasu_v1_api_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   1,

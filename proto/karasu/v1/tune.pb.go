@@ -678,7 +678,8 @@ type FinishRunRequest struct {
 	ExcludesQueue bool `protobuf:"varint,16,opt,name=excludes_queue,json=excludesQueue,proto3" json:"excludes_queue,omitempty"`
 	// With RUN_RESULT_CANCELLED: the scheduler ended the run at its time limit. It counts as a failure, and its
 	// runtime is stored as a lower bound.
-	TimedOut      bool `protobuf:"varint,17,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
+	TimedOut      bool   `protobuf:"varint,17,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
+	Timing        Timing `protobuf:"varint,18,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -830,6 +831,13 @@ func (x *FinishRunRequest) GetTimedOut() bool {
 		return x.TimedOut
 	}
 	return false
+}
+
+func (x *FinishRunRequest) GetTiming() Timing {
+	if x != nil {
+		return x.Timing
+	}
+	return Timing_TIMING_UNSPECIFIED
 }
 
 type FinishRunResponse struct {
@@ -1614,6 +1622,8 @@ type TunedRun struct {
 	ExcludesQueue bool `protobuf:"varint,43,opt,name=excludes_queue,json=excludesQueue,proto3" json:"excludes_queue,omitempty"`
 	// As in FinishRunRequest.
 	TimedOut bool `protobuf:"varint,44,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
+	// As in FinishRunRequest, until a log gives the whole runtime.
+	Timing Timing `protobuf:"varint,45,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1958,6 +1968,13 @@ func (x *TunedRun) GetTimedOut() bool {
 	return false
 }
 
+func (x *TunedRun) GetTiming() Timing {
+	if x != nil {
+		return x.Timing
+	}
+	return Timing_TIMING_UNSPECIFIED
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -2215,7 +2232,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbf\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xea\x05\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2237,7 +2254,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\vnot_started\x18\x0f \x01(\bR\n" +
 	"notStarted\x12%\n" +
 	"\x0eexcludes_queue\x18\x10 \x01(\bR\rexcludesQueue\x12\x1b\n" +
-	"\ttimed_out\x18\x11 \x01(\bR\btimedOut\"\x89\x01\n" +
+	"\ttimed_out\x18\x11 \x01(\bR\btimedOut\x12)\n" +
+	"\x06timing\x18\x12 \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -2296,7 +2314,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
 	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xcf\r\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xfa\r\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -2351,7 +2369,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\vnot_started\x18* \x01(\bR\n" +
 	"notStarted\x12%\n" +
 	"\x0eexcludes_queue\x18+ \x01(\bR\rexcludesQueue\x12\x1b\n" +
-	"\ttimed_out\x18, \x01(\bR\btimedOut\x12+\n" +
+	"\ttimed_out\x18, \x01(\bR\btimedOut\x12)\n" +
+	"\x06timing\x18- \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -2434,9 +2453,10 @@ var file_karasu_v1_tune_proto_goTypes = []any{
 	(*Backtest)(nil),               // 23: karasu.v1.Backtest
 	(*PeerEffect)(nil),             // 24: karasu.v1.PeerEffect
 	(*Execution)(nil),              // 25: karasu.v1.Execution
-	(*RealisedSavings)(nil),        // 26: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),               // 27: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),           // 28: karasu.v1.PeerOutcomes
+	(Timing)(0),                    // 26: karasu.v1.Timing
+	(*RealisedSavings)(nil),        // 27: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),               // 28: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),           // 29: karasu.v1.PeerOutcomes
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
 	21, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
@@ -2456,50 +2476,52 @@ var file_karasu_v1_tune_proto_depIdxs = []int32{
 	0,  // 14: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
 	25, // 15: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
 	25, // 16: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	14, // 17: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
-	15, // 18: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	14, // 19: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	26, // 20: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	14, // 21: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 22: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	13, // 23: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	14, // 24: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 25: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	21, // 26: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	21, // 27: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	21, // 28: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	13, // 29: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	26, // 30: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	15, // 31: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	21, // 32: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	23, // 33: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	27, // 34: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	24, // 35: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	28, // 36: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	21, // 37: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 38: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	20, // 39: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	22, // 40: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	16, // 41: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	24, // 42: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	1,  // 43: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
-	2,  // 44: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	5,  // 45: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	7,  // 46: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	9,  // 47: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	11, // 48: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	17, // 49: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
-	4,  // 50: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	6,  // 51: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	8,  // 52: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	10, // 53: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	12, // 54: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	18, // 55: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
-	50, // [50:56] is the sub-list for method output_type
-	44, // [44:50] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	26, // 17: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
+	14, // 18: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
+	15, // 19: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
+	14, // 20: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	27, // 21: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	14, // 22: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 23: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	13, // 24: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	14, // 25: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 26: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	21, // 27: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	21, // 28: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	21, // 29: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	13, // 30: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	27, // 31: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	15, // 32: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	21, // 33: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	23, // 34: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	28, // 35: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	24, // 36: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	29, // 37: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	21, // 38: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 39: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	20, // 40: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	22, // 41: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	16, // 42: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	26, // 43: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
+	24, // 44: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	1,  // 45: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
+	2,  // 46: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	5,  // 47: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	7,  // 48: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	9,  // 49: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	11, // 50: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	17, // 51: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
+	4,  // 52: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	6,  // 53: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	8,  // 54: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	10, // 55: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	12, // 56: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	18, // 57: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
+	52, // [52:58] is the sub-list for method output_type
+	46, // [46:52] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }

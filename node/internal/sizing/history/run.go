@@ -80,7 +80,7 @@ func (r *Run) Completed() bool { return r.Outcome == model.OK && !r.Ignored() }
 // Ignored reports whether the run counts neither for nor against its configuration.
 func (r *Run) Ignored() bool {
 	didNoWork := r.Incomplete && r.Outcome == model.OK
-	return r.Excluded || didNoWork || r.Disturbed || r.Doubt != model.NoDoubt
+	return r.Excluded || didNoWork || r.Disturbed || r.Doubt != model.NoDoubt || r.Timing.Partial() && r.Outcome == model.OK
 }
 
 // StoredID returns the ID under which the run is stored.
