@@ -116,7 +116,7 @@ type Cluster struct {
 	// of executors at one time. A local run has one of each.
 	Hosts, MaxExecutors int
 	// ExecutorCores and ExecutorMemoryBytes (heap and overhead) are those of the
-	// greatest executor; 0 is unknown.
+	// greatest executor, or the request of a failed application that got none; 0 is unknown.
 	ExecutorCores       int
 	ExecutorMemoryBytes float64
 	// HostCores and HostMemoryBytes are what executors held on one host at most. The
@@ -149,7 +149,8 @@ type Executor struct {
 	// MemoryBytes it was asked for, heap and overhead; 0 is unknown.
 	MemoryBytes float64
 	// AddedSeconds and RemovedSeconds are when it came and went. Where Removed is
-	// false it stayed to the end, and RemovedSeconds is the end.
+	// false it stayed to the end, and RemovedSeconds is the end. In a cluster of fixed
+	// size, an executor counts as removed once its replacement has arrived.
 	AddedSeconds, RemovedSeconds float64
 	Removed                      bool
 	// Reason is why it was removed. It may hold host names.
@@ -198,6 +199,8 @@ type Quality struct {
 	Compacted bool
 	// Truncated reports that the source has more stages or executors than are stored.
 	Truncated bool
+	// MissingJobs counts the jobs that have an ID, but no start in the source.
+	MissingJobs int
 	// Notes say what else is not as it should be, for people; at most [MaxNotes].
 	Notes []string
 }
@@ -272,7 +275,7 @@ func (e Execution) validateTimes() error {
 
 func (e Execution) validateAmounts() error {
 	t := e.Tasks
-	for _, n := range []int{e.Jobs, e.FailedJobs, t.Count, t.Failed, t.Killed, e.Quality.BadLines, e.Quality.UnknownEvents} {
+	for _, n := range []int{e.Jobs, e.FailedJobs, t.Count, t.Failed, t.Killed, e.Quality.BadLines, e.Quality.UnknownEvents, e.Quality.MissingJobs} {
 		if n < 0 {
 			return invalid("count", "must not be negative: %d", n)
 		}

@@ -31,7 +31,7 @@ const (
 	maxStored = 3 << 19
 	// importerVersion is raised when the importers read more from the same records than
 	// before, so that importing them again updates what is stored.
-	importerVersion = 6
+	importerVersion = 7
 )
 
 // ErrNoExecution says that no execution is stored under an origin or an ID.

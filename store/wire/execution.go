@@ -12,6 +12,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/internal/measure"
+	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
 
 // MaxExecution bounds the message of one execution, in bytes: a request of 8 MiB has
@@ -103,7 +104,7 @@ func fromExecution(e model.Execution) *karasuv1.Execution {
 	q := e.Quality
 	m.Quality = &karasuv1.ExecutionQuality{
 		Bytes: q.Bytes, Events: q.Events, BadLines: uint64(q.BadLines), UnknownEvents: uint64(q.UnknownEvents), Cut: q.Cut, Notes: q.Notes,
-		Compacted: q.Compacted, Truncated: q.Truncated,
+		Compacted: q.Compacted, Truncated: q.Truncated, MissingJobs: uint64(q.MissingJobs),
 	}
 	m.Graph = fromGraph(e.Graph)
 	return m
@@ -159,14 +160,15 @@ func ToExecution(m *karasuv1.Execution) (model.Execution, error) {
 	if err := e.Validate(); err != nil {
 		return model.Execution{}, err
 	}
+	sparkcluster.Correct(&e) // an earlier release may have read the log
 	return e, nil
 }
 
 func toQuality(q *karasuv1.ExecutionQuality) (model.Quality, error) {
 	out := model.Quality{Bytes: q.GetBytes(), Events: q.GetEvents(), Cut: q.GetCut(), Compacted: q.GetCompacted(), Notes: q.GetNotes()}
 	out.Truncated = q.GetTruncated() || slices.ContainsFunc(out.Notes, legacyTruncation)
-	err := counts(map[string]uint64{"bad lines": q.GetBadLines(), "unknown events": q.GetUnknownEvents()})
-	out.BadLines, out.UnknownEvents = int(q.GetBadLines()), int(q.GetUnknownEvents())
+	err := counts(map[string]uint64{"bad lines": q.GetBadLines(), "unknown events": q.GetUnknownEvents(), "missing jobs": q.GetMissingJobs()})
+	out.BadLines, out.UnknownEvents, out.MissingJobs = int(q.GetBadLines()), int(q.GetUnknownEvents()), int(q.GetMissingJobs())
 	for _, n := range out.Notes {
 		if len(n) > model.MaxProperty {
 			return out, &model.FieldError{Field: "note", Problem: fmt.Sprintf("is longer than %d bytes", model.MaxProperty)}

@@ -1225,7 +1225,9 @@ type ExecutionQuality struct {
 	Notes         []string               `protobuf:"bytes,6,rep,name=notes,proto3" json:"notes,omitempty"`
 	Compacted     bool                   `protobuf:"varint,7,opt,name=compacted,proto3" json:"compacted,omitempty"`
 	// The log has more stages or executors than are stored. Up to release 0.3.0, only a note states that.
-	Truncated     bool `protobuf:"varint,8,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	Truncated bool `protobuf:"varint,8,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	// The jobs that have an ID, but no start in the log.
+	MissingJobs   uint64 `protobuf:"varint,9,opt,name=missing_jobs,json=missingJobs,proto3" json:"missing_jobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1314,6 +1316,13 @@ func (x *ExecutionQuality) GetTruncated() bool {
 		return x.Truncated
 	}
 	return false
+}
+
+func (x *ExecutionQuality) GetMissingJobs() uint64 {
+	if x != nil {
+		return x.MissingJobs
+	}
+	return 0
 }
 
 // StageGraph is what one execution ran.
@@ -3463,7 +3472,7 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"\x15shuffle_read_per_task\x18\x11 \x01(\v2\x17.karasu.v1.DistributionR\x12shuffleReadPerTask\x12L\n" +
 	"\x16shuffle_write_per_task\x18\x12 \x01(\v2\x17.karasu.v1.DistributionR\x13shuffleWritePerTask\x12F\n" +
 	"\x13spill_disk_per_task\x18\x13 \x01(\v2\x17.karasu.v1.DistributionR\x10spillDiskPerTask\x12Y\n" +
-	"\x1dpeak_execution_bytes_per_task\x18\x14 \x01(\v2\x17.karasu.v1.DistributionR\x19peakExecutionBytesPerTask\"\xe8\x01\n" +
+	"\x1dpeak_execution_bytes_per_task\x18\x14 \x01(\v2\x17.karasu.v1.DistributionR\x19peakExecutionBytesPerTask\"\x8b\x02\n" +
 	"\x10ExecutionQuality\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06events\x18\x02 \x01(\x03R\x06events\x12\x1b\n" +
@@ -3472,7 +3481,8 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"\x03cut\x18\x05 \x01(\bR\x03cut\x12\x14\n" +
 	"\x05notes\x18\x06 \x03(\tR\x05notes\x12\x1c\n" +
 	"\tcompacted\x18\a \x01(\bR\tcompacted\x12\x1c\n" +
-	"\ttruncated\x18\b \x01(\bR\ttruncated\"L\n" +
+	"\ttruncated\x18\b \x01(\bR\ttruncated\x12!\n" +
+	"\fmissing_jobs\x18\t \x01(\x04R\vmissingJobs\"L\n" +
 	"\n" +
 	"StageGraph\x12\x14\n" +
 	"\x05texts\x18\x01 \x03(\tR\x05texts\x12(\n" +

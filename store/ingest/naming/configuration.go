@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
 
 const kubernetes = "kubernetes"
@@ -46,12 +47,48 @@ func (r *Rules) machineType(e model.Execution, given, infrastructure string, che
 	case err != nil:
 		return "", notARun(BadMachineType, "%v; see docs/reference/catalog.md to add machine types", err)
 	case r.automatic && e.Cluster.ScaleOut() < 1:
-		return "", notARun(NoNodes, noNodes)
+		return "", noNodes(e)
 	}
 	return "", notARun(NoMachineType, "the worker machine type is unknown: set machine_type or machines in the rule, or import with --machine-type or --machine-map")
 }
 
-const noNodes = "the log lists no hosts or executors; set machine_type and nodes in a rule"
+func noNodes(e model.Execution) error {
+	switch {
+	case !gotNoExecutor(e):
+		return notARun(NoNodes, "the log lists no hosts or executors; set machine_type and nodes in a rule")
+	case e.Properties[PropertyRun] != "":
+		return notARun(NoNodes, "the application got no executor; the command that started it reports the failure")
+	}
+	return notARun(NoNodes, "the application got no executor, and its settings state no size; to count its failure, set machine_type and nodes in a rule")
+}
+
+func gotNoExecutor(e model.Execution) bool {
+	return e.Framework == "spark" && e.Outcome == model.Failed && e.Cluster.MaxExecutors == 0
+}
+
+// nothingHeld is the held share of a run without executors, since 0 means a fixed size.
+const nothingHeld = 0.001
+
+// sizeAsRequested sets the scale-out of a run that got no executor.
+func (r *Rules) sizeAsRequested(run *model.Run, e model.Execution) error {
+	c := e.Cluster
+	c.MaxExecutors = sparkcluster.Requested(&e)
+	_, isShape := model.ParseExecutorShape(run.Configuration.MachineType)
+	machine, known := r.resourcesOf(*run)
+	switch {
+	case e.Properties[PropertyRun] != "": // the failure would count twice
+		return noNodes(e)
+	case isShape:
+		run.Configuration.ScaleOut, run.HeldShare = c.MaxExecutors, nothingHeld
+	case c.ExecutorCores == 0 && c.MachineType != "": // each worker has one executor
+		run.Configuration.ScaleOut = c.MaxExecutors
+	case c.ExecutorCores > 0 && known:
+		run.Configuration.ScaleOut = machinesFor(c, machine)
+	default:
+		return noNodes(e)
+	}
+	return nil
+}
 
 // size sets the scale-out of a run and the share of it that was held. Nodes is the rule's; 0
 // is not set.
@@ -61,6 +98,8 @@ func (r *Rules) size(run *model.Run, e model.Execution, nodes int) error {
 	held := c.CoreSeconds / (float64(c.ExecutorCores) * float64(c.MaxExecutors)) // seconds per unit
 	dynamic := c.DynamicAllocation
 	switch {
+	case gotNoExecutor(e) && (isShape || nodes == 0):
+		return r.sizeAsRequested(run, e)
 	case isShape:
 		nodes = c.MaxExecutors
 		dynamic = dynamic || e.Framework == "hadoop" // a container lives for one task
@@ -80,7 +119,7 @@ func (r *Rules) size(run *model.Run, e model.Execution, nodes int) error {
 		}
 	}
 	if nodes < 1 {
-		return notARun(NoNodes, noNodes)
+		return noNodes(e)
 	}
 	run.Configuration.ScaleOut = nodes
 	if share := held / run.RuntimeSeconds; dynamic && share > 0 { // false for NaN: sizes are unknown
@@ -118,7 +157,7 @@ func (r *Rules) Warnings(e model.Execution, run model.Run) []string {
 		}
 	}
 	c, machineType := e.Cluster, run.Configuration.MachineType
-	warn(e.Quality.Cut || e.Quality.BadLines > 0, "parts of the log are missing or unreadable, so its totals may be too low")
+	warn(e.Quality.Cut || e.Quality.BadLines > 0 || e.Quality.MissingJobs > 0, "parts of the log are missing or unreadable, so its totals may be too low")
 	warn(e.EndEstimated, "the log has no application end, so the runtime ends with the last job or query")
 	warn(e.Tags[model.TagCompute] == "all-purpose", "the log covers a whole session of an all-purpose cluster, including idle time")
 	if _, isShape := model.ParseExecutorShape(machineType); isShape {
@@ -126,7 +165,7 @@ func (r *Rules) Warnings(e model.Execution, run model.Run) []string {
 		return out
 	}
 	rule, _, _ := r.match(e)
-	warn(c.Manager == kubernetes && rule.nodes == 0,
+	warn(c.Manager == kubernetes && rule.nodes == 0 && c.MaxExecutors > 0,
 		"%d Kubernetes pods are counted as the %s that they fill; set nodes in a rule to override", c.MaxExecutors, run.Configuration)
 	warn(run.HeldShare > 0, "dynamic allocation: a machine is costed only while it runs an executor; for a fixed cluster, set nodes in a rule")
 	if m, known := r.resourcesOf(run); known {

@@ -1,11 +1,10 @@
 package spark
 
 import (
-	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
 
 // cluster sums up the executors.
@@ -25,53 +24,22 @@ func (p *Parser) cluster(list []model.Executor) model.Cluster {
 		c.ExecutorMemoryBytes = max(c.ExecutorMemoryBytes, x.MemoryBytes)
 		c.CoreSeconds += float64(x.Cores) * (x.RemovedSeconds - x.AddedSeconds)
 	}
-	atOnce(list, &c)
+	sparkcluster.Count(list, &c)
 	return c
 }
 
-// atOnce walks through the comings and goings for the greatest numbers at one time.
-func atOnce(list []model.Executor, c *model.Cluster) {
-	type change struct {
-		at  float64
-		add bool
-		x   *model.Executor
+// noExecutor is the [model.Execution.Failure] of an application that was stopped while it waited for its first executor.
+const noExecutor = "the cluster granted no executor"
+
+// describeRequest gives a failed application that got no executor the size of those that it asked for.
+func (p *Parser) describeRequest(e *model.Execution) {
+	if e.Outcome != model.Failed || len(e.Executors) > 0 || p.local() {
+		return
 	}
-	var changes []change
-	for i := range list {
-		x := &list[i]
-		changes = append(changes, change{x.AddedSeconds, true, x})
-		if x.Removed {
-			changes = append(changes, change{max(x.RemovedSeconds, x.AddedSeconds), false, x})
-		}
-	}
-	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })
-	type held struct {
-		executors, cores int
-		memory           float64
-	}
-	hosts := make(map[string]held)
-	running := 0
-	for _, ch := range changes {
-		h := hosts[ch.x.Host]
-		sign := 1
-		if !ch.add {
-			sign = -1
-		}
-		running += sign
-		h.executors += sign
-		h.cores += sign * ch.x.Cores
-		h.memory += float64(sign) * ch.x.MemoryBytes
-		hosts[ch.x.Host] = h
-		if h.executors <= 0 {
-			delete(hosts, ch.x.Host)
-		}
-		c.MaxExecutors = max(c.MaxExecutors, running)
-		c.HostCores = max(c.HostCores, h.cores)
-		c.HostMemoryBytes = max(c.HostMemoryBytes, h.memory)
-		known := len(hosts)
-		if _, ok := hosts[""]; ok {
-			known--
-		}
-		c.Hosts = max(c.Hosts, known)
+	requested := Requested(e.Properties)
+	e.Cluster.ExecutorCores, e.Cluster.ExecutorMemory = min(requested.ExecutorCores, maxCores), p.memory(0)
+	e.Cluster.ExecutorMemoryBytes = e.Cluster.ExecutorMemory.TotalBytes()
+	if wasWaiting := e.Jobs > 0 && (e.Failure == "" || e.Failure == cancellation); wasWaiting {
+		e.Failure = noExecutor
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
 
 // Reasons for which a log makes no execution.
@@ -61,6 +62,8 @@ func (p *Parser) Execution() (*model.Execution, error) {
 	e.Cluster = p.cluster(e.Executors)
 	p.memoryEvidence(e)
 	e.DriverContainerBytes, e.DiskBytes, e.Failure = p.env.driverContainer(), p.env.disk(), p.jobs.failure
+	p.describeRequest(e)
+	sparkcluster.Correct(e)
 	e.Graph = p.graph(start, end, notes)
 	if e.Program = p.env.program; !p.program.streaming {
 		e.Algorithm = p.stages.algorithm()
@@ -68,6 +71,9 @@ func (p *Parser) Execution() (*model.Execution, error) {
 	p.measureInput(e)
 	e.Metrics = model.Metrics{CPU: p.cpuShares(start, end), Memory: p.totals.memory.shares()}
 	e.Quality = p.quality
+	if e.Quality.MissingJobs = p.missingJobs(); e.Quality.MissingJobs > 0 {
+		notes["a job is missing from the log"] = e.Quality.MissingJobs
+	}
 	e.Quality.Notes = noteList(notes)
 	if err := e.Validate(); err != nil {
 		return nil, fmt.Errorf("is invalid: %w", err)

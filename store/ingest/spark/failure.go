@@ -8,6 +8,8 @@ import (
 // exceptionName matches JVM classes, and Python's at the start of a line.
 var exceptionName = regexp.MustCompile(`(?m)(?:\b(?:[a-z]\w{0,30}\.){1,12}|^)[A-Z][\w$]{0,80}(?:Exception|Error)\b`)
 
+const cancellation = "a cancellation"
+
 // failureCause reduces the reason for a failed job or stage to a phrase or an exception class.
 func failureCause(reason string) string {
 	reason = clip(reason, 64<<10)
@@ -41,7 +43,7 @@ func failureCause(reason string) string {
 		}
 	}
 	if cause == "" && containsAny(text, "cancelled", "sparkcontext was shut down") {
-		return "a cancellation"
+		return cancellation
 	}
 	return cause
 }

@@ -2,8 +2,11 @@ package spark
 
 import (
 	"cmp"
+	"math"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/model"
 )
 
 // job is one that runs.
@@ -22,9 +25,11 @@ type jobs struct {
 	running       map[int64]*job
 	total, failed int
 	lastStarted   int64
-	lastFailed    bool // of the needed job that ended last
-	lastQuery     int  // of that job
-	failure       string
+	// nextID is one above the highest ID that has started.
+	nextID     int64
+	lastFailed bool // of the needed job that ended last
+	lastQuery  int  // of that job
+	failure    string
 	// byQuery lists the running jobs of queries that have not ended.
 	byQuery map[int]map[*job]bool
 	held    int // stages of running jobs
@@ -53,6 +58,7 @@ func (p *Parser) jobStart(text []byte) error {
 	p.program.streaming = p.program.streaming || e.Properties.Stream != "" || e.Properties.Batch != ""
 	p.jobs.total++
 	p.jobs.lastStarted = e.ID
+	p.jobs.nextID = max(p.jobs.nextID, min(e.ID, math.MaxInt32-1)+1)
 	if len(p.jobs.running) >= maxJobs || p.jobs.held+len(e.Stages) > maxJobStages {
 		p.note("too many concurrent jobs; some are not tracked")
 		return nil
@@ -118,6 +124,15 @@ func (p *Parser) jobEnd(text []byte) error {
 		delete(p.jobs.running, e.ID)
 	}
 	return nil
+}
+
+// missingJobs counts the gaps in the jobs' IDs, which start at 0. Before Spark 3, a job without tasks left one
+// too, and so do the jobs that a failing application submits while it shuts down.
+func (p *Parser) missingJobs() int {
+	if model.MajorVersion(p.sparkVersion()) < 3 || p.outcome() != model.OK {
+		return 0
+	}
+	return max(0, int(p.jobs.nextID)-p.jobs.total)
 }
 
 // queryOf returns the number of a SQL execution; -1 is none.

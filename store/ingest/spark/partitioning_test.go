@@ -51,3 +51,15 @@ func TestDataprocServerlessHasADefaultOverhead(t *testing.T) {
 		t.Errorf("got %g and %g bytes, want 10%% and 40%% of the heap", jvm, python)
 	}
 }
+
+func TestDataprocServerlessIsRecognisedByItsMaster(t *testing.T) {
+	for master, want := range map[string]string{
+		"dataproc": "dataproc-serverless", "spark://gdpic-srvls-batch-0000-m:7077": "dataproc-serverless", "yarn": "dataproc",
+	} {
+		var v environment
+		v.update(environmentUpdate{Spark: map[string]string{"spark.master": master, "spark.dataproc.engine": "default"}})
+		if got := v.platform(""); got != want {
+			t.Errorf("%s: got %s, want %s", master, got, want)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
 
 // Managed services, as [model.Cluster.Platform] names them.
@@ -81,7 +82,7 @@ func (v *environment) platform(version string) string {
 }
 
 func (v *environment) dataprocServerless() bool {
-	return strings.HasPrefix(v.property("spark.master"), dataproc)
+	return sparkcluster.IsDataprocServerless(v.property("spark.master"))
 }
 
 var (

@@ -155,6 +155,7 @@ func resident() uint64 {
 func FuzzLog(f *testing.F) {
 	f.Add(new(synth).head().scan(0, "s3://b/t", "1", 9).Bytes(), "log")
 	const start = `{"Event":"SparkListenerApplicationStart","App ID":"a","Timestamp":1700000000000}` + "\n"
+	const end = `{"Event":"SparkListenerApplicationEnd","Timestamp":1700000001000}`
 	for _, lines := range []string{
 		`{"Event":"SparkListenerLogStart","Spark Version":"3"}` + "\n" + start + `{"Event":"SparkListenerApplicationEnd","Timestamp":1600000000000}`,
 		start + `{"Event":"SparkListenerJobStart","Job ID":0,"Stage Infos":[{"Stage ID":1,"Number of Tasks":1,"RDD Info":[{"RDD ID":3}],"Parent IDs":[0]}],"Properties":{"spark.sql.execution.id":"3"}}` + "\n" +
@@ -163,6 +164,12 @@ func FuzzLog(f *testing.F) {
 		start + `{"Event":"SparkListenerTaskEnd","Stage ID":0,"Task Type":"ShuffleMapTask","Task End Reason":{"Reason":"Success"},"Task Info":{"Index":5,"Launch Time":1700000000900,"Executor ID":"1","Finish Time":1700000000800},"Task Metrics":{"Executor Run Time":-9,"Executor CPU Time":9000000000,"Input Metrics":{"Bytes Read":1e18}}}`,
 		start + `{"Event":"SparkListenerExecutorAdded","Timestamp":1700000000100,"Executor ID":"1","Executor Info":{"Host":"h","Total Cores":4}}` + "\n" +
 			`{"Event":"SparkListenerExecutorRemoved","Timestamp":1600000000100,"Executor ID":"1"}`,
+		start + `{"Event":"SparkListenerEnvironmentUpdate","Spark Properties":{"spark.master":"yarn","spark.executor.instances":"1"}}` + "\n" +
+			`{"Event":"SparkListenerExecutorAdded","Timestamp":1700000000100,"Executor ID":"1"}` + "\n" +
+			`{"Event":"SparkListenerExecutorAdded","Timestamp":1700000000200,"Executor ID":"2"}` + "\n" +
+			`{"Event":"SparkListenerExecutorRemoved","Timestamp":1700000000300,"Executor ID":"1"}` + "\n" + end,
+		start + `{"Event":"SparkListenerEnvironmentUpdate","Spark Properties":{"spark.master":"yarn","spark.executor.cores":"999999"}}` + "\n" +
+			`{"Event":"SparkListenerJobStart","Job ID":9223372036854775807}` + "\n" + end,
 		start + `{"Event":"x.SparkListenerSQLExecutionStart","sparkPlanInfo":{"nodeName":"A (1)","children":[{"nodeName":"B","children":[]}]}}`,
 		start + `{"Spark Properties":{"spark.master":"local[4]","spark.driver.memory":"4g"}, "Event" : "SparkListenerEnvironmentUpdate"}`,
 	} {
