@@ -27,6 +27,8 @@ type eventLog struct {
 	conf, inCode string
 	stages       []loggedStage
 	tailSeconds  float64
+	// intercept sees each event first, and may change it, write others or drop it by returning false.
+	intercept func(w *logWriter, event string, fields object) bool
 }
 
 // loggedStage is a job of one stage. Sizes are totals in GiB.
@@ -56,12 +58,19 @@ func properties(pairs string) map[string]string {
 
 // logWriter feeds events to a parser. now is in ms.
 type logWriter struct {
-	t      *testing.T
-	parser *spark.Parser
-	now    int64
+	t         *testing.T
+	parser    *spark.Parser
+	now       int64
+	intercept func(w *logWriter, event string, fields object) bool
 }
 
 func (w *logWriter) emit(event string, fields object) {
+	if w.intercept == nil || w.intercept(w, event, fields) {
+		w.write(event, fields)
+	}
+}
+
+func (w *logWriter) write(event string, fields object) {
 	fields["Event"] = "SparkListener" + event
 	line, err := json.Marshal(fields)
 	must(w.t, err)
@@ -70,7 +79,7 @@ func (w *logWriter) emit(event string, fields object) {
 
 func (l eventLog) execution(t *testing.T, day int) *model.Execution {
 	t.Helper()
-	w := &logWriter{t, spark.NewParser(), firstDay.AddDate(0, 0, day).UnixMilli()}
+	w := &logWriter{t, spark.NewParser(), firstDay.AddDate(0, 0, day).UnixMilli(), l.intercept}
 	settings := properties("master=yarn executor.cores=4 executor.memory=8g")
 	maps.Copy(settings, properties(l.conf))
 	w.emit("LogStart", object{"Spark Version": cmp.Or(l.version, "3.5.3")})
@@ -142,7 +151,7 @@ func (w *logWriter) tasks(executors, id int, s loggedStage) {
 				"Shuffle Write Metrics": object{"Shuffle Bytes Written": int64(s.write * gib / float64(s.tasks))},
 			}})
 	}
-	w.now = slices.Max(free)
+	w.now = slices.Max(append(free, w.now))
 }
 
 func (l eventLog) analysis(t *testing.T) *karasuv1.JobAnalysis {
@@ -150,13 +159,17 @@ func (l eventLog) analysis(t *testing.T) *karasuv1.JobAnalysis {
 	return analyzeExecution(t, l.execution(t, 0))
 }
 
-func analyzeExecution(t *testing.T, e *model.Execution) *karasuv1.JobAnalysis {
+// analyzeExecution analyzes the executions of one job.
+func analyzeExecution(t *testing.T, executions ...*model.Execution) *karasuv1.JobAnalysis {
 	t.Helper()
-	o := LogOptions{Rules: naming.Automatic(), Catalog: catalog.Builtin()}
-	r, err := o.name(e)
-	must(t, err)
-	runs := inMemory{r.Workload.Job: {&history.Run{Run: r, Log: sparklog.Examine(e)}}}
-	j, err := newService(runs, o.Catalog, nil).Job(t.Context(), &karasuv1.AnalyzeJobRequest{Job: r.Workload.Job})
+	o, runs, job := LogOptions{Rules: naming.Automatic(), Catalog: catalog.Builtin()}, inMemory{}, ""
+	for _, e := range executions {
+		r, err := o.name(e)
+		must(t, err)
+		job = r.Workload.Job
+		runs[job] = append(runs[job], &history.Run{Run: r, Log: sparklog.Examine(e)})
+	}
+	j, err := newService(runs, o.Catalog, nil).Job(t.Context(), &karasuv1.AnalyzeJobRequest{Job: job})
 	must(t, err)
 	return j
 }

@@ -127,7 +127,7 @@ func TestRunningOutRaisesTheRightPool(t *testing.T) {
 		"for good":         {20, 0, "- 28g 28g 28g 28g 28g"},
 		"within the bound": {20, 24, "- 21g 21g 21g 21g 21g"},
 		"no room":          {20, 16, "- - - - - -"},
-		"never enough":     {99, 0, "- 28g - 28g - 28g - - - -"},
+		"never enough":     {99, 0, "- 28g - - - - - - - -"},
 	} {
 		h := newHeapJob(t, 12)
 		h.next()
@@ -201,5 +201,20 @@ func TestOnlyHeavyDaysKeepTheExtraMemory(t *testing.T) {
 	}
 	if failures != 2 { // a peak is known once it has repeated
 		t.Errorf("%d failures:\n%s", failures, table(h.get()))
+	}
+}
+
+func TestTuningNamesTheMemoryBoundThatStopsIt(t *testing.T) {
+	h := newHeapJob(t, 12)
+	h.next()
+	h.change(&karasuv1.UpdateTuningRequest{Bounds: &karasuv1.TuningBounds{MinNodes: 12, MaxNodes: 12}})
+	h.needs = 40
+	h.heaps(3)
+	if a, _ := h.next(); !strings.Contains(a.GetReason(), "32 GiB") || !strings.Contains(a.GetReason(), "--max-memory") {
+		t.Errorf("the reason names no bound: %s", a.GetReason())
+	}
+	h.change(&karasuv1.UpdateTuningRequest{Bounds: &karasuv1.TuningBounds{MinNodes: 12, MaxNodes: 12, MaxMemoryBytes: 64 * gib}})
+	if got := strings.Join(h.heaps(2), " "); got != "56g 56g" {
+		t.Errorf("within the raised bound: %s\n%s", got, table(h.get()))
 	}
 }

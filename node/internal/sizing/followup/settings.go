@@ -114,6 +114,7 @@ func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
 		return c
 	}
 	before, after := r.between(slices.Concat(worked, seq.Filter(to.Runs, succeeded)), c.Start)
+	after = r.afterPassingSpell(before, after, seq.Filter(to.Runs, succeeded))
 	if c.WaitSeconds = commonWait(before, after); c.WaitSeconds != nil {
 		before, after = withWait(before, *c.WaitSeconds), withWait(after, *c.WaitSeconds)
 	}
@@ -126,6 +127,20 @@ func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
 		c.SavedUSD = &total
 	}
 	return c
+}
+
+// afterPassingSpell returns the runs that show the effect of a change. Those are the first ones under it,
+// unless the job then drifted back to its former runtime for at least as many: the spell had another cause.
+func (r *Record) afterPassingSpell(before, first, all []*history.Run) []*history.Run {
+	if len(before) == 0 || len(first) == 0 || len(first) == len(all) {
+		return first
+	}
+	_, later := r.between(all, all[len(first)].Start)
+	returned := withinNoise(before, later) && !withinNoise(before, first)
+	if returned && len(later) >= len(first) {
+		return later
+	}
+	return first
 }
 
 func succeeded(r *history.Run) bool { return r.Outcome == model.OK }

@@ -42,6 +42,9 @@ func Assess(j *facts.Job, u Use, maxBytes float64) Assessment {
 	a := Assessment{Use: u, Next: u.Latest.Cluster.ExecutorMemory}
 	a.findNeed(j)
 	a.limit(j, maxBytes)
+	if a.Need == Exhausted && u.repeatsFailure(a.Next) {
+		a.Next = u.Latest.Cluster.ExecutorMemory
+	}
 	return a
 }
 
@@ -113,28 +116,38 @@ func (a *Assessment) findSpare(j *facts.Job) {
 	a.Reason = finding.New(kind, a.Peak.HeapBytes, heap)
 }
 
-// afterOOM raises the setting that was too small. A run that died does not show how much
-// it needed, so the setting is doubled unless a larger one is known to work.
+// afterOOM raises each setting that was too small, from the largest value that has run out. A run that
+// died does not show how much it needed, so the setting is doubled unless a larger one is known to work.
 func (u Use) afterOOM() model.MemoryRequest {
 	next, factor := u.Latest.Cluster.ExecutorMemory, params.MemoryGrowth
 	if u.fatal {
 		factor = params.FatalMemoryGrowth
 	}
-	if u.OOM.Heap > 0 {
-		next.HeapBytes = cmp.Or(u.sufficient.HeapBytes, roundUp(max(factor*next.HeapBytes, 2*params.GiB)))
+	short := shortPools(next, u.OOM)
+	from := largerPools(short, u.exhausted)
+	if short.HeapBytes > 0 {
+		next.HeapBytes = cmp.Or(u.sufficient.HeapBytes, roundUp(max(factor*from.HeapBytes, 2*params.GiB)))
 	}
-	if u.OOM.OffHeap > 0 {
-		next.OffHeapBytes = roundUp(factor * next.OffHeapBytes)
+	if short.OffHeapBytes > 0 {
+		next.OffHeapBytes = roundUp(factor * from.OffHeapBytes)
 	}
-	hitPythonLimit := u.OOM.Python > 0 && next.PythonBytes > 0
-	if hitPythonLimit {
-		next.PythonBytes = roundUp(factor * next.PythonBytes)
+	if short.PythonBytes > 0 {
+		next.PythonBytes = roundUp(factor * from.PythonBytes)
 	}
-	overheadWasShort := u.OOM.Container > 0 || u.OOM.Python > 0 && !hitPythonLimit
-	if overheadWasShort && next.OverheadBytes > 0 { // only YARN and Kubernetes have an overhead
-		next.OverheadBytes = roundUp(max(2*next.OverheadBytes, params.GiB))
+	if short.OverheadBytes > 0 {
+		next.OverheadBytes = roundUp(max(2*from.OverheadBytes, params.GiB))
 	}
 	return next
+}
+
+// repeatsFailure reports whether a request gives none of the pools that are short more than has run out before.
+func (u Use) repeatsFailure(request model.MemoryRequest) bool {
+	short := shortPools(u.Latest.Cluster.ExecutorMemory, u.OOM)
+	helps := short.HeapBytes > 0 && request.HeapBytes > u.exhausted.HeapBytes ||
+		short.OverheadBytes > 0 && request.OverheadBytes > u.exhausted.OverheadBytes ||
+		short.OffHeapBytes > 0 && request.OffHeapBytes > u.exhausted.OffHeapBytes ||
+		short.PythonBytes > 0 && request.PythonBytes > u.exhausted.PythonBytes
+	return !helps
 }
 
 // limit adds the overhead of a larger heap, and reduces an increase to what fits.

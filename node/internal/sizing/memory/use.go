@@ -30,7 +30,9 @@ type Use struct {
 	taskPeakBytes, sampledSeconds float64
 	// tooSmall is the largest other heap that was short of memory.
 	tooSmall float64
-	// sufficient is the latest larger request that succeeded cleanly; zero is none.
+	// exhausted has, for each pool, the largest size that has run out with these cores.
+	exhausted model.MemoryRequest
+	// sufficient is the latest larger request that succeeded cleanly, with more heap than has run out; zero is none.
 	sufficient model.MemoryRequest
 }
 
@@ -65,6 +67,7 @@ func examine(j *facts.Job, definesSettings func(*history.Run) bool) (u Use) {
 	}
 	u.Latest = runs[first].Log
 	now, largestInput := u.Latest.Cluster.ExecutorMemory, 0.0
+	u.exhausted = exhaustedPools(j, u.Latest.Cluster.ExecutorCores)
 	var withLargerHeap []*history.Run
 	for _, r := range runs {
 		v := r.Log
@@ -78,7 +81,9 @@ func examine(j *facts.Job, definesSettings func(*history.Run) bool) (u Use) {
 		case wasShort:
 			u.tooSmall = max(u.tooSmall, request.HeapBytes)
 		case r.Outcome == model.OK && request.HeapBytes > now.HeapBytes:
-			u.sufficient = cmp.Or(u.sufficient, request)
+			if request.HeapBytes > u.exhausted.HeapBytes {
+				u.sufficient = cmp.Or(u.sufficient, request)
+			}
 			withLargerHeap = append(withLargerHeap, r)
 		}
 	}
@@ -93,14 +98,57 @@ func examine(j *facts.Job, definesSettings func(*history.Run) bool) (u Use) {
 // evidence returns the runs that show the use of memory, latest first.
 func evidence(j *facts.Job) (runs []*history.Run) {
 	for _, r := range slices.Backward(j.Window) {
-		hasSettings := r.Logged() && r.Log.Cluster.ExecutorMemory.HeapBytes > 0 && r.Log.Cluster.ExecutorCores > 0
-		// The remedy for a failed trial with fewer executors is to go back, not more memory.
-		fewerExecutors := (r.Chosen || !r.Dynamic()) && cluster.Smaller(r.Configuration, j.Current())
-		if hasSettings && (r.Outcome == model.OK || !fewerExecutors) {
+		if showsUse(j, r) {
 			runs = append(runs, r)
 		}
 	}
 	return runs
+}
+
+func showsUse(j *facts.Job, r *history.Run) bool {
+	if !r.Logged() {
+		return false
+	}
+	c := r.Log.Cluster
+	hadExecutors := c.MaxExecutors > 0 && c.ExecutorCores > 0 && c.ExecutorMemory.HeapBytes > 0
+	// The remedy for a failed trial with fewer executors is to go back, not more memory.
+	fewerExecutors := (r.Chosen || !r.Dynamic()) && cluster.Smaller(r.Configuration, j.Current())
+	return hadExecutors && (r.Outcome == model.OK || !fewerExecutors)
+}
+
+// exhaustedPools also reads the runs that do not count. A raised heap that ran out is excused once the baseline fails again.
+func exhaustedPools(j *facts.Job, cores int) (largest model.MemoryRequest) {
+	for _, r := range history.InWindow(history.Chronological(j.History.Runs)) {
+		if showsUse(j, r) && !r.Forgiven && r.Log.Cluster.ExecutorCores == cores {
+			largest = largerPools(largest, shortPools(r.Log.Cluster.ExecutorMemory, r.Log.OOM))
+		}
+	}
+	return largest
+}
+
+// shortPools returns the pools of a request that errors show to be too small. The others are 0.
+func shortPools(request model.MemoryRequest, oom model.OOMCounts) (short model.MemoryRequest) {
+	if oom.Heap > 0 {
+		short.HeapBytes = request.HeapBytes
+	}
+	if oom.OffHeap > 0 {
+		short.OffHeapBytes = request.OffHeapBytes
+	}
+	if oom.Python > 0 {
+		short.PythonBytes = request.PythonBytes
+	}
+	// Python workers without a limit live in the overhead, which only YARN and Kubernetes have.
+	if oom.Container > 0 || oom.Python > 0 && request.PythonBytes == 0 {
+		short.OverheadBytes = request.OverheadBytes
+	}
+	return short
+}
+
+func largerPools(a, b model.MemoryRequest) model.MemoryRequest {
+	return model.MemoryRequest{
+		HeapBytes: max(a.HeapBytes, b.HeapBytes), OverheadBytes: max(a.OverheadBytes, b.OverheadBytes),
+		OffHeapBytes: max(a.OffHeapBytes, b.OffHeapBytes), PythonBytes: max(a.PythonBytes, b.PythonBytes),
+	}
 }
 
 func (u *Use) add(r *history.Run) {

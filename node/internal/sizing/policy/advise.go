@@ -231,7 +231,7 @@ func (p *Planner) keep(candidates []model.Configuration) Advice {
 	case vetoes[rules.Backtest] != nil:
 		return because(finding.PeakBound)
 	case p.forecasts.Basis() == forecast.FromPrior && len(j.TriedSizes) == 1:
-		return advise(None, now, finding.New(finding.NoStages))
+		return advise(None, now, p.whyNoStages())
 	case now.ScaleOut <= j.Platform().MinWorkers(now):
 		return because(finding.Smallest)
 	}
@@ -239,6 +239,14 @@ func (p *Planner) keep(candidates []model.Configuration) Advice {
 		return advise(Keep, now, reason)
 	}
 	return because(finding.NoSaving, scaling.MinSaving, p.rules.Limit())
+}
+
+func (p *Planner) whyNoStages() finding.Finding {
+	reason := finding.New(finding.NoStages)
+	if latest := p.job.Latest; latest.Logged() && latest.Log.LostEvents {
+		return reason.With("Events are missing from the latest log. If the driver reports dropped events, raise spark.scheduler.listenerbus.eventqueue.capacity.")
+	}
+	return reason
 }
 
 // decisiveVetoes returns, by rule, the first veto of a candidate that would otherwise have been advised.

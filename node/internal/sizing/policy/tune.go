@@ -182,14 +182,14 @@ func (t tuner) decide(obstacle string) {
 	case t.rescueMemory():
 		d.Incumbent = baseline
 	case obstacle == Unmeasured:
-		t.run(baseline, search.TuningBaseline, cmp.Or(t.whyBaselineFails(), obstacle))
+		t.run(baseline, search.TuningBaseline, cmp.Or(t.whyMemoryStays(), t.whyBaselineFails(), obstacle))
 	case obstacle != "":
 		t.run(baseline, search.TuningBaseline, obstacle)
 	case t.mayNotScale():
 		t.run(baseline, search.TuningBaseline, fmt.Sprintf("checking whether %s is any faster than the baseline with this input", t.job.Current()))
 	case g.Fallback != harm.NoFallback:
 		d.Incumbent = t.safest()
-		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyBaselineFails(), g.Fallback.String()))
+		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyMemoryStays(), t.whyBaselineFails(), g.Fallback.String()))
 	case g.Paused:
 		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
 	case t.holdsBaseline() && d.Incumbent == baseline:

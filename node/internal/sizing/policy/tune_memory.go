@@ -113,10 +113,30 @@ func (t tuner) raised(r *history.Run) bool {
 	return r.Chosen && sameSize && j.MemoryGiB(c) > j.MemoryGiB(baseline)
 }
 
+// maxMemoryBytes is the bound on an executor that tuning enlarges.
+func (t tuner) maxMemoryBytes() float64 {
+	own := t.job.Machine(t.job.History.Baseline).MemoryGiB * params.GiB
+	return cmp.Or(t.guard.MaxMemoryBytes, params.MaxTunedMemoryGrowth*own)
+}
+
+// whyMemoryStays names the bound if only that keeps more memory from a job that has just run out, and is otherwise "".
+func (t tuner) whyMemoryStays() string {
+	j := t.job
+	if !t.tunesMemory() || len(j.Window) == 0 || !diedOfMemory(j.Window[len(j.Window)-1]) {
+		return ""
+	}
+	use := memory.UseOn(j, j.Window[len(j.Window)-1].Configuration)
+	bounded, unbounded := memory.AssessGrowth(j, use, t.maxMemoryBytes()), memory.AssessGrowth(j, use, 0)
+	if bounded.Need != memory.Exhausted || bounded.Next != use.Latest.Cluster.ExecutorMemory || unbounded.Next == bounded.Next {
+		return ""
+	}
+	return fmt.Sprintf("the job runs out of memory, and an executor may have at most %s; raise its own settings, or that bound with karasu tune bounds --max-memory",
+		units.FormatMemory(t.maxMemoryBytes()))
+}
+
 func (t tuner) raiseMemory(last *history.Run) bool {
 	j, baseline := t.job, t.job.History.Baseline
-	limit := cmp.Or(t.guard.MaxMemoryBytes, params.MaxTunedMemoryGrowth*j.Machine(baseline).MemoryGiB*params.GiB)
-	m := memory.AssessGrowth(j, memory.UseOn(j, last.Configuration), limit)
+	m := memory.AssessGrowth(j, memory.UseOn(j, last.Configuration), t.maxMemoryBytes())
 	c := m.Apply(baseline)
 	larger := m.Need == memory.Exhausted && c != last.Configuration && c != baseline
 	if !larger || !t.guard.inBounds(c) || t.neverStarted(c) {

@@ -22,6 +22,7 @@ const (
 	largeArray     Cause = "an array beyond the JVM's limit"
 	failedFetch    Cause = "a failed shuffle fetch"
 	barrierSlots   Cause = "a barrier stage without its task slots"
+	noExecutor     Cause = "the cluster granted no executor"
 )
 
 var remedies = map[Cause]string{
@@ -34,6 +35,7 @@ var remedies = map[Cause]string{
 	FullDisk:       " Use more workers or larger disks.",
 	failedFetch:    " That usually follows the loss of an executor: check for spot workers and memory limits.",
 	barrierSlots:   " Give it a slot for each task, without dynamic allocation.",
+	noExecutor:     " Check that a worker and the queue have capacity for an executor's cores and memory.",
 }
 
 // Failure is why and where a run failed.

@@ -71,6 +71,8 @@ type Log struct {
 
 	Interactive, Streaming, Writes, Caches, Python, GPUs, MixedExecutors, Truncated bool
 
+	// LostEvents is true if parts of the work are missing from the log, which then has no profile.
+	LostEvents bool
 	// CachesMetadata is true if Delta Lake cached the state of a table.
 	CachesMetadata bool
 
@@ -159,6 +161,7 @@ func (v *Log) Join(other *Log) *Log {
 	both.Peak = v.Peak.Max(other.Peak)
 	both.OOM = AddOOM(v.OOM, other.OOM)
 	both.Caches = v.Caches || other.Caches
+	both.LostEvents = v.LostEvents || other.LostEvents
 	both.Writes = v.Writes || other.Writes
 	both.TaskPeakBytes = max(v.TaskPeakBytes, other.TaskPeakBytes)
 	both.BarrierTasks = max(v.BarrierTasks, other.BarrierTasks)
