@@ -49,7 +49,7 @@ func (a *App) credentials() (out []doctor.Credential) {
 	for _, t := range a.tokens.List() {
 		if t.GetExpires() != 0 {
 			reports := slices.Contains(t.GetScopes(), string(api.ScopeReport))
-			out = append(out, doctor.Credential{Kind: "token", Name: t.GetName(), Expires: time.Unix(t.GetExpires(), 0), Essential: reports})
+			out = append(out, doctor.Credential{Kind: "token", Name: t.GetName(), Expires: time.Unix(t.GetExpires(), 0), Essential: reports, OfUser: isUserToken(t)})
 		}
 	}
 	return out

@@ -1,16 +1,37 @@
 package node
 
 import (
+	"context"
+	"slices"
+
+	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/exchange"
 	"github.com/karasu-project/karasu/node/internal/evidence"
+	"github.com/karasu-project/karasu/node/internal/users"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/private"
 )
 
 // openEvidence applies the list of ignored organisations and workloads to the commons.
 func (a *App) openEvidence() (*evidence.Service, error) {
 	return evidence.Open(evidence.Options{
 		File: a.home.IgnoredFile(), Commons: a.commons, Self: a.signer.Writer, OrganisationOf: a.circle.OrganisationOf, Refetch: a.exchange.Reconsider,
+		IsUser: a.isUser, UsersChanged: func(ctx context.Context) error { return a.sharing.UsersChanged(ctx) },
 	})
+}
+
+// isUser reports whether a name is that of a user's token, or of a user whose jobs remain.
+func (a *App) isUser(ctx context.Context, user users.User) (bool, error) {
+	if slices.ContainsFunc(a.tokens.List(), func(t *karasuv1.ApiToken) bool { return t.GetName() == string(user) && isUserToken(t) }) {
+		return true, nil
+	}
+	owned, err := a.private.SelectWorkloads(ctx, private.Filter{JobPrefix: user.Prefix()})
+	return len(owned) > 0 && users.Of(owned[0].Workload.Job) == user, err
+}
+
+func isUserToken(t *karasuv1.ApiToken) bool {
+	return slices.Contains(t.GetScopes(), string(api.ScopeUser))
 }
 
 // admit decides whether the node stores and forwards a valid record of another node.

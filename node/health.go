@@ -117,6 +117,9 @@ func (a *App) MetricsAddr() net.Addr {
 	return a.metrics.Addr()
 }
 
+// anyUser labels the earliest expiry of all users' tokens, so that a scrape names no user. No token has this name.
+const anyUser = "user:*"
+
 // metricsSource is what a scrape reads.
 func (a *App) metricsSource() metrics.Source {
 	return metrics.Source{
@@ -141,7 +144,13 @@ func (a *App) metricsSource() metrics.Source {
 		Service: func() metrics.Service {
 			out := metrics.Service{SharingHeld: a.hold.Active(), Watched: a.importer.WatchStatus(), Expiries: map[[2]string]time.Time{}}
 			for _, c := range a.credentials() {
-				out.Expiries[[2]string{c.Kind, c.Name}] = c.Expires
+				id := [2]string{c.Kind, c.Name}
+				if c.OfUser && !a.config.Metrics.JobNames {
+					id[1] = anyUser
+				}
+				if first, known := out.Expiries[id]; !known || c.Expires.Before(first) {
+					out.Expiries[id] = c.Expires
+				}
 			}
 			if d := a.signer.Delegation(); d != nil {
 				out.Expiries[[2]string{"delegation", "host"}] = d.NotAfter

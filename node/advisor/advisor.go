@@ -95,7 +95,7 @@ type Options struct {
 	FitInBackground bool
 	// MinPublishedRuns is the number of runs from which a job is published; 0 if none ever is.
 	MinPublishedRuns int
-	// IsHeld reports whether a doubt keeps a workload from a site's other users, and InDoubt whether its runtimes may be false.
+	// IsHeld reports whether a workload is kept from a site's other users, and InDoubt whether its runtimes may be false.
 	IsHeld, InDoubt func(context.Context, private.WorkloadCount) (bool, error)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -14,7 +15,7 @@ import (
 // DeleteRuns deletes private runs by their IDs, also from the searches that hold
 // them, all or none. It says how many runs and how many searches that were.
 func (a *Advisor) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, err error) {
-	all, err := a.Runs.ListSearches(ctx)
+	all, err := a.searchesOf(ctx, users.From(ctx))
 	if err != nil {
 		return 0, 0, err
 	}

@@ -9,7 +9,7 @@ import (
 
 // FamilySpeeds learns the speeds of machine families from own and peers' workloads.
 func (a *Advisor) FamilySpeeds(ctx context.Context) ([]search.FamilySpeed, error) {
-	all, err := a.otherOwnWorkloads(ctx, model.Workload{})
+	all, err := a.otherOwnWorkloads(ctx, model.Workload{}, anyKind)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func (a *Advisor) Infrastructures(ctx context.Context, framework string, ofPeers
 
 // ownMachineTypes returns, by infrastructure, the types in the user's runs and catalog files. A type may repeat.
 func (a *Advisor) ownMachineTypes(ctx context.Context) (map[string][]string, error) {
-	workloads, err := a.otherOwnWorkloads(ctx, model.Workload{})
+	workloads, err := a.otherOwnWorkloads(ctx, model.Workload{}, anyKind)
 	if err != nil {
 		return nil, err
 	}

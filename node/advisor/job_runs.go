@@ -62,7 +62,7 @@ func (a *Advisor) unknownJob(ctx context.Context, name string, runs []model.Run)
 }
 
 func (a *Advisor) similarJobs(ctx context.Context, name string) ([]string, error) {
-	all, err := a.workloads(ctx, private.Filter{})
+	all, err := a.workloads(ctx, private.Filter{JobPrefix: users.Of(name).Prefix()})
 	names := make([]string, 0, len(all))
 	for i := range all {
 		if other := all[i].Workload.Job; other != name {

@@ -23,7 +23,7 @@ type knowledge struct {
 // supports returns the most promising of the workloads that the organisation or its
 // peers know of, for a target and its runs so far.
 func (a *Advisor) supports(ctx context.Context, p *search.Problem, target model.Workload, observed []search.Observation) ([]search.Support, error) {
-	own, err := a.otherOwnWorkloads(ctx, target)
+	own, err := a.otherOwnWorkloads(ctx, target, kindsOf(p.Candidates))
 	if err != nil {
 		return nil, err
 	}
@@ -40,10 +40,10 @@ func (a *Advisor) supports(ctx context.Context, p *search.Problem, target model.
 }
 
 // otherOwnWorkloads returns the own workloads nearest to a target, without the target.
-func (a *Advisor) otherOwnWorkloads(ctx context.Context, target model.Workload) (out []search.Support, err error) {
+func (a *Advisor) otherOwnWorkloads(ctx context.Context, target model.Workload, among kinds) (out []search.Support, err error) {
 	a.known.mu.Lock()
 	defer a.known.mu.Unlock()
-	own, err := a.ownSupports(ctx, target)
+	own, err := a.ownSupports(ctx, target, among)
 	for _, o := range own {
 		if !isSameWorkload(o.workload, target) {
 			o.support.SameJob = target.Job != "" && o.workload.Job == target.Job

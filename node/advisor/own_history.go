@@ -27,17 +27,19 @@ func (a *Advisor) historyRuns(ctx context.Context, of prediction.Scope) ([]model
 		return a.selectRuns(ctx, private.Filter{Job: of.Job, Framework: of.Framework, Algorithm: of.Algorithm, Latest: job.MaxRuns})
 	}
 	anyJob := model.Workload{Framework: of.Framework, Algorithm: of.Algorithm}
-	workloads, err := a.workloadsOfProgram(ctx, anyJob)
+	workloads, err := a.modelledWorkloads(ctx, anyJob, of.User)
 	if err != nil {
 		return nil, err
 	}
-	workloads = slices.DeleteFunc(workloads, func(w private.WorkloadCount) bool { return !of.User.Owns(w.Workload.Job) })
+	modelled := make(map[string]bool, len(workloads))
 	total := 0
 	for i := range workloads {
 		total += workloads[i].Runs()
+		modelled[workloads[i].Workload.Identity()] = true
 	}
 	if total <= maxHistoryRuns {
-		return a.runsOfProgram(ctx, anyJob, of.User)
+		runs, err := a.runsOfProgram(ctx, anyJob, of.User)
+		return slices.DeleteFunc(runs, func(r model.Run) bool { return !modelled[r.Workload.Identity()] }), err
 	}
 	limit := maxHistoryWorkloads
 	if of.Without != "" {

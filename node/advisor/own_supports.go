@@ -33,12 +33,18 @@ type ownSupport struct {
 
 // ownSupports summarises the own workloads most relevant to a target, including the target
 // itself. It reads only those that changed since they were cached. The caller holds a.known.mu.
-func (a *Advisor) ownSupports(ctx context.Context, target model.Workload) ([]ownSupport, error) {
-	workloads, err := a.nearestWorkloads(ctx, target, maxSupports+1)
+func (a *Advisor) ownSupports(ctx context.Context, target model.Workload, among kinds) ([]ownSupport, error) {
+	s := selection{asker: users.Asking(ctx, target.Job), limit: maxSupports + 1, among: among}
+	workloads, err := a.workloadsOfProgram(ctx, target)
+	if err == nil && !s.isFilledBy(workloads) {
+		workloads, err = a.workloads(ctx, private.Filter{})
+	}
 	if err != nil {
 		return nil, err
 	}
-	return a.summariesFor(ctx, users.Asking(ctx, target.Job), workloads)
+	match := a.matcher(target)
+	s.score = func(w *private.WorkloadCount) float64 { return relevance(w, &target, match(w.Workload.Topic())) }
+	return a.selectOwn(ctx, workloads, s)
 }
 
 // summaries returns the supports of own workloads. The caller holds a.known.mu.
@@ -90,19 +96,6 @@ func (a *Advisor) summarise(ctx context.Context, w private.WorkloadCount) (ownSu
 func (a *Advisor) plainLookup(infrastructure, name string) (r model.Resources, public, ok bool) {
 	r, _, ok = a.Lookup(infrastructure, name)
 	return r, true, ok
-}
-
-// nearestWorkloads selects up to limit own workloads by their stored statistics alone.
-func (a *Advisor) nearestWorkloads(ctx context.Context, target model.Workload, limit int) ([]private.WorkloadCount, error) {
-	all, err := a.workloadsOfProgram(ctx, target)
-	if err == nil && len(all) < limit {
-		all, err = a.workloads(ctx, private.Filter{})
-	}
-	if err != nil {
-		return nil, err
-	}
-	match := a.matcher(target)
-	return topWorkloads(all, limit, func(w *private.WorkloadCount) float64 { return relevance(w, &target, match(w.Workload.Topic())) }), nil
 }
 
 // relevance ranks a workload as a support for a target. Each criterion outweighs all later

@@ -65,7 +65,7 @@ func (a *Advisor) pool(ctx context.Context, target model.Workload, accelerated b
 	if err != nil {
 		return nil, err
 	}
-	own, err := a.ownPooled(ctx, target)
+	own, err := a.ownPooled(ctx, target, accelerated)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (a *Advisor) pool(ctx context.Context, target model.Workload, accelerated b
 
 // ownPooled returns the own workloads of a target's program that ran on the most configurations, except
 // the target. The choice is otherwise the same for all targets, so that they share a pool.
-func (a *Advisor) ownPooled(ctx context.Context, target model.Workload) (out []search.Support, err error) {
+func (a *Advisor) ownPooled(ctx context.Context, target model.Workload, accelerated bool) (out []search.Support, err error) {
 	workloads, err := a.workloadsOfProgram(ctx, target)
 	if err != nil {
 		return nil, err
@@ -91,7 +91,9 @@ func (a *Advisor) ownPooled(ctx context.Context, target model.Workload) (out []s
 	})
 	a.known.mu.Lock()
 	defer a.known.mu.Unlock()
-	own, err := a.summariesFor(ctx, users.Asking(ctx, target.Job), topWorkloads(workloads, search.MaxPooledJobsPerOwner, configurationCount))
+	own, err := a.selectOwn(ctx, workloads, selection{
+		asker: users.Asking(ctx, target.Job), limit: search.MaxPooledJobsPerOwner, score: configurationCount, among: kinds{with: accelerated, without: !accelerated},
+	})
 	for _, o := range own {
 		out = append(out, o.support)
 	}

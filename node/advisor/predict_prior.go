@@ -76,7 +76,7 @@ func (a *Advisor) otherJobsHelp(ctx context.Context, w model.Workload, j *facts.
 	if j.Runs() == 0 {
 		return true, nil
 	}
-	others, err := a.workloadsOfProgram(ctx, w)
+	others, err := a.modelledWorkloads(ctx, w, of.User)
 	others = slices.DeleteFunc(others, func(other private.WorkloadCount) bool {
 		return other.Workload.Job == w.Job && other.Workload.Identity() == of.Without
 	})

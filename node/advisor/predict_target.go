@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -42,6 +43,9 @@ func (a *Advisor) predictionTarget(ctx context.Context, m *karasuv1.PredictionTa
 func (a *Advisor) infrastructureOf(ctx context.Context, framework, name string) (string, error) {
 	target := model.Workload{Framework: framework, Algorithm: name}
 	workloads, err := a.workloadsOfProgram(ctx, target)
+	if err == nil {
+		workloads, err = a.informing(ctx, users.From(ctx), workloads)
+	}
 	if err != nil {
 		return "", err
 	}

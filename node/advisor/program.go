@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/ensemble"
+	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -80,7 +81,7 @@ func (a *Advisor) shownWorkloads(ctx context.Context, program model.Workload) ([
 	}
 	a.known.mu.Lock()
 	defer a.known.mu.Unlock()
-	return a.summaries(ctx, topWorkloads(workloads, maxOwnWorkloads, configurationCount))
+	return a.selectOwn(ctx, workloads, selection{asker: users.From(ctx), limit: maxOwnWorkloads, score: configurationCount, among: anyKind})
 }
 
 // typicalInput returns the median of the known input sizes, or 0 if most jobs have none.

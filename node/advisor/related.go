@@ -26,6 +26,11 @@ func (a *Advisor) Related(ctx context.Context, topic model.Topic) ([]search.Supp
 	return a.RelatedTo(ctx, model.Workload{Infrastructure: topic.Infrastructure, Framework: topic.Framework, Algorithm: topic.Algorithm})
 }
 
+// relatedFor is [Advisor.Related] as the user of a job sees it, whoever asks.
+func (a *Advisor) relatedFor(ctx context.Context, w model.Workload) ([]search.Support, error) {
+	return a.Related(users.With(ctx, users.Asking(ctx, w.Job)), w.Topic())
+}
+
 // RelatedTo is [Advisor.Related] without the workload's own job, whose summary changes with every run.
 func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]search.Support, error) {
 	topic := target.Topic()
@@ -54,7 +59,7 @@ func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]searc
 	})
 	a.known.mu.Lock()
 	defer a.known.mu.Unlock()
-	own, err := a.summariesFor(ctx, users.Asking(ctx, target.Job), topWorkloads(workloads, maxOwnRelated, configurationCount))
+	own, err := a.selectOwn(ctx, workloads, selection{asker: users.Asking(ctx, target.Job), limit: maxOwnRelated, score: configurationCount, among: anyKind})
 	for _, o := range own {
 		o.support.Summary.Pseudonym = o.workload.Job
 		out = append(out, o.support)

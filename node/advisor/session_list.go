@@ -3,14 +3,15 @@ package advisor
 import (
 	"context"
 
+	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// List returns all searches without predictions, by job.
+// List returns the caller's searches without predictions, by job.
 func (a *Advisor) List(ctx context.Context) ([]*karasuv1.SearchState, error) {
-	all, err := a.Runs.ListSearches(ctx)
+	all, err := a.searchesOf(ctx, users.From(ctx))
 	if err != nil {
 		return nil, err
 	}

@@ -110,7 +110,7 @@ func (a *Advisor) afterReport(ctx context.Context, run *model.Run, state *karasu
 
 // unknownSearch returns an error that wraps [ErrNotFound] and lists similar names.
 func (a *Advisor) unknownSearch(ctx context.Context, name string) error {
-	all, err := a.Runs.ListSearches(ctx)
+	all, err := a.searchesOf(ctx, users.Of(name))
 	if err != nil {
 		return err
 	}

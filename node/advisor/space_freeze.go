@@ -95,7 +95,7 @@ func (a *Advisor) knownJobs(ctx context.Context, r request) (types []string, pee
 func (a *Advisor) ownWithLabel(ctx context.Context, target model.Workload, solo bool) (out []search.Support, err error) {
 	a.known.mu.Lock()
 	defer a.known.mu.Unlock()
-	nearest, err := a.ownSupports(ctx, target)
+	nearest, err := a.ownSupports(ctx, target, anyKind)
 	for _, o := range nearest {
 		if a.programOf(o.workload) == a.programOf(target) && (!solo || o.workload.Job == target.Job) {
 			out = append(out, o.support)

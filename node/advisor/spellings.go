@@ -117,9 +117,33 @@ func (a *Advisor) matcher(target model.Workload) func(model.Topic) *search.Label
 	}
 }
 
+// otherOwnLabels returns the labels of a target's program, except its own, that have a workload for its answer.
+func (a *Advisor) otherOwnLabels(ctx context.Context, target model.Workload) (used []labels.Label, _ error) {
+	programs, err := a.ownPrograms(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range programs[a.programOf(target)] {
+		if l == labels.Of(target.Topic()) {
+			continue
+		}
+		workloads, err := a.workloads(ctx, private.Filter{Framework: l.Framework, Algorithm: l.Algorithm})
+		if err == nil {
+			workloads, err = a.informing(ctx, users.Asking(ctx, target.Job), workloads)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if len(workloads) > 0 {
+			used = append(used, l)
+		}
+	}
+	return used, nil
+}
+
 // labelNotes name the other labels that count as a target's program, and peers' similar labels that do not.
 func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bool) (notes []string, err error) {
-	own, err := a.ownPrograms(ctx)
+	own, err := a.otherOwnLabels(ctx, target)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +156,7 @@ func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bo
 	ours, program := labels.Of(target.Topic()), a.programOf(target)
 	var same, similar []labels.Label
 	named := map[labels.Label]bool{ours: true}
-	for _, l := range slices.Concat(peers.of(program).spellings, own[program]) {
+	for _, l := range slices.Concat(peers.of(program).spellings, own) {
 		if !named[l] {
 			same, named[l] = append(same, l), true
 		}

@@ -62,7 +62,7 @@ func (a *Advisor) Tune(ctx context.Context, r TuneRequest) (*TuneResult, error) 
 	w := r.Workload
 	_, unknown := a.Catalog.Lookup(w.Infrastructure, r.Baseline.MachineType)
 	runs, unread := a.jobs.WithLogs(ctx, r.Runs)
-	related, err := a.Related(ctx, w.Topic())
+	related, err := a.relatedFor(ctx, w)
 	if err := cmp.Or(w.Validate(), r.Baseline.Validate(), unknown, unread, err); err != nil {
 		return nil, err
 	}

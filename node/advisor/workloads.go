@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/users"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -21,6 +23,20 @@ func (a *Advisor) workloads(ctx context.Context, f private.Filter) ([]private.Wo
 	}
 	runs, err := a.selectRuns(ctx, f)
 	return private.CountWorkloads(runs), err
+}
+
+// indexedSearches is the optional part of [Runs] that lists some searches without reading the others.
+type indexedSearches interface {
+	SelectSearches(ctx context.Context, jobPrefix string) ([]*karasuv1.Search, error)
+}
+
+// searchesOf lists a user's searches, by job.
+func (a *Advisor) searchesOf(ctx context.Context, user users.User) ([]*karasuv1.Search, error) {
+	if store, ok := a.Runs.(indexedSearches); ok && user != users.Operator {
+		return store.SelectSearches(ctx, user.Prefix())
+	}
+	all, err := a.Runs.ListSearches(ctx)
+	return slices.DeleteFunc(all, func(s *karasuv1.Search) bool { return !user.Owns(s.GetSettings().GetWorkload().GetJob()) }), err
 }
 
 // selectRuns applies a filter even if the store knows only its Job and Topic fields.

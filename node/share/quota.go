@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -30,6 +31,11 @@ type Quota struct {
 	Records, Bytes, Topics int
 	// Held lists the stored records; see [commons.DB.Held].
 	Held func(match func(model.Topic) bool) []commons.Held
+	// UsersFile stores which of a site's users each record is from. If it is "", that is kept in memory only.
+	UsersFile string
+
+	// users is nil until the file has been read.
+	users slotUsers
 }
 
 // OverQuota returns how many records the last update withheld because of the quota. It
@@ -38,31 +44,36 @@ func (p *Publisher) OverQuota() int { return int(p.overQuota.Load()) }
 
 // budget tracks the use of a quota during one update or preview.
 type budget struct {
-	quota          *Quota
-	records, bytes int
-	topics         map[model.Topic]bool
+	quota *Quota
+	usage
 	// occupied holds the slots in which this node already has a record or a retraction.
 	occupied map[slot]bool
+	users    slotUsers
+	byUser   map[users.User]*usage
+	// refused holds the topics of the drafts that exceeded their users' shares.
+	refused map[model.Topic]bool
 }
 
-func (q *Quota) budget(self commons.Writer) *budget {
-	b := &budget{quota: q, topics: make(map[model.Topic]bool), occupied: make(map[slot]bool)}
+func (q *Quota) budget(self commons.Writer) (*budget, error) {
+	b := &budget{quota: q, occupied: map[slot]bool{}, users: slotUsers{}, byUser: map[users.User]*usage{}, refused: map[model.Topic]bool{}}
 	if q == nil {
-		return b
+		return b, nil
+	}
+	if err := q.loadUsers(); err != nil {
+		return nil, err
 	}
 	for _, h := range q.Held(nil) {
 		if h.Author != self.Organisation || h.State == commons.Lapsed {
 			continue
 		}
-		b.records++
-		b.bytes += h.Bytes
-		b.topics[h.Topic] = true
-		if h.Own {
-			b.occupied[slot{h.Topic, h.Key}] = true
+		b.add(h.Topic, 1, h.Bytes)
+		if s := (slot{h.Topic, h.Key}); h.Own {
+			b.occupied[s] = true
+			b.charge(q.users[s.String()], s, h.Bytes)
 		}
 	}
 	delete(b.topics, commons.ControlTopic())
-	return b
+	return b, nil
 }
 
 // information scores how useful a draft is to peers; higher is better. Records about a whole topic score
@@ -97,6 +108,11 @@ func (b *budget) admit(drafts []Draft, current map[slot]*commons.Record) (admitt
 		return cmp.Or(cmp.Compare(y.information(), x.information()), cmp.Compare(y.basis, x.basis))
 	})
 	lowest := ranked[len(ranked)-1].information()
+	for _, d := range ranked {
+		if r := current[d.slot()]; r != nil { // an earlier release did not note its user
+			b.charge(users.Of(d.Job()), d.slot(), len(d.Body)+envelopeBytes)
+		}
+	}
 	var waiting []*Draft
 	rejected := make(map[slot]bool)
 	for _, d := range ranked {
@@ -105,11 +121,14 @@ func (b *budget) admit(drafts []Draft, current map[slot]*commons.Record) (admitt
 		}
 		switch {
 		case !b.topics[d.Topic] && len(b.topics) >= b.quota.Topics:
-			excess = append(excess, overQuota(d, fmt.Sprintf("%d topics", b.quota.Topics)))
+			excess = append(excess, overQuota(d, fmt.Sprintf("quota of %d topics per organisation reached", b.quota.Topics)))
+		case b.exceedsShare(d):
+			b.refused[d.Topic] = true
+			excess = append(excess, overQuota(d, "the user's share of the site's quota is used up"))
 		case b.take(d, d.subject == nil || d.information() > lowest):
 			continue
 		default:
-			excess = append(excess, overQuota(d, fmt.Sprintf("%d records and %d MiB", b.quota.Records, b.quota.Bytes>>20)))
+			excess = append(excess, overQuota(d, fmt.Sprintf("quota of %d records and %d MiB per organisation reached", b.quota.Records, b.quota.Bytes>>20)))
 			waiting = append(waiting, d)
 		}
 		rejected[d.slot()] = true
@@ -133,18 +152,19 @@ func (b *budget) take(d *Draft, useReserve bool) bool {
 	if b.bytes+size > b.quota.Bytes-b.quota.Bytes/free {
 		return false
 	}
+	records := 0
 	if !b.occupied[d.slot()] {
 		if b.records >= b.quota.Records-b.quota.Records/free {
 			return false
 		}
-		b.records++
+		records = 1
 	}
-	b.bytes += size
-	b.topics[d.Topic] = true
+	b.add(d.Topic, records, size)
+	b.charge(users.Of(d.Job()), d.slot(), size)
 	return true
 }
 
-func overQuota(d *Draft, limit string) Withheld {
+func overQuota(d *Draft, reason string) Withheld {
 	kind := strings.ToLower(strings.TrimPrefix(d.Kind.String(), "RECORD_KIND_"))
-	return Withheld{Workload: d.workload(), Reason: kind + ": quota of " + limit + " per organisation reached"}
+	return Withheld{Workload: d.workload(), Reason: kind + ": " + reason}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -22,6 +23,7 @@ type stageRun struct {
 	ID, Version string
 	StartMicros int64
 	identity    string
+	user        users.User
 }
 
 // stageRuns holds the runs of a workload or topic on which a stage model can be trained.
@@ -33,12 +35,25 @@ type stageRuns struct {
 	version uint64
 }
 
-// trim sorts s.Runs oldest first and keeps only the newest maxStageJobs runs.
+// trim keeps the newest maxStageJobs runs, oldest first. A site's users take turns on these places.
 func (s *stageRuns) trim() {
-	slices.SortFunc(s.Runs, func(a, b stageRun) int {
+	oldestFirst := func(a, b stageRun) int {
 		return cmp.Or(cmp.Compare(a.StartMicros, b.StartMicros), cmp.Compare(a.ID, b.ID))
-	})
-	s.Runs = slices.Clone(s.Runs[max(0, len(s.Runs)-maxStageJobs):])
+	}
+	slices.SortFunc(s.Runs, oldestFirst)
+	if len(s.Runs) <= maxStageJobs {
+		return
+	}
+	var turns [][]stageRun
+	taken := map[users.User]int{}
+	for _, r := range slices.Backward(s.Runs) {
+		turn := taken[r.user]
+		if turn == len(turns) {
+			turns = append(turns, nil)
+		}
+		turns[turn], taken[r.user] = append(turns[turn], r), turn+1
+	}
+	s.Runs = slices.SortedFunc(slices.Values(slices.Concat(turns...)[:maxStageJobs]), oldestFirst)
 }
 
 // stageRunsByTopic returns the training runs for each stage model, indexed by the model's topic. It reads
@@ -65,7 +80,7 @@ func (p *Publisher) stageRunsByTopic(ctx context.Context, in *input) (map[model.
 		sum, identity := cmp.Or(byTopic[topic], &stageRuns{}), in.summaries.workloads[key].identity
 		byTopic[topic], sum.Total = sum, sum.Total+s.Total
 		for _, r := range s.Runs {
-			r.identity = identity
+			r.identity, r.user = identity, users.Of(w.Workload.Job)
 			sum.Runs = append(sum.Runs, r)
 		}
 	}

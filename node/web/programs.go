@@ -61,6 +61,8 @@ func (s *site) updateIgnored(ctx context.Context, form url.Values) (back string,
 	if action != "ignore" && action != "undo" {
 		return back, invalid("unknown action %.20q", action)
 	}
-	_, err = call(ctx, s.evidence.Ignore, &karasuv1.IgnoreRequest{Organisation: form.Get("organisation"), Workload: form.Get("workload"), Undo: action == "undo"})
+	_, err = call(ctx, s.evidence.Ignore, &karasuv1.IgnoreRequest{
+		Organisation: form.Get("organisation"), Workload: form.Get("workload"), User: form.Get("user"), Undo: action == "undo",
+	})
 	return back + "#ignored", err
 }

@@ -127,6 +127,9 @@ func (d *DB) Secret(ctx context.Context) ([]byte, error) {
 // coalesce), and a function that ends the subscription and closes the channel.
 func (d *DB) Subscribe() (<-chan struct{}, func()) { return d.kv.Subscribe() }
 
+// Notify signals a change to the subscribers, for one outside the database that decides which runs they use.
+func (d *DB) Notify() { d.kv.Notify() }
+
 // CleanShutdown says whether the database was closed in order before it was opened.
 func (d *DB) CleanShutdown() bool { return d.kv.CleanShutdown() }
 

@@ -50,3 +50,40 @@ func (d *DB) Decide(ctx context.Context, ids []string, decision Decision) error 
 		return t.Set(keyOf(decision), []byte{1})
 	})
 }
+
+// approvedRunsPrefix begins the names under which approved runs are stored, also among the suspensions.
+const approvedRunsPrefix = "\x00runs "
+
+// WithRuns returns the IDs for which [DB.SetApprovedRuns] has stored something.
+func (a Approvals) WithRuns() map[string]bool {
+	ids := map[string]bool{}
+	for _, name := range a.Suspended {
+		if id, found := strings.CutPrefix(name, approvedRunsPrefix); found {
+			ids[id] = true
+		}
+	}
+	return ids
+}
+
+// SetApprovedRuns stores the caller's description of the runs that an approval is about, or deletes it if it is
+// empty. The caller chooses the ID, which must not reveal a job's name.
+func (d *DB) SetApprovedRuns(ctx context.Context, id string, description []byte) error {
+	return d.changeApprovals(ctx, Approvals{Jobs: []string{approvedRunsPrefix + id}}, func(t *kv.Txn, key []byte) error {
+		if len(description) == 0 {
+			return t.Delete(key)
+		}
+		return t.Set(key, description)
+	})
+}
+
+// ApprovedRuns returns what [DB.SetApprovedRuns] has stored, or nil.
+func (d *DB) ApprovedRuns(ctx context.Context, id string) (description []byte, err error) {
+	err = d.kv.View(func(t *kv.Txn) error {
+		description, err = t.Get(approvalKey(approvedRunsPrefix + id))
+		return err
+	})
+	if errors.Is(err, ErrNotFound) {
+		return nil, ctx.Err()
+	}
+	return description, err
+}

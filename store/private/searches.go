@@ -103,9 +103,14 @@ func (d *DB) GetSearch(ctx context.Context, job string) (*karasuv1.Search, error
 
 // ListSearches returns all searches by name of job.
 func (d *DB) ListSearches(ctx context.Context) ([]*karasuv1.Search, error) {
+	return d.SelectSearches(ctx, "")
+}
+
+// SelectSearches is [DB.ListSearches] for the jobs whose names start with a prefix. It reads no others.
+func (d *DB) SelectSearches(ctx context.Context, jobPrefix string) ([]*karasuv1.Search, error) {
 	var out []*karasuv1.Search
 	err := d.kv.View(func(t *kv.Txn) error {
-		return t.Each([]byte{searchPrefix}, func(key, value []byte) error {
+		return t.Each(append([]byte{searchPrefix}, jobPrefix...), func(key, value []byte) error {
 			s, err := decodeSearch(key, value)
 			if err != nil {
 				return err

@@ -155,6 +155,7 @@ func TestVotesOfASite(t *testing.T) {
 	outvoted.types("recommend --efficiency 70%"+question, "", 0, remark)
 	outvoted.types("recommend"+question, "", 0, remark)
 	outvoted.types("topics show gromacs", "", 0, "from 5 organisations", remark)
+	outvoted.types("topics show gromacs --json", "", 0, "3 identities use the name")
 	outvoted.types("search start --job new"+question, "", 0)
 	outvoted.types("search next --job new", "", 0, remark)
 	outvoted.types("search report --job new --config 2xc5.xlarge --runtime 900s", "", 0)
@@ -232,6 +233,12 @@ func TestLifeAtASite(t *testing.T) {
 	if out := ada.types("recommend --job flat", "", 0); strings.Contains(out, "in doubt") {
 		t.Errorf("the approved job is still held:\n%s", out)
 	}
+
+	operator.types("peers ignore --user adda", "", 2, `no user "adda"`)
+	operator.types("peers ignore --user ada", "", 0, "Ignoring the user ada", "user ada  ")
+	operator.types("share preview", "", 0, "operator ignores its user")
+	ada.types("peers ignore --user ada --undo", "", 1, "ask the site's operator")
+	operator.types("peers ignore --user ada --undo", "", 0, "Nothing is ignored")
 
 	operator.types("token revoke bob", "", 0)
 	bob.types("status", "", 1, "revoked")

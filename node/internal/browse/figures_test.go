@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -25,6 +26,17 @@ func sweep(machineType string, vcpus, slowdown float64, nodes ...int) (points []
 func organisation(name string, workloads int, points ...[]model.Point) *contribution {
 	summary := model.Summary{Points: slices.Concat(points...)}
 	return &contribution{id: peer.ID(name), name: name, summaries: slices.Repeat([]model.Summary{summary}, workloads)}
+}
+
+func TestNamesakesBeyondTheListedContributors(t *testing.T) {
+	var all []*contribution
+	for i := range maxContributors + 2 {
+		all = append(all, organisation(fmt.Sprint("lab", i), 0))
+	}
+	all[maxContributors+1].name = "LAB0"
+	if notes := describe(all).GetNotes(); len(notes) != 1 || !strings.HasPrefix(notes[0], `2 identities use the name "LAB0"`) {
+		t.Errorf("the notes are %q", notes)
+	}
 }
 
 func TestMachineTypesAreComparedAtEqualVCPUsWithOneVoteEach(t *testing.T) {

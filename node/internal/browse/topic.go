@@ -16,12 +16,13 @@ import (
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/exchange"
 	"github.com/karasu-project/karasu/node/internal/labels"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
 // Bounds of a description; commons.proto states them for clients.
-const maxContributors, maxCurves, maxCurvePoints, maxMachineTypes, maxFailures = 50, 24, 32, 30, 20
+const maxContributors, maxCurves, maxCurvePoints, maxMachineTypes, maxFailures, maxNotes = 50, 24, 32, 30, 20, 10
 
 // Topics implements DescribeTopic of CommonsService, and ProgramService.
 type Topics struct {
@@ -154,9 +155,12 @@ func (t Topics) addSummary(c *contribution, id commons.ID) error {
 
 func describe(contributions []*contribution) *karasuv1.DescribeTopicResponse {
 	out := &karasuv1.DescribeTopicResponse{Organisations: uint32(len(contributions))}
+	names := make(map[string]string, len(contributions))
 	for _, c := range contributions {
 		out.Workloads += uint32(len(c.workloads))
+		names[c.id.String()] = c.name
 	}
+	out.Notes = first(report.Namesakes(names), maxNotes)
 	curves, machineTypes, failures := scalingCurves(contributions), compareMachineTypes(contributions), findFailures(contributions)
 	out.Curves, out.TotalCurves = first(curves, maxCurves), uint32(len(curves))
 	out.MachineTypes, out.TotalMachineTypes = first(machineTypes, maxMachineTypes), uint32(len(machineTypes))

@@ -18,6 +18,8 @@ type Credential struct {
 	Expires    time.Time
 	// Essential reports that jobs or peers depend on it.
 	Essential bool
+	// OfUser reports that Name is that of a site's user.
+	OfUser bool
 }
 
 func (c *checks) credentials(all []Credential) {

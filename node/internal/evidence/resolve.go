@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -22,12 +24,31 @@ const (
 
 // resolve finds the organisation and the workload that a request names. It searches the list as well as the
 // commons, because the records of an entry may have been deleted.
-func (s *Service) resolve(req *karasuv1.IgnoreRequest) (entry, error) {
+func (s *Service) resolve(ctx context.Context, req *karasuv1.IgnoreRequest) (entry, error) {
+	if req.GetUser() != "" {
+		return s.resolveUser(ctx, req)
+	}
 	e, err := s.resolveOrganisation(strings.TrimSpace(req.GetOrganisation()), req.GetUndo())
 	if err != nil || req.GetWorkload() == "" {
 		return e, err
 	}
 	e.Workload, e.Topic, err = s.resolveWorkload(e.Organisation, strings.ToLower(strings.TrimSpace(req.GetWorkload())))
+	return e, err
+}
+
+// resolveUser rejects a name that the site does not know, which is probably misspelt.
+func (s *Service) resolveUser(ctx context.Context, req *karasuv1.IgnoreRequest) (entry, error) {
+	e := entry{User: users.User(req.GetUser())}
+	if req.GetOrganisation() != "" || req.GetWorkload() != "" || req.GetStopForwarding() {
+		return e, api.Invalid("a user cannot be combined with an organisation, a workload or stop_forwarding")
+	}
+	if s.find(e) >= 0 || req.GetUndo() {
+		return e, nil
+	}
+	known, err := s.opts.IsUser(ctx, e.User)
+	if err == nil && !known {
+		err = api.Invalid("no user %q has a token or a job; karasu token list lists the users", model.Clip(req.GetUser()))
+	}
 	return e, err
 }
 
@@ -39,7 +60,9 @@ func (s *Service) resolveOrganisation(text string, undo bool) (entry, error) {
 	}
 	names := make(map[peer.ID]string)
 	for _, e := range s.entries {
-		names[e.Organisation] = e.Name
+		if e.User == "" {
+			names[e.Organisation] = e.Name
+		}
 	}
 	if !undo {
 		for id, author := range s.opts.Commons.Authors() {

@@ -1,5 +1,5 @@
-// Package evidence keeps the user's list of ignored organisations and workloads, and serves
-// EvidenceService. The commons applies the list, so no reader of records has to know about it.
+// Package evidence keeps the user's list of ignored organisations, workloads and users of a site, and serves
+// EvidenceService. The commons applies the list to records, so no reader of records has to know about it.
 //
 // The list is a file of the home, so that it outlives the commons, which peers can refill.
 package evidence
@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"connectrpc.com/connect"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -17,6 +18,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/jsonfile"
+	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -32,6 +34,10 @@ type Options struct {
 	OrganisationOf func(host peer.ID) peer.ID
 	// Refetch asks the peers again for the records that were refused.
 	Refetch func()
+	// IsUser reports whether a site's user has a token or a job.
+	IsUser func(context.Context, users.User) (bool, error)
+	// UsersChanged is called after a change of what [Service.Ignores] reports.
+	UsersChanged func(context.Context) error
 }
 
 // Service implements EvidenceService. It is safe for concurrent use.
@@ -40,13 +46,17 @@ type Service struct {
 
 	mu      sync.Mutex
 	entries []entry
+	// users can be read without mu, which is held during [Options.UsersChanged].
+	users atomic.Pointer[map[users.User]bool]
 }
 
-// entry is one ignored organisation or workload, as the file stores it.
+// entry is one ignored organisation, workload or user, as the file stores it.
 type entry struct {
-	Organisation peer.ID `json:"organisation_id"`
-	Name         string  `json:"organisation"`
-	Workload     string  `json:"workload,omitempty"`
+	// User is set only if no other field is.
+	User         users.User `json:"user,omitempty"`
+	Organisation peer.ID    `json:"organisation_id,omitempty"`
+	Name         string     `json:"organisation,omitempty"`
+	Workload     string     `json:"workload,omitempty"`
 	// Topic is the full name of the workload's topic.
 	Topic          string `json:"topic,omitempty"`
 	StopForwarding bool   `json:"stop_forwarding,omitempty"`
@@ -74,24 +84,26 @@ func Open(opts Options) (*Service, error) {
 	return s, s.apply()
 }
 
-func (s *Service) exclusions() ([]commons.Exclusion, error) {
-	exclusions := make([]commons.Exclusion, len(s.entries))
-	for i, e := range s.entries {
-		var err error
-		if exclusions[i], err = e.exclusion(); err != nil {
-			return nil, fmt.Errorf("%s, entry %d: %w; correct or remove the entry", s.opts.File, i+1, err)
-		}
-	}
-	return exclusions, nil
-}
-
 func (s *Service) apply() error {
-	exclusions, err := s.exclusions()
-	if err != nil {
-		return err
+	var exclusions []commons.Exclusion
+	ignored := map[users.User]bool{}
+	for i, e := range s.entries {
+		if e.User != "" {
+			ignored[e.User] = true
+			continue
+		}
+		x, err := e.exclusion()
+		if err != nil {
+			return fmt.Errorf("%s, entry %d: %w; correct or remove the entry", s.opts.File, i+1, err)
+		}
+		exclusions = append(exclusions, x)
 	}
+	s.users.Store(&ignored)
 	return s.opts.Commons.Exclude(exclusions)
 }
+
+// Ignores reports whether a site's user is on the list.
+func (s *Service) Ignores(user users.User) bool { return (*s.users.Load())[user] }
 
 // ListIgnored implements the service.
 func (s *Service) ListIgnored(context.Context, *connect.Request[karasuv1.ListIgnoredRequest]) (*connect.Response[karasuv1.ListIgnoredResponse], error) {
@@ -105,14 +117,14 @@ func (s *Service) ListIgnored(context.Context, *connect.Request[karasuv1.ListIgn
 }
 
 // Ignore implements the service.
-func (s *Service) Ignore(_ context.Context, req *connect.Request[karasuv1.IgnoreRequest]) (*connect.Response[karasuv1.IgnoreResponse], error) {
+func (s *Service) Ignore(ctx context.Context, req *connect.Request[karasuv1.IgnoreRequest]) (*connect.Response[karasuv1.IgnoreResponse], error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	edit := s.add
 	if req.Msg.GetUndo() {
 		edit = s.remove
 	}
-	changed, entries, err := edit(req.Msg)
+	changed, entries, err := edit(ctx, req.Msg)
 	if err != nil {
 		return nil, err
 	}
@@ -126,6 +138,11 @@ func (s *Service) Ignore(_ context.Context, req *connect.Request[karasuv1.Ignore
 	if req.Msg.GetUndo() && changed.StopForwarding {
 		s.opts.Refetch()
 	}
+	if changed.User != "" {
+		if err := s.opts.UsersChanged(ctx); err != nil {
+			return nil, err
+		}
+	}
 	ignored, err := s.describe(s.entries...)
 	if err != nil {
 		return nil, err
@@ -134,8 +151,8 @@ func (s *Service) Ignore(_ context.Context, req *connect.Request[karasuv1.Ignore
 }
 
 // add returns the entry that a request asks for, and the list with it.
-func (s *Service) add(req *karasuv1.IgnoreRequest) (entry, []entry, error) {
-	e, err := s.resolve(req)
+func (s *Service) add(ctx context.Context, req *karasuv1.IgnoreRequest) (entry, []entry, error) {
+	e, err := s.resolve(ctx, req)
 	if err != nil {
 		return e, nil, err
 	}
@@ -153,25 +170,27 @@ func (s *Service) add(req *karasuv1.IgnoreRequest) (entry, []entry, error) {
 }
 
 // remove returns the entry that a request names, and the list without it.
-func (s *Service) remove(req *karasuv1.IgnoreRequest) (entry, []entry, error) {
+func (s *Service) remove(ctx context.Context, req *karasuv1.IgnoreRequest) (entry, []entry, error) {
 	if req.GetStopForwarding() {
 		return entry{}, nil, api.Invalid("an undo removes the whole entry, and cannot be combined with stop_forwarding")
 	}
-	e, err := s.resolve(req)
+	e, err := s.resolve(ctx, req)
 	if err != nil {
 		return e, nil, err
 	}
 	at := s.find(e)
 	if at < 0 {
-		what := strings.TrimSpace(model.Clip(req.GetOrganisation()) + " " + req.GetWorkload())
+		what := strings.TrimSpace(model.Clip(req.GetOrganisation()+req.GetUser()) + " " + req.GetWorkload())
 		return e, nil, api.Invalid("there is no entry for %q; karasu peers ignore lists the entries", what)
 	}
 	return s.entries[at], slices.Delete(slices.Clone(s.entries), at, at+1), nil
 }
 
-// find returns the index of the entry for the same organisation and workload, or -1.
+// find returns the index of the entry for the same organisation and workload, or the same user, or -1.
 func (s *Service) find(e entry) int {
-	return slices.IndexFunc(s.entries, func(o entry) bool { return o.Organisation == e.Organisation && o.Workload == e.Workload })
+	return slices.IndexFunc(s.entries, func(o entry) bool {
+		return o.User == e.User && o.Organisation == e.Organisation && o.Workload == e.Workload
+	})
 }
 
 // replace saves a new list, and then applies it.
@@ -191,6 +210,10 @@ func (s *Service) describe(entries ...entry) ([]*karasuv1.IgnoredEvidence, error
 	records := s.runData()
 	out := make([]*karasuv1.IgnoredEvidence, len(entries))
 	for i, e := range entries {
+		if e.User != "" {
+			out[i] = &karasuv1.IgnoredEvidence{User: string(e.User)}
+			continue
+		}
 		x, err := e.exclusion()
 		if err != nil {
 			return nil, err

@@ -76,6 +76,9 @@ func (s *Service) ApproveJobs(ctx context.Context, req *connect.Request[karasuv1
 		for _, f := range doubts {
 			s.publisher.Expedite(f.workload.Job)
 		}
+		if err := s.approveRuns(ctx, doubts); err != nil {
+			return err
+		}
 		return errors.Join(s.private.Approve(ctx, a), s.private.ReleaseHolds(ctx, namedByUser), s.private.Decide(ctx, doubts.ids(), private.Dismissed))
 	}
 	pending, err := s.changeApprovals(ctx, approve, add)

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/doubt"
+	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -20,6 +21,8 @@ type finding struct {
 	doubt.Doubt
 	workload model.Workload
 	decision private.Decision
+	// replaced is true if the workload had an approval, which has ended with its runs.
+	replaced bool
 }
 
 type findings []finding
@@ -28,7 +31,7 @@ func (all findings) where(keep func(finding) bool) findings {
 	return slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return !keep(f) })
 }
 
-func (f finding) isDismissed() bool { return f.decision == private.Dismissed }
+func (f finding) isDismissed() bool { return f.decision == private.Dismissed && !f.replaced }
 
 // open returns the findings that hold their workloads.
 func (all findings) open() findings {
@@ -54,8 +57,15 @@ func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCo
 		if err != nil {
 			return nil, err
 		}
+		if len(doubts) == 0 {
+			continue
+		}
+		replaced, err := s.isReplaced(ctx, w)
+		if err != nil {
+			return nil, err
+		}
 		for _, d := range doubts {
-			all = append(all, finding{Doubt: d, workload: w.Workload})
+			all = append(all, finding{Doubt: d, workload: w.Workload, replaced: replaced})
 		}
 	}
 	if len(all) == 0 {
@@ -69,26 +79,30 @@ func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCo
 	return all, err
 }
 
-// IsHeld reports whether a workload has a doubt that has not been dismissed.
+// IsHeld reports whether a workload is kept from a site's other users: its job is retracted, its user is
+// ignored, or it has a doubt that has not been dismissed.
 func (s *Service) IsHeld(ctx context.Context, w private.WorkloadCount) (bool, error) {
+	if job := w.Workload.Job; s.retracted.job(job) || s.ignores(users.Of(job)) {
+		return true, nil
+	}
 	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
 	return len(all.open()) > 0, err
 }
 
-// InDoubt reports whether such a doubt also concerns the user's own answers.
+// InDoubt reports whether an open doubt also concerns the user's own answers.
 func (s *Service) InDoubt(ctx context.Context, w private.WorkloadCount) (bool, error) {
 	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
 	return slices.ContainsFunc(all.open(), func(f finding) bool { return !f.Kind.ConcernsOnlyPeers() }), err
 }
 
-// findingsOf checks the named jobs, or without names all.
+// findingsOf checks the named jobs, or without names all of the caller's.
 func (s *Service) findingsOf(ctx context.Context, jobs ...string) (findings, error) {
 	if len(jobs) == 0 {
 		jobs = []string{""}
 	}
 	var workloads []private.WorkloadCount
 	for _, job := range jobs {
-		some, err := s.private.SelectWorkloads(ctx, private.Filter{Job: model.NormalizeName(job)})
+		some, err := s.private.SelectWorkloads(ctx, private.Filter{Job: model.NormalizeName(job), JobPrefix: users.From(ctx).Prefix()})
 		if err != nil {
 			return nil, err
 		}

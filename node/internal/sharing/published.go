@@ -95,7 +95,7 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 	})
 	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic()))) == 0
 	isOfCurve := func(d doubt.Doubt) bool { return d.Stated == "" }
-	if wasSound && slices.ContainsFunc(s.check(ctx, kept), isOfCurve) { // the runs on the published sizes have changed
+	if (wasSound || open[0].replaced) && slices.ContainsFunc(s.check(ctx, kept), isOfCurve) { // the runs on the published sizes have changed
 		return nil, nil
 	}
 	return kept, nil

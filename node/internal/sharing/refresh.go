@@ -147,8 +147,9 @@ func (s *Service) refreshLocked(ctx context.Context, trigger share.Trigger) (sha
 	if err != nil || s.hold.Active() {
 		return share.Refreshed{}, err
 	}
+	approvalErr := s.updateApprovedRuns(ctx, source) // a failure must not delay retractions
 	done, err := s.update(ctx, source, trigger)
-	err = errors.Join(err, s.forgetDecisions(ctx, source.findings))
+	err = errors.Join(err, approvalErr, s.forgetDecisions(ctx, source.findings))
 	if done != (share.Refreshed{}) {
 		s.logger.InfoContext(ctx, "share", "shared", done.Shared, "withdrawn", done.Withdrawn)
 	}

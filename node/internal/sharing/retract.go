@@ -120,6 +120,7 @@ func (s *Service) retract(ctx context.Context, job, topic string, undo bool) (sh
 		return share.Refreshed{}, err
 	}
 	done, err := s.refreshLocked(ctx, share.Flush)
+	s.private.Notify() // a retracted job informs no colleague
 	if err != nil {
 		s.RefreshSoon()
 		return done, fmt.Errorf("the retraction is saved but not yet published; the daemon will retry: %w", err)

@@ -15,6 +15,7 @@ import (
 	"github.com/karasu-project/karasu/node/elastic"
 	"github.com/karasu-project/karasu/node/exchange"
 	"github.com/karasu-project/karasu/node/internal/labels"
+	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/commons"
@@ -33,6 +34,10 @@ type Options struct {
 	Hold    *Hold
 	// NoiseFile holds the privacy budget.
 	NoiseFile string
+	// QuotaFile holds the users' shares of the quota.
+	QuotaFile string
+	// Ignores reports whether the operator has excluded a site's user.
+	Ignores func(users.User) bool
 	// Publish stores and sends signed records.
 	Publish func(context.Context, []*commons.Record) error
 	// Near reports whether a host of an organisation is connected.
@@ -50,11 +55,13 @@ type Service struct {
 	catalog  *catalog.Catalog
 	labels   labels.Rule
 	finished func() []elastic.Finished
+	ignores  func(users.User) bool
 	logger   *slog.Logger
 
 	publisher *share.Publisher
 	retracted retracted
 	reviews   reviews
+	compared  comparisons
 	hold      *Hold
 	// unnamed is the result of [config.Config.Unnamed].
 	unnamed bool
@@ -80,7 +87,8 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		private: o.Private, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, labels: o.Labels, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
 		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
-		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(),
+		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores,
+		compared: comparisons{latest: map[string]comparison{}},
 	}
 	s.stageModels.Near, s.throughputs.Near = o.Near, o.Near
 	policy, err := o.Config.Policy()
@@ -108,6 +116,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,
+			UsersFile: o.QuotaFile,
 		},
 		Commons: ownRecords{o.Commons}, Held: o.Commons.Held, Publish: o.Publish, Now: time.Now, Logger: o.Logger.With("component", "share"),
 	}

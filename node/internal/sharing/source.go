@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
@@ -26,16 +27,20 @@ var errRunsChanged = errors.New("a job's runs changed while they were checked fo
 // runSource is the part of the private store that may be published. It implements
 // [share.Source], so a job that it omits contributes to no record that is made from runs.
 type runSource struct {
-	service   *Service
+	service *Service
+	// stored has all workloads, including those that are omitted.
+	stored    []private.WorkloadCount
 	workloads []share.SourceWorkload
 	// withheld names each omitted job once per topic.
-	withheld []share.Withheld
-	findings findings
+	withheld   []share.Withheld
+	isWithheld map[string]bool
+	findings   findings
 	// kept has the runs that remain published of each doubtful workload, by its identity.
 	kept map[string][]model.Run
 }
 
-// source omits retracted and unapproved jobs, and doubtful runs. A preview may treat further jobs as approved.
+// source omits retracted, ignored and unapproved jobs, doubtful runs, and then what exceeds a user's allowance.
+// A preview may treat further jobs as approved.
 func (s *Service) source(ctx context.Context, approved ...string) (*runSource, error) {
 	all, err := s.private.Workloads(ctx)
 	if err != nil {
@@ -52,7 +57,7 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 	for _, job := range approved {
 		delete(unapproved, job)
 	}
-	out := &runSource{service: s, workloads: make([]share.SourceWorkload, 0, len(all)), kept: map[string][]model.Run{}}
+	out := &runSource{service: s, stored: all, workloads: make([]share.SourceWorkload, 0, len(all)), isWithheld: map[string]bool{}, kept: map[string][]model.Run{}}
 	if out.findings, err = s.findingsIn(ctx, all); err != nil {
 		return nil, err
 	}
@@ -66,47 +71,63 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 	if err != nil {
 		return nil, err
 	}
-	seen := make(map[string]bool)
+	var admitted []private.WorkloadCount
 	for _, c := range all {
-		w, reason := c.Workload, ""
+		w := c.Workload
 		switch {
 		case s.retracted.job(w.Job):
-			reason = reasonRetracted
+			out.withhold(w, reasonRetracted)
+		case s.ignores(users.Of(w.Job)):
+			out.withhold(w, reasonIgnored)
 		case unapproved[w.Job] && approvals.HeldByUpgrade(w.Job):
-			reason = reasonUpgraded
+			out.withhold(w, reasonUpgraded)
 		case unapproved[w.Job]:
-			reason = reasonUnapproved
+			out.withhold(w, reasonUnapproved)
 		case open[w.Identity()] != nil:
-			reason = fmt.Sprintf(reasonDoubtful, open[w.Identity()][0].Finding)
-			if err := out.addKept(ctx, c, open[w.Identity()], published); err != nil {
+			out.withhold(w, fmt.Sprintf(reasonDoubtful, open[w.Identity()][0].Finding))
+			kept, err := s.keptRuns(ctx, open[w.Identity()], published)
+			if err != nil {
 				return nil, err
 			}
+			if len(kept) > 0 {
+				out.kept[w.Identity()], admitted = kept, append(admitted, c)
+			}
 		case studied[w.Identity()]:
-			reason = reasonOpenStudy
+			out.withhold(w, reasonOpenStudy)
+		default:
+			admitted = append(admitted, c)
 		}
-		if reason == "" {
-			out.workloads = append(out.workloads, share.SourceWorkload{Workload: w, Version: c.Revision})
-		} else if id := w.Job + "\x00" + w.Topic().String(); !seen[id] {
-			seen[id] = true
-			out.withheld = append(out.withheld, share.Withheld{Workload: w, Reason: reason})
+	}
+	excess := s.outnumbering(admitted)
+	for i, c := range admitted {
+		if excess[i] {
+			out.withhold(c.Workload, reasonOutnumbers)
+		} else {
+			out.add(c)
 		}
 	}
 	return out, nil
 }
 
-func (r *runSource) Workloads(context.Context) ([]share.SourceWorkload, error) {
-	return r.workloads, nil
+// withhold notes why a workload is omitted, unless another of its job and topic is.
+func (r *runSource) withhold(w model.Workload, reason string) {
+	if id := w.Job + "\x00" + w.Topic().String(); !r.isWithheld[id] {
+		r.isWithheld[id] = true
+		r.withheld = append(r.withheld, share.Withheld{Workload: w, Reason: reason})
+	}
 }
 
-// addKept adds the part of a doubtful workload that remains published, if there is one.
-func (r *runSource) addKept(ctx context.Context, w private.WorkloadCount, open findings, published publishedCurves) error {
-	runs, err := r.service.keptRuns(ctx, open, published)
-	if len(runs) > 0 {
-		r.kept[w.Workload.Identity()] = runs
+func (r *runSource) add(w private.WorkloadCount) {
+	version := w.Revision
+	if kept := r.kept[w.Workload.Identity()]; kept != nil {
 		// The version must differ from that of the whole workload, which an approval publishes.
-		r.workloads = append(r.workloads, share.SourceWorkload{Workload: w.Workload, Version: ^w.Revision + uint64(len(runs))})
+		version = ^w.Revision + uint64(len(kept))
 	}
-	return err
+	r.workloads = append(r.workloads, share.SourceWorkload{Workload: w.Workload, Version: version})
+}
+
+func (r *runSource) Workloads(context.Context) ([]share.SourceWorkload, error) {
+	return r.workloads, nil
 }
 
 func (r *runSource) Runs(ctx context.Context, w model.Workload) ([]model.Run, error) {
@@ -124,7 +145,7 @@ func (r *runSource) Runs(ctx context.Context, w model.Workload) ([]model.Run, er
 	}
 	now, err := r.service.findingsIn(ctx, current)
 	for _, id := range now.open().ids() {
-		if !slices.Contains(r.findings.ofJob(w.Job).ids(), id) {
+		if !slices.Contains(r.findings.ofJob(w.Job).open().ids(), id) {
 			return nil, errRunsChanged
 		}
 	}

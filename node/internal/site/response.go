@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -28,21 +27,11 @@ func (c *call) confineResponse(ctx context.Context, request, response proto.Mess
 	return nil
 }
 
-// ownPart may change the response. Lists that have pages are limited where they are read.
+// ownPart may change the response. Lists are limited where they are read, so that a request computes nothing for other users.
 func (c *call) ownPart(ctx context.Context, request, response proto.Message) (proto.Message, error) {
 	switch m := response.(type) {
 	case *karasuv1.StatusResponse:
 		return c.ownStatus(ctx, m)
-	case *karasuv1.ListSearchesResponse:
-		m.Searches = slices.DeleteFunc(m.GetSearches(), func(s *karasuv1.SearchState) bool { return !c.ownsSearch(s.GetSettings()) })
-	case *karasuv1.ListDoubtsResponse:
-		m.Doubts = slices.DeleteFunc(m.GetDoubts(), func(d *karasuv1.Doubt) bool { return !c.user.Owns(d.GetJob()) })
-	case *karasuv1.ListTuningsResponse:
-		m.Tunings = slices.DeleteFunc(m.GetTunings(), func(t *karasuv1.TuningStatus) bool { return !c.user.Owns(t.GetJob()) })
-		m.Total = new(karasuv1.RealisedSavings)
-		for _, t := range m.GetTunings() {
-			m.Total = report.AddSavings(m.GetTotal(), t.GetSavings())
-		}
 	case *karasuv1.ImportExecutionsResponse:
 		m.Moved = slices.DeleteFunc(m.GetMoved(), func(e *karasuv1.ImportedExecution) bool { return !c.user.Owns(e.GetJob()) })
 	case *karasuv1.ReplaceRunsResponse:
@@ -55,32 +44,23 @@ func (c *call) ownPart(ctx context.Context, request, response proto.Message) (pr
 	return response, nil
 }
 
-func (c *call) ownsSearch(s *karasuv1.SearchSettings) bool {
-	return c.user.Owns(s.GetWorkload().GetJob())
-}
-
 // ownStatus has the site's place among its peers, and counts only the user's data.
 func (c *call) ownStatus(ctx context.Context, all *karasuv1.StatusResponse) (*karasuv1.StatusResponse, error) {
 	workloads, err := c.DB.SelectWorkloads(ctx, private.Filter{JobPrefix: c.user.Prefix()})
 	if err != nil {
 		return nil, err
 	}
-	searches, err := c.DB.ListSearches(ctx)
+	searches, err := c.DB.SelectSearches(ctx, c.user.Prefix())
 	if err != nil {
 		return nil, err
 	}
 	own := &karasuv1.StatusResponse{
 		Version: all.GetVersion(), Organisation: all.GetOrganisation(), PeerId: all.GetPeerId(), UptimeSeconds: all.GetUptimeSeconds(),
 		OwnRecords: all.GetOwnRecords(), ReceivedRecords: all.GetReceivedRecords(), Peers: all.GetPeers(), LastExchange: all.GetLastExchange(),
-		SharingHeld: all.GetSharingHeld(), Token: all.GetToken(), Scopes: all.GetScopes(), Workloads: uint32(len(workloads)),
+		SharingHeld: all.GetSharingHeld(), Token: all.GetToken(), Scopes: all.GetScopes(), Workloads: uint32(len(workloads)), Searches: uint32(len(searches)),
 	}
 	for _, w := range workloads {
 		own.Runs += uint32(w.Runs())
-	}
-	for _, s := range searches {
-		if c.ownsSearch(s.GetSettings()) {
-			own.Searches++
-		}
 	}
 	return own, nil
 }

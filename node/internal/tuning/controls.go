@@ -3,12 +3,14 @@ package tuning
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -16,8 +18,9 @@ import (
 const maxMachineTypes = 32
 
 // ListTunings implements the TuneService.
-func (s *Service) ListTunings(context.Context, *connect.Request[karasuv1.ListTuningsRequest]) (*connect.Response[karasuv1.ListTuningsResponse], error) {
-	out := &karasuv1.ListTuningsResponse{Tunings: s.Statuses(), Total: &karasuv1.RealisedSavings{}}
+func (s *Service) ListTunings(ctx context.Context, _ *connect.Request[karasuv1.ListTuningsRequest]) (*connect.Response[karasuv1.ListTuningsResponse], error) {
+	own := slices.DeleteFunc(s.Statuses(), func(t *karasuv1.TuningStatus) bool { return !users.From(ctx).Owns(t.GetJob()) })
+	out := &karasuv1.ListTuningsResponse{Tunings: own, Total: &karasuv1.RealisedSavings{}}
 	for _, t := range out.GetTunings() {
 		out.Total = report.AddSavings(out.GetTotal(), t.GetSavings())
 	}

@@ -345,8 +345,10 @@ type DescribeTopicResponse struct {
 	// Where a new job can be sized: up to 20 of the user's own infrastructures, and up to 20 others
 	// that the catalog knows.
 	Infrastructures []*SizingInfrastructure `protobuf:"bytes,14,rep,name=infrastructures,proto3" json:"infrastructures,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Up to 10 remarks, each on a name that several of the organisations use, whether they are listed or not.
+	Notes         []string `protobuf:"bytes,15,rep,name=notes,proto3" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DescribeTopicResponse) Reset() {
@@ -473,6 +475,13 @@ func (x *DescribeTopicResponse) GetTotalPrograms() uint32 {
 func (x *DescribeTopicResponse) GetInfrastructures() []*SizingInfrastructure {
 	if x != nil {
 		return x.Infrastructures
+	}
+	return nil
+}
+
+func (x *DescribeTopicResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
 	}
 	return nil
 }
@@ -1606,7 +1615,7 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x06topics\x18\x05 \x03(\tR\x06topics\"N\n" +
 	"\x14DescribeTopicRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12 \n" +
-	"\vcontributor\x18\x02 \x01(\tR\vcontributor\"\x96\x05\n" +
+	"\vcontributor\x18\x02 \x01(\tR\vcontributor\"\xac\x05\n" +
 	"\x15DescribeTopicResponse\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12$\n" +
@@ -1622,7 +1631,8 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x0etotal_failures\x18\v \x01(\rR\rtotalFailures\x124\n" +
 	"\bprograms\x18\f \x03(\v2\x18.karasu.v1.PooledProgramR\bprograms\x12%\n" +
 	"\x0etotal_programs\x18\r \x01(\rR\rtotalPrograms\x12I\n" +
-	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\"\xb2\x04\n" +
+	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\x12\x14\n" +
+	"\x05notes\x18\x0f \x03(\tR\x05notes\"\xb2\x04\n" +
 	"\rPooledProgram\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bis_class\x18\x02 \x01(\bR\aisClass\x12$\n" +

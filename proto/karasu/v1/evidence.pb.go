@@ -114,7 +114,10 @@ type IgnoreRequest struct {
 	// resumes forwarding.
 	StopForwarding bool `protobuf:"varint,3,opt,name=stop_forwarding,json=stopForwarding,proto3" json:"stop_forwarding,omitempty"`
 	// Remove the entry for this organisation and workload.
-	Undo          bool `protobuf:"varint,4,opt,name=undo,proto3" json:"undo,omitempty"`
+	Undo bool `protobuf:"varint,4,opt,name=undo,proto3" json:"undo,omitempty"`
+	// Instead of an organisation, a user of this site's daemon, by the name of the token. The user's jobs
+	// then inform no colleague, and their records are retracted.
+	User          string `protobuf:"bytes,5,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +178,13 @@ func (x *IgnoreRequest) GetUndo() bool {
 		return x.Undo
 	}
 	return false
+}
+
+func (x *IgnoreRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
 }
 
 type IgnoreResponse struct {
@@ -241,7 +251,9 @@ type IgnoredEvidence struct {
 	Topic          string `protobuf:"bytes,4,opt,name=topic,proto3" json:"topic,omitempty"`
 	StopForwarding bool   `protobuf:"varint,5,opt,name=stop_forwarding,json=stopForwarding,proto3" json:"stop_forwarding,omitempty"`
 	// The stored records of run data that the entry covers.
-	Records       uint32 `protobuf:"varint,6,opt,name=records,proto3" json:"records,omitempty"`
+	Records uint32 `protobuf:"varint,6,opt,name=records,proto3" json:"records,omitempty"`
+	// A user of this site's daemon. The other fields are then empty.
+	User          string `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -318,6 +330,13 @@ func (x *IgnoredEvidence) GetRecords() uint32 {
 	return 0
 }
 
+func (x *IgnoredEvidence) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
 var File_karasu_v1_evidence_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_evidence_proto_rawDesc = "" +
@@ -325,22 +344,24 @@ const file_karasu_v1_evidence_proto_rawDesc = "" +
 	"\x18karasu/v1/evidence.proto\x12\tkarasu.v1\"\x14\n" +
 	"\x12ListIgnoredRequest\"K\n" +
 	"\x13ListIgnoredResponse\x124\n" +
-	"\aignored\x18\x01 \x03(\v2\x1a.karasu.v1.IgnoredEvidenceR\aignored\"\x8c\x01\n" +
+	"\aignored\x18\x01 \x03(\v2\x1a.karasu.v1.IgnoredEvidenceR\aignored\"\xa0\x01\n" +
 	"\rIgnoreRequest\x12\"\n" +
 	"\forganisation\x18\x01 \x01(\tR\forganisation\x12\x1a\n" +
 	"\bworkload\x18\x02 \x01(\tR\bworkload\x12'\n" +
 	"\x0fstop_forwarding\x18\x03 \x01(\bR\x0estopForwarding\x12\x12\n" +
-	"\x04undo\x18\x04 \x01(\bR\x04undo\"|\n" +
+	"\x04undo\x18\x04 \x01(\bR\x04undo\x12\x12\n" +
+	"\x04user\x18\x05 \x01(\tR\x04user\"|\n" +
 	"\x0eIgnoreResponse\x124\n" +
 	"\achanged\x18\x01 \x01(\v2\x1a.karasu.v1.IgnoredEvidenceR\achanged\x124\n" +
-	"\aignored\x18\x02 \x03(\v2\x1a.karasu.v1.IgnoredEvidenceR\aignored\"\xd3\x01\n" +
+	"\aignored\x18\x02 \x03(\v2\x1a.karasu.v1.IgnoredEvidenceR\aignored\"\xe7\x01\n" +
 	"\x0fIgnoredEvidence\x12'\n" +
 	"\x0forganisation_id\x18\x01 \x01(\tR\x0eorganisationId\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x1a\n" +
 	"\bworkload\x18\x03 \x01(\tR\bworkload\x12\x14\n" +
 	"\x05topic\x18\x04 \x01(\tR\x05topic\x12'\n" +
 	"\x0fstop_forwarding\x18\x05 \x01(\bR\x0estopForwarding\x12\x18\n" +
-	"\arecords\x18\x06 \x01(\rR\arecords2\x9e\x01\n" +
+	"\arecords\x18\x06 \x01(\rR\arecords\x12\x12\n" +
+	"\x04user\x18\a \x01(\tR\x04user2\x9e\x01\n" +
 	"\x0fEvidenceService\x12L\n" +
 	"\vListIgnored\x12\x1d.karasu.v1.ListIgnoredRequest\x1a\x1e.karasu.v1.ListIgnoredResponse\x12=\n" +
 	"\x06Ignore\x12\x18.karasu.v1.IgnoreRequest\x1a\x19.karasu.v1.IgnoreResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"

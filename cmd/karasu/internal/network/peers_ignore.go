@@ -18,6 +18,7 @@ import (
 type peersIgnoreCmd struct {
 	Organisation   string `arg:"" optional:"" help:"An organisation's name or ID."`
 	Workload       string `help:"Ignore only this workload, as karasu topics show prints it." placeholder:"DIGITS"`
+	User           string `help:"Instead of an organisation, ignore the jobs of this user of the site's daemon." placeholder:"NAME"`
 	StopForwarding bool   `help:"Also delete and refuse the records, so that this node does not pass them on."`
 	Undo           bool   `help:"Use and forward the records again."`
 	cmdutil.JSONFlag
@@ -27,20 +28,25 @@ type peersIgnoreCmd struct {
 func (peersIgnoreCmd) Help() string {
 	return `Answers are then given as if the records had never arrived, which also applies to later ones.
 Without --stop-forwarding, the node still stores them for its peers. Without an organisation,
-lists what is ignored.
+lists what is ignored. The jobs of an ignored user are kept, but inform no colleague and are retracted.
 
 Examples:
 
   karasu peers ignore initech
   karasu peers ignore initech --workload 3f2a17c8
   karasu peers ignore initech --stop-forwarding
-  karasu peers ignore initech --undo`
+  karasu peers ignore initech --undo
+  karasu peers ignore --user ada`
 }
 
 // Run changes or lists what is ignored.
 func (c peersIgnoreCmd) Run(a *cmdutil.App) error {
 	hasFlags := c.Workload != "" || c.StopForwarding || c.Undo
-	if c.Organisation == "" && hasFlags {
+	isListing := c.Organisation == "" && c.User == ""
+	if c.User != "" && (c.Organisation != "" || c.Workload != "" || c.StopForwarding) {
+		return cmdutil.Usagef("--user cannot be combined with an organisation, --workload or --stop-forwarding")
+	}
+	if isListing && hasFlags {
 		return cmdutil.Usagef("--workload, --stop-forwarding and --undo need an organisation")
 	}
 	if c.Undo && c.StopForwarding {
@@ -50,7 +56,7 @@ func (c peersIgnoreCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	if c.Organisation == "" {
+	if isListing {
 		res, err := service.ListIgnored(a.Ctx, connect.NewRequest(&karasuv1.ListIgnoredRequest{}))
 		if err != nil {
 			return err
@@ -58,15 +64,29 @@ func (c peersIgnoreCmd) Run(a *cmdutil.App) error {
 		return c.Show(a, res.Msg, func(w *bytes.Buffer) { printIgnored(w, res.Msg.GetIgnored()) })
 	}
 	res, err := service.Ignore(a.Ctx, connect.NewRequest(&karasuv1.IgnoreRequest{
-		Organisation: c.Organisation, Workload: c.Workload, StopForwarding: c.StopForwarding, Undo: c.Undo,
+		Organisation: c.Organisation, Workload: c.Workload, StopForwarding: c.StopForwarding, Undo: c.Undo, User: c.User,
 	}))
 	if err != nil {
 		return err
 	}
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
-		c.printChange(w, res.Msg.GetChanged())
+		if c.User != "" {
+			c.printUserChange(w)
+		} else {
+			c.printChange(w, res.Msg.GetChanged())
+		}
 		printIgnored(w, res.Msg.GetIgnored())
 	})
+}
+
+func (c peersIgnoreCmd) printUserChange(w *bytes.Buffer) {
+	user := report.Clean(c.User)
+	if c.Undo {
+		fmt.Fprintf(w, "Removed the entry for the user %s, whose jobs inform colleagues and are published again.\n", user)
+		return
+	}
+	fmt.Fprintf(w, "Ignoring the user %s, whose jobs are kept, but inform no colleague and are not published.\n", user)
+	fmt.Fprintf(w, "To undo: karasu peers ignore --user %s --undo\n", user)
 }
 
 func (c peersIgnoreCmd) printChange(w *bytes.Buffer, e *karasuv1.IgnoredEvidence) {
@@ -95,6 +115,10 @@ func (c peersIgnoreCmd) printChange(w *bytes.Buffer, e *karasuv1.IgnoredEvidence
 func printIgnored(w *bytes.Buffer, ignored []*karasuv1.IgnoredEvidence) {
 	t := report.NewTable("IGNORED", "WORKLOAD", "TOPIC", ">RECORDS", "FORWARDED", "ID")
 	for _, e := range ignored {
+		if e.GetUser() != "" {
+			t.Add("user "+report.TableName(e.GetUser()), "all", "all", report.Unknown, "no", report.Unknown)
+			continue
+		}
 		forwarded := "yes"
 		if e.GetStopForwarding() {
 			forwarded = "no"

@@ -75,12 +75,8 @@ func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
 	}
 	t.HideUnknown("VERDICT").Print(w, "")
 	printOmitted(w, len(m.GetContributors()), m.GetOrganisations())
-	names := map[string]string{}
-	for _, c := range m.GetContributors() {
-		names[c.GetOrganisationId()] = c.GetOrganisation()
-	}
-	for _, remark := range report.Namesakes(names) {
-		fmt.Fprintln(w, remark+".")
+	for _, remark := range m.GetNotes() {
+		fmt.Fprintln(w, report.Clean(remark)+".")
 	}
 	for _, p := range m.GetPrograms() {
 		fmt.Fprintln(w, report.PoolText(p))

@@ -44,7 +44,7 @@ const (
 
 // EvidenceServiceClient is a client for the karasu.v1.EvidenceService service.
 type EvidenceServiceClient interface {
-	// ListIgnored lists the organisations and workloads that the node ignores.
+	// ListIgnored lists the organisations, workloads and users that the node ignores.
 	ListIgnored(context.Context, *connect.Request[v1.ListIgnoredRequest]) (*connect.Response[v1.ListIgnoredResponse], error)
 	// Ignore keeps an organisation's records, or those of one workload, out of all answers, or
 	// undoes that. It takes effect at once and lasts across restarts.
@@ -95,7 +95,7 @@ func (c *evidenceServiceClient) Ignore(ctx context.Context, req *connect.Request
 
 // EvidenceServiceHandler is an implementation of the karasu.v1.EvidenceService service.
 type EvidenceServiceHandler interface {
-	// ListIgnored lists the organisations and workloads that the node ignores.
+	// ListIgnored lists the organisations, workloads and users that the node ignores.
 	ListIgnored(context.Context, *connect.Request[v1.ListIgnoredRequest]) (*connect.Response[v1.ListIgnoredResponse], error)
 	// Ignore keeps an organisation's records, or those of one workload, out of all answers, or
 	// undoes that. It takes effect at once and lasts across restarts.
