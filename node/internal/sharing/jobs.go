@@ -71,6 +71,23 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 	return connect.NewResponse(out), nil
 }
 
+// isWhollyPublished reports whether a job has no doubt, and every record that the policy allows of its workloads.
+func (s *Service) isWhollyPublished(ctx context.Context, job string) (bool, error) {
+	workloads, err := s.private.SelectWorkloads(ctx, private.Filter{Job: job})
+	if err != nil || len(workloads) == 0 {
+		return false, err
+	}
+	published := s.newPublishedKinds()
+	for _, w := range workloads {
+		mode := published.of(w.Workload)
+		if mode == share.Off || mode != s.publisher.Policy.ModeFor(w.Workload.Topic()) {
+			return false, nil
+		}
+	}
+	doubts, err := s.findingsIn(ctx, workloads)
+	return len(doubts.open()) == 0, err
+}
+
 // jobsBeforePreview returns the named job, or all, in the state that they have without a record.
 func (s *Service) jobsBeforePreview(ctx context.Context, name string) (map[string]*karasuv1.JobSharing, error) {
 	workloads, err := s.private.SelectWorkloads(ctx, private.Filter{Job: name})

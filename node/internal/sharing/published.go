@@ -77,6 +77,41 @@ func (c *publishedCurve) addModel(r *commons.Record) error {
 	return nil
 }
 
+// publishedKinds lists the keys of the node's records in effect, each topic at most once. It reads no record.
+type publishedKinds struct {
+	service *Service
+	byTopic map[model.Topic]map[string]bool
+}
+
+func (s *Service) newPublishedKinds() publishedKinds {
+	return publishedKinds{s, map[model.Topic]map[string]bool{}}
+}
+
+// of returns the mode that publishes the kinds of record that a workload has.
+func (p publishedKinds) of(w model.Workload) share.Mode {
+	keys := p.byTopic[w.Topic()]
+	if keys == nil {
+		keys = map[string]bool{}
+		for _, h := range p.service.commons.Held(func(t model.Topic) bool { return t == w.Topic() }) {
+			if h.Own && h.State == commons.Counts {
+				keys[h.Key] = true
+			}
+		}
+		p.byTopic[w.Topic()] = keys
+	}
+	pseudonym := p.service.publisher.Pseudonyms.Workload(w)
+	hasSummary, hasModel := keys[commons.SummaryKey(pseudonym)], keys[commons.ModelKey(pseudonym)]
+	switch {
+	case hasSummary && hasModel:
+		return share.Both
+	case hasSummary:
+		return share.Summaries
+	case hasModel:
+		return share.Models
+	}
+	return share.Off
+}
+
 // keptRuns returns the runs of a workload with open findings that remain published, if any.
 func (s *Service) keptRuns(ctx context.Context, open findings, published publishedCurves) ([]model.Run, error) {
 	w := open[0].workload

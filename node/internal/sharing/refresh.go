@@ -115,6 +115,13 @@ func (s *Service) PublishJob(ctx context.Context, req *connect.Request[karasuv1.
 		s.RefreshSoon()
 		return nil, err
 	}
+	whole, err := s.isWhollyPublished(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	if whole { // there is no reason to look for, which takes a preview of all jobs
+		return connect.NewResponse(&karasuv1.PublishJobResponse{State: statePublished}), nil
+	}
 	list, err := s.ListJobSharing(ctx, connect.NewRequest(&karasuv1.ListJobSharingRequest{Job: job}))
 	if err != nil {
 		return nil, err

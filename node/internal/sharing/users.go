@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/node/share"
-	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -59,7 +57,7 @@ func (s *Service) outnumbering(workloads []private.WorkloadCount) map[int]bool {
 		}
 		ballots[b][user] = append(ballots[b][user], i)
 	}
-	excess, published := map[int]bool{}, s.newPublishedKeys()
+	excess, published := map[int]bool{}, s.newPublishedKinds()
 	for _, byUser := range ballots {
 		if len(byUser) == 1 {
 			continue
@@ -91,10 +89,10 @@ func allowance(byUser map[users.User][]int) int {
 
 // sortByMerit puts the workloads with the most configurations first. Among equals a published one stays, because
 // its retraction would use up quota.
-func sortByMerit(indices []int, workloads []private.WorkloadCount, isPublished func(model.Workload) bool) {
+func sortByMerit(indices []int, workloads []private.WorkloadCount, published publishedKinds) {
 	isNew := make(map[int]int, len(indices))
 	for _, i := range indices {
-		if !isPublished(workloads[i].Workload) {
+		if published.of(workloads[i].Workload) == share.Off {
 			isNew[i] = 1
 		}
 	}
@@ -102,24 +100,4 @@ func sortByMerit(indices []int, workloads []private.WorkloadCount, isPublished f
 		a, b := &workloads[i], &workloads[j]
 		return cmp.Or(b.Configurations-a.Configurations, isNew[i]-isNew[j], b.Last.Compare(a.Last))
 	})
-}
-
-// newPublishedKeys returns a function that reports whether a workload has a record in effect. It lists each
-// topic at most once.
-func (s *Service) newPublishedKeys() func(model.Workload) bool {
-	byTopic := map[model.Topic]map[string]bool{}
-	return func(w model.Workload) bool {
-		keys := byTopic[w.Topic()]
-		if keys == nil {
-			keys = map[string]bool{}
-			for _, h := range s.commons.Held(func(t model.Topic) bool { return t == w.Topic() }) {
-				if h.Own && h.State == commons.Counts {
-					keys[h.Key] = true
-				}
-			}
-			byTopic[w.Topic()] = keys
-		}
-		pseudonym := s.publisher.Pseudonyms.Workload(w)
-		return keys[commons.SummaryKey(pseudonym)] || keys[commons.ModelKey(pseudonym)]
-	}
 }
