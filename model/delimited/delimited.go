@@ -73,6 +73,7 @@ func Open(in io.Reader, o Options) (*Reader, error) {
 		return nil, ErrEncoding
 	}
 	r.Header, r.HeaderLine = slices.Clone(header), line
+	r.lines.fields = len(header)
 	return r, nil
 }
 

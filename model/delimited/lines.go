@@ -28,6 +28,10 @@ type lineFilter struct {
 	size    int
 	pending bytes.Buffer
 	legacy  legacyDecoder
+	// fields is the width of the header, once that has been read.
+	fields int
+	// scannedAhead is true if the scanner is already at the next line.
+	scannedAhead bool
 }
 
 func newLineFilter(in io.Reader, separator rune, titles int) *lineFilter {
@@ -41,7 +45,7 @@ func (f *lineFilter) Read(p []byte) (int, error) {
 	if f.pending.Len() > 0 {
 		return f.pending.Read(p)
 	}
-	more := f.scanner.Scan()
+	more := f.scan()
 	line, err := f.legacy.decode(f.scanner.Bytes()), f.scanner.Err()
 	f.size += len(line) + 1
 	switch {
@@ -51,6 +55,8 @@ func (f *lineFilter) Read(p []byte) (int, error) {
 		return 0, cmp.Or(err, io.EOF)
 	case f.titles > 0:
 		f.titles--
+	case f.separator == '|' && bytes.IndexByte(line, '"') >= 0:
+		f.pending.WriteString(f.quoteOrUnescape(string(line)))
 	case bytes.Contains(line, []byte(`\"`)):
 		f.pending.WriteString(f.unescape(string(line)))
 	default:
