@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/platform"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/spark"
 )
 
@@ -183,22 +184,17 @@ func (l *layout) dataprocBatch(root value) {
 	l.executors(properties{}.addAll(root.get("runtimeConfig", "properties")), defaults)
 }
 
-// glueWorker matches a worker type, with its family and its number of DPUs.
-var glueWorker = regexp.MustCompile(`^([GR])\.(1|2|4|8|12|16)X(?:\.GRAVITON)?$`)
-
 // glue reads a job or a StartJobRun request. One of its workers is the driver.
 func (l *layout) glue(root value) {
-	const coresPerDPU, heapShare = 4, 0.625 // G.1X has a heap of 10 of its 16 GiB
+	const heapShare = 0.625 // G.1X has a heap of 10 of its 16 GiB
 	l.infrastructure = "aws-glue"
 	job := first(root.get("Job"), root.get("JobUpdate"), root)
-	worker := glueWorker.FindStringSubmatch(job.get("WorkerType").text)
-	if command := job.get("Command", "Name"); worker == nil || command.exists() && command.text != "glueetl" {
+	worker, known := catalog.GlueWorker(job.get("WorkerType").text)
+	if command := job.get("Command", "Name"); !known || command.exists() && command.text != "glueetl" {
 		l.unreadable("only Spark batch jobs with a WorkerType from G.1X to G.16X or from R.1X to R.8X are resized")
 		return
 	}
-	dpus := l.number(value{text: worker[2]})
-	gib := float64(dpus) * map[string]float64{"G": 16, "R": 32}[worker[1]]
-	l.shape(model.ExecutorShape{Cores: coresPerDPU * dpus, MemoryGiB: gib}, heapShare*gib)
+	l.shape(worker, heapShare*worker.MemoryGiB)
 	for _, v := range job.find("--enable-auto-scaling") {
 		on, ok := v.boolean()
 		l.ceiling = l.ceiling || on || !ok
