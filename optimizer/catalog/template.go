@@ -20,8 +20,8 @@ func (c *Catalog) TemplateRow(infrastructure, machineType string) string {
 
 // noDefaults says what an infrastructure without machine types needs for a default space.
 func (c *Catalog) noDefaults(infrastructure string) error {
-	return fmt.Errorf("%w %q (known: %s); for your own cluster, fill in the lines %q and %q, save them as machines.csv beside config.toml, "+
-		"set file = \"machines.csv\" under [catalog] there, and restart the daemon; "+
+	return fmt.Errorf("%w %q (known: %s); for your own cluster, fill in the lines %q and %q, save them as machines.csv beside config.toml "+
+		"(karasu init --personal creates one), and set file = \"machines.csv\" under [catalog] there; "+
 		"for Spark, you can instead pass a shape such as --machine-types %s, or use --infrastructure %s (YARN or standalone) or %s",
 		ErrUnknownInfrastructure, model.Clip(infrastructure), strings.Join(c.clouds, ", "),
 		TemplateHeader, c.TemplateRow(model.Clip(infrastructure), "NAME"), defaultShapes[1], onPremises, kubernetes)

@@ -16,6 +16,9 @@ type csvRows struct{ in *delimited.Reader }
 
 // openCSV reads text that begins with head.
 func (t *Table) openCSV(text io.Reader, head []byte) (rows, error) {
+	if line := fixedHeaderLine(head, t.knownColumn()); line > 0 {
+		return t.openFixed(text, line)
+	}
 	in, err := delimited.Open(text, delimited.Options{Known: t.headerNames(head)})
 	var syntax *csv.ParseError
 	switch {

@@ -49,6 +49,7 @@ var aliases = sync.OnceValue(func() []alias {
 		{"nodecount numnodes numberofnodes nnodes scaleout workers numworkers workercount instancecount nodesxcpu nodesxcpus nodesxcores nodesxtasks nodesxppn", "nodes", ""},
 		{"runtime", "runtime_s", ""},
 		{"duration runduration elapsed elapsedtime walltime executiontime", "runtime_s", unitRequired},
+		{elapsedRawKey, "runtime_s", ""},
 		{"inputsize datasize input bytesread", "input_bytes", ""},
 		{"starttime startedat started startedtime starttimestamp startts startdatetime startdate starttimeutc startutc", "start", ""},
 		{"endtime endedat ended end enddate enddatetime endtimestamp finishtime finishedtime finishedat completedat", "runtime_s", unitEnd},
@@ -136,8 +137,13 @@ func (p *plan) recognise(excluded []string) {
 	for _, a := range aliases() {
 		p.ignored = slices.DeleteFunc(p.ignored, func(name string) bool {
 			unit, ok := a.match(keys[name])
+			if !ok || slices.Contains(excluded, name) || unit == unitEnd && !p.provides("start") {
+				return false
+			}
+			if unit == unitEnd && p.endAt == absent {
+				p.endAt = p.raw[name]
+			}
 			switch {
-			case !ok, slices.Contains(excluded, name), unit == unitEnd && !p.provides("start"):
 			case !p.provides(a.column):
 				p.at[a.column], p.units[a.column], p.guessed[a.column] = p.raw[name], unit, name
 				return true
@@ -186,7 +192,7 @@ func (p *plan) notes(spelling map[string]string) []string {
 		notes = append(notes, p.rate.note(model.Clip(cmp.Or(p.constantJob(), "NAME"))))
 	}
 	if p.counted != nil && !p.counted.mappedToNodes {
-		notes = append(notes, p.counted.note())
+		notes = append(notes, p.counted.notes()...)
 	}
 	return notes
 }

@@ -41,14 +41,23 @@ type jsonRows struct {
 	object func() ([]byte, error)
 	// lists are the keys whose values are lists.
 	lists map[string]bool
+
+	// known tests for the name of a column, and knownNames has its answers.
+	known      func(string) bool
+	knownNames map[string]bool
+	// wrappedKey is set once runs were found inside an object. wrapped are those that remain, and
+	// elements counts the others, since their line does not locate them.
+	wrappedKey string
+	wrapped    []any
+	elements   int
 }
 
-func openJSON(text io.Reader) (rows, error) {
+func openJSON(text io.Reader, known func(string) bool) (rows, error) {
 	in, head, err := peek(text)
 	if err != nil {
 		return nil, err
 	}
-	j := &jsonRows{in: in, at: make(map[string]int), lists: make(map[string]bool)}
+	j := &jsonRows{in: in, at: make(map[string]int), lists: make(map[string]bool), known: known, knownNames: make(map[string]bool)}
 	j.object = j.readLine
 	if m := documentStart.FindSubmatch(head); m != nil {
 		j.object = documentReader(in, m[1][0] == '[')
@@ -106,8 +115,11 @@ func documentReader(in io.Reader, list bool) func() ([]byte, error) {
 }
 
 func (j *jsonRows) read() ([]string, int, error) {
-	for {
+	for len(j.wrapped) == 0 {
 		line, err := j.object()
+		if errors.Is(err, ErrTooLarge) {
+			return nil, 0, fmt.Errorf("%w; if it holds a list of runs, save that list as a file of its own", err)
+		}
 		if err != nil {
 			return nil, 0, err
 		}
@@ -115,12 +127,30 @@ func (j *jsonRows) read() ([]string, int, error) {
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			continue
 		}
-		record, err := j.parse(line)
+		object, err := parseObject(line)
 		if err != nil {
 			return nil, 0, &rowError{j.line, err.Error()}
 		}
-		return record, j.line, nil
+		var isEnvelope bool
+		if j.wrapped, isEnvelope = j.unwrap(object); !isEnvelope {
+			return j.row(object, j.line)
+		}
 	}
+	element := j.wrapped[0]
+	j.wrapped, j.elements = j.wrapped[1:], j.elements+1
+	return j.row(element, j.elements)
+}
+
+func (j *jsonRows) row(value any, place int) ([]string, int, error) {
+	object, isObject := value.(map[string]any)
+	if !isObject {
+		return nil, 0, &rowError{place, "is not a JSON object"}
+	}
+	record, err := j.record(object)
+	if err != nil {
+		return nil, 0, &rowError{place, err.Error()}
+	}
+	return record, place, nil
 }
 
 // readLine returns a line; the last one may lack its end.
@@ -142,8 +172,7 @@ func (j *jsonRows) readLine() ([]byte, error) {
 	}
 }
 
-// parse reads one object into the positions of its columns.
-func (j *jsonRows) parse(line []byte) ([]string, error) {
+func parseObject(line []byte) (map[string]any, error) {
 	if !utf8.Valid(line) {
 		return nil, errors.New("is not valid UTF-8: save the file as UTF-8")
 	}
@@ -163,6 +192,11 @@ func (j *jsonRows) parse(line []byte) ([]string, error) {
 	if key, twice := repeatedKey(line); twice {
 		return nil, fmt.Errorf("contains %q twice", model.Clip(key))
 	}
+	return object, nil
+}
+
+// record puts the values of an object into the positions of their columns.
+func (j *jsonRows) record(object map[string]any) ([]string, error) {
 	values := make(map[string]string)
 	if err := j.flatten(object, "", jsonDepth, values); err != nil {
 		return nil, err

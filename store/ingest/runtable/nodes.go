@@ -12,7 +12,11 @@ import (
 )
 
 // NodeSize is what one node of a machine type has; 0 is unknown or none.
-type NodeSize struct{ Cores, GPUs float64 }
+type NodeSize struct {
+	Cores, GPUs float64
+	// Threads is true if Cores counts hardware threads, two to a physical core.
+	Threads bool
+}
 
 // absent is the position of a column that the table lacks.
 const absent = -1
@@ -30,6 +34,8 @@ type countColumn struct {
 	nodeSize      func(infrastructure, machineType string) NodeSize
 	// inParts has the jobs whose sizes count parts of a node.
 	inParts map[string]bool
+	// halfNodes has the jobs whose counts may be physical cores, with the count that then fills a node.
+	halfNodes map[string]float64
 }
 
 // planNodes finds the count from which nodes are computed, if the table has no nodes or the
@@ -107,6 +113,9 @@ func (p *plan) nodes(record []string, r model.Run) (int, error) {
 	perNode, err := c.divisor(record, size, p.locale)
 	if err != nil {
 		return 0, err
+	}
+	if p.countsPhysicalCores(r) {
+		perNode /= threadsPerCore
 	}
 	nodes := total / perNode
 	if nodes != math.Trunc(nodes) || nodes > model.MaxScaleOut {

@@ -2,7 +2,6 @@ package runtable
 
 import (
 	"errors"
-	"io"
 	"maps"
 	"regexp"
 	"slices"
@@ -51,7 +50,7 @@ var recentOutcomeKeys = []string{"trialstatus", "trialstate"}
 
 // outcomeName matches the names of the unused Parquet columns that are searched for outcomes.
 // Other formats decode every column anyway.
-var outcomeName = regexp.MustCompile(`status|state|result|outcome|` + stepsExitKey)
+var outcomeName = regexp.MustCompile(`status|state|result|outcome`)
 
 // wantOutcomeCandidates must be called before the sample is read.
 func wantOutcomeCandidates(p *plan, in *partitioned) {
@@ -59,7 +58,7 @@ func wantOutcomeCandidates(p *plan, in *partitioned) {
 		return
 	}
 	for _, name := range p.ignored {
-		if outcomeName.MatchString(name) {
+		if outcomeName.MatchString(name) || delimited.Key(name) == stepsExitKey {
 			in.want(p.raw[name])
 		}
 	}
@@ -72,10 +71,10 @@ func (t *Table) reviewOutcomes(p *plan, s *sample) {
 	userHasChosen := p.provides("outcome") && p.guessed["outcome"] == ""
 	withoutStates := *p
 	for _, name := range withoutStates.ignored {
-		c := stateColumn{name: name, at: p.raw[name]}
+		c := stateColumn{name: name, at: p.raw[name], ofSteps: delimited.Key(name) == stepsExitKey}
 		ofStates := !userHasChosen && s.holdsOutcomes(c.at) && s.mayHideFailures(&withoutStates, c.at)
 		isIgnored := slices.Contains(t.excluded, name)
-		c.overrules = !isIgnored && (name == stepsExitKey || ofStates && namesOwnState(name, s.column(c.at)))
+		c.overrules = !isIgnored && (c.ofSteps || ofStates && namesOwnState(name, s.column(c.at)))
 		switch {
 		case c.overrules:
 			t.note("rows that the column %q calls unsuccessful are not stored as successes; if it describes something else, add --ignore %s", model.Clip(name), shellQuoted(name))
@@ -187,8 +186,7 @@ func isState(v string) bool {
 
 // mayHideFailures reports whether ignoring a column may store an unsuccessful run as a success.
 func (s *sample) mayHideFailures(p *plan, column int) bool {
-	complete := errors.Is(s.rows[len(s.rows)-1].err, io.EOF)
-	if !complete && !p.provides("outcome") {
+	if !s.isComplete() && !p.provides("outcome") {
 		return true // the failures may come after the sample
 	}
 	return slices.ContainsFunc(s.rows, func(r sampledRow) bool {

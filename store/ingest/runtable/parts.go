@@ -2,45 +2,119 @@ package runtable
 
 import (
 	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // maxPartJobs bounds the jobs of a table that are looked up in the store.
 const maxPartJobs = 1000
 
+// threadsPerCore is the number of vCPUs in a physical core, where they differ.
+const threadsPerCore = 2
+
+// countShape is what the counts of a job have in common.
+type countShape struct {
+	// partial is true if one is less than a node, and several if one is more.
+	partial, several bool
+	// halfNode is the count that fills half a node, if some count is an odd multiple of it. uneven is
+	// true if some count is no multiple of it, or cannot be physical cores.
+	halfNode float64
+	uneven   bool
+}
+
 // chooseParts finds the jobs whose sizes count cores, ranks or GPUs instead of nodes: those that are stored
-// in that way, and new ones that have a run on less than a node.
+// in that way, and new ones that have a run on less than a node. A study whose counts all fill half nodes
+// more likely has physical cores on whole ones. Either reading of such counts is in doubt.
 func (t *Table) chooseParts(p *plan, s *sample) {
 	c := p.counted
 	if c == nil || c.mappedToNodes || t.opts.StoredOn == nil {
 		return
 	}
-	usesPart := map[string]bool{}
-	for _, row := range s.rows {
-		get := func(column string) string { return plainName(p.get(row.record, column)) }
-		r := model.Run{Workload: model.Workload{Infrastructure: get("infrastructure"), Job: get("job")}.Normalize()}
-		r.Configuration.MachineType = get("machine_type")
-		total, totalErr := positive(get("nodes"), c.name, p.locale)
-		perNode, err := c.divisor(row.record, c.sizeOf(r), p.locale)
-		if errors.Join(row.err, totalErr, err) == nil && len(usesPart) < maxPartJobs {
-			usesPart[r.Workload.Job] = usesPart[r.Workload.Job] || total < perNode
-		}
-	}
-	c.inParts = map[string]bool{}
-	for job, partial := range usesPart {
+	c.inParts, c.halfNodes = map[string]bool{}, map[string]float64{}
+	sawAllRows := s.isComplete() && t.partition == nil
+	for job, shape := range p.countShapes(s) {
+		ambiguous := shape.halfNode > 0 && !shape.uneven
+		physical := ambiguous && shape.several && sawAllRows
+		inParts := shape.partial && !physical
 		storedAs := job
 		if p.perUnit() {
 			storedAs = p.rate.jobPerUnit(job)
 		}
 		if stored := t.opts.StoredOn(storedAs); stored != "" {
-			_, partial = catalog.ParsePart(stored)
+			inParts = catalog.IsPart(stored)
 		}
-		if partial {
+		if inParts {
 			c.inParts[job] = true
 		}
+		if physical || ambiguous && inParts {
+			c.halfNodes[job] = shape.halfNode
+		}
 	}
+}
+
+func (p *plan) countShapes(s *sample) map[string]countShape {
+	c, shapes := p.counted, map[string]countShape{}
+	for _, row := range s.rows {
+		get := func(column string) string { return plainName(p.get(row.record, column)) }
+		r := model.Run{Workload: model.Workload{Infrastructure: get("infrastructure"), Job: get("job")}.Normalize()}
+		r.Configuration.MachineType = get("machine_type")
+		node := c.sizeOf(r)
+		total, totalErr := positive(get("nodes"), c.name, p.locale)
+		perNode, err := c.divisor(row.record, node, p.locale)
+		if errors.Join(row.err, totalErr, err) != nil || len(shapes) >= maxPartJobs {
+			continue
+		}
+		shape, half := shapes[r.Workload.Job], perNode/threadsPerCore
+		shape.partial, shape.several = shape.partial || total < perNode, shape.several || total > perNode
+		shape.uneven = shape.uneven || !c.mayCountPhysicalCores(node) || math.Mod(total, half) != 0
+		if math.Mod(total, perNode) != 0 {
+			shape.halfNode = half
+		}
+		shapes[r.Workload.Job] = shape
+	}
+	return shapes
+}
+
+// mayCountPhysicalCores is false if the user, the table or the machine type settles what fills a node.
+func (c *countColumn) mayCountPhysicalCores(node NodeSize) bool {
+	isStated := c.perNode > 0 || c.perNodeAt != absent || strings.Contains(lower(c.name), "vcpu")
+	return node.Threads && c.unit != heading.GPUs && !isStated
+}
+
+// countsPhysicalCores reports whether a node of a run is filled by half as many as its vCPUs.
+func (p *plan) countsPhysicalCores(r model.Run) bool {
+	c := p.counted
+	return c != nil && c.halfNodes[r.Workload.Job] > 0 && !c.inParts[r.Workload.Job]
+}
+
+// doubtedCount returns a doubt if a run's count may be either physical cores or vCPUs, and otherwise "".
+func (p *plan) doubtedCount(r model.Run) string {
+	if p.counted == nil || p.counted.halfNodes[r.Workload.Job] == 0 {
+		return ""
+	}
+	return doubtOf(p.counted.name, "may count either physical cores or vCPUs")
+}
+
+// notes describes the conversion, and asks about the first job that may count physical cores.
+func (c *countColumn) notes() []string {
+	if len(c.halfNodes) == 0 {
+		return []string{c.note()}
+	}
+	job := slices.Min(slices.Collect(maps.Keys(c.halfNodes)))
+	half := c.halfNodes[job]
+	question := fmt.Sprintf("in job %q, %q fills half nodes of vCPUs, so it is read as physical cores on whole nodes; "+
+		"if that is right, add --per-node %g to later tables; if not, delete the job's runs and add --per-node %g", model.Clip(job), c.name, half, threadsPerCore*half)
+	if c.inParts[job] {
+		question = fmt.Sprintf("the job %q is stored in vCPUs, but %q may count physical cores; if it does, delete the job's runs and add --per-node %g", model.Clip(job), c.name, half)
+	}
+	return []string{c.note(), question}
 }
 
 // configuration reads the size of a row, whose workload and machine type r already has.

@@ -82,7 +82,9 @@ type plan struct {
 	// fallbacks are the positions of less preferred candidates.
 	guessed   map[string]string
 	fallbacks []int
-	locale    units.Locale
+	// endAt is the position of the runs' end times, whether or not the runtimes are derived from them.
+	endAt  int
+	locale units.Locale
 	// formatted is set if the table's numbers may have thousands separators or decimal commas.
 	formatted bool
 	// latest is the latest plausible start.
@@ -99,7 +101,7 @@ type plan struct {
 func (p *plan) continueFrom(earlier *plan) {
 	p.states = earlier.states
 	if p.counted != nil && earlier.counted != nil {
-		p.counted.inParts = earlier.counted.inParts
+		p.counted.inParts, p.counted.halfNodes = earlier.counted.inParts, earlier.counted.halfNodes
 	}
 }
 
@@ -133,7 +135,7 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	p := &plan{
 		at: make(map[string]int), raw: make(map[string]int), units: make(map[string]string), arguments: make(map[string]int),
 		constants: maps.Clone(m.Constants), rules: m.Rows, preset: m.Name,
-		guessed: make(map[string]string), locale: opts.Locale, latest: time.Now().AddDate(1, 0, 0),
+		guessed: make(map[string]string), endAt: absent, locale: opts.Locale, latest: time.Now().AddDate(1, 0, 0),
 	}
 	if p.constants == nil {
 		p.constants = make(map[string]string)
@@ -152,6 +154,7 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	if err := p.planNodes(header, opts); err != nil {
 		return nil, err
 	}
+	p.useGlueWorkers(opts.Ignore)
 	if err := p.inferRate(header, opts.Ignore); err != nil {
 		return nil, err
 	}
@@ -297,7 +300,7 @@ func (p *plan) complete(header, names []string) error {
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("%w: %s missing; the header is %s: rename a column, map one (such as %s), or give one value for all rows%s",
+		return fmt.Errorf("%w: %s missing; the header is %s: rename a column or map one (such as %s)%s",
 			ErrHeader, strings.Join(missing, ", "), headerText(names), p.exampleMap(missing), exampleFlags(missing))
 	}
 	return nil
@@ -318,19 +321,19 @@ func (p *plan) exampleMap(missing []string) string {
 	return shellQuoted(p.ignored[i] + "=runtime_s")
 }
 
-// exampleFlags shows the flags that can replace missing columns; it is empty if none can.
+// exampleFlags offers the flags that can replace missing columns; it is empty if none can.
 func exampleFlags(missing []string) string {
-	examples := map[string]string{"infrastructure": "aws-emr", "framework": "spark", "algorithm": "sql", "job": "NAME"}
+	examples := map[string]string{"infrastructure": "aws-emr", "framework": "spark", "algorithm": "sql", "job": "NAME", "machine_type": "m5.xlarge", "nodes": "4"}
 	var flags []string
 	for _, column := range missing {
 		if v, ok := examples[column]; ok {
-			flags = append(flags, "--"+column+" "+v)
+			flags = append(flags, "--"+strings.ReplaceAll(column, "_", "-")+" "+v)
 		}
 	}
 	if len(flags) == 0 {
 		return ""
 	}
-	return " (such as " + strings.Join(flags, " ") + ")"
+	return ", or give one value for all rows (such as " + strings.Join(flags, " ") + ")"
 }
 
 // columnNames returns a header in lower case. Names must differ.

@@ -12,7 +12,11 @@ import (
 )
 
 // skipError says why a row is left out on purpose.
-type skipError struct{ reason string }
+type skipError struct {
+	reason string
+	// interruption is set if that is the reason.
+	interruption units.Interruption
+}
 
 func (e *skipError) Error() string { return "is ignored: " + e.reason }
 
@@ -96,7 +100,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if r.Start, err = p.start(get("start")); err != nil {
 		return r, field("start", err)
 	}
-	if r.RuntimeSeconds, err = p.runtime(get("runtime_s"), r.Start, r.Outcome); err != nil {
+	if r.RuntimeSeconds, err = p.runtime(record, r.Start, r.Outcome); err != nil {
 		return r, field("runtime_s", err)
 	}
 	if err := p.provenance(record, &r); err != nil {
@@ -108,9 +112,10 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if r.Workload.Job == "" {
 		return r, &model.FieldError{Field: "job", Problem: "is missing"}
 	}
-	if units.IsNull(get("runtime_s")) && r.Outcome != model.Failed {
+	if units.IsNull(get("runtime_s")) && r.RuntimeSeconds == 0 && r.Outcome != model.Failed {
 		return r, &model.FieldError{Field: "runtime_s", Problem: "is missing: only a failed run may omit it"}
 	}
+	r.Doubt = cmp.Or(r.Doubt, p.doubtedCount(r))
 	if p.perUnit() {
 		r = p.rate.runPerUnit(r)
 	}
@@ -151,7 +156,7 @@ func (p *plan) statedOutcome(record []string) (model.Outcome, error) {
 			continue
 		}
 		if r.Skip != "" {
-			return 0, &skipError{r.Skip}
+			return 0, &skipError{reason: r.Skip}
 		}
 		return r.outcome, nil
 	}

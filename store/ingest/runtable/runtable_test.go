@@ -340,6 +340,10 @@ func FuzzRead(f *testing.F) {
 	f.Add("framework,algorithm,dataset,node_count,machine_type,runtime_s,completed\nspark,lr,huge,4,c4.large,7200,False\n")
 	f.Add(strings.TrimSpace(header) + ",cpu_p10,cpu_p50,cpu_p90,input_bytes,start,outcome\na,b,c,d,e,1,1,.1,.2,.3,1GiB,2020-01-01,timeout\n")
 	f.Add(jsonRow + `{"arg":{"k":3},"x":[1]}` + "\n")
+	f.Add(`{"has_more": false, "a": {"runs": [` + jsonRow + `, 7]}}` + "\n{}\n")
+	const labels = "infrastructure|framework|algorithm|job|machine_type|"
+	f.Add(labels + "JobID|State|NNodes|Start|End|ElapsedRaw|Restarts|Comment\na|b|c|d|e|1|REQUEUED|2|2026-10-25T02:00:00|Unknown|9|0|\"x\na|b|c|d|e|1|COMPLETED|2|2026-10-25T02:10:00|2026-10-25T02:20:00||1|y\"\n")
+	f.Add("infrastructure framework algorithm job machine_type nodes runtime_s\n- - - -- - - -\na b c d+ e 1 2\na b c d  e 1 2\na b\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		rep, err := ingest.Collect(t.Context(), runtable.New(strings.NewReader(text), runtable.Options{Name: "f"}))
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -56,6 +57,9 @@ func (s *sample) next() ([]string, int, error) {
 	return r.record, r.place, r.err
 }
 
+// isComplete reports whether the sample has all rows of its file.
+func (s *sample) isComplete() bool { return errors.Is(s.rows[len(s.rows)-1].err, io.EOF) }
+
 // column returns the values at a position that are not null.
 func (s *sample) column(i int) []string {
 	var out []string
@@ -95,7 +99,17 @@ func (t *Table) dropFalseAliases(p *plan, s *sample) bool {
 	if p.units["outcome"] == unitFailure && slices.ContainsFunc(s.column(p.at["outcome"]), isCount) {
 		t.excluded = append(t.excluded, p.guessed["outcome"]) // such as failed tasks
 	}
+	if p.units["runtime_s"] == unitRequired && p.endAt != absent && areBareNumbers(s.column(p.at["runtime_s"])) {
+		t.excluded = append(t.excluded, p.guessed["runtime_s"]) // the end time needs no unit
+	}
 	return len(t.excluded) > before
+}
+
+func areBareNumbers(values []string) bool {
+	return len(values) > 0 && !slices.ContainsFunc(values, func(v string) bool {
+		_, isNumber := finite(v)
+		return !isNumber
+	})
 }
 
 func isCount(s string) bool {

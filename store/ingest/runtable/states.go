@@ -18,6 +18,8 @@ type stateColumn struct {
 	at   int
 	// overrules is true if a row that it calls unsuccessful is no success. Otherwise the row is only in doubt.
 	overrules bool
+	// ofSteps is true for [stepsExitKey].
+	ofSteps bool
 }
 
 // stepsExitKey is the column of sacct with the highest exit code of a job's steps.
@@ -43,7 +45,7 @@ func namesOwnState(name string, values []string) bool {
 // outcome is [model.OK] for a cell that states nothing else. Its error is a *skipError.
 func (c stateColumn) outcome(record []string) (model.Outcome, error) {
 	cell := value(record, c.at)
-	if c.name == stepsExitKey && stepFailure.MatchString(cell) {
+	if c.ofSteps && stepFailure.MatchString(cell) {
 		return model.Failed, nil
 	}
 	if how, interrupted := units.ParseInterruption(cell); interrupted {
@@ -52,7 +54,7 @@ func (c stateColumn) outcome(record []string) (model.Outcome, error) {
 	outcome, err := units.ParseOutcome(cell)
 	switch {
 	case errors.Is(err, units.ErrUnfinished):
-		return 0, &skipError{"the run has not ended"}
+		return 0, &skipError{reason: "the run has not ended"}
 	case err == nil:
 		return outcome, nil
 	}
@@ -63,7 +65,7 @@ func (c stateColumn) outcome(record []string) (model.Outcome, error) {
 var stepFailure = regexp.MustCompile(`^([1-9]\d*:\d+|0:(4|6|7|8|11|125))$`)
 
 func interruptedRow(how units.Interruption) error {
-	return &skipError{fmt.Sprintf("the run was %s, which says nothing about its size", how)}
+	return &skipError{fmt.Sprintf("the run was %s, which says nothing about its size", how), how}
 }
 
 // outcome says how the run of a row ended.

@@ -57,7 +57,6 @@ func TestScalingStudies(t *testing.T) {
 		{name: "a rate in the units row", text: "nodes,perf\n,ns/day\n2,9", message: `gives the column "perf" the unit "ns/day"`, options: mapped("perf", "runtime_s")},
 		{name: "a rate in both rows", text: "nodes,ns/day\n-,ns/day\n2,10", runs: "a/j-per-ns 2x 8640s ok", message: "units in line 2"},
 		{name: "an infinite rate", text: "nodes,ns/day\n2,inf", message: "needs a positive rate"},
-		{name: "list under a key", text: `{"results": [{"nodes": 2, "runtime_s": 9}]}`, message: `under the key "results"`},
 	} {
 		runs, messages := outline(t, runtable.New(strings.NewReader(tt.text), withDefaults(tt.options)))
 		if strings.Join(runs, "|") != tt.runs || !strings.Contains(strings.Join(messages, "\n"), tt.message) {

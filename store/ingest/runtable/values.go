@@ -32,12 +32,21 @@ func field(column string, err error) error {
 }
 
 // runtime parses a runtime in seconds, or derives it from an end time.
-func (p *plan) runtime(s string, start time.Time, outcome model.Outcome) (float64, error) {
+func (p *plan) runtime(record []string, start time.Time, outcome model.Outcome) (float64, error) {
+	s := plainName(p.get(record, "runtime_s"))
 	if p.rate != nil {
 		return p.rate.seconds(s, outcome, p.locale)
 	}
-	if p.units["runtime_s"] != unitEnd || units.IsNull(s) {
-		return p.seconds(s)
+	if end, derived := p.endOf(record); derived {
+		return p.secondsUntil(end, start)
+	}
+	return p.seconds(s)
+}
+
+// secondsUntil returns the seconds from a start to an end time. Without an end, they are 0.
+func (p *plan) secondsUntil(s string, start time.Time) (float64, error) {
+	if units.IsNull(s) {
+		return 0, nil
 	}
 	end, err := p.start(s)
 	if err != nil {
@@ -202,7 +211,7 @@ var timeOfDay = regexp.MustCompile(`\d:\d\d|\dT\d{4}|^\d{9}`)
 // mayBeDate reports whether a start states no time of day. Formats with typed cells store a date as its midnight.
 func (t *Table) mayBeDate(start string) bool {
 	switch t.file.(type) {
-	case *csvRows, *jsonRows:
+	case *csvRows, *fixedRows, *jsonRows:
 		return !units.IsNull(start) && !timeOfDay.MatchString(start)
 	}
 	return true

@@ -50,12 +50,13 @@ type importTable struct {
 	Job            string   `help:"Default value if the file lacks this column." placeholder:"NAME"`
 	Dataset        string   `help:"Default value if the file lacks this column." placeholder:"NAME"`
 	MachineType    string   `help:"Default value if the file lacks this column." placeholder:"NAME"`
+	Nodes          uint     `help:"Default value if the file lacks this column." placeholder:"N"`
 	Outcome        string   `help:"Outcome of rows that have none: ok, failed or timeout." placeholder:"OUTCOME"`
 	Decimal        string   `help:"Decimal mark of numbers such as 1.812: ${enum}." enum:"auto,point,comma" default:"auto" placeholder:"MARK"`
 	DateOrder      string   `help:"Order of dates such as 03/04/2026: ${enum}." enum:"auto,dmy,mdy" default:"auto" placeholder:"ORDER"`
 	Timezone       string   `help:"Zone of times that have none, such as Europe/Berlin. Default: UTC." default:"UTC" placeholder:"ZONE"`
 	Sheet          string   `help:"Sheet of a workbook. Default: the first with a run table." placeholder:"NAME"`
-	Catalog        string   `help:"Catalog file to check machine types against. Default: the one in config.toml." placeholder:"FILE" type:"path"`
+	Catalog        string   `help:"Catalog file to check machine types against. A personal home without one keeps a copy if the table needs it. Default: the one in config.toml." placeholder:"FILE" type:"path"`
 	JSON           bool     `name:"json" help:"Print JSON."`
 }
 

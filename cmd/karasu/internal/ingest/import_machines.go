@@ -1,10 +1,18 @@
 package ingest
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
@@ -14,10 +22,27 @@ import (
 type machineCheck struct {
 	catalog *catalog.Catalog
 	rows    []string
+	// file is the value of --catalog. Then own is the home's catalog, and needsFile is set once that lacks a machine type.
+	file      string
+	own       *catalog.Catalog
+	needsFile bool
+}
+
+func newMachineCheck(a *cmdutil.App, file string) (*machineCheck, error) {
+	known, err := a.Catalog(file)
+	m := &machineCheck{catalog: known, file: file}
+	if err == nil && file != "" && a.API == "" {
+		m.own, _ = a.Catalog("") // the daemon reports a configuration that it cannot use
+	}
+	return m, err
 }
 
 func (m *machineCheck) check(infrastructure, machineType string) error {
 	_, err := m.catalog.Lookup(infrastructure, machineType)
+	if err == nil && m.own != nil && !m.needsFile {
+		_, missing := m.own.Lookup(infrastructure, machineType)
+		m.needsFile = missing != nil
+	}
 	unknown := errors.Is(err, catalog.ErrUnknownMachineType) || errors.Is(err, catalog.ErrUnknownInfrastructure)
 	if !unknown || len(m.rows) == maxShownProblems {
 		return err
@@ -34,7 +59,18 @@ func (m *machineCheck) nodeSize(infrastructure, machineType string) runtable.Nod
 	if err != nil {
 		return runtable.NodeSize{}
 	}
-	return runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs)}
+	return runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs), Threads: countsThreads(infrastructure, machine)}
+}
+
+// singleThreaded matches the providers' machine types whose vCPUs are physical cores: those with Arm
+// processors, those for HPC, AWS's with AMD from generation 7, and GCP's t2d.
+var singleThreaded = regexp.MustCompile(`(?i)^(a1\.|[a-z]+\dg[a-z]*\.|hpc|[cmr][7-9]a\.|(t2a|t2d|c4a|h3|h4d)-|Standard_(H|[A-Z]+\d+[a-z]*p))`)
+
+// countsThreads is false for the user's own machine types, whose vCPUs are what the user counts.
+func countsThreads(infrastructure string, m catalog.MachineType) bool {
+	listed, err := catalog.Builtin().Lookup(infrastructure, m.Name)
+	isWholeNode := !m.Executor() && !catalog.IsPart(m.Name)
+	return err == nil && listed.VCPUs == m.VCPUs && isWholeNode && !singleThreaded.MatchString(m.Name)
 }
 
 // note prints the rows that were collected since the last call.
@@ -46,7 +82,90 @@ func (m *machineCheck) note(a *cmdutil.App) {
 	for _, row := range m.rows {
 		lines += "\n  " + report.Clean(row)
 	}
-	a.Note("to add machine types, fill in these rows (the price is optional), save them as machines.csv beside config.toml, "+
-		"set file = \"machines.csv\" under [catalog] there, and restart the daemon:\n%s", lines)
+	a.Note("to add machine types, fill in these rows (the price is optional), and %s:\n%s", report.Clean(m.whereRowsGo(a)), lines)
 	m.rows = nil
+}
+
+// ownCatalogName is the name of a home's catalog file, unless the user has chosen another.
+const ownCatalogName = "machines.csv"
+
+// whereRowsGo completes "fill in these rows, and".
+func (m *machineCheck) whereRowsGo(a *cmdutil.App) string {
+	home, settings, err := loadHome(a)
+	switch {
+	case a.API != "":
+		return "have the daemon's operator add them to its catalog file; --catalog names your copy of that file"
+	case err == nil && settings.Catalog.File != "":
+		return "add them to " + catalogPath(home, settings)
+	case err == nil && !settings.Daemon.OnDemand:
+		return fmt.Sprintf("save them as %s, with file = %q under [catalog] in %s", filepath.Join(home.ConfigDir, ownCatalogName), ownCatalogName, home.ConfigFile())
+	case m.file != "":
+		return "add them to " + m.file
+	}
+	return "save them as " + ownCatalogName + "; then import again with --catalog " + ownCatalogName
+}
+
+func loadHome(a *cmdutil.App) (config.Home, config.Config, error) {
+	home, err := a.LocateHome()
+	if err != nil {
+		return home, config.Config{}, err
+	}
+	settings, err := config.Load(home)
+	return home, settings, err
+}
+
+func catalogPath(home config.Home, settings config.Config) string {
+	if filepath.IsAbs(settings.Catalog.File) {
+		return settings.Catalog.File
+	}
+	return filepath.Join(home.ConfigDir, settings.Catalog.File)
+}
+
+// provideToDaemon makes --catalog the file of a personal home that has none, if the daemon would otherwise reject the table.
+func (m *machineCheck) provideToDaemon(a *cmdutil.App) error {
+	if !m.needsFile {
+		return nil
+	}
+	if _, err := a.Client(); err != nil { // this creates a newcomer's home
+		return err
+	}
+	home, settings, err := loadHome(a)
+	switch {
+	case err != nil:
+		return nil //nolint:nilerr // the request reports a missing home, and a daemon may have another configuration
+	case settings.Catalog.File != "" || !settings.Daemon.OnDemand:
+		a.Note("the daemon does not use --catalog; if it rejects a machine type, copy the rows of %s, and %s", report.Clean(m.file), report.Clean(m.whereRowsGo(a)))
+		return nil
+	}
+	copied, err := adoptCatalog(home, m.file)
+	if err != nil {
+		return fmt.Errorf("adding %s to the home: %w", report.Clean(m.file), err)
+	}
+	a.Note("copied the machine types to %s, which this home uses from now on", report.Clean(copied))
+	m.own, m.needsFile = nil, false
+	return nil
+}
+
+// adoptCatalog copies a catalog file into a home, and returns the copy's path. It overwrites no other content.
+func adoptCatalog(home config.Home, file string) (string, error) {
+	name := strings.TrimSuffix(ownCatalogName, ".csv") + filepath.Ext(file)
+	path := filepath.Join(home.ConfigDir, name)
+	rows, err := os.ReadFile(file)
+	if err != nil {
+		return "", err
+	}
+	switch present, err := os.ReadFile(path); {
+	case err == nil && !bytes.Equal(present, rows):
+		return "", fmt.Errorf("%s exists and differs; add the rows to it, and set file = %q under [catalog] in %s", path, name, home.ConfigFile())
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return "", err
+	}
+	if err := os.WriteFile(path, rows, 0o600); err != nil {
+		return "", err
+	}
+	edit, err := home.PrepareEdit(config.Setting{Table: "catalog", Key: "file", Value: name})
+	if err != nil {
+		return "", err
+	}
+	return path, edit.Write()
 }

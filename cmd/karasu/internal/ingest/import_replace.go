@@ -79,6 +79,7 @@ func stagedRows(staged *ingest.Staged) conflict.Runs {
 type comparedTable struct {
 	jobs   comparedJobs
 	doubts []runtable.Doubt
+	reread []runtable.Reread
 	// zone is that of the table's dates, or nil if every start has a time of day.
 	zone *time.Location
 }
@@ -90,7 +91,7 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	if err != nil {
 		return err
 	}
-	compared, err := conflict.Find(stagedRows(staged), table.jobs.storedRuns(a.Ctx, daemon), table.doubts, table.zone)
+	compared, err := conflict.Find(stagedRows(staged), table.jobs.storedRuns(a.Ctx, daemon), table.doubts, table.reread, table.zone)
 	mayNotRead := connect.CodeOf(err) == connect.CodePermissionDenied
 	switch {
 	case a.Ctx.Err() != nil:

@@ -61,11 +61,10 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 	if c.Replace && c.DryRun {
 		return cmdutil.Usagef("--dry-run does not read stored runs; to see what --replace would replace, import without either flag")
 	}
-	known, err := a.Catalog(c.Catalog)
+	machines, err := newMachineCheck(a, c.Catalog)
 	if err != nil {
 		return err
 	}
-	machines := &machineCheck{catalog: known}
 	options, err := c.options(format, machines)
 	if err != nil {
 		return err

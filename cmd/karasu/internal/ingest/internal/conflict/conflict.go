@@ -33,7 +33,8 @@ const (
 	SameRow
 	// StoredTwice is [SameRow] for a row that is also stored as it is read now.
 	StoredTwice
-	// Remapped is the same job, configuration, runtime and start, read with other columns or in another time zone.
+	// Remapped is the same job, configuration, runtime and start, read with other columns or in another time zone,
+	// or a row that an earlier release read with another runtime or size.
 	Remapped
 )
 
@@ -92,9 +93,10 @@ type Comparison struct {
 // Find compares the distinct rows of a table with the runs that were stored before its import.
 // It reads stored once and rows at most twice, in the same order. zone is that of the table's dates, or nil
 // if every start has a time of day.
-func Find(rows, stored Runs, doubts []runtable.Doubt, zone *time.Location) (Comparison, error) {
+func Find(rows, stored Runs, doubts []runtable.Doubt, reread []runtable.Reread, zone *time.Location) (Comparison, error) {
 	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[uint64]*group{}, twins: newTwins()}
 	f.indexDoubts(doubts)
+	f.indexRereads(reread)
 	for run, err := range stored {
 		if err == nil && f.keys == nil {
 			err = f.index(rows)
@@ -109,7 +111,7 @@ func Find(rows, stored Runs, doubts []runtable.Doubt, zone *time.Location) (Comp
 			return Comparison{}, err
 		}
 	}
-	remapped := f.remapped()
+	remapped := slices.Concat(f.markPaired(f.rereads.found), f.remapped())
 	return Comparison{Conflicts: slices.Concat(f.conflicts(), f.outcomeConflicts(), remapped), Undecided: f.undecided()}, nil
 }
 
@@ -143,6 +145,7 @@ type finder struct {
 	ordered []*group
 	doubts  doubts
 	twins   twins
+	rereads rereads
 	// importedBefore is set if a row is stored, in any reading.
 	importedBefore bool
 }
@@ -167,7 +170,7 @@ func (f *finder) addStored(run model.Run) {
 	keyHash := maphash.Comparable(f.seed, k)
 	f.twins.countStored(run)
 	f.doubts.hadOutcomes = f.doubts.hadOutcomes || isFailedRow(run) && f.twins.rows[run.Workload.Job] > 0
-	if !f.keys[keyHash] && !f.twins.inTable[f.resultOf(run)] {
+	if f.addFormer(run) || !f.keys[keyHash] && !f.twins.inTable[f.resultOf(run)] {
 		return
 	}
 	content := f.contentOf(run)

@@ -38,7 +38,7 @@ func each(runs []model.Run) Runs {
 
 func find(t *testing.T, rows, stored []model.Run) []Conflict {
 	t.Helper()
-	found, err := Find(each(rows), each(stored), nil, berlin)
+	found, err := Find(each(rows), each(stored), nil, nil, berlin)
 	if err != nil {
 		t.Fatal(err)
 	}

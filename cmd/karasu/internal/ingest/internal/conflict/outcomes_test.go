@@ -46,7 +46,7 @@ func TestRepeatingAnImportChangesNoRun(t *testing.T) {
 		earlier := []runtable.Options{{Ignore: []string{column}}, {Map: map[string]string{column: "outcome"}}}[random.IntN(2)]
 		stored, _ := readTable(t, text, earlier)
 		rows, doubts := readTable(t, text, runtable.Options{})
-		found, err := Find(each(rows), each(stored), doubts, time.UTC)
+		found, err := Find(each(rows), each(stored), doubts, nil, time.UTC)
 		if err != nil {
 			t.Fatal(err)
 		}

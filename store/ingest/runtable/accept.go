@@ -1,0 +1,81 @@
+package runtable
+
+import (
+	"errors"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest"
+)
+
+// run turns one row into a run.
+func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
+	if reason := t.others.whyNoRun(record); reason != "" {
+		return model.Run{}, &skipError{reason: reason}
+	}
+	if err := t.cutValue(record, place); err != nil {
+		return model.Run{}, err
+	}
+	r, err := p.run(record)
+	if err == nil {
+		err = t.convertGlueWorkers(&r)
+	}
+	var f *model.FieldError
+	var skip *skipError
+	switch {
+	case err == nil:
+		if problem := t.checkMachine(r, place); problem != nil {
+			return model.Run{}, problem
+		}
+		if note := t.layouts.see(plainName(p.get(record, "nodes")), r); note != "" {
+			t.note("%s", note)
+		}
+		t.hasDates = t.hasDates || t.mayBeDate(p.get(record, "start"))
+		t.markTiming(p, record, place, &r)
+		t.reportDoubts(record, r)
+		t.reportReread(p, record, r)
+		t.unused.see(p, record, r)
+		return r, nil
+	case errors.As(err, &skip):
+		t.reportSkipped(record)
+		return model.Run{}, skip
+	case summaryLabelAt(record) != absent:
+		return model.Run{}, &skipError{reason: reasonSummary}
+	case errors.As(err, &f):
+		// An unknown machine type is the cause if its cores could not be looked up.
+		if p.counted != nil && f.Field == "nodes" {
+			if problem := t.checkMachine(r, place); problem != nil {
+				return model.Run{}, problem
+			}
+		}
+		return model.Run{}, t.problem(place, f.Field, f.Problem)
+	}
+	return model.Run{}, t.problem(place, "", err.Error())
+}
+
+type machineKey struct{ infrastructure, machineType string }
+
+// checkMachine returns the problem of a row whose machine type is rejected, or nil.
+func (t *Table) checkMachine(r model.Run, place int) *ingest.Problem {
+	if t.opts.CheckMachine == nil {
+		return nil
+	}
+	key := machineKey{r.Workload.Infrastructure, r.Configuration.MachineType}
+	if first := t.unknownMachines[key]; first != nil {
+		again := t.problem(place, first.Field, first.Text)
+		again.Repeated = true
+		return again
+	}
+	err := t.opts.CheckMachine(key.infrastructure, key.machineType)
+	if err == nil {
+		return nil
+	}
+	problem := t.problem(place, "machine_type", err.Error())
+	if len(t.unknownMachines) < ingest.MaxShown { // later ones are only counted
+		t.unknownMachines[key] = problem
+	}
+	return problem
+}
+
+func (t *Table) problem(line int, field, text string) *ingest.Problem {
+	return &ingest.Problem{File: t.opts.Name, Line: line, Field: field, Text: text}
+}

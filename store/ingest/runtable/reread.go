@@ -1,0 +1,41 @@
+package runtable
+
+import "github.com/karasu-project/karasu/model"
+
+// Reread is a row that release 0.7.0 or an earlier one stored with another runtime or size, and so under another ID.
+type Reread struct{ Run, Former model.Run }
+
+// reportReread passes on the former reading of a valid row, with each outcome that it may have had.
+func (t *Table) reportReread(p *plan, record []string, r model.Run) {
+	if t.opts.OnReread == nil {
+		return
+	}
+	former, wasValid := p.formerReading(record, r)
+	if !wasValid || former.RuntimeSeconds == r.RuntimeSeconds && former.Configuration == r.Configuration {
+		return
+	}
+	t.opts.OnReread(Reread{r, former})
+	for _, reading := range t.readings {
+		if outcome, err := reading.plan.outcome(record); err == nil && outcome != r.Outcome {
+			former.Outcome = outcome
+			t.opts.OnReread(Reread{r, former})
+		}
+	}
+}
+
+// formerReading subtracts the start from the end, and takes all cores for vCPUs.
+func (p *plan) formerReading(record []string, r model.Run) (_ model.Run, valid bool) {
+	if p.hasEndBesideElapsedRaw() {
+		seconds, err := p.secondsUntil(value(record, p.endAt), r.Start)
+		if err != nil {
+			return r, false
+		}
+		r.RuntimeSeconds = seconds
+	}
+	if p.countsPhysicalCores(r) {
+		valid = r.Configuration.ScaleOut%threadsPerCore == 0
+		r.Configuration.ScaleOut /= threadsPerCore
+		return r, valid
+	}
+	return r, true
+}
