@@ -25,13 +25,27 @@ const (
 	heldShareColumn = "held_share"
 	autoNamedColumn = "auto_named"
 	trialColumn     = "search_trial"
+	studyColumn     = "search_study"
 	doubtColumn     = "run_doubt"
 	timingColumn    = "run_timing"
 )
 
-// ExportColumns returns the fixed columns, followed by the optional ones that a run needs.
-func ExportColumns(runs []*karasuv1.Run) []string {
-	optional := map[string]bool{heldShareColumn: false, autoNamedColumn: false, trialColumn: false, doubtColumn: false, timingColumn: false}
+// ExportColumns is [Studies.Columns] without studies.
+func ExportColumns(runs []*karasuv1.Run) []string { return Studies(nil).Columns(runs) }
+
+// ExportCSV is [Studies.CSV] without studies.
+func ExportCSV(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
+	return Studies(nil).CSV(w, columns, runs)
+}
+
+// ExportJSON is [Studies.JSON] without studies.
+func ExportJSON(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
+	return Studies(nil).JSON(w, columns, runs)
+}
+
+// Columns returns the fixed columns, followed by the optional ones that a run needs.
+func (s Studies) Columns(runs []*karasuv1.Run) []string {
+	optional := map[string]bool{heldShareColumn: false, autoNamedColumn: false, trialColumn: false, studyColumn: false, doubtColumn: false, timingColumn: false}
 	var names []string
 	for _, c := range runtable.Columns() {
 		if _, is := optional[c.Name]; !is && !strings.HasPrefix(c.Name, argumentPrefix) {
@@ -42,6 +56,7 @@ func ExportColumns(runs []*karasuv1.Run) []string {
 		optional[heldShareColumn] = optional[heldShareColumn] || r.GetHeldShare() > 0
 		optional[autoNamedColumn] = optional[autoNamedColumn] || r.GetAutoNamed()
 		optional[trialColumn] = optional[trialColumn] || r.GetTrial()
+		optional[studyColumn] = optional[studyColumn] || s.of(r) != ""
 		optional[doubtColumn] = optional[doubtColumn] || r.GetDoubt() != ""
 		optional[timingColumn] = optional[timingColumn] || r.GetTiming() != karasuv1.Timing_TIMING_UNSPECIFIED
 		for _, a := range r.GetWorkload().GetArguments() {
@@ -52,8 +67,8 @@ func ExportColumns(runs []*karasuv1.Run) []string {
 	return append(names, slices.Sorted(maps.Keys(optional))...)
 }
 
-// exportRow has the values of a run by column; what is unknown is absent.
-func exportRow(r *karasuv1.Run) map[string]any {
+// row has the values of a run by column; what is unknown is absent.
+func (s Studies) row(r *karasuv1.Run) map[string]any {
 	w := r.GetWorkload()
 	row := map[string]any{
 		"infrastructure": w.GetInfrastructure(), "framework": w.GetFramework(), "algorithm": w.GetAlgorithm(), "job": w.GetJob(),
@@ -64,7 +79,7 @@ func exportRow(r *karasuv1.Run) map[string]any {
 			row[name] = v
 		}
 	}
-	for name, v := range map[string]string{"dataset": w.GetDataset(), "execution_origin": r.GetOrigin(), doubtColumn: r.GetDoubt()} {
+	for name, v := range map[string]string{"dataset": w.GetDataset(), "execution_origin": r.GetOrigin(), doubtColumn: r.GetDoubt(), studyColumn: s.of(r)} {
 		if v != "" {
 			row[name] = v
 		}
@@ -97,10 +112,10 @@ func exportRow(r *karasuv1.Run) map[string]any {
 	return row
 }
 
-// ExportCSV writes the given columns of runs as CSV with a header.
-func ExportCSV(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
+// CSV writes the given columns of runs as CSV with a header.
+func (s Studies) CSV(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
 	return writeCSV(w, columns, len(runs), func(i int) (values []any) {
-		row := exportRow(runs[i])
+		row := s.row(runs[i])
 		for _, c := range columns {
 			values = append(values, row[c])
 		}
@@ -140,10 +155,10 @@ func writeCSV(w *bytes.Buffer, columns []string, n int, row func(i int) []any) e
 	return out.Error()
 }
 
-// ExportJSON writes all columns in every line, so that the first one tells them all.
-func ExportJSON(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
+// JSON writes all columns in every line, so that the first one tells them all.
+func (s Studies) JSON(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
 	for _, r := range runs {
-		row := exportRow(r)
+		row := s.row(r)
 		w.WriteByte('{')
 		for i, c := range columns {
 			if i > 0 {

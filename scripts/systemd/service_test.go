@@ -42,3 +42,20 @@ func TestUnit(t *testing.T) {
 		t.Errorf("exposure above 2: %s", out[max(0, len(out)-200):])
 	}
 }
+
+func TestGuidesCreateTheUnitsHome(t *testing.T) {
+	read := func(file string) string {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	unit := regexp.MustCompile(`KARASU_HOME=(.+)\nUser=(.+)`).FindStringSubmatch(read("karasu.service"))
+	command := "sudo -u " + unit[2] + " karasu --home " + unit[1]
+	for _, guide := range []string{"install.md", "site.md"} {
+		if !strings.Contains(read("../../docs/guides/"+guide), command) {
+			t.Errorf("%s does not run karasu as: %s", guide, command)
+		}
+	}
+}

@@ -19,12 +19,20 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 	if err == nil {
 		err = t.convertGlueWorkers(&r)
 	}
+	if err == nil && t.opts.Relabel != nil {
+		r.Workload.Infrastructure = t.opts.Relabel(r.Workload.Infrastructure, r.Configuration.MachineType)
+	}
 	var f *model.FieldError
 	var skip *skipError
 	switch {
 	case err == nil:
 		if problem := t.checkMachine(r, place); problem != nil {
 			return model.Run{}, problem
+		}
+		if study := p.get(record, "search_study"); study != "" && t.opts.OnStudy != nil {
+			if err := t.opts.OnStudy(r, study); err != nil {
+				return model.Run{}, t.problem(place, "search_study", err.Error())
+			}
 		}
 		if note := t.layouts.see(plainName(p.get(record, "nodes")), r); note != "" {
 			t.note("%s", note)

@@ -14,9 +14,9 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
-// slurmLabel is the infrastructure of a Slurm cluster that the user has not named. The cluster's own name
+// SlurmLabel is the infrastructure of a Slurm cluster that the user has not named. The cluster's own name
 // would be published with its jobs.
-const slurmLabel = "slurm"
+const SlurmLabel = "slurm"
 
 // Siting finds the machines on which a command runs.
 type Siting struct {
@@ -126,7 +126,7 @@ func clusterLabel(site wrapper.Site, stored []catalog.Cluster) (string, error) {
 	if len(own) > 1 {
 		return "", &cmdutil.UsageError{Err: errSeveralInfrastructures(own)}
 	}
-	return cmp.Or(append(own, slurmLabel)...), nil
+	return cmp.Or(append(own, SlurmLabel)...), nil
 }
 
 // InfrastructureOf returns the one that is given, or else that of the job's latest run, or "".

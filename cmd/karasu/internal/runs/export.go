@@ -39,13 +39,13 @@ func (c ExportCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	pages := client.RunPages(a.Ctx, service, c.Job, 0)
-	columns, err := c.columns(pages)
+	columns, studies, err := c.columns(a, pages)
 	if err != nil {
 		return err
 	}
-	write := report.ExportCSV
+	write := studies.CSV
 	if c.Format == "jsonl" {
-		write = report.ExportJSON
+		write = studies.JSON
 	}
 	var header bytes.Buffer
 	if err := write(&header, columns, nil); err != nil {
@@ -56,7 +56,7 @@ func (c ExportCmd) Run(a *cmdutil.App) error {
 		if err != nil {
 			return err
 		}
-		if added := newColumns(columns, page); len(added) > 0 {
+		if added := newColumns(columns, studies, page); len(added) > 0 {
 			return fmt.Errorf("runs with the new column %q were imported during the export; run it again", added[0])
 		}
 		var out bytes.Buffer
@@ -71,22 +71,36 @@ func (c ExportCmd) Run(a *cmdutil.App) error {
 	return nil
 }
 
-func (c ExportCmd) columns(pages iter.Seq2[*karasuv1.ListRunsResponse, error]) ([]string, error) {
-	columns := report.ExportColumns(nil)
+// columns also returns the studies, which it requests only if a run is a trial.
+func (c ExportCmd) columns(a *cmdutil.App, pages iter.Seq2[*karasuv1.ListRunsResponse, error]) (columns []string, studies report.Studies, _ error) {
+	columns = report.ExportColumns(nil)
 	fixed := len(columns)
 	for page, err := range pages {
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if jobs := page.GetKnownJobs(); len(jobs) > 0 {
-			return nil, fmt.Errorf("job %s has no runs; jobs with runs: %s", report.Clean(c.Job), report.Clean(strings.Join(jobs, ", ")))
+			return nil, nil, fmt.Errorf("job %s has no runs; jobs with runs: %s", report.Clean(c.Job), report.Clean(strings.Join(jobs, ", ")))
 		}
-		columns = append(columns, newColumns(columns, page)...)
+		if studies == nil && slices.ContainsFunc(page.GetRuns(), (*karasuv1.Run).GetTrial) {
+			if studies, err = listStudies(a); err != nil {
+				return nil, nil, err
+			}
+		}
+		columns = append(columns, newColumns(columns, studies, page)...)
 	}
 	slices.Sort(columns[fixed:])
-	return columns, nil
+	return columns, studies, nil
 }
 
-func newColumns(known []string, page *karasuv1.ListRunsResponse) []string {
-	return slices.DeleteFunc(report.ExportColumns(page.GetRuns()), func(c string) bool { return slices.Contains(known, c) })
+func listStudies(a *cmdutil.App) (report.Studies, error) {
+	list, err := cmdutil.Call(a, cmdutil.Daemon.ListSearches, &karasuv1.ListSearchesRequest{})
+	if err != nil {
+		return nil, err
+	}
+	return report.StudiesOf(list.GetSearches())
+}
+
+func newColumns(known []string, studies report.Studies, page *karasuv1.ListRunsResponse) []string {
+	return slices.DeleteFunc(studies.Columns(page.GetRuns()), func(c string) bool { return slices.Contains(known, c) })
 }
