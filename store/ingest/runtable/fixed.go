@@ -13,7 +13,10 @@ import (
 	"github.com/karasu-project/karasu/model/delimited"
 )
 
-const parsableHint = "export it with sacct --parsable2"
+const (
+	parsableHint = "export it with sacct --parsable2"
+	sacctHint    = "for Slurm's accounting, " + parsableHint + " --format=JobID,JobName,Partition,State,Start,Elapsed,NNodes"
+)
 
 var (
 	// ruler matches the line below a header of fixed width, which has a run of dashes for each column.

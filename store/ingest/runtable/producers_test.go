@@ -45,6 +45,11 @@ func TestSlurmAccountingIsReadAsSacctWritesIt(t *testing.T) {
 			text: "JobID|Start|End|ElapsedRaw|NNodes\n3|2026-10-20T01:00:00|2026-10-20T02:50:00|3900|4\n4|2026-10-21T01:00:00|2026-10-21T01:10:00||2\n",
 		},
 		{
+			name: "ElapsedRaw with a thousands separator", runs: "4x 6600s ok 2026-10-20 01:00:00", message: "ElapsedRaw is not a plain number of seconds in 1 row",
+			text: "JobID|Start|End|ElapsedRaw|NNodes\n3|2026-10-20T01:00:00|2026-10-20T02:50:00|3.900|4\n",
+		},
+		{name: "fixed width without its dashes", text: "JobID   Elapsed  NNodes\n71     02:00:00       1\n", message: "--parsable2"},
+		{
 			name: "a failed step", runs: "1x 7200s ok|4x 1860s failed",
 			text: "job_id,state,elapsed,nnodes,derived_exit_code\n1,COMPLETED,02:00:00,1,0:0\n3,COMPLETED,00:31:00,4,139:0\n",
 		},

@@ -93,6 +93,9 @@ type partialRuns struct{ count, firstPlace int }
 
 // markTiming sets the timing of a valid row, unless the row states one.
 func (t *Table) markTiming(p *plan, record []string, place int, r *model.Run) {
+	if p.hasEndBesideElapsedRaw() && r.RuntimeSeconds > 0 && !p.statesDuration(record) {
+		t.lackedElapsedRaw++
+	}
 	switch {
 	case r.Timing != model.TimingMeasured:
 		return
@@ -108,6 +111,9 @@ func (t *Table) markTiming(p *plan, record []string, place int, r *model.Run) {
 }
 
 func (t *Table) notePartialRuns() {
+	if t.lackedElapsedRaw > 0 {
+		t.note("ElapsedRaw is not a plain number of seconds in %s, whose runtime is the end minus the start", english.Plural(t.lackedElapsedRaw, "row", ""))
+	}
 	if runs := t.partial[model.TimingRestarted]; runs.count > 0 {
 		t.note("%s restarted (first in line %d); the time of a last attempt is stored, but is no measurement",
 			english.Plural(runs.count, "run was", "runs were"), runs.firstPlace)
@@ -123,7 +129,8 @@ func (t *Table) notePartialRuns() {
 func (p *plan) statesDuration(record []string) bool {
 	cell := p.get(record, "runtime_s")
 	seconds, err := p.seconds(cell)
-	return err == nil && !units.IsNull(cell) && (seconds > 0 || units.IsNull(p.get(record, "start")))
+	isPlain := err == nil && !units.IsNull(cell) && units.DecimalOf(cell) != units.DecimalUnknown
+	return isPlain && (seconds > 0 || units.IsNull(p.get(record, "start")))
 }
 
 // endOf returns the end time from which a row's runtime is derived, or false if it has a duration.
