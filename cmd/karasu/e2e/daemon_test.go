@@ -20,10 +20,13 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
-// binary is built once by TestMain.
-var binary string
+// binary is built once by TestMain, unless $KARASU_BINARY names another, such as a release.
+var binary = os.Getenv("KARASU_BINARY")
 
 func TestMain(m *testing.M) {
+	if binary != "" {
+		os.Exit(m.Run())
+	}
 	dir, err := os.MkdirTemp("", "karasu-e2e-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

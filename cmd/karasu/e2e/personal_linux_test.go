@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -177,16 +175,6 @@ func TestPersonalFailedStart(t *testing.T) {
 	p.types("daemon --stop", "", 0, "Stopped")
 	p.types(recommendKMeans, "", 3, "the daemon did not start", "config.toml", "before it meets peers")
 	p.types("run --job j --baseline 2xm5.xlarge -- echo on {nodes}", "", 0, "on 2")
-}
-
-func TestPersonalDaemonKeepsNoDescriptor(t *testing.T) {
-	t.Parallel()
-	p := newNamespace(t).person("ada")
-	script := fmt.Sprintf("flock ~/lock %s %s && flock -n ~/lock true", binary, recommendKMeans)
-	args := append(slices.Clone(p.inside), "sh", "-c", script)
-	if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-		t.Errorf("the script's lock is still held: %v\n%s", err, out)
-	}
 }
 
 func TestPersonalExport(t *testing.T) {

@@ -48,6 +48,51 @@ func TestSmallDatabaseIsCompactedWithoutCompactors(t *testing.T) {
 	}
 }
 
+// A compaction without space crashes the process, and a backlog of tables would keep it from closing.
+func TestCompactionWaitsForQuota(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	large := make([]byte, 900<<10)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(large)
+	quota := int64(1 << 40)
+	options := Options{ProbeQuota: func(_ string, bytes int64) error {
+		if bytes > quota {
+			return ErrDiskFull
+		}
+		return nil
+	}}
+	visit := func(key string, value []byte) (tables int, writeErr error) {
+		d, err := Open(dir, "test/1", options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tables = d.uncompactedTables()
+		writeErr = d.Update(func(txn *Txn) error { return txn.Set([]byte(key), value) })
+		err = d.View(func(txn *Txn) error { _, err := txn.Get([]byte("large")); return err })
+		if err := errors.Join(err, d.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return tables, writeErr
+	}
+	_, _ = visit("large", large)
+
+	quota = 600 << 10
+	for life := 1; life <= 20; life++ {
+		tables, err := visit("small", nil)
+		if wantFull := life >= 11; tables != min(life, 11) || errors.Is(err, ErrDiskFull) != wantFull {
+			t.Fatalf("start %d has %d tables on level 0, and its write returned %v", life, tables, err)
+		}
+	}
+
+	quota = 1 << 40
+	if _, err := visit("small", nil); err != nil {
+		t.Fatal(err)
+	}
+	if tables, _ := visit("small", nil); tables > 1 {
+		t.Errorf("with space, %d tables remain on level 0", tables)
+	}
+}
+
 func TestWritesDoNotStallWithoutCompactors(t *testing.T) {
 	t.Parallel()
 	d, err := Open(t.TempDir(), "test/1", Options{})

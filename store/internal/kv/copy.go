@@ -25,7 +25,7 @@ func scratch(ctx context.Context, dir string) (tmp string, err error) {
 	if err := removeScratch(dir); err != nil {
 		return "", err
 	}
-	if err := checkSpace(dir, freeSpace); err != nil {
+	if err := checkFree(dir, freeSpace, minFree); err != nil {
 		return "", err
 	}
 	if tmp, err = os.MkdirTemp(dir, scratchPattern); err != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
@@ -37,6 +38,9 @@ type DB struct {
 	dir   string
 	kind  string
 	clean bool
+	space *space
+	// markedOpen is false until the first write, which a database without space may never have.
+	markedOpen atomic.Bool
 
 	mu     sync.RWMutex
 	b      *badger.DB
@@ -49,20 +53,25 @@ type DB struct {
 // Open opens the database in dir or creates it, with mode 0700. Kind names what
 // the database holds and its format, such as "commons/1"; a directory of another
 // kind is refused with [ErrKind], one that is open elsewhere with [ErrInUse], one that
-// lacks files or has damaged ones with [ErrCorrupt], and one on a file system that is
-// nearly full with [ErrDiskFull]. An older version of the kind is relabelled, so that older
+// lacks files or has damaged ones with [ErrCorrupt], and one without the space to be
+// created or read with [ErrDiskFull]. An older version of the kind is relabelled, so that older
 // programs refuse it from then on; the caller migrates its keys.
 func Open(dir, kind string, opts Options) (*DB, error) {
 	opts = opts.withDefaults()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: creating %s: %w", dir, err)
 	}
-	if err := checkSpace(dir, opts.Free); err != nil {
+	room := &space{dir: dir, opts: opts}
+	if err := room.forFlush(); err != nil {
 		return nil, err
 	}
 	made, err := verify(dir, kind, opts.Logger)
 	if err != nil {
 		return nil, err
+	}
+	full := room.forWrite()
+	if full != nil && !made {
+		return nil, full
 	}
 	if made {
 		// From here on the manifest may change.
@@ -71,14 +80,15 @@ func Open(dir, kind string, opts Options) (*DB, error) {
 		}
 	}
 	settings := opts.badger(dir)
-	if isSmall(dir) {
+	if isSmall(dir) || full != nil {
 		settings.NumCompactors = 0
 	}
 	b, err := openBadger(dir, settings)
 	if err != nil {
 		return nil, err
 	}
-	d := &DB{opts: opts, dir: dir, kind: kind, b: b, compaction: compaction{closing: make(chan struct{})}}
+	d := &DB{opts: opts, dir: dir, kind: kind, b: b, space: room, compaction: compaction{closing: make(chan struct{})}}
+	d.compaction.postponed.Store(d.needsCompaction())
 	err = d.begin(made)
 	if err == nil {
 		err = spaceError(dir, d.unseal())
@@ -146,34 +156,51 @@ func openBadger(dir string, o badger.Options) (*badger.DB, error) {
 }
 
 // begin checks the kind, remembers whether the last shutdown was clean, and marks
-// the database as open. Made says that it had been created before.
+// the database as open if it has space. Made says that it had been created before.
 func (d *DB) begin(made bool) error {
-	kind := d.kind
-	return d.Update(func(t *Txn) error {
-		got, err := t.Get([]byte(kindKey))
+	var stored []byte
+	err := d.View(func(t *Txn) (err error) {
+		stored, err = t.Get([]byte(kindKey))
 		switch {
 		case errors.Is(err, ErrNotFound) && made:
 			return corrupt(d.dir, "its data is lost")
 		case errors.Is(err, ErrNotFound):
 			d.clean = true
+			return nil
 		case err != nil:
 			return err
-		case !readable(string(got), kind):
-			return fmt.Errorf("store: %s %w: %q, want %q", d.dir, ErrKind, got, kind)
-		default:
-			mark, err := t.Get([]byte(cleanKey))
-			if err != nil && !errors.Is(err, ErrNotFound) {
-				return err
-			}
-			d.clean = len(mark) == 1 && mark[0] == 1
+		case !readable(string(stored), d.kind):
+			return fmt.Errorf("store: %s %w: %q, want %q", d.dir, ErrKind, stored, d.kind)
 		}
-		if string(got) != kind {
-			if err := t.Set([]byte(kindKey), []byte(kind)); err != nil {
-				return err
-			}
+		mark, err := t.Get([]byte(cleanKey))
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return err
 		}
-		return t.Set([]byte(cleanKey), []byte{0})
+		d.clean = len(mark) == 1 && mark[0] == 1
+		return nil
 	})
+	if err != nil {
+		return err
+	}
+	err = d.Update(func(*Txn) error { return nil })
+	if canBeRead := string(stored) == d.kind; canBeRead && errors.Is(err, ErrDiskFull) {
+		return nil
+	}
+	return err
+}
+
+// markOpen precedes the first write. It labels the database with its kind, and notes that a shutdown is outstanding.
+func (d *DB) markOpen() error {
+	if d.markedOpen.Load() {
+		return nil
+	}
+	err := d.write(func(t *Txn) error {
+		return errors.Join(t.Set([]byte(kindKey), []byte(d.kind)), t.Set([]byte(cleanKey), []byte{0}))
+	})
+	if err == nil {
+		d.markedOpen.Store(true)
+	}
+	return err
 }
 
 // CleanShutdown says whether the database was closed in order before it was
@@ -206,10 +233,21 @@ func (d *DB) Update(fn func(*Txn) error) error {
 	if d.closed {
 		return ErrClosed
 	}
-	if err := checkSpace(d.dir, d.opts.Free); err != nil {
+	if err := d.space.forWrite(); err != nil {
+		return err
+	}
+	if err := d.checkBacklog(); err != nil {
 		return err
 	}
 	defer d.compactIfNeeded()
+	if err := d.markOpen(); err != nil {
+		return err
+	}
+	return d.write(fn)
+}
+
+// write is [DB.Update] for a caller that holds d.mu and has checked the space.
+func (d *DB) write(fn func(*Txn) error) error {
 	for {
 		err := d.b.Update(func(t *badger.Txn) error { return fn(&Txn{t}) })
 		switch {
@@ -246,7 +284,7 @@ func (d *DB) gc() error {
 	if d.closed {
 		return ErrClosed
 	}
-	if checkSpace(d.dir, d.opts.Free) != nil {
+	if d.space.forWrite() != nil {
 		return nil // collecting needs room first; who writes is told
 	}
 	for {
@@ -262,24 +300,22 @@ func (d *DB) gc() error {
 }
 
 // Close marks a clean shutdown and closes the database. It waits for running
-// transactions. Later calls return nil. Where the file system is nearly full it returns
+// transactions. Later calls return nil. Without the space to write its logs as tables, it returns
 // [ErrDiskFull] and leaves the files as a crash would: what was acknowledged is in the
 // logs, and the process keeps the lock until it ends.
 func (d *DB) Close() error {
 	var err error
 	d.once.Do(func() {
-		if err = checkSpace(d.dir, d.opts.Free); err != nil {
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			d.closed = true
-			d.endCompaction()
-			return
-		}
-		err = d.Update(func(t *Txn) error { return t.Set([]byte(cleanKey), []byte{1}) })
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.closed = true
 		d.endCompaction()
+		if err = d.space.forFlush(); err != nil {
+			return
+		}
+		if d.markedOpen.Load() {
+			err = d.write(func(t *Txn) error { return t.Set([]byte(cleanKey), []byte{1}) })
+		}
 		if cerr := d.b.Close(); cerr != nil {
 			err = errors.Join(err, fmt.Errorf("store: closing %s: %w", d.dir, cerr))
 		}

@@ -48,6 +48,8 @@ type Options struct {
 	// Free says how many bytes may still be written to a directory; nil asks the
 	// system.
 	Free func(dir string) (int64, error)
+	// ProbeQuota returns an [ErrDiskFull] if a directory takes no file of a size; nil tries it.
+	ProbeQuota func(dir string, bytes int64) error
 }
 
 func (o Options) withDefaults() Options {
@@ -67,7 +69,10 @@ func (o Options) withDefaults() Options {
 		o.Now = time.Now
 	}
 	if o.Free == nil {
-		o.Free = new(quotaWatch).freeSpace
+		o.Free = freeSpace
+	}
+	if o.ProbeQuota == nil {
+		o.ProbeQuota = probeQuota
 	}
 	return o
 }

@@ -13,11 +13,11 @@ func TestAFullQuotaIsAFullDisk(t *testing.T) {
 	if err := os.Symlink("/dev/full", filepath.Join(dir, probeFile)); err != nil {
 		t.Fatal(err)
 	}
-	free := Options{}.withDefaults().Free
-	if err := checkSpace(dir, free); !errors.Is(err, ErrDiskFull) {
+	s := &space{dir: dir, opts: Options{}.withDefaults()}
+	if err := s.forWrite(); !errors.Is(err, ErrDiskFull) {
 		t.Errorf("with a full quota: %v", err)
 	}
-	if err := checkSpace(dir, free); err != nil {
+	if err := s.forWrite(); err != nil {
 		t.Errorf("with space again: %v", err)
 	}
 	if left, _ := os.ReadDir(dir); len(left) > 0 {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -32,8 +34,8 @@ type DaemonCmd struct {
 
 // Help implements kong's interface for examples.
 func (DaemonCmd) Help() string {
-	return `Logs to standard error. SIGTERM or Ctrl-C stops it cleanly; a second signal stops it
-immediately. A home from an earlier version is migrated on start.
+	return `Logs to standard error. SIGTERM, SIGHUP or Ctrl-C stops it cleanly; a second SIGTERM or Ctrl-C
+stops it immediately. A home from an earlier version is migrated on start.
 
 A personal home does not need this command. There, it takes over from the daemon that other
 commands start, and does not exit when idle.
@@ -57,6 +59,12 @@ func (c DaemonCmd) Run(a *cmdutil.App) error {
 	if c.Stop {
 		return stopOnDemand(a, home)
 	}
+	defer stopOnHangup(a)()
+	if c.OnDemand {
+		if err := ondemand.CloseInherited(); err != nil {
+			a.Note("the daemon may hold files of the command that started it: %v", err)
+		}
+	}
 	stamp := home.Stamp()
 	config, err := node.LoadConfig(h)
 	if err != nil {
@@ -69,6 +77,16 @@ func (c DaemonCmd) Run(a *cmdutil.App) error {
 		return c.runNode(a, home.Served(), &config, whileNeeded{home, stamp, time.Duration(config.Daemon.IdleExit)})
 	}
 	return c.serve(a, h, config)
+}
+
+// stopOnHangup makes SIGHUP end the command's context, unless nohup has turned it off. It never counts as a
+// second request to stop, because a logout sends it right after SIGTERM.
+func stopOnHangup(a *cmdutil.App) (release func()) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return func() {}
+	}
+	a.Ctx, release = signal.NotifyContext(a.Ctx, syscall.SIGHUP)
+	return release
 }
 
 func stopOnDemand(a *cmdutil.App, home ondemand.Home) error {

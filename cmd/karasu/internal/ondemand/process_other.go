@@ -11,3 +11,6 @@ import (
 func flock(*os.File) error { return errors.ErrUnsupported }
 func funlock(*os.File)     {}
 func detach(*exec.Cmd)     {}
+
+// CloseInherited does nothing on this system, where no daemon starts on demand.
+func CloseInherited() error { return nil }
