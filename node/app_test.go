@@ -282,6 +282,10 @@ func TestLostRunsAreNotRetracted(t *testing.T) {
 		if _, _, err := app.ImportRuns(t.Context(), runs); err != nil {
 			t.Fatal(err)
 		}
+		// The lost database may have had a retraction of this job.
+		if resumed, err := app.ResumeSharing(t.Context(), false); err != nil || !resumed.GetWasHeld() {
+			t.Fatalf("sharing was not on hold: %v", err)
+		}
 		eventually(t, "new runs are shared beside the old", func() bool { return own(app) == 4 })
 	})
 	if !strings.Contains(log.String(), "restore it from a backup") {

@@ -19,7 +19,7 @@ func (a *App) startRecovery(ctx context.Context) {
 	if !a.hold.Active() {
 		return
 	}
-	a.logger.WarnContext(ctx, "no records are sent", "reason", membership.ErrHeld)
+	a.logger.WarnContext(ctx, "no records are sent", "reason", cmp.Or(a.hold.Warning(), membership.ErrHeld.Error()))
 	for _, t := range a.commons.Topics() {
 		if t.Own > 0 {
 			a.complain(ctx, "join topic", a.exchange.Join(t.Topic))
@@ -35,8 +35,8 @@ func (a *App) recallRemovals(ctx context.Context, r *commons.Record) {
 	}
 }
 
-// ResumeSharing ends the hold that follows [Home.Restore], after recovering the removals and
-// retractions that connected peers know. A dry run recovers them too, but keeps the hold.
+// ResumeSharing ends the hold that follows [Home.Restore] or the start of a second history, after recovering
+// the removals and retractions that connected peers know. A dry run recovers them too, but keeps the hold.
 func (a *App) ResumeSharing(ctx context.Context, dryRun bool) (*karasuv1.ResumeSharingResponse, error) {
 	if !a.hold.Active() {
 		return &karasuv1.ResumeSharingResponse{}, nil
@@ -54,6 +54,9 @@ func (a *App) ResumeSharing(ctx context.Context, dryRun bool) (*karasuv1.ResumeS
 	out, err := a.sharing.Resume(ctx, dryRun)
 	if err != nil {
 		return nil, err
+	}
+	if !dryRun {
+		a.rememberHistory(ctx)
 	}
 	a.exchange.Reconsider()
 	out.SynchronisedPeers = uint32(peers)

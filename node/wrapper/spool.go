@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -55,6 +56,12 @@ func NewSpool(dataDir, api string) Spool {
 		name = digest(api)
 	}
 	return Spool{filepath.Join(dataDir, "spool", name)}
+}
+
+// HasRemoteSpool reports whether a data folder has the spool of a daemon other than the home's own.
+func HasRemoteSpool(dataDir string) bool {
+	spools, _ := os.ReadDir(filepath.Dir(NewSpool(dataDir, "").dir)) // there may be none
+	return slices.ContainsFunc(spools, func(spool fs.DirEntry) bool { return spool.IsDir() && spool.Name() != localName })
 }
 
 func (s Spool) remote() bool { return filepath.Base(s.dir) != localName }

@@ -54,7 +54,7 @@ type Daemon struct {
 	Config config.Config
 	// ConfigChanged reports that config.toml differs from Config.
 	ConfigChanged bool
-	// Held reports that sharing is on hold after a restore.
+	// Held reports that sharing is on hold after a restore or a lost history.
 	Held bool
 	// HeldByUpgrade are the jobs that await approval since an upgrade.
 	HeldByUpgrade []string
@@ -82,7 +82,7 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 		c.warn("settings", "restart the daemon", "config.toml has changed since the daemon started")
 	}
 	if d.Held {
-		c.warn("sharing", "review and end the hold with: karasu share resume", "on hold after a restore; no records are sent")
+		c.warn("sharing", "review and end the hold with: karasu share resume", "on hold after a restore or a lost history; no records are sent")
 	}
 	if len(d.HeldByUpgrade) > 0 {
 		c.warn("upgrade", "review them with: karasu share approve", "added runs or labels to jobs that are now withheld: %s", some(d.HeldByUpgrade))

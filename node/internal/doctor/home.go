@@ -39,6 +39,7 @@ func CheckHome(ctx context.Context, h config.Home) []*karasuv1.Check {
 	var c checks
 	c.configuration(h)
 	c.identity(h)
+	c.history(h)
 	c.modes(h)
 	c.restoredTokens(h)
 	c.disk(h)
@@ -87,6 +88,12 @@ func (c *checks) identity(h config.Home) {
 		default:
 			c.ok("identity", "%s", text)
 		}
+	}
+}
+
+func (c *checks) history(h config.Home) {
+	if err := h.CheckHistory(); err != nil {
+		c.fail("history", "", "%v", err)
 	}
 }
 
@@ -148,7 +155,7 @@ func (c *checks) disk(h config.Home) {
 	case err != nil:
 		c.skip("disk", "free space is unknown: %v", err)
 	case free < needed:
-		c.fail("disk", advice, "%d MB free in %s; the daemon does not start below %d MB", free>>20, h.DataDir, needed>>20)
+		c.fail("disk", advice, "%d MB free in %s; the daemon rejects writes below %d MB", free>>20, h.DataDir, needed>>20)
 	case free < roomWanted:
 		c.warn("disk", advice, "%d MB free in %s", free>>20, h.DataDir)
 	default:

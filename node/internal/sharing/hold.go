@@ -12,14 +12,15 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/atomicfile"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// Hold stops all sending after a restore. A backup lacks later removals and retractions, and no
-// peer can prove that it has them all, so only the operator ends the hold. It is safe for
-// concurrent use.
+// Hold stops all sending after a restore, and in a second history under the same key. Either lacks
+// removals and retractions, and no peer can prove that it has them all, so only the operator ends the hold.
+// It is safe for concurrent use.
 type Hold struct {
 	file   string
 	active atomic.Bool
@@ -31,6 +32,18 @@ func OpenHold(file string) *Hold {
 	_, err := os.Stat(file)
 	h.active.Store(!errors.Is(err, fs.ErrNotExist))
 	return h
+}
+
+// Begin starts the hold, with a warning that explains it to the user.
+func (h *Hold) Begin(warning string) error {
+	h.active.Store(true)
+	return atomicfile.Write(h.file, []byte(warning))
+}
+
+// Warning returns what [Hold.Begin] was given, or "".
+func (h *Hold) Warning() string {
+	text, _ := os.ReadFile(h.file) // there is none without a hold
+	return string(text)
 }
 
 // Active reports whether sharing is on hold.

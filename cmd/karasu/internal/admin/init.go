@@ -37,8 +37,9 @@ type InitCmd struct {
 
 // Help implements kong's interface for examples.
 func (InitCmd) Help() string {
-	return `Creates a new identity and a commented config.toml. An existing home is left unchanged.
-If only config.toml is missing, it is recreated and the identity is kept.
+	return `Creates a new identity and a commented config.toml. An existing home is left unchanged,
+unless another command created it automatically and it is still empty. If only config.toml is
+missing, it is recreated and the identity is kept.
 
 Examples:
 
@@ -75,10 +76,7 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	known := h.HasIdentity()
-	err = h.Init(c.Org, node.InitOptions{
-		Listen: c.Listen, Bootstrap: c.Bootstrap, Hub: c.Hub, Local: c.Local, Share: nodeshare.Mode(c.Share), Predictors: c.Predictors, AllMethods: c.AllMethods,
-		Personal: c.Personal,
-	})
+	err = c.create(a, h)
 	if errors.Is(err, p2p.ErrConfig) {
 		return &cmdutil.UsageError{Err: err}
 	}
@@ -116,6 +114,33 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 		sharecmd.PrintMethods(w, methods, sharecmd.PreviewAdvice)
 		fmt.Fprintf(w, "\nNext: %s\n", a.DaemonCommand())
 	})
+}
+
+// create replaces a personal home that a command made unasked, as long as that has nothing to publish.
+func (c InitCmd) create(a *cmdutil.App, h node.Home) error {
+	options := node.InitOptions{
+		Listen: c.Listen, Bootstrap: c.Bootstrap, Hub: c.Hub, Local: c.Local, Share: nodeshare.Mode(c.Share), Predictors: c.Predictors, AllMethods: c.AllMethods,
+		Personal: c.Personal,
+	}
+	personal := ondemand.Home{Home: h}
+	refusal := h.Init(c.Org, options)
+	if !errors.Is(refusal, node.ErrHomeExists) || !personal.IsAutomatic() {
+		return refusal
+	}
+	local := *a
+	local.API = ""
+	status, err := cmdutil.Call(&local, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
+	if err != nil {
+		return errors.Join(refusal, err)
+	}
+	if status.GetRuns() > 0 || status.GetSearches() > 0 {
+		return fmt.Errorf("%w: %s is a personal home with runs or searches; publish them with karasu join, or choose another home with KARASU_HOME",
+			node.ErrHomeExists, h.ConfigDir)
+	}
+	if err := personal.Unconfigure(a.Ctx); err != nil {
+		return err
+	}
+	return h.Init(c.Org, options)
 }
 
 func homeOf(organisation string) string {

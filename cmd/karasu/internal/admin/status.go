@@ -65,7 +65,7 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintf(w, "retractions   %s pending, confirmed by no peer; see karasu share retract\n", report.Number(n))
 		}
 		if s.GetSharingHeld() {
-			fmt.Fprintln(w, "sharing       on hold after a restore; see karasu share resume")
+			fmt.Fprintln(w, "sharing       on hold after a restore or a lost history; see karasu share resume")
 		}
 		if s.GetAcceleratorsUndecided() {
 			fmt.Fprintf(w, "question      %s\n%-12s  %s\n", report.AcceleratorsQuestion, "", report.AcceleratorsAnswer)

@@ -15,11 +15,16 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 		return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(command.Command()+" ", name+" ") })
 	}
 	dryRun := slices.ContainsFunc(command.Flags(), func(f *kong.Flag) bool { return f.Name == "dry-run" && f.Target.Bool() })
-	a.CreatesHome = isOneOf("search", "recommend", "import") && !dryRun
+	a.CreatesHome = isOneOf("search run", "search start", "recommend", "import") && !dryRun
 	usesPeers := isOneOf("recommend", "predict", "search run", "search start", "search next", "search status", "topics")
 	err := command.Run(a)
-	if err == nil && usesPeers {
+	a.NoteOtherHistory()
+	if err != nil {
+		return err
+	}
+	a.RememberSite()
+	if usesPeers {
 		a.NoteRecordsAge()
 	}
-	return err
+	return nil
 }

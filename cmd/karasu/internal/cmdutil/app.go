@@ -29,6 +29,9 @@ type App struct {
 	Parser         *kong.Kong
 	// CreatesHome lets the command create a personal home when it first needs a daemon.
 	CreatesHome bool
+
+	// usesHome is true once the command has chosen the home's own daemon.
+	usesHome bool
 }
 
 // DaemonCommand is what starts the daemon of the home that this command was about, in any

@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"os"
@@ -70,6 +71,10 @@ func (a *App) unixConn(timeout time.Duration) (*client.Conn, error) {
 		return nil, err
 	}
 	o := client.Options{Timeout: timeout, StartCommand: a.DaemonCommand()}
+	a.usesHome = true
+	if reason := cmp.Or(h.CheckHistory(), a.checkNotSiteUser(h)); reason != nil {
+		return runningOnly(h, reason, o), nil
+	}
 	if personal := (ondemand.Home{Home: h}); personal.Enabled() {
 		return a.onDemandConn(personal, o), nil
 	}
@@ -139,7 +144,7 @@ func (a *App) NoteHold() bool {
 	}
 	status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}) // the change itself has succeeded
 	if status.GetSharingHeld() {
-		a.Note("sharing is on hold after a restore; peers receive changes only after: karasu share resume")
+		a.Note("sharing is on hold after a restore or a lost history; peers receive changes only after: karasu share resume")
 	}
 	return status.GetSharingHeld()
 }

@@ -34,6 +34,9 @@ func (a *App) createHome() error {
 	if err != nil {
 		return err
 	}
+	if a.checkNotSiteUser(h) != nil {
+		return nil // the first request reports it
+	}
 	created, err := ondemand.Home{Home: h}.CreateIfAbsent(a.Ctx)
 	if err != nil {
 		return fmt.Errorf("cannot create a personal home: %w; to use another folder, set KARASU_HOME and run: karasu init --personal", err)

@@ -19,13 +19,17 @@ const watchInterval = 250 * time.Millisecond
 
 // Stamp identifies this program and the text of config.toml. A daemon takes it before it reads that file.
 func (h Home) Stamp() string {
-	text, _ := tomllimit.ReadFile(h.ConfigFile()) // loading the file reports the error
-	stamp := fmt.Sprintf("%x", sha256.Sum256(text))
+	stamp := h.configHash()
 	program, _ := os.Executable() // without it, only the configuration counts
 	if info, err := os.Stat(program); err == nil {
 		stamp += fmt.Sprintf(" %d %d", info.Size(), info.ModTime().Unix())
 	}
 	return stamp
+}
+
+func (h Home) configHash() string {
+	text, _ := tomllimit.ReadFile(h.ConfigFile()) // loading the file reports the error
+	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
 // outdated reports whether the daemon was started on demand before an upgrade or an edit of config.toml.

@@ -8,6 +8,7 @@
 //     start only one.
 //   - A daemon that was started on demand keeps the file running there. Whoever needs the home renames
 //     it to stopping. The daemon then finishes its requests, exits and removes the file.
+//   - The file automatic has the hash of a configuration that a command wrote unasked.
 package ondemand
 
 import (
@@ -38,10 +39,11 @@ var errLocked = errors.New("another command is starting the daemon")
 // Home is a home whose daemon may be started on demand. It need not exist.
 type Home struct{ config.Home }
 
-func (h Home) dir() string          { return filepath.Join(h.DataDir, "on-demand") }
-func (h Home) runningFile() string  { return filepath.Join(h.dir(), "running") }
-func (h Home) stoppingFile() string { return filepath.Join(h.dir(), "stopping") }
-func (h Home) logFile() string      { return filepath.Join(h.dir(), "daemon.log") }
+func (h Home) dir() string           { return filepath.Join(h.DataDir, "on-demand") }
+func (h Home) runningFile() string   { return filepath.Join(h.dir(), "running") }
+func (h Home) stoppingFile() string  { return filepath.Join(h.dir(), "stopping") }
+func (h Home) automaticFile() string { return filepath.Join(h.dir(), "automatic") }
+func (h Home) logFile() string       { return filepath.Join(h.dir(), "daemon.log") }
 
 // Served returns the home as a daemon that was started on demand serves it. Its socket is in the data
 // folder, because a logout removes $XDG_RUNTIME_DIR, and cron and batch jobs have none.
@@ -87,8 +89,32 @@ func (h Home) CreateIfAbsent(ctx context.Context) (created bool, err error) {
 	if !h.absent() {
 		return false, nil
 	}
-	err = h.Init("", config.InitOptions{Personal: true})
-	return err == nil, err
+	if err := h.Init("", config.InitOptions{Personal: true}); err != nil {
+		return false, err
+	}
+	return true, os.WriteFile(h.automaticFile(), []byte(h.configHash()), 0o600)
+}
+
+// IsAutomatic reports whether [Home.CreateIfAbsent] made the home, and nobody has changed its configuration.
+func (h Home) IsAutomatic() bool {
+	created, err := os.ReadFile(h.automaticFile())
+	return err == nil && string(created) == h.configHash()
+}
+
+// Unconfigure stops the daemon and removes the configuration, so that init can write another. The key and the databases remain.
+func (h Home) Unconfigure(ctx context.Context) error {
+	lock, err := h.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock(lock)
+	if _, err := h.Stop(ctx); err != nil {
+		return err
+	}
+	if err := os.Remove(h.ConfigFile()); err != nil {
+		return err
+	}
+	return os.RemoveAll(h.dir())
 }
 
 // lock waits for the lock of the folder.

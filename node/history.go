@@ -1,0 +1,50 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/karasu-project/karasu/node/share"
+)
+
+// holdForMissingHistory puts sharing on hold before empty databases are created under a key that had others.
+func (a *App) holdForMissingHistory() error {
+	if a.home.CheckHistory() == nil {
+		return nil
+	}
+	earlierDir, _ := a.home.OtherHistory(nil)
+	return a.holdSecondHistory(earlierDir)
+}
+
+// matchHistory puts sharing on hold if the private database is not the history of the home's key. Otherwise
+// the home remembers where it is.
+func (a *App) matchHistory(ctx context.Context) error {
+	secret, err := a.private.Secret(ctx)
+	if err != nil {
+		return err
+	}
+	a.historyID = share.NewPseudonymizer(secret).Source()
+	if earlierDir, isOther := a.home.OtherHistory(a.historyID); isOther {
+		return a.holdSecondHistory(earlierDir)
+	}
+	if !a.hold.Active() {
+		a.rememberHistory(ctx)
+	}
+	return nil
+}
+
+func (a *App) holdSecondHistory(earlierDir string) error {
+	earlier := "another history before"
+	if earlierDir != "" {
+		earlier += ", in " + earlierDir
+	}
+	return a.hold.Begin(fmt.Sprintf("the home's key had %s, whose runs and retractions are missing from the one in %s; "+
+		"nothing is published or retracted until you return to that history, or replace it with: karasu share resume", earlier, a.home.DataDir))
+}
+
+// rememberHistory only logs a failure, because the configuration's folder may be read-only.
+func (a *App) rememberHistory(ctx context.Context) {
+	if err := a.home.RememberHistory(a.historyID); err != nil {
+		a.logger.WarnContext(ctx, "cannot note beside the home's key where its history is", "error", err)
+	}
+}
