@@ -32,14 +32,14 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends python3-dev python3-venv
+          apt-get install -y -qq --no-install-recommends python3-dev python3-pip python3-venv
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: measurements
           key: measurements-${{ hashFiles('scripts/data/sets/*.toml') }}
@@ -49,7 +49,7 @@ jobs:
       - if: github.ref_type == 'tag'
         run: make release
       - if: github.ref_type == 'tag'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: karasu-${{ github.ref_name }}
           path: dist

@@ -88,6 +88,8 @@ func startSlurm(t *testing.T, name string, nodes int, settings string, accountin
 	}
 	writeFile(t, dir, "slurm.conf", fmt.Sprintf(slurmConf, dir, name, nodes, 17000+nodes)+settings+"\n")
 	writeFile(t, dir, "gres.conf", "NodeName=g1 Name=gpu Type=a100 File=/dev/null\nNodeName=g1 Name=gpu Type=a100 File=/dev/zero\n")
+	// The cluster uses no cgroups, but where only version 2 is mounted, slurmd would ask D-Bus for one.
+	writeFile(t, dir, "cgroup.conf", "CgroupPlugin=cgroup/v1\n")
 	writeFile(t, dir, "munge.key", rand.Text()+rand.Text())
 	c.serve("munged", "--foreground", "--force", "--key-file="+dir+"/munge.key", "--socket="+dir+"/munge.sock", "--pid-file="+dir+"/munge.pid", "--seed-file="+dir+"/munge.seed")
 	c.await("munge", "--no-input", "--socket="+dir+"/munge.sock")
