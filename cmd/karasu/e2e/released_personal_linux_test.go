@@ -1,0 +1,98 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestReleasedPersonalHome(t *testing.T) { sinceRelease(t, "0.7.0", testPersonalHome) }
+
+// testPersonalHome upgrades a home that has published one job and retracted another, while its daemon runs.
+func testPersonalHome(t *testing.T, _ release, o *organisation) {
+	cron := newNamespace(t).person("ada")
+	login := cron.with("XDG_DATA_HOME=" + cron.home + "/scratch")
+	login.program = o.program
+	t.Cleanup(func() { login.run("daemon", "--stop") })
+	login.importAll("job", 2)
+	login.line("share retract --job job1")
+	login.line("records export --org uni --yes " + cron.home + "/f.karasu")
+	state := func() object {
+		s := login.status()
+		return object{"runs": login.answer("runs list"), "retracted": login.answer("share retract"), "peer": s.PeerID, "records": float64(s.OwnRecords)}
+	}
+	want := state()
+
+	cron.types("import csv -", kmeansRuns("job1"), 3, "XDG_DATA_HOME")
+	login.program = binary
+	login.line("share publish")
+	covers(t, "upgraded", want, state(), true)
+	cron.types("import csv -", kmeansRuns("job1"), 3, cron.home+"/scratch/karasu")
+
+	login.program = o.program
+	covers(t, "downgraded", want, state(), true)
+}
+
+func TestReleasedSite(t *testing.T) { sinceRelease(t, "0.7.0", testUsersAndDoubts) }
+
+// testUsersAndDoubts upgrades a site on which each of two users has a doubtful job, one of which is approved.
+func testUsersAndDoubts(t *testing.T, _ release, o *organisation) {
+	o.configure("released", "[api]\ntcp = \"127.0.0.1:0\"\n")
+	o.start()
+	tokens := map[string]string{"ada": o.userToken("ada"), "bo": o.userToken("bo")}
+	as := func(name, program string) *organisation {
+		user := newHome(t, name)
+		user.program = program
+		user.inside = []string{"env", "KARASU_API=http://" + o.listener("serving the API"), "KARASU_TOKEN=" + tokens[name]}
+		return user
+	}
+	released := o.program
+	as("ada", released).importTable(curveTable("md", "aws-ec2", "c5.xlarge", func(float64) float64 { return 600 }))
+	as("bo", released).importTable(curveTable("md", "aws-ec2", "c5.xlarge", func(float64) float64 { return 900 }))
+	o.line("share approve --job user:ada/md --yes")
+	state := func(client string) object {
+		o.line("share publish")
+		s := object{"records": float64(o.status().OwnRecords)}
+		for name := range tokens {
+			user := as(name, client)
+			s[name] = object{"runs": user.answer("runs list"), "in doubt": user.answer("recommend --job md").(object)["doubts"] != nil}
+		}
+		return s
+	}
+	want := state(released)
+	if want["records"] != 2.0 {
+		t.Fatalf("the release has published %v records, want those of one job", want["records"])
+	}
+	o.upgrade()
+	covers(t, "with the released client", want, state(released), true)
+	covers(t, "upgraded", want, state(binary), true)
+}
+
+func TestReleasedUnitsAndCommands(t *testing.T) { sinceRelease(t, "0.7.0", testUnitAndCommand) }
+
+// testUnitAndCommand upgrades a search whose unit was inferred, and whose script counts its tasks with KARASU_NODES.
+func testUnitAndCommand(t *testing.T, _ release, o *organisation) {
+	dir, _ := o.useSlurmStandIns()
+	o.start()
+	const text = "#!/bin/sh\n#SBATCH --nodes=1 --ntasks=4\nsrun -n $KARASU_NODES md\n"
+	script := writeFile(t, dir, "md.sh", text)
+	search := "search run --job md --algorithm gromacs --max-runs 2 --json -- sbatch " + script
+	o.line(search)
+	options, variables := o.line("recommend --job md --format sbatch"), o.line("recommend --job md --format env")
+	if !strings.Contains(variables, "main-1cpu") {
+		t.Fatalf("the release did not count tasks:\n%s", variables)
+	}
+	o.upgrade()
+	if out := o.line(search); strings.Contains(out, "measured_command") {
+		t.Errorf("the same script counts as changed:\n%s", out)
+	}
+	if got := o.line("recommend --job md --format sbatch"); got != options {
+		t.Errorf("the options are %s, and were %s", got, options)
+	}
+	if got := o.line("recommend --job md --format env"); !strings.HasPrefix(got, variables) {
+		t.Errorf("the variables are\n%sand were\n%s", got, variables)
+	}
+	writeFile(t, dir, "md.sh", text+"srun analyse\n")
+	if out := o.line(search); !strings.Contains(out, "measured_command") {
+		t.Errorf("a changed script is not noticed:\n%s", out)
+	}
+}
