@@ -62,6 +62,9 @@ func (p *Plan) sparkConf() (string, error) {
 
 func (p *Plan) env() string {
 	lines := Environment(p.configuration)
+	if p.TrialEnvironment != nil {
+		lines = p.TrialEnvironment(p.configuration)
+	}
 	for i, line := range lines {
 		name, value, _ := strings.Cut(line, "=")
 		lines[i] = name + "=" + terminal.ShellWord(value)

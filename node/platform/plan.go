@@ -25,6 +25,8 @@ type Plan struct {
 	Framework string
 	// TrialOptions, unless nil, returns the options of Slurm that the job's trials had on a size, or nil if it had none.
 	TrialOptions func(model.Configuration) ([]string, error)
+	// TrialEnvironment, unless nil, replaces [Environment] by the variables that the job's trials had on a size.
+	TrialEnvironment func(*karasuv1.Configuration) []string
 
 	configuration *karasuv1.Configuration
 	machines      *catalog.Catalog

@@ -8,11 +8,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/node/internal/doubt"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 )
 
 // maxScriptBytes bounds what is read of one script.
 const maxScriptBytes = 4 << 20
+
+// ChangedCommandDoubt is the doubt about a trial whose [Launcher.Fingerprint] differs from that of its search.
+const ChangedCommandDoubt = doubt.ChangedCommand
 
 // Fingerprint changes with what the command does: with its words, and with the scripts that they name.
 func (l *Launcher) Fingerprint() string {
@@ -23,12 +27,17 @@ func (l *Launcher) Fingerprint() string {
 			return digest(fmt.Sprintf("%q", work))
 		}
 	}
-	for _, word := range l.Words {
+	return digest(fmt.Sprintf("%q", append(work, scriptsOf(l.Words)...)))
+}
+
+// scriptsOf returns the contents of the scripts that a command names.
+func scriptsOf(words []string) (texts []string) {
+	for _, word := range words {
 		if text := scriptText(word); text != "" {
-			work = append(work, text)
+			texts = append(texts, text)
 		}
 	}
-	return digest(fmt.Sprintf("%q", work))
+	return texts
 }
 
 // scriptText returns the content of a script, or "". Any other file may be the job's output.

@@ -137,9 +137,6 @@ func (c *slurmCommand) build(run *karasuv1.FinishRunRequest, _ string) invocatio
 	return invocation{Argv: slices.Concat(prefix, command.Words()), Slurm: followed}
 }
 
-// ownVariables are those that Karasu sets for a job.
-var ownVariables = []string{runtimeVariable, "KARASU_JOB", "KARASU_TRIAL", "KARASU_NODES", "KARASU_MACHINE_TYPE"}
-
 // placed returns the command for the partition of a machine type.
 func (c *slurmCommand) placed(command *slurm.Command, machineType string) *slurm.Command {
 	node, _ := c.site.nodeOf(machineType)

@@ -28,7 +28,7 @@ func (c *slurmCommand) followOwnOptions() {
 		c.keepsPartition = true
 		return
 	}
-	now.departed = true
+	now.departed, now.Inferred = true, searched.Inferred
 	c.site.sizing = now
 }
 

@@ -103,7 +103,7 @@ func (l *Launcher) AsAllocated(end Ending, size int) (*Launcher, error) {
 	if site.sizing.Partition == end.Slurm.Partition {
 		got.Partition = end.Slurm.Partition
 	}
-	got.Asked = site.sizing.Asked
+	got.Asked, got.Inferred = site.sizing.Asked, site.sizing.Inferred
 	site.sizing = got
 	return l.At(site)
 }

@@ -29,6 +29,9 @@ type sizing struct {
 	Listed []string `json:",omitempty"`
 	// Given is true if the machine type was settled before the search, so that it need not be the job's own.
 	Given bool
+	// Inferred is true if Karasu, and not the user, chose the unit. It is false for the searches of 0.7.0, whose
+	// variables keep their meaning.
+	Inferred bool `json:",omitempty"`
 	// Provisional is true while the machine type is only what sinfo and the job's options suggest.
 	Provisional bool
 }
@@ -72,6 +75,8 @@ func (c *slurmCommand) newSizing(want Counting) (*sizing, error) {
 	s.Layout, err = c.chooseLayout(want, node)
 	s.place(node, catalog.Part{CPUs: s.Layout.CPUs, GPUs: s.Layout.GPUs})
 	s.Asked = s.MachineType
+	placeholderHasUnit := c.hasNodes() && s.Layout.Unit != slurm.Node
+	s.Inferred = want.Unit == "" && !placeholderHasUnit
 	return s, err
 }
 
@@ -84,6 +89,8 @@ func (c *slurmCommand) chooseLayout(want Counting, node catalog.Partition) (slur
 	case c.hasNodes():
 		unit = c.own.UnitOfPlaceholder(nodesPlaceholder)
 	case want.ListsNodes && c.own.Unscalable() == nil && node.MaxNodes != 1:
+		unit = slurm.Node
+	case c.readsNodes():
 		unit = slurm.Node
 	}
 	if layout, err := c.layoutOn(unit, node); err == nil {
@@ -230,6 +237,16 @@ func (j *Journal) SaveSizing(l *Launcher) error {
 func (s Spool) AsSearched(site Site, job string) (_ Site, found bool) {
 	site.sizing = s.sizingOf(job)
 	return site, site.sizing != nil
+}
+
+// OwnSize returns the size that a Slurm job asked for by itself when it was searched.
+func (s Spool) OwnSize(job string) (_ model.Configuration, isKnown bool) {
+	stored := s.sizingOf(job)
+	if stored == nil {
+		return model.Configuration{}, false
+	}
+	own := model.Configuration{MachineType: stored.MachineType, ScaleOut: stored.Layout.Own}
+	return own, own.Validate() == nil
 }
 
 // SlurmOptions returns those that the trials of a job had or would have had on a configuration, or nil if they are unknown.

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/internal/slurm"
-	"github.com/karasu-project/karasu/node/platform"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -121,7 +120,7 @@ func (t *Trial) order(l Launch) order {
 	run := &karasuv1.BeginRunRequest{Job: w.GetJob(), RunId: t.id(), Infrastructure: w.GetInfrastructure(), Algorithm: w.GetAlgorithm()}
 	o := order{Detached: l.Launcher.job.Detached, Waits: l.Launcher.Waits}
 	o.invocation = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
-	o.Env = append(platform.Environment(l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.id(), runtimeVariable+"="+t.path(runtimeFile))
+	o.Env = append(environmentOf(l.Launcher.command, l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.id(), runtimeVariable+"="+t.path(runtimeFile))
 	return o
 }
 

@@ -20,7 +20,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -289,7 +288,7 @@ func (j *Job) flush(ctx context.Context) {
 func (a *attempt) environment() []string {
 	env := []string{"KARASU_JOB=" + a.report.GetRun().GetJob()}
 	if c := a.report.GetConfiguration(); c != nil {
-		env = append(env, platform.Environment(c)...)
+		env = append(env, environmentOf(a.command, c)...)
 	}
 	return env
 }

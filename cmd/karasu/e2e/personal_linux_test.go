@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -190,6 +191,10 @@ func TestPersonalExport(t *testing.T) {
 	p.types("records export "+file, "Uni \"Köln\"\ny\n", 0, "LOG RUNTIME", "Exported 2 records")
 	p.types("records export --org other "+file, "", 2, "this home belongs to")
 	p.hasNoSocket("--all")
+
+	held := host.person("cy")
+	held.types("import csv -", regexp.MustCompile(`(?m),\d+$`).ReplaceAllString(kmeansRuns("flat"), ",600"), 0)
+	held.types("records export --org uni --yes "+held.home+"/f.karasu", "", 0, "are in doubt", "in 0 topics")
 
 	other.types("init --personal --home "+other.home+"/any", "", 0, "export KARASU_HOME=")
 	other = other.with("KARASU_HOME=" + other.home + "/any")

@@ -58,7 +58,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) {
 			u.script(wholeNodes+" --output=slurm-%J.out", s.body)
-			if out := u.search(plainStudy).ends(s.code, s.cause, "see "+u.dir+"/slurm-", "No size is recommended"); strings.Contains(out, "%J") {
+			if out := u.search(plainStudy).ends(s.code, s.cause, "see "+u.dir+"/slurm-", "If you correct it, start again"); strings.Contains(out, "%J") {
 				t.Errorf("the output file is not named:\n%s", out)
 			}
 			if jobs, records := len(u.slurm.ended(name)), u.status().OwnRecords; jobs > 3 || records > 0 {
@@ -112,8 +112,8 @@ func TestSlurmAtACentre(t *testing.T) {
 	})
 	c.user("unseen", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -N1 -n4", "if [ $SLURM_NTASKS = 4 ]; then sleep 8; else echo 2 >$KARASU_RUNTIME_FILE; fi") // any other size crashes unseen
-		u.search(plainStudy).ends(0, "No size is recommended")
-		u.begin("recommend --job md --format sbatch").ends(1, "no size is recommended")
+		u.search(plainStudy).ends(0, "but it is in doubt")
+		u.begin("recommend --job md --format sbatch").ends(0, "warning: The runs of md are in doubt", "--ntasks=")
 		for range 3 {
 			u.begin("run --job md -- sbatch md.sh").ends(0, "md on 4xbatch-1cpu")
 		}
@@ -125,7 +125,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	c.user("domains", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n8", "test $SLURM_NTASKS = 8 && sleep 3")
 		u.search(plainStudy).ends(1, "fixed number of ranks")
-		u.begin("recommend --job md --format sbatch").ends(1, "no size is recommended")
+		u.begin("recommend --job md --format sbatch").ends(0, "the size in its script", "--ntasks=8 ")
 		u.begin("run --job md -- sbatch md.sh").ends(0, "md on 8xbatch-1cpu")
 		u.begin("jobs").ends(0, "slurm/mpi/gromacs")
 	})
@@ -135,7 +135,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	})
 	c.user("colliding", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --nodes=2", statesRuntime("SLURM_NNODES"), "test $SLURM_NNODES = 4")
-		u.search("--nodes 1,2,4,8 --min-runs 4 --parallel 4 "+plainStudy).ends(0, "trials that share files", "No size is recommended", "held from publication")
+		u.search("--nodes 1,2,4,8 --min-runs 4 --parallel 4 "+plainStudy).ends(0, "trials that share files", "but it is in doubt", "held from publication")
 		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 2xbatch")
 	})
 	c.user("exclusive", func(_ *testing.T, u *slurmUser) {

@@ -7,6 +7,9 @@ const (
 	UnprovenGPUs = "unproven-gpus"
 )
 
+// ChangedCommand is the [model.Run.Doubt] of a trial whose command or script differs from that of the first. It is stored.
+const ChangedCommand = "the trials ran different commands or scripts"
+
 var usageFindings = map[string]string{
 	IdleCores: "the job seems to use less than a quarter of the cores of its machine type, and peers would assume that it uses all; " +
 		"check its numbers of ranks and threads, and state them with --ntasks-per-node and --cpus-per-task",
@@ -24,5 +27,6 @@ func OfSource(stated string) Doubt {
 	return Doubt{Kind: Stated, Finding: stated, Stated: stated}
 }
 
-// ConcernsOnlyPeers reports whether runs with such a doubt still show how long the user's own job takes.
-func (k Kind) ConcernsOnlyPeers() bool { return k == Usage }
+// ConcernsOnlyPeers reports whether the runs are still taken to show how long the user's own job takes. A
+// command often changes for a harmless reason, such as a date in an argument.
+func (d Doubt) ConcernsOnlyPeers() bool { return d.Kind == Usage || d.Stated == ChangedCommand }

@@ -92,7 +92,7 @@ func (s *Service) IsHeld(ctx context.Context, w private.WorkloadCount) (bool, er
 // InDoubt reports whether an open doubt also concerns the user's own answers.
 func (s *Service) InDoubt(ctx context.Context, w private.WorkloadCount) (bool, error) {
 	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
-	return slices.ContainsFunc(all.open(), func(f finding) bool { return !f.Kind.ConcernsOnlyPeers() }), err
+	return slices.ContainsFunc(all.open(), func(f finding) bool { return !f.ConcernsOnlyPeers() }), err
 }
 
 // findingsOf checks the named jobs, or without names all of the caller's.
@@ -129,7 +129,7 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 		}
 		out = append(out, &karasuv1.Doubt{
 			Job: f.workload.Job, Kind: string(f.Kind), Finding: text, Causes: f.Kind.Causes(), Published: len(curve.sizes) > 0, Provisional: f.Provisional,
-			ConcernsOnlyPeers: f.Kind.ConcernsOnlyPeers(),
+			ConcernsOnlyPeers: f.ConcernsOnlyPeers(),
 		})
 	}
 	return out, nil

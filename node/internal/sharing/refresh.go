@@ -101,6 +101,16 @@ func (s *Service) PublishPending(ctx context.Context, _ *connect.Request[karasuv
 	return connect.NewResponse(&karasuv1.PublishPendingResponse{Shared: uint32(done.Shared), Withdrawn: uint32(done.Withdrawn)}), nil
 }
 
+// PublishDue publishes what the background work is about to, such as a job that was just imported. Revisions still
+// wait for their batch.
+func (s *Service) PublishDue(ctx context.Context) error {
+	_, err := s.refresh(ctx, share.Review)
+	if errors.Is(err, errRunsChanged) { // the background work follows an import that is still running
+		return nil
+	}
+	return err
+}
+
 // PublishJob implements the ReviewService.
 func (s *Service) PublishJob(ctx context.Context, req *connect.Request[karasuv1.PublishJobRequest]) (*connect.Response[karasuv1.PublishJobResponse], error) {
 	job := model.NormalizeName(req.Msg.GetJob())

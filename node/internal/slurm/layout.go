@@ -55,6 +55,11 @@ func (l Layout) Nodes(size int) int {
 	if !slices.ContainsFunc(l.Counts, func(c Count) bool { return c.Of == byNodes }) {
 		return 0
 	}
+	return l.FewestNodes(size)
+}
+
+// FewestNodes returns the number of nodes that a size needs.
+func (l Layout) FewestNodes(size int) int {
 	if l.OneNode {
 		return 1
 	}

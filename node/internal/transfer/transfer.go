@@ -40,12 +40,17 @@ type Service struct {
 	Audit    *share.AuditLog
 	// Held reports that sharing is on hold after a restore.
 	Held func() bool
+	// AwaitPublication returns once the records that are due have been signed.
+	AwaitPublication func(context.Context) error
 }
 
 // ExportRecords returns the organisation's published records and retractions.
-func (s Service) ExportRecords(context.Context, *connect.Request[karasuv1.ExportRecordsRequest]) (*connect.Response[karasuv1.ExportRecordsResponse], error) {
+func (s Service) ExportRecords(ctx context.Context, _ *connect.Request[karasuv1.ExportRecordsRequest]) (*connect.Response[karasuv1.ExportRecordsResponse], error) {
 	if s.Held() {
 		return nil, membership.ErrHeld
+	}
+	if err := s.AwaitPublication(ctx); err != nil {
+		return nil, err
 	}
 	records, err := s.exportable()
 	if err != nil {

@@ -1,6 +1,7 @@
 package transfer_test
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -44,7 +45,7 @@ func must(t *testing.T, err error) {
 
 func newSite(t *testing.T, o exchange.Options) *site {
 	t.Helper()
-	s := &site{t: t, Service: transfer.Service{Held: func() bool { return false }}}
+	s := &site{t: t, Service: transfer.Service{Held: func() bool { return false }, AwaitPublication: func(context.Context) error { return nil }}}
 	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 	must(t, err)
 	s.Signer, err = commons.NewSigner(key, nil)

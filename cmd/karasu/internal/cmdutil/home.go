@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -18,6 +19,15 @@ func (a *App) LocateHome() (node.Home, error) {
 		return h, &UsageError{err}
 	}
 	return h, nil
+}
+
+// Spool returns that of the command's daemon. It keeps nothing for a client of a remote daemon that has no home.
+func (a *App) Spool() wrapper.Spool {
+	h, err := a.LocateHome()
+	if err != nil {
+		return wrapper.Spool{}
+	}
+	return wrapper.NewSpool(h.DataDir, a.API)
 }
 
 // Catalog returns the machine types and cost settings of the home, or the built-in ones

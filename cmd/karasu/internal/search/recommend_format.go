@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -14,9 +13,11 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // ask requests a recommendation that the format can express, unless the user chose the candidates.
@@ -64,23 +65,18 @@ func mixedJob(r *karasuv1.RecommendResponse) string {
 	return ""
 }
 
-// isSlurmStudy reports whether an answer is based on a study whose trials Karasu has sized on Slurm.
-func isSlurmStudy(r *karasuv1.RecommendResponse, optionsOf func(model.Configuration) ([]string, error)) bool {
+// keepOwnSize replaces the answer of a Slurm study that has measured nothing by the size in the job's script. Its
+// trials may have failed because no other size works.
+func (c RecommendCmd) keepOwnSize(a *cmdutil.App, spool wrapper.Spool, r *karasuv1.RecommendResponse) (kept bool) {
 	curve := r.GetScaling()
-	if curve.GetMinEfficiency() == 0 || optionsOf == nil {
+	own, isKnown := spool.OwnSize(model.NormalizeName(c.Job))
+	isUnmeasuredStudy := curve.GetMinEfficiency() > 0 && len(report.MeasuredPoints(curve)) == 0
+	if !isUnmeasuredStudy || !isKnown || own.MachineType != curve.GetMachineType() {
 		return false
 	}
-	options, _ := optionsOf(model.Configuration{MachineType: curve.GetMachineType(), ScaleOut: int(curve.GetChosenNodes())})
-	return options != nil
-}
-
-// isInconclusive reports whether a study's fastest trial may have been a crash, or its trials leave the size a guess.
-func isInconclusive(r *karasuv1.RecommendResponse) bool {
-	curve := r.GetScaling()
-	measured := slices.DeleteFunc(slices.Clone(curve.GetPoints()), func(p *karasuv1.ScalingSize) bool { return p.GetRuns() == 0 })
-	isGuess := len(measured) == 0 || len(measured) == 1 && measured[0].GetNodes() != curve.GetChosenNodes()
-	isDoubtful := slices.ContainsFunc(r.GetDoubts(), func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
-	return isGuess || isDoubtful
+	a.Note("warning: no trial of the job's study has completed, so this is the size in its script; repeat karasu search run to see why")
+	r.Predictions = []*karasuv1.Prediction{{Configuration: wire.FromConfiguration(own)}}
+	return true
 }
 
 // printFormat prints the settings for a platform. The recommendation itself, with its
@@ -96,6 +92,8 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if err != nil {
 		return err
 	}
+	spool := a.Spool()
+	keepsOwnSize := c.keepOwnSize(a, spool, r)
 	plan, err := platform.NewPlan(r, machines)
 	if err != nil {
 		return err
@@ -107,16 +105,15 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if plan.Framework, err = frameworkOf(a, w); err != nil {
 		return err
 	}
-	plan.TrialOptions = trialOptions(a, c.Job)
-	if isSlurmStudy(r, plan.TrialOptions) && isInconclusive(r) {
-		return errors.New("no size is recommended, because the job's study is in doubt or has too few runs; repeat karasu search run to see why")
-	}
+	sizeAsTrials(plan, spool, c.Job)
 	text, err := plan.Format(c.Format)
 	if err != nil {
 		return err
 	}
 	var advice bytes.Buffer
-	report.PrintRecommendation(&advice, settings, r)
+	if !keepsOwnSize {
+		report.PrintRecommendation(&advice, settings, r)
+	}
 	if _, err := advice.WriteTo(a.Stderr); err != nil {
 		return err
 	}
@@ -125,6 +122,13 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	}
 	_, err = fmt.Fprintln(a.Stdout, text)
 	return err
+}
+
+// sizeAsTrials makes a plan use the options and variables with which a job's trials were sized on Slurm.
+func sizeAsTrials(plan *platform.Plan, spool wrapper.Spool, job string) {
+	job = model.NormalizeName(job)
+	plan.TrialOptions = func(size model.Configuration) ([]string, error) { return spool.SlurmOptions(job, size) }
+	plan.TrialEnvironment = func(size *karasuv1.Configuration) []string { return spool.Environment(job, size) }
 }
 
 // frameworkOf returns the framework that was given, or else that of the job's latest run.

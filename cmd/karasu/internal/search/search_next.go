@@ -122,7 +122,7 @@ func (c searchNextCmd) format(a *cmdutil.App, next *karasuv1.Suggestion) (string
 	}
 	workload := res.GetState().GetSettings().GetWorkload()
 	plan.Infrastructure, plan.Framework = workload.GetInfrastructure(), workload.GetFramework()
-	plan.TrialOptions = trialOptions(a, c.Job)
+	sizeAsTrials(plan, a.Spool(), c.Job)
 	text, err := plan.Format(c.Format)
 	for _, note := range plan.Notes {
 		a.Note("%s", note)

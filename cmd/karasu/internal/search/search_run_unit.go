@@ -124,14 +124,3 @@ func (c searchRunCmd) noteUnit(a *cmdutil.App, launcher *wrapper.Launcher, state
 		a.Note("the job gets exclusive nodes, so its program must limit itself to the requested %s; core hours count only those, but your site may charge for the nodes", plural)
 	}
 }
-
-// trialOptions returns [platform.Plan.TrialOptions] for a job. A client of a remote daemon may have no home.
-func trialOptions(a *cmdutil.App, job string) func(model.Configuration) ([]string, error) {
-	home, err := a.LocateHome()
-	if err != nil {
-		return nil
-	}
-	return func(c model.Configuration) ([]string, error) {
-		return wrapper.NewSpool(home.DataDir, a.API).SlurmOptions(model.NormalizeName(job), c)
-	}
-}

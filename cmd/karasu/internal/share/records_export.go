@@ -30,7 +30,8 @@ type recordsExportCmd struct {
 func (recordsExportCmd) Help() string {
 	return `Writes your organisation's published records and retractions, still signed, and enters them in
 the audit log. Records of other organisations are never exported. Whoever gets the file can read
-it and pass it on, also outside your circle; karasu share preview shows the records.
+it and pass it on, also outside your circle; karasu share preview shows the records. Jobs that
+are held for a doubt are left out, with a warning.
 
 Examples:
 
@@ -50,7 +51,13 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 	if err := c.checkTarget(a); err != nil {
 		return err
 	}
-	if err := c.nameHome(a); err != nil {
+	doubts, err := listDoubts(a)
+	if err != nil {
+		return err
+	}
+	a.NoteDoubts(doubts)
+	holdsJobs := len(doubts) > 0
+	if err := c.nameHome(a, holdsJobs); err != nil {
 		return err
 	}
 	service, err := cmdutil.Service(a, karasuv1connect.NewCommonsServiceClient)
@@ -62,7 +69,7 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	m := res.Msg
-	if len(m.GetTopics()) == 0 {
+	if len(m.GetTopics()) == 0 && !holdsJobs {
 		return errors.New("nothing is published, so there is nothing to export; karasu share preview shows why")
 	}
 	write := func(w io.Writer) error { return recordfile.Write(w, m.GetEnvelopes()) }
@@ -73,7 +80,7 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 		return fmt.Errorf("write %s: %w", c.File, err)
 	}
 	retractions := int(m.GetRetractions())
-	done := exported{c.File, len(m.GetEnvelopes()) - retractions, retractions, m.GetTopics()}
+	done := exported{c.File, len(m.GetEnvelopes()) - retractions, retractions, append([]string{}, m.GetTopics()...)}
 	if c.JSON {
 		return cmdutil.WriteJSON(a.Stdout, done)
 	}
@@ -81,6 +88,21 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 		fmt.Fprintf(w, "Exported %s and %s in %s to %s.\n",
 			report.Counted(done.Records, "record"), report.Counted(done.Retractions, "retraction"), report.Counted(len(done.Topics), "topic"), c.File)
 	})
+}
+
+func listDoubts(a *cmdutil.App) ([]*karasuv1.Doubt, error) {
+	review, err := cmdutil.Service(a, karasuv1connect.NewReviewServiceClient)
+	if err != nil {
+		return nil, err
+	}
+	res, err := review.ListDoubts(a.Ctx, connect.NewRequest(&karasuv1.ListDoubtsRequest{}))
+	if connect.CodeOf(err) == connect.CodeUnimplemented { // a daemon of an earlier release holds nothing
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return res.Msg.GetDoubts(), nil
 }
 
 // checkTarget runs first, so that the audit log lists no export that could not be written.

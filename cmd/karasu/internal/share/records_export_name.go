@@ -16,7 +16,7 @@ import (
 
 // nameHome prepares the first export of a personal home, which has signed no record yet. It shows what would
 // be published, and asks for the organisation's name and for consent.
-func (c recordsExportCmd) nameHome(a *cmdutil.App) error {
+func (c recordsExportCmd) nameHome(a *cmdutil.App, holdsJobs bool) error {
 	if !a.Unnamed() {
 		return c.checkOrganisation(a)
 	}
@@ -26,7 +26,7 @@ func (c recordsExportCmd) nameHome(a *cmdutil.App) error {
 		return err
 	case preview.GetOutdated():
 		return errors.New("[share] in config.toml has changed since the daemon started; restart the daemon before exporting")
-	case len(preview.GetRecords()) == 0:
+	case len(preview.GetRecords()) == 0 && !holdsJobs:
 		return errors.New("nothing would be published, so there is nothing to export; karasu share preview shows why")
 	}
 	var w bytes.Buffer

@@ -22,7 +22,7 @@ func (r *Runner) doubtAbout(t *trial) string {
 		return ""
 	}
 	if r.measured.differsFrom(t.Command, t.Fingerprint) {
-		return "the trials ran different commands or scripts"
+		return wrapper.ChangedCommandDoubt
 	}
 	doubt := launcher.Doubt(t.ending, t.Configuration)
 	if t.ending.Kind != wrapper.Completed {

@@ -58,9 +58,8 @@ const (
 	Blocked     End = "blocked"
 	Refused     End = "refused"
 	Interrupted End = "interrupted"
-	// Futile studies have a [Result.Futility], and Changed ones a [Result.Changed].
-	Futile  End = "futile"
-	Changed End = "changed"
+	// Futile studies have a [Result.Futility].
+	Futile End = "futile"
 )
 
 // Result describes a search after its trials.
@@ -302,8 +301,6 @@ func (r *Runner) obstacle() End {
 		return Interrupted
 	case r.concluded(next):
 		return Concluded
-	case r.isStudy() && r.Changed() != nil:
-		return Changed
 	case r.begun() >= r.Limits.MinRuns && r.futility() != "":
 		return Futile
 	case next.GetExhausted():

@@ -126,7 +126,7 @@ func (c RunCmd) job(a *cmdutil.App) *wrapper.Job {
 			BudgetRuns: *cmp.Or(c.BudgetRuns, new(float64)), BudgetUsd: *cmp.Or(c.BudgetUSD, new(float64)),
 			Infrastructure: c.Infrastructure, Framework: c.Framework, Algorithm: c.Algorithm, VaryMachineType: c.VaryMachineType, TuneMemory: c.TuneMemory,
 		},
-		Command: c.Command, Detached: c.Detached, Rerun: c.Rerun, Timeout: c.DaemonTimeout, Spool: spool(a),
+		Command: c.Command, Detached: c.Detached, Rerun: c.Rerun, Timeout: c.DaemonTimeout, Spool: a.Spool(),
 		Stdin: a.Stdin, Stdout: a.Stdout, Stderr: a.Stderr, Getenv: a.Getenv,
 		Note: func(format string, args ...any) { a.Note("%s", cmdutil.OneLine(fmt.Sprintf(format, args...))) },
 	}
@@ -179,14 +179,6 @@ func (c RunCmd) locate(a *cmdutil.App, job *wrapper.Job) {
 	if site.Cluster != nil && unreachable == nil && fitsBaseline {
 		job.Request.Infrastructure = site.Infrastructure
 	}
-}
-
-func spool(a *cmdutil.App) wrapper.Spool {
-	home, err := a.LocateHome()
-	if err != nil {
-		return wrapper.Spool{}
-	}
-	return wrapper.NewSpool(home.DataDir, a.API)
 }
 
 func printCommand(a *cmdutil.App, job *wrapper.Job, args []string) error {

@@ -36,7 +36,7 @@ func (c statusCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	sent, err := spool(a).Flush(a.Ctx, daemon)
+	sent, err := a.Spool().Flush(a.Ctx, daemon)
 	if sent > 0 {
 		a.Note("reported %s", report.Counted(sent, "earlier run"))
 	}
@@ -77,7 +77,7 @@ func (c control) update(a *cmdutil.App, r *karasuv1.UpdateTuningRequest) error {
 	if err != nil {
 		return err
 	}
-	if err := spool(a).Overrule(r, res.Msg.GetTuning()); err != nil {
+	if err := a.Spool().Overrule(r, res.Msg.GetTuning()); err != nil {
 		a.Note("the change will not apply on this host while the daemon is unreachable: %v", err)
 	}
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {

@@ -1,0 +1,57 @@
+package wrapper
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/karasu-project/karasu/node/internal/slurm"
+	"github.com/karasu-project/karasu/node/platform"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	nodesVariable = "KARASU_NODES"
+	// unitsVariable has the size of a Slurm job in the unit of its search.
+	unitsVariable = "KARASU_UNITS"
+)
+
+// ownVariables are those that Karasu sets for a job.
+var ownVariables = []string{runtimeVariable, "KARASU_JOB", "KARASU_TRIAL", nodesVariable, unitsVariable, "KARASU_MACHINE_TYPE"}
+
+// environment returns the variables that describe a size. Unless the user has chosen the unit, the nodes and the
+// machine type are what sbatch takes as nodes and partition. The sizing may be nil.
+func (s *sizing) environment(size *karasuv1.Configuration) []string {
+	if s == nil {
+		return platform.Environment(size)
+	}
+	units, described := int(size.GetScaleOut()), size
+	if s.Inferred && strings.EqualFold(s.MachineType, size.GetMachineType()) {
+		partition := cmp.Or(s.Partition, slurm.PartitionOfKind(s.Node.Name))
+		described = &karasuv1.Configuration{MachineType: partition, ScaleOut: uint32(s.Layout.FewestNodes(units))}
+	}
+	return append(platform.Environment(described), unitsVariable+"="+strconv.Itoa(units))
+}
+
+// environmentOf returns the variables that a command gets on a size.
+func environmentOf(kind command, size *karasuv1.Configuration) []string {
+	if c, onSlurm := kind.(*slurmCommand); onSlurm {
+		return c.site.sizing.environment(size)
+	}
+	return platform.Environment(size)
+}
+
+// Environment returns the variables that the trials of a job had or would have had on a size, as NAME=value.
+func (s Spool) Environment(job string, size *karasuv1.Configuration) []string {
+	return s.sizingOf(job).environment(size)
+}
+
+// readsNodes reports whether the job sizes itself by [nodesVariable], in its command or in a script that it names.
+func (c *slurmCommand) readsNodes() bool {
+	work := c.own.Work()
+	if c.own.Program != slurm.Sbatch {
+		work = append(work, scriptsOf(c.template)...)
+	}
+	return slices.ContainsFunc(work, func(text string) bool { return strings.Contains(text, nodesVariable) })
+}
