@@ -55,14 +55,14 @@ func (e *entry) runtimePath() string {
 }
 
 // billedSeconds returns the part of an ended command's wall time that it has stated, or 0.
-func (e *entry) billedSeconds() (float64, error) {
+func (e *entry) billedSeconds(wallSeconds float64) (float64, error) {
 	if e.dir == "" {
 		return 0, nil
 	}
 	stated, err := statedSeconds(e.runtimePath())
 	const rounding = 1 // scripts count whole seconds
-	if wall := e.GetReport().GetRuntimeSeconds(); stated > wall+rounding {
-		return 0, fmt.Errorf("$%s states %s, but the command ran for only %s", runtimeVariable, report.Seconds(stated), report.Seconds(wall))
+	if stated > wallSeconds+rounding {
+		return 0, fmt.Errorf("$%s states %s, but the command ran for only %s", runtimeVariable, report.Seconds(stated), report.Seconds(wallSeconds))
 	}
 	return stated, err
 }

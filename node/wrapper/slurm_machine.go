@@ -82,6 +82,7 @@ func (s Site) nodeIn(r *slurm.Record, usesGPUs bool) catalog.Partition {
 		return usual
 	}
 	kind.Name, kind.Default, kind.Mixed = slurm.KindName(r.Partition, kind.VCPUs, kind.GPUs), false, false
+	kind.Exclusive = kind.Exclusive || usual.Exclusive
 	kind.MinNodes, kind.MaxNodes = max(usual.MinNodes, 1), cmp.Or(usual.MaxNodes, assumedMaxSize)
 	return kind
 }

@@ -20,8 +20,9 @@ func (f *follower) result() Ending {
 		return f.cancelled()
 	}
 	end := endingOf(f.job.ID, f.status)
-	if end.Kind == Completed && f.status.HasFailedStep(*cmp.Or(f.record, new(slurm.Record))) && !f.statesRuntime() {
-		end = Ending{Kind: Failed, FailedStep: true, Note: fmt.Sprintf("a step of Slurm job %s failed with exit code %d", f.job.ID, f.status.StepExitCode)}
+	hasFailedStep := f.record != nil && f.record.FailedStepCode != 0
+	if end.Kind == Completed && hasFailedStep && !f.statesRuntime() {
+		end = Ending{Kind: Failed, FailedStep: true, Note: fmt.Sprintf("a step of Slurm job %s failed with exit code %d", f.job.ID, f.record.FailedStepCode)}
 	}
 	return f.measured(end)
 }
@@ -44,6 +45,9 @@ func (f *follower) measured(end Ending) Ending {
 		return Ending{Kind: Unmeasured, Note: fmt.Sprintf("Slurm job %s completed within a second, so it has probably not run its program", f.job.ID)}
 	}
 	end.WallSeconds = max(f.status.ElapsedSeconds, model.MinRuntime.Seconds())
+	if f.record != nil && f.record.Requeued {
+		end.Timing = model.TimingRestarted
+	}
 	return end
 }
 

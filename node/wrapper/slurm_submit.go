@@ -13,6 +13,8 @@ import (
 const (
 	// submitPatience is how long a trial waits for a place in the queue.
 	submitPatience = 7 * 24 * time.Hour
+	// maxOutages is the number of submissions that may fail to reach the controller. Their pauses add up to five minutes.
+	maxOutages = 10
 	// slowSubmission is the time after which sbatch may have given up on a controller that still accepts the job.
 	slowSubmission = 3 * time.Second
 	// slowLooks is the number of answers of that controller that must lack the job, and maxLooks the number of queries.
@@ -45,12 +47,13 @@ func (f *follower) seekUnconfirmed(ctx context.Context) bool {
 	return wasSlow && s.answers < slowLooks && s.looks < maxLooks
 }
 
-// submitAndFollow submits a trial's job, again and again while the user has too many in the queue.
+// submitAndFollow submits a trial's job, again and again while the user has too many in the queue or the controller
+// does not answer. Neither says anything about the job's size.
 func (s *supervisor) submitAndFollow(ctx context.Context, job Job, f *follower) Ending {
 	job.Stdout = lenientWriter{job.Stdout}
 	stderr, unsubmitted := lenientWriter{job.Stderr}, *f.job
-	pause, hadJobs := firstPause, true
-	for deadline := time.Now().Add(submitPatience); time.Now().Before(deadline); pause = min(2*pause, maxPause) {
+	began, hadJobs, outages := time.Now(), true, 0
+	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		rejection := &rejectionWriter{next: stderr, hidesLimit: true}
 		job.Stderr, job.Stdin = rejection, fromBeginning(os.Stdin)
 		s.unwatch()
@@ -61,21 +64,31 @@ func (s *supervisor) submitAndFollow(ctx context.Context, job Job, f *follower) 
 		}
 		s.watch(p)
 		end := f.follow(ctx)
-		if end.Kind != NotStarted || !rejection.atLimit.Load() {
+		var awaited string
+		switch {
+		case end.Kind != NotStarted:
+			return end
+		case rejection.atLimit.Load():
+			// The user's last job may have ended since the rejection, so that takes one more attempt.
+			hasJobs := f.job.Client.HasJobs(ctx)
+			if nothingCanEnd := !hasJobs && !hadJobs; nothingCanEnd || time.Since(began) > submitPatience {
+				return Ending{Kind: Unmeasured, Note: "Slurm's limit on submitted jobs is reached; repeat the command later", Start: time.Now()}
+			}
+			hadJobs, awaited = hasJobs, "a place in the queue, because Slurm limits the number of submitted jobs"
+		case rejection.lostController.Load() && end.JobID == "":
+			if outages++; outages == maxOutages {
+				return Ending{Kind: Unmeasured, Note: "Slurm's controller does not answer; repeat the command later", Start: time.Now()}
+			}
+			awaited = "Slurm's controller, to submit the job again"
+		default:
 			return end
 		}
-		// The user's last job may have ended since the rejection, so that takes one more attempt.
-		hasJobs := f.job.Client.HasJobs(ctx)
-		if !hasJobs && !hadJobs {
-			break
-		}
-		*f.job, hadJobs = unsubmitted, hasJobs
-		f.report("waiting for a place in the queue, because Slurm limits the number of submitted jobs")
+		*f.job = unsubmitted
+		f.report("waiting for %s", awaited)
 		if !f.sleep(pause) {
 			return Ending{Kind: Interrupted, Note: "stopped by a signal", Start: end.Start}
 		}
 	}
-	return Ending{Kind: Unmeasured, Note: "Slurm's limit on submitted jobs is reached; repeat the command later", Start: time.Now()}
 }
 
 // sleep reports false if a signal ends the wait.
@@ -98,9 +111,9 @@ func (f *follower) sleep(pause time.Duration) bool {
 type rejectionWriter struct {
 	next io.Writer
 	// hidesLimit omits the message about a limit on submitted jobs, for a caller that waits and tries again.
-	hidesLimit       bool
-	refused, atLimit atomic.Bool
-	written          int
+	hidesLimit                       bool
+	refused, atLimit, lostController atomic.Bool
+	written                          int
 }
 
 // refusedResources is false at a limit on submitted jobs, which applies to every size.
@@ -117,6 +130,9 @@ func (w *rejectionWriter) Write(p []byte) (int, error) {
 	}
 	if slurm.AtSubmissionLimit(string(p)) {
 		w.atLimit.Store(true)
+	}
+	if slurm.LostController(string(p)) {
+		w.lostController.Store(true)
 	}
 	if w.hidesLimit && w.atLimit.Load() && w.written < maxRejectionBytes {
 		return len(p), nil

@@ -82,6 +82,8 @@ type supervisor struct {
 
 	process *process
 	start   time.Time
+	// since reads the clocks.
+	since func(time.Time) elapsed
 }
 
 // listen passes on what is written to the trial's FIFO, for as long as the process lives.
@@ -101,7 +103,7 @@ func (s *supervisor) listen(control io.Reader) {
 }
 
 func (s *supervisor) run(ctx context.Context, job *Job) Ending {
-	s.start = time.Now()
+	s.start, s.since = time.Now(), job.since
 	p, refusal := job.start(ctx, s.order.Argv, s.order.Env, ownGroup())
 	if p == nil {
 		return Ending{Kind: NotStarted, Note: refusal.note, Start: s.start}
@@ -161,7 +163,8 @@ func (s *supervisor) after(seconds float64) <-chan time.Time {
 func (s *supervisor) tree() tree { return treeOf(s.process.cmd.Process.Pid) }
 
 func (s *supervisor) endingNow(kind EndingKind) Ending {
-	return Ending{Kind: kind, Start: s.start, WallSeconds: max(time.Since(s.start), time.Millisecond).Seconds()}
+	took := s.since(s.start)
+	return Ending{Kind: kind, Start: s.start, WallSeconds: took.seconds(), Timing: took.timing()}
 }
 
 // ownEnding describes a command that has ended by itself.
@@ -185,6 +188,9 @@ func (s *supervisor) addStatedRuntime(end *Ending) {
 	var err error
 	if end.StatedSeconds, err = statedSeconds(s.trial.path(runtimeFile)); err != nil {
 		end.Kind, end.Note = Unmeasured, err.Error()
+	}
+	if end.StatedSeconds > 0 && end.Timing != model.TimingRestarted { // a script knows only its own attempt
+		end.Timing = model.TimingStated
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -239,6 +240,8 @@ type Ending struct {
 	// WallSeconds is how long the command ran. For a Slurm job, it is the elapsed time if the job added
 	// a run, and else 0. StatedSeconds is the runtime that was written to $KARASU_RUNTIME_FILE, or 0.
 	WallSeconds, StatedSeconds float64
+	// Timing says whether the runtime covers the whole run.
+	Timing model.Timing `json:",omitempty"`
 	// LeftRunning is true if the command succeeded, but processes of its group went on running.
 	LeftRunning bool
 	// Terminated is true if the command was interrupted by SIGTERM, and Karasu did not send that. The

@@ -73,6 +73,8 @@ type Job struct {
 	neverCompleted bool
 	// baselineFromSearch is as in the daemon's latest answer.
 	baselineFromSearch bool
+	// simulatedSleep lets a test set the wall clock ahead.
+	simulatedSleep time.Duration
 }
 
 // attempt is one run of a job, before it starts.
@@ -340,20 +342,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 		end = j.launch(ctx, call.Argv, env, signals)
 	}
 	r.Result, r.Note = end.result, end.note
-	if end.onSlurm != nil {
-		r.RuntimeSeconds = end.onSlurm.WallSeconds
-		r.ExcludesQueue = true
-		r.TimedOut = end.onSlurm.Kind == Stopped
-		r.NotStarted = end.wasRefused()
-	} else if end.started {
-		r.RuntimeSeconds = max(time.Since(start), time.Millisecond).Seconds()
-	}
-	if r.BilledSeconds, err = e.billedSeconds(); err != nil {
-		j.Note("the wall time is priced instead: %v", err)
-	}
-	if end.onSlurm != nil { // Slurm counts only whole seconds
-		r.RuntimeSeconds = max(r.GetRuntimeSeconds(), r.GetBilledSeconds())
-	}
+	j.recordTime(e, end, j.since(start))
 	detached, certain := j.detaches(a.command)
 	r.MayBeDetached = !certain
 	switch {
@@ -366,6 +355,33 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	j.excuseRefusal(ctx, e, end)
 	j.finish(ctx, a, e, signals)
 	return end
+}
+
+// recordTime adds the runtime to a run's report. A stated one is preferred to the clocks.
+func (j *Job) recordTime(e *entry, end ending, took elapsed) {
+	r, timing, longestSeconds := e.GetReport(), model.TimingMeasured, 0.0
+	if end.onSlurm != nil {
+		r.RuntimeSeconds, timing, longestSeconds = end.onSlurm.WallSeconds, end.onSlurm.Timing, end.onSlurm.WallSeconds
+		r.ExcludesQueue = true
+		r.TimedOut = end.onSlurm.Kind == Stopped
+		r.NotStarted = end.wasRefused()
+	} else if end.started {
+		r.RuntimeSeconds, timing, longestSeconds = took.seconds(), took.timing(), took.longestSeconds()
+	}
+	var err error
+	if r.BilledSeconds, err = e.billedSeconds(longestSeconds); err != nil {
+		j.Note("the wall time is priced instead: %v", err)
+	}
+	if end.onSlurm != nil || timing == model.TimingClockGap { // Slurm counts only whole seconds, and the clock may have stopped
+		r.RuntimeSeconds = max(r.GetRuntimeSeconds(), r.GetBilledSeconds())
+	}
+	if timing == model.TimingClockGap && r.GetBilledSeconds() > 0 {
+		timing = model.TimingMeasured
+	}
+	r.Timing = karasuv1.Timing(timing)
+	if why := whyPartial(timing); why != "" {
+		j.Note("the run's time does not count as a measurement, because %s", why)
+	}
 }
 
 // message returns an error's text without its RPC code.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,7 +90,11 @@ func startSlurm(t *testing.T, name string, nodes int, settings string, accountin
 	writeFile(t, dir, "slurm.conf", fmt.Sprintf(slurmConf, dir, name, nodes, 17000+nodes)+settings+"\n")
 	writeFile(t, dir, "gres.conf", "NodeName=g1 Name=gpu Type=a100 File=/dev/null\nNodeName=g1 Name=gpu Type=a100 File=/dev/zero\n")
 	// The cluster uses no cgroups, but where only version 2 is mounted, slurmd would ask D-Bus for one.
-	writeFile(t, dir, "cgroup.conf", "CgroupPlugin=cgroup/v1\n")
+	plugin := "cgroup/v1"
+	if slurmRelease() >= "23.11" {
+		plugin = "disabled"
+	}
+	writeFile(t, dir, "cgroup.conf", "CgroupPlugin="+plugin+"\n")
 	writeFile(t, dir, "munge.key", rand.Text()+rand.Text())
 	c.serve("munged", "--foreground", "--force", "--key-file="+dir+"/munge.key", "--socket="+dir+"/munge.sock", "--pid-file="+dir+"/munge.pid", "--seed-file="+dir+"/munge.seed")
 	c.await("munge", "--no-input", "--socket="+dir+"/munge.sock")
@@ -107,6 +112,12 @@ func startSlurm(t *testing.T, name string, nodes int, settings string, accountin
 		c.await("sh", "-c", `test -z "$(squeue -h)"`)
 	})
 	return c
+}
+
+// slurmRelease returns the installed one, such as 22.05.8, or "".
+func slurmRelease() string {
+	out, _ := exec.Command("slurmctld", "-V").Output()
+	return regexp.MustCompile(`\d+\.\d+\.\d+`).FindString(string(out))
 }
 
 // startAccounting starts slurmdbd, with a quality of service named short that allows two nodes.

@@ -260,13 +260,9 @@ func TestSlurmForgetsJobs(t *testing.T) {
 		u.hasRuns()
 	})
 	c.user("requeued", func(_ *testing.T, u *slurmUser) {
-		u.script("#SBATCH --nodelist=n2", `test -n "$SLURM_RESTART_COUNT" && exec sleep 2`, "sleep 100")
-		search := u.search("--nodes 1 -- sbatch md.sh").awaits("is running")
-		id := u.queued("RUNNING")
-		u.slurm.must("scontrol", "requeue", id)
-		search.awaits("is pending")
-		u.slurm.must("scontrol", "update", "JobId="+id, "StartTime=now") // Slurm would wait for two minutes
-		search.ends(0)
+		u.script("#SBATCH --nodelist=n2", "test -e again && exec sleep 2", "touch again; sleep 100")
+		u.requeue(u.search("--nodes 1 -- sbatch md.sh")).ends(0, "was requeued", "Best: 1xbatch", "in 1 trial")
+		u.hasJobs("COMPLETED", "COMPLETED")
 		u.hasRuns("ok")
 	})
 	c.user("node-failure", func(_ *testing.T, u *slurmUser) {

@@ -33,11 +33,24 @@ func (c Client) Describe(ctx context.Context) (_ catalog.Cluster, retention time
 	if groups, hidden := c.nodeGroups(ctx, "--all"); hidden == nil && len(groups) > 0 {
 		cluster.Partitions, err = parsePartitions(groups)
 	}
+	exclusive := c.exclusivePartitions(ctx)
 	for i := range cluster.Partitions {
 		p := &cluster.Partitions[i]
-		p.Exclusive = p.Exclusive || setting(settings, "SelectType") == "select/linear"
+		p.Exclusive = p.Exclusive || exclusive[p.Name] || setting(settings, "SelectType") == "select/linear"
 	}
 	return cluster, retention, cmp.Or(ctx.Err(), err)
+}
+
+// exclusivePartitions names those that grant whole nodes. From Slurm 26.05, sinfo no longer shows that.
+func (c Client) exclusivePartitions(ctx context.Context) map[string]bool {
+	lines, _ := c.run(ctx, "scontrol", "--all", "--oneliner", "show", "partition")
+	names := map[string]bool{}
+	for _, line := range lines {
+		details := []string{line}
+		grantsNodes := slices.Contains([]string{"NODE", "TOPO"}, attribute(details, "Exclusive"))
+		names[attribute(details, "PartitionName")] = grantsNodes || attribute(details, "ExclusiveTopo") == "YES"
+	}
+	return names
 }
 
 func (c Client) nodeGroups(ctx context.Context, filters ...string) ([]string, error) {

@@ -90,6 +90,9 @@ func (j *Job) identify(ctx context.Context) error {
 	return ErrNotSubmitted
 }
 
+// timeLayout is that of Slurm's times, which are local.
+const timeLayout = "2006-01-02T15:04:05"
+
 // clockSlack is how far the controller's clock may be behind this host's.
 const clockSlack = time.Minute
 
@@ -105,7 +108,7 @@ func (j *Job) SubmittedBy(ctx context.Context, session int, since time.Time) (st
 		if wasRejected := fields[3] == "FAILED" && fields[4] == ""; wasRejected { // the controller lists those too
 			continue
 		}
-		submitted, invalid := time.ParseInLocation("2006-01-02T15:04:05", fields[1], time.Local)
+		submitted, invalid := time.ParseInLocation(timeLayout, fields[1], time.Local)
 		if invalid == nil && submitted.After(since.Add(-clockSlack)) {
 			return fields[2], nil
 		}

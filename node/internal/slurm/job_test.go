@@ -120,16 +120,16 @@ func TestPartitionsHaveTheirMostCommonNodes(t *testing.T) {
 
 func FuzzAnswers(f *testing.F) {
 	f.Add("cpu*|30|128|262144|gpu:a:2(S:0,1)|1-infinite\nCPU|1|1|1||4")
-	f.Add("7.0|00:00:09|8|1|0:0|01:10.5|gres/gpuutil=9\ncpu=16,mem=1.5G")
+	f.Add("7.0|00:00:09|8|1|0:0|01:10.5|gres/gpuutil=9|CANCELLED by 7|2026-01-02T03:04:05\ncpu=16,mem=1.5G")
 	f.Add("FAILED|1-02:03:04|2|batch|n1|768|None|")
 	f.Fuzz(func(t *testing.T, text string) {
 		if s, ok := parseStatus(text); ok && (s.ElapsedSeconds < 0 || s.ExitCode < 0 || s.ExitCode > 255) {
 			t.Errorf("%q was read as %+v", text, s)
 		}
 		var record Record
-		record.addSteps(strings.Split(text, "\n"), 10)
+		record.addSteps(parseSteps(strings.Split(text, "\n")), Status{ElapsedSeconds: 10})
 		record.addNodes(strings.Split(text, "\n"))
-		if record.Tasks < 0 || exceeds(text, text) {
+		if record.Tasks < 0 || exceeds(text, parseResources(text)) {
 			t.Errorf("%q was read as %+v, or exceeds itself", text, record)
 		}
 		partitions, _ := parsePartitions(strings.Split(text, "\n"))

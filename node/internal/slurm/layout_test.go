@@ -68,18 +68,6 @@ func TestASizeAsksForItsResources(t *testing.T) {
 	}
 }
 
-func TestOnlyAMonitorMayBeKilled(t *testing.T) {
-	const solver = "7.1|00:00:58|8|1|0:0||"
-	for step, want := range map[string]bool{"7.0|00:01:00|1|1|0:9": false, "7.0|00:00:02|8|1|0:9": true, "7.0|00:01:00|1|1|1:0": true} {
-		var r Record
-		r.addSteps([]string{"7|00:01:00||1|0:0||", "7.batch|00:01:00|1|1|0:0||", step + "||", solver}, 60)
-		status := Status{StepExitCode: parseExitCode(step[len(step)-3:])}
-		if got := status.HasFailedStep(r); got != want || r.Tasks != 8 {
-			t.Errorf("%s: failed %t, record %+v", step, got, r)
-		}
-	}
-}
-
 func TestOneProcessStaysOneOnHyperthreads(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c, node := parse(t, "sbatch md.sh", "#SBATCH -c10"), catalog.Partition{VCPUs: 16, Threads: 2}
@@ -89,17 +77,5 @@ func TestOneProcessStaysOneOnHyperthreads(t *testing.T) {
 	}
 	if got := fmt.Sprint(layout.Options(1)); got != "[--nodes=1 --cpus-per-task=1 --ntasks=1]" || err != nil {
 		t.Errorf("got %s (%v)", got, err)
-	}
-}
-
-func TestUsageCountsEachStepOnce(t *testing.T) {
-	var r Record
-	r.addSteps([]string{
-		"7|02:00:00||1|0:0|1-00:01:02|",
-		"7.batch|02:00:00|1|1|0:0|01:02.345|cpu=00:01:02,gres/gpumem=0,gres/gpuutil=0",
-		"7.0|01:58:00|1|1|0:0|1-00:00:00|cpu=1-00:00:00,fs/disk=17,gres/gpumem=9G,gres/gpuutil=350,mem=12K",
-	}, 7200)
-	if r.CPUSeconds != 86462 || r.BusyGPUs != 3.5 || r.Tasks != 1 {
-		t.Errorf("got %+v", r)
 	}
 }

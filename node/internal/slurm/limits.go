@@ -3,70 +3,145 @@ package slurm
 import (
 	"cmp"
 	"context"
+	"maps"
 	"math"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// submissionLimit matches what Slurm prints if a user, account or group has too many jobs in the queue.
-var submissionLimit = regexp.MustCompile(`(Max|Grp)SubmitJob`)
+// Slurm looks for each resource's limit in this order, and uses the first that it finds: the partition's quality of
+// service, the job's, the user's association, and its accounts up to the root. A job's quality of service with the flag
+// OverPartQOS comes first. Among associations, every group limit applies. See Slurm's page on resource limits.
 
-// AtSubmissionLimit reports whether the error output of a rejected submission names a limit on queued jobs.
-func AtSubmissionLimit(printed string) bool { return submissionLimit.MatchString(printed) }
+// maxAccountDepth bounds the accounts above a job that are read.
+const maxAccountDepth = 16
 
-// refusedRequest matches the errors of sbatch after which no job exists. After a timeout, one may.
-var refusedRequest = regexp.MustCompile(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors)`)
-
-// RefusedRequest reports whether the error output of sbatch says that the job may not have its resources.
-func RefusedRequest(printed string) bool { return refusedRequest.MatchString(printed) }
-
-// HasJobs reports whether the user has any job in the queue. It is also true if Slurm does not answer.
-func (c Client) HasJobs(ctx context.Context) bool {
-	lines, err := c.run(ctx, "squeue", "--noheader", "--all", "--me", "--Format=JobID")
-	return err != nil || len(lines) > 0
-}
-
-// resourceLimits gives the field of sacctmgr that holds the limit behind a pending reason.
-var resourceLimits = []struct {
+// resourceLimit is a kind of limit that a job may wait for.
+type resourceLimit struct {
+	// reason matches the pending reasons, and field is the column of sacctmgr.
 	reason *regexp.Regexp
 	field  string
-}{
-	{regexp.MustCompile(`^QOSMax\w+PerUser`), "MaxTRESPU"},
-	{regexp.MustCompile(`^Max\w+PerAccount`), "MaxTRESPA"},
-	{regexp.MustCompile(`^(QOS|Assoc)Max\w+PerJob`), "MaxTRES"},
-	{regexp.MustCompile(`^(QOS|Assoc)Grp`), "GrpTRES"},
+	// associations is false if only a quality of service has such a limit.
+	associations, isOfGroup bool
+}
+
+var resourceLimits = []resourceLimit{
+	{reason: regexp.MustCompile(`^QOSMax\w+PerUser`), field: "MaxTRESPU"},
+	{reason: regexp.MustCompile(`^Max\w+PerAccount`), field: "MaxTRESPA"},
+	{reason: regexp.MustCompile(`^(QOS|Assoc)Max\w+PerJob`), field: "MaxTRES", associations: true},
+	{reason: regexp.MustCompile(`^(QOS|Assoc)Grp`), field: "GrpTRES", associations: true, isOfGroup: true},
+}
+
+// amounts are resources or their limits, by name. Memory is in MiB.
+type amounts map[string]float64
+
+// complete adds the limits of the resources that have none yet.
+func (a amounts) complete(others amounts) {
+	for name, limit := range others {
+		if _, isSet := a[name]; !isSet {
+			a[name] = limit
+		}
+	}
 }
 
 // ExceedsLimit reports whether a pending job alone asks for more than the limit that it waits for. It is
-// false if the limit cannot be read.
+// false if the limit cannot be read. A job that lists several partitions must exceed it in each.
 func (j *Job) ExceedsLimit(ctx context.Context, s Status) bool {
-	for _, limit := range resourceLimits {
-		if s.State != Pending || !limit.reason.MatchString(s.Reason) {
-			continue
-		}
-		database := j.Client
-		database.Cluster = "" // sacctmgr has no such option
-		arguments := slices.Concat([]string{"--noheader", "--parsable2", "show"}, j.limitOwner(ctx, s), []string{"format=" + limit.field})
-		lines, _ := database.run(ctx, "sacctmgr", arguments...)
-		return slices.ContainsFunc(lines, func(line string) bool { return exceeds(s.resources, line) })
+	at := slices.IndexFunc(resourceLimits, func(l resourceLimit) bool { return l.reason.MatchString(s.Reason) })
+	if s.State != Pending || at < 0 {
+		return false
 	}
-	return false
+	limit := resourceLimits[at]
+	var owners []amounts
+	if limit.associations {
+		owners = j.associationLimits(ctx, s, limit.field)
+	}
+	fitsPartition := func(partition string) bool {
+		first := j.qosLimits(ctx, s.qos, partition, limit.field)
+		return !limit.isExceeded(s.resources, first, owners)
+	}
+	return !slices.ContainsFunc(strings.Split(s.Partition, ","), fitsPartition)
 }
 
-// limitOwner selects the associations or qualities of service that limit a job.
-func (j *Job) limitOwner(ctx context.Context, s Status) []string {
-	if strings.HasPrefix(s.Reason, "Assoc") {
-		return []string{"association", "account=" + s.account, "user=," + os.Getenv("USER")} // an empty name selects the account's own
+// isExceeded compares a request with the limits of its qualities of service, and of its associations from the user's upwards.
+func (l resourceLimit) isExceeded(requested string, ofQOS amounts, associations []amounts) bool {
+	inherited := maps.Clone(ofQOS)
+	for _, own := range associations {
+		group := maps.Clone(ofQOS)
+		group.complete(own)
+		if l.isOfGroup && exceeds(requested, group) {
+			return true
+		}
+		inherited.complete(own)
 	}
-	names := []string{s.qos}
-	if !strings.Contains(s.Partition, ",") {
-		lines, _ := j.Client.run(ctx, "scontrol", "show", "partition", s.Partition)
-		names = append(names, cmp.Or(attribute(lines, "QoS"), s.qos))
+	return exceeds(requested, inherited)
+}
+
+// qosLimits returns the limits that a job's quality of service and that of a partition set together.
+func (j *Job) qosLimits(ctx context.Context, jobQOS, partition, field string) amounts {
+	details, _ := j.Client.run(ctx, "scontrol", "show", "partition", partition)
+	order := []string{cmp.Or(attribute(details, "QoS"), jobQOS), jobQOS}
+	byName := map[string]amounts{}
+	for _, row := range j.database(ctx, []string{"Name", "Flags", field}, "qos", "name="+strings.Join(order, ",")) {
+		byName[row[0]] = parseResources(row[2])
+		if row[0] == jobQOS && strings.Contains(row[1], "OverPartQOS") {
+			slices.Reverse(order)
+		}
 	}
-	return []string{"qos", "name=" + strings.Join(names, ",")}
+	limits := amounts{}
+	for _, name := range order {
+		limits.complete(byName[name])
+	}
+	return limits
+}
+
+// associationLimits returns the limits of the user's association on this cluster, and then of each account above it.
+func (j *Job) associationLimits(ctx context.Context, s Status, field string) (limits []amounts) {
+	cluster := j.Client.Cluster
+	if cluster == "" {
+		settings, _ := j.Client.run(ctx, "scontrol", "show", "config")
+		cluster = setting(settings, "ClusterName")
+	}
+	details, _ := j.Client.run(ctx, "scontrol", "show", "job", j.ID)
+	user, _, _ := strings.Cut(attribute(details, "UserId"), "(")
+	account := s.account
+	for depth := 0; depth < maxAccountDepth && account != "" && cluster != ""; depth++ {
+		rows := j.database(ctx, []string{"User", "Partition", "ParentName", field}, "association", "cluster="+cluster, "account="+account)
+		find := func(user, partition string) int {
+			return slices.IndexFunc(rows, func(row []string) bool { return row[0] == user && row[1] == partition })
+		}
+		if depth == 0 && user != "" {
+			// An association for the job's partition replaces the user's general one.
+			at := find(user, s.Partition)
+			if at < 0 {
+				at = find(user, "")
+			}
+			if at >= 0 {
+				limits = append(limits, parseResources(rows[at][3]))
+			}
+		}
+		own := find("", "")
+		if own < 0 { // a site may hide it
+			break
+		}
+		limits, account = append(limits, parseResources(rows[own][3])), rows[own][2]
+	}
+	return limits
+}
+
+// database returns some columns of the rows that sacctmgr shows for a query, or nil if it fails.
+func (j *Job) database(ctx context.Context, columns []string, query ...string) (rows [][]string) {
+	client := j.Client
+	client.Cluster = "" // sacctmgr has no such option
+	lines, _ := client.run(ctx, "sacctmgr", slices.Concat([]string{"--noheader", "--parsable2", "show"}, query, []string{"format=" + strings.Join(columns, ",")})...)
+	for _, line := range lines {
+		if row := strings.Split(line, "|"); len(row) == len(columns) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 // attribute returns the value of NAME=VALUE in the output of scontrol, or "".
@@ -79,10 +154,10 @@ func attribute(lines []string, name string) string {
 	return ""
 }
 
-func exceeds(requested, limits string) bool {
-	amounts := parseResources(requested)
-	for name, limit := range parseResources(limits) {
-		if amounts[name] > limit {
+func exceeds(requested string, limits amounts) bool {
+	wanted := parseResources(requested)
+	for name, limit := range limits {
+		if wanted[name] > limit {
 			return true
 		}
 	}
@@ -91,14 +166,14 @@ func exceeds(requested, limits string) bool {
 
 var resourceAmount = regexp.MustCompile(`^([^=]+)=(\d{1,12}(?:\.\d{1,6})?)([MGTP]?)$`)
 
-// parseResources reads a list such as "cpu=16,mem=64G". Memory is in MiB.
-func parseResources(list string) map[string]float64 {
-	amounts := map[string]float64{}
+// parseResources reads a list such as "cpu=16,mem=64G".
+func parseResources(list string) amounts {
+	parsed := amounts{}
 	for item := range strings.SplitSeq(list, ",") {
 		if m := resourceAmount.FindStringSubmatch(item); m != nil {
 			number, _ := strconv.ParseFloat(m[2], 64) // only digits
-			amounts[m[1]] = number * math.Pow(1024, float64(strings.Index("MGTP", m[3])))
+			parsed[m[1]] = number * math.Pow(1024, float64(strings.Index("MGTP", m[3])))
 		}
 	}
-	return amounts
+	return parsed
 }

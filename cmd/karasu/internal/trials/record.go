@@ -117,7 +117,7 @@ func (r *Runner) reportRun(ctx context.Context, t *trial, logs []*karasuv1.Execu
 	if len(stepsOn(r.state, t.Configuration)) <= t.EarlierRuns {
 		req := &karasuv1.ReportRunRequest{
 			Configuration: wire.FromConfiguration(t.Configuration), Outcome: wire.FromOutcome(outcomes[t.ending.Kind]),
-			RuntimeSeconds: r.runtimeSeconds(t, logs), Repeat: true, Doubt: r.doubtAbout(t),
+			RuntimeSeconds: r.runtimeSeconds(t, logs), Repeat: true, Doubt: r.doubtAbout(t), Timing: karasuv1.Timing(timingOf(t, logs)),
 		}
 		if err := r.report(ctx, req); err != nil {
 			return -1, err
@@ -142,6 +142,14 @@ func (r *Runner) runtimeSeconds(t *trial, logs []*karasuv1.Execution) float64 {
 		seconds = cmp.Or(loggedSeconds(logs), seconds)
 	}
 	return max(seconds, model.MinRuntime.Seconds())
+}
+
+// timingOf describes [Runner.runtimeSeconds]. Event logs have a clock of their own.
+func timingOf(t *trial, logs []*karasuv1.Execution) model.Timing {
+	if t.ending.Timing == model.TimingClockGap && loggedSeconds(logs) > 0 {
+		return model.TimingMeasured
+	}
+	return t.ending.Timing
 }
 
 // loggedSeconds returns the total runtime of some Spark contexts.

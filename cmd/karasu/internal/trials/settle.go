@@ -13,7 +13,7 @@ import (
 )
 
 // maxRefusals is the number of trials in a row that may fail to start for an unknown reason.
-// maxDisruptions is the same for trials that are preempted or lose a node.
+// maxDisruptions is the same for trials that are preempted, lose a node, or whose time does not cover their run.
 const maxRefusals, maxDisruptions = 3, 3
 
 // settle records the result of a trial that has ended, and releases its claim. After an error
@@ -87,6 +87,8 @@ func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (
 		return wrapper.NotStarted, fmt.Sprintf("%s after only %s; with --no-detached, such a failure counts as the job's", end.Note, report.Seconds(end.WallSeconds))
 	case completed && end.LeftRunning:
 		return wrapper.Unmeasured, "the command left processes running in the background; make it wait for its job"
+	case completed && timingOf(t, logs).Partial():
+		return wrapper.Disrupted, end.WhyPartial()
 	case completed && !trusted && end.WallSeconds < shortest:
 		return tooFast, ""
 	}
@@ -138,7 +140,7 @@ func (r *Runner) excuse(t *trial, kind wrapper.EndingKind, why string) error {
 		r.Note("the trial on %s does not count, because %s", c, why)
 		r.disruptions++
 		if r.disruptions >= maxDisruptions {
-			return fmt.Errorf("%d trials in a row were preempted or lost a node; repeat the command to resume the search", r.disruptions)
+			return fmt.Errorf("%d trials in a row were preempted, requeued, lost a node or could not be timed; repeat the command to resume the search", r.disruptions)
 		}
 		return nil
 	case wrapper.Lost:

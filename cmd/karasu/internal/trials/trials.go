@@ -101,7 +101,7 @@ type Runner struct {
 	refusals int
 	// hasRepeatedCrash limits [Runner.repeatOnlyCrash] to one trial.
 	hasRepeatedCrash bool
-	// disruptions counts the latest trials that were preempted or lost a node.
+	// disruptions counts the latest trials that were [wrapper.Disrupted].
 	disruptions int
 	// revisions counts the latest claims that returned another configuration than the search had suggested.
 	revisions int

@@ -1,0 +1,144 @@
+package slurm
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	stepFormat = "JobID,Elapsed,NTasks,NNodes,ExitCode,TotalCPU,TRESUsageInTot,State,End"
+	// Accounting hears of a step's end a moment after the controller, so it is asked up to accountingLooks times.
+	accountingLooks = 5
+	accountingPause = time.Second
+	// endSlack is how much earlier than its job a step may be recorded as ended with it, since the times are whole seconds.
+	endSlack = time.Second
+
+	exitInterrupted, exitKilled, exitTerminated = exitSignal + 2, exitSignal + 9, exitSignal + 15
+)
+
+// stepKind tells the rows of sacct apart.
+type stepKind int
+
+const (
+	wholeJob stepKind = iota
+	// scriptStep is the batch script, or another step that Slurm adds by itself.
+	scriptStep
+	// launchedStep is one that srun has started.
+	launchedStep
+)
+
+// step is a job or a part of it, as sacct reports it.
+type step struct {
+	kind                          stepKind
+	seconds, cpuSeconds, busyGPUs float64
+	tasks, nodes, exitCode        int
+	state                         string
+	// end is zero if it is unknown.
+	end time.Time
+}
+
+// steps returns nil without accounting.
+func (j *Job) steps(ctx context.Context) (steps []step) {
+	isUnfinished := func(s step) bool { return s.state == string(Running) && s.kind != scriptStep }
+	for look := 1; ; look++ {
+		lines, _ := j.Client.run(ctx, "sacct", "--noheader", "--noconvert", "--parsable2", "--jobs="+j.ID, "--format="+stepFormat)
+		steps = parseSteps(lines)
+		if !slices.ContainsFunc(steps, isUnfinished) || look == accountingLooks {
+			return steps
+		}
+		select {
+		case <-ctx.Done():
+			return steps
+		case <-time.After(accountingPause):
+		}
+	}
+}
+
+var stepID = regexp.MustCompile(`^\d+(\.(?:(\d+)|\w+))?$`)
+
+// parseSteps reads the lines that have [stepFormat].
+func parseSteps(lines []string) (steps []step) {
+	for _, line := range lines {
+		fields := strings.Split(line, "|")
+		id := stepID.FindStringSubmatch(fields[0])
+		if len(fields) != strings.Count(stepFormat, ",")+1 || id == nil {
+			continue
+		}
+		s := step{tasks: positive(fields[2]), nodes: positive(fields[3]), exitCode: parseExitCode(fields[4]), state: fields[7]}
+		switch {
+		case id[2] != "":
+			s.kind = launchedStep
+		case id[1] != "":
+			s.kind = scriptStep
+		}
+		s.seconds, _ = parseElapsed(fields[1])
+		wholeSeconds, _, _ := strings.Cut(fields[5], ".")
+		s.cpuSeconds, _ = parseElapsed(wholeSeconds)
+		s.busyGPUs = parseResources(fields[6])["gres/gpuutil"] / 100
+		s.end, _ = time.Parse(timeLayout, fields[8])
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+// isLong reports whether the step ran for most of its job's time.
+func (s step) isLong(job Status) bool { return 2*s.seconds > job.ElapsedSeconds }
+
+// wasServer reports whether the step ran until the script cancelled it or ended, as the workers of Ray, Dask or Spark do.
+// A program that is killed is CANCELLED too, but by nobody, and before its job ends.
+func (s step) wasServer(jobEnd time.Time) bool {
+	if strings.HasPrefix(s.state, "CANCELLED by") {
+		return true
+	}
+	if s.end.IsZero() || jobEnd.IsZero() {
+		return false
+	}
+	outlastedJob := s.state == "CANCELLED" && s.end.After(jobEnd)
+	wasTerminatedWithJob := s.exitCode == exitTerminated && jobEnd.Sub(s.end) <= endSlack
+	return outlastedJob || wasTerminatedWithJob
+}
+
+func (r *Record) addSteps(steps []step, job Status) {
+	var launched []step
+	var jobEnd time.Time
+	for _, s := range steps {
+		if s.kind == wholeJob {
+			jobEnd = s.end
+			continue
+		}
+		r.CPUSeconds += s.cpuSeconds
+		r.BusyGPUs = max(r.BusyGPUs, s.busyGPUs)
+		if s.kind == launchedStep {
+			launched = append(launched, s)
+		}
+	}
+	for _, s := range launched {
+		if s.exitCode == 0 && s.isLong(job) {
+			r.Tasks += s.tasks
+			r.TaskNodes += s.nodes
+		}
+	}
+	r.FailedStepCode = failedStepCode(launched, job, jobEnd)
+}
+
+// failedStepCode returns the highest exit code of the steps that failed, or 0. It needs both of Slurm's records: the
+// controller does not hear of steps under the step manager, and accounting may be missing or late.
+func failedStepCode(launched []step, job Status, jobEnd time.Time) (code int) {
+	programCompleted := slices.ContainsFunc(launched, func(s step) bool { return s.exitCode == 0 && s.isLong(job) })
+	for _, s := range launched {
+		wasSignalled := slices.Contains([]int{exitInterrupted, exitKilled, exitTerminated}, s.exitCode)
+		wasMonitor := programCompleted && wasSignalled && s.isLong(job)
+		if !wasMonitor && !s.wasServer(jobEnd) {
+			code = max(code, s.exitCode)
+		}
+	}
+	isAccounted := slices.ContainsFunc(launched, func(s step) bool { return s.exitCode == job.StepExitCode })
+	mayBeServer := job.StepExitCode == exitTerminated
+	if !isAccounted && !mayBeServer {
+		code = max(code, job.StepExitCode)
+	}
+	return code
+}

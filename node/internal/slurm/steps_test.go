@@ -1,0 +1,54 @@
+package slurm
+
+import "testing"
+
+func TestWhichStepsFailAJob(t *testing.T) {
+	const (
+		early, atEnd, later = "2026-01-02T03:00:02", "2026-01-02T03:01:00", "2026-01-02T03:01:30"
+		solver              = "7.1|00:00:58|8|1|0:0|||COMPLETED|" + atEnd
+	)
+	for name, c := range map[string]struct {
+		steps         []string
+		derived, want int
+	}{
+		"a killed monitor":               {[]string{"7.0|00:01:00|1|1|0:9|||CANCELLED|" + atEnd, solver}, 137, 0},
+		"a step that is killed early":    {[]string{"7.0|00:00:02|8|1|0:9|||CANCELLED|" + early, solver}, 137, 137},
+		"a failed monitor":               {[]string{"7.0|00:01:00|1|1|1:0|||FAILED|" + atEnd, solver}, 1, 1},
+		"a server that ends with a job":  {[]string{"7.0|00:01:00|4|4|0:15|||CANCELLED|" + atEnd}, 143, 0},
+		"a server that ignores SIGTERM":  {[]string{"7.0|00:01:30|4|4|0:9|||CANCELLED|" + later}, 137, 0},
+		"a server that its script stops": {[]string{"7.0|00:00:59|4|4|0:9|||CANCELLED by 1000|" + atEnd}, 137, 0},
+		"a killed program":               {[]string{"7.0|00:01:00|4|4|0:9|||CANCELLED|" + atEnd}, 137, 137},
+		"a program terminated early":     {[]string{"7.0|00:00:02|4|4|0:15|||CANCELLED|" + early}, 143, 143},
+		"a crash under the step manager": {[]string{"7.0|00:01:00|4|4|3:0|||FAILED|" + later}, 0, 3},
+		"a crash without accounting":     {nil, 3, 3},
+		"a server without accounting":    {nil, 143, 0},
+	} {
+		var r Record
+		job := []string{"7|00:01:00||1|0:0|||COMPLETED|" + atEnd, "7.batch|00:01:00|1|1|0:0|||COMPLETED|" + atEnd}
+		r.addSteps(parseSteps(append(job, c.steps...)), Status{ElapsedSeconds: 60, StepExitCode: c.derived})
+		if hasSolver := len(c.steps) == 2; r.FailedStepCode != c.want || hasSolver != (r.Tasks == 8) {
+			t.Errorf("%s: got %+v, want the exit code %d", name, r, c.want)
+		}
+	}
+}
+
+func TestARequeueIsFoundInAccounting(t *testing.T) {
+	for attempts, want := range map[string]bool{"COMPLETED": false, "REQUEUED COMPLETED": true, "FAILED COMPLETED": false} {
+		job := Job{Client: answering(t, map[string]string{"sacct": `printf '%s\n' ` + attempts}), ID: "7"}
+		if got := job.wasRequeued(t.Context(), nil); got != want {
+			t.Errorf("%s: got %t", attempts, got)
+		}
+	}
+}
+
+func TestUsageCountsEachStepOnce(t *testing.T) {
+	var r Record
+	r.addSteps(parseSteps([]string{
+		"7|02:00:00||1|0:0|1-00:01:02||COMPLETED|",
+		"7.batch|02:00:00|1|1|0:0|01:02.345|cpu=00:01:02,gres/gpumem=0,gres/gpuutil=0|COMPLETED|",
+		"7.0|01:58:00|1|1|0:0|1-00:00:00|cpu=1-00:00:00,fs/disk=17,gres/gpumem=9G,gres/gpuutil=350,mem=12K|COMPLETED|",
+	}), Status{ElapsedSeconds: 7200})
+	if r.CPUSeconds != 86462 || r.BusyGPUs != 3.5 || r.Tasks != 1 {
+		t.Errorf("got %+v", r)
+	}
+}
