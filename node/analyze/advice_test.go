@@ -128,7 +128,7 @@ func TestAdvice(t *testing.T) {
 		append(slices.Repeat([]synthetic{busy()}, 25), synthetic{executors: 8, tasks: 3200})...)
 	check("local", "none local-mode", oversized(manager("local")))
 	check("streaming", "none streaming", oversized(func(e *model.Execution) { e.Class = model.ClassStreaming }))
-	check("dropped task events", "none no-stages", oversized(func(e *model.Execution) { e.Graph.Stages[0].Tasks = 900 }))
+	check("dropped task events", "none lost-events", oversized(func(e *model.Execution) { e.Graph.Stages[0].Tasks = 900 }))
 	check("only failures", "none no-success", oversized(fails))
 
 	check("spare heap", "reduce-memory memory-spare executor.memory=8g executor.memoryOverhead=4g", busy(peak(2)))

@@ -109,7 +109,7 @@ func TestALogThatLostEventsGivesNoAdvice(t *testing.T) {
 		l := nightly()
 		l.intercept = func(_ *logWriter, event string, fields object) bool { return !lost(event, fields) }
 		advice := analyzeNights(t, l, l, l).GetAdvice()
-		if advice.GetAction() != "none" || !strings.Contains(advice.GetReason().GetText(), "eventqueue.capacity") {
+		if brief(advice) != "none lost-events" || !strings.Contains(advice.GetReason().GetText(), "eventqueue.capacity") {
 			t.Errorf("without %s: %s: %s", name, brief(advice), advice.GetReason().GetText())
 		}
 	}

@@ -241,12 +241,14 @@ func (p *Planner) keep(candidates []model.Configuration) Advice {
 	return because(finding.NoSaving, scaling.MinSaving, p.rules.Limit())
 }
 
+// LostEvents is the reason to give no advice from a log that lacks part of its work.
+const LostEvents finding.Kind = "lost-events"
+
 func (p *Planner) whyNoStages() finding.Finding {
-	reason := finding.New(finding.NoStages)
 	if latest := p.job.Latest; latest.Logged() && latest.Log.LostEvents {
-		return reason.With("Events are missing from the latest log. If the driver reports dropped events, raise spark.scheduler.listenerbus.eventqueue.capacity.")
+		return finding.New(LostEvents).With("Events are missing from the latest log, so busy executors would look idle. If the driver reports dropped events, raise spark.scheduler.listenerbus.eventqueue.capacity.")
 	}
-	return reason
+	return finding.New(finding.NoStages)
 }
 
 // decisiveVetoes returns, by rule, the first veto of a candidate that would otherwise have been advised.
