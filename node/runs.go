@@ -33,8 +33,13 @@ func (a *App) listRuns(ctx context.Context, f private.Filter, token string, size
 		return nil, err
 	}
 	out := &karasuv1.ListRunsResponse{Total: uint32(page.Total), NextPageToken: page.Next}
-	for _, r := range page.Runs {
+	verdicts, err := a.advisor.WhyIgnored(ctx, page.Runs)
+	if err != nil {
+		return nil, err
+	}
+	for i, r := range page.Runs {
 		out.Runs = append(out.Runs, wire.FromRun(r))
+		out.Runs[i].Ignored = string(verdicts[i])
 	}
 	if f.Job != "" && page.Total == 0 {
 		out.KnownJobs, err = a.jobs(ctx)

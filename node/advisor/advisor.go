@@ -104,6 +104,7 @@ type Advisor struct {
 	Options
 	methods methods
 	jobs    *jobs.Loader
+	judge   jobs.Judge
 	// searches serialises the requests of each job's search.
 	searches  joblock.Locks
 	known     knowledge
@@ -126,6 +127,7 @@ func New(o Options) (*Advisor, error) {
 		return nil, err
 	}
 	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all, stopWatching: func() {}}
+	a.judge = jobs.Judge{Loader: a.jobs, Catalog: o.Catalog, Labels: o.Labels}
 	a.models = prediction.New(prediction.Sources{
 		Organisation: o.Organisation, Catalog: o.Catalog, Lookup: o.Lookup,
 		Runs: a.historyRuns, Subscribe: o.Runs.Subscribe, PeerModels: a.peersRuntimeModels,

@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -31,7 +32,7 @@ func (t *evidence) notes() []string {
 	for _, f := range t.job.InputMemoryWarnings() {
 		out = append(out, advice.AsClause(report.Finding(report.FindingInputMemory, f.Figures...).GetText()))
 	}
-	if n := t.job.InitialFailures; n > 0 {
+	if n := len(history.With(t.job.Judged(), history.InitialFailure)); n > 0 {
 		out = append(out, fmt.Sprintf("ignoring %s before the job's first success on the same configuration", english.Plural(n, "failed run", "")))
 	}
 	if t.job.Memory().Bound() {
@@ -89,7 +90,7 @@ func by(quantity func(model.Configuration) float64) func(a, b model.Configuratio
 func (t *evidence) inputNote() string {
 	var seen []float64
 	want := t.workload.InputBytes
-	for _, r := range t.plausible(t.runs) {
+	for _, r := range t.counted {
 		if r.Outcome == model.OK && r.Workload.InputBytes > 0 {
 			seen = append(seen, r.Workload.InputBytes)
 		}

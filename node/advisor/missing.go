@@ -71,7 +71,7 @@ func (a *Advisor) searchNotes(ev *evaluation) []string {
 		out = append(out, text)
 	}
 	if e.Incumbent >= 0 {
-		if text := mixedOutcomes(t.runs[min(t.job.InitialFailures, len(t.runs)):], p.Candidates[e.Incumbent].Configuration); text != "" {
+		if text := mixedOutcomes(t.counted, p.Candidates[e.Incumbent].Configuration); text != "" {
 			out = append(out, text)
 		}
 	}

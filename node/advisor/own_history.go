@@ -20,9 +20,17 @@ const (
 	maxHistoryWorkloads = 250
 )
 
-// historyRuns returns the runs that the general model of an algorithm is fitted to: all of
-// them, or of a large history the newest runs of a fixed sample of workloads.
+// historyRuns returns the runs that the general model of an algorithm is fitted to.
 func (a *Advisor) historyRuns(ctx context.Context, of prediction.Scope) ([]model.Run, error) {
+	runs, err := a.sampleHistory(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	return a.judge.Counted(ctx, runs)
+}
+
+// sampleHistory returns all runs of a scope, or of a large history the newest runs of a fixed sample of workloads.
+func (a *Advisor) sampleHistory(ctx context.Context, of prediction.Scope) ([]model.Run, error) {
 	if of.Job != "" {
 		return a.selectRuns(ctx, private.Filter{Job: of.Job, Framework: of.Framework, Algorithm: of.Algorithm, Latest: job.MaxRuns})
 	}

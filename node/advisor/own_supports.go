@@ -78,10 +78,16 @@ func (a *Advisor) summarise(ctx context.Context, w private.WorkloadCount) (ownSu
 	cache, ok := a.Runs.(share.Cache)
 	if !ok || !cache.Cached(private.CachedSummary, w.Workload, w.Revision, &s) || !s.Matches(min(w.Runs(), f.Latest), a.plainLookup) {
 		runs, err := a.selectRuns(ctx, f)
-		if err != nil || len(runs) == 0 {
+		if err != nil {
 			return ownSupport{}, err
 		}
-		if s = share.NewStoredSummary(share.GroupRuns(runs)[0], a.Pseudonyms, a.plainLookup); ok {
+		counted, err := a.judge.Counted(ctx, runs)
+		if err != nil || len(counted) == 0 {
+			return ownSupport{}, err
+		}
+		s = share.NewStoredSummary(share.GroupRuns(counted)[0], a.Pseudonyms, a.plainLookup)
+		s.Runs = len(runs) // as Matches is asked
+		if ok {
 			if err := cache.Cache(private.CachedSummary, w.Workload, w.Revision, s); err != nil {
 				return ownSupport{}, err
 			}

@@ -137,7 +137,11 @@ func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo 
 // forecastBellamy predicts with Bellamy's network. known is nil for a job without runs.
 func (a *Advisor) forecastBellamy(ctx context.Context, q prediction.BellamyQuestion, known *request, limit float64) (*predictions, error) {
 	if known != nil {
-		q.Runs = known.past.runs
+		e, err := a.assess(ctx, *known, jobRuns{runs: known.past.runs})
+		if err != nil {
+			return nil, err
+		}
+		q.Runs = e.counted
 	}
 	network, err := a.models.Bellamy(ctx, q)
 	if err != nil {
@@ -284,7 +288,7 @@ func (a *Advisor) defaultSweepNodes(w model.Workload, machines []catalog.Machine
 		return nodes
 	}
 	own := known.ownScaleOuts()
-	for _, r := range known.past.doubts.plausible(known.past.runs) {
+	for _, r := range known.past.counted {
 		if r.Trial && r.Outcome == model.OK {
 			own = append(own, r.Configuration.ScaleOut)
 		}

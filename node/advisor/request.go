@@ -62,9 +62,10 @@ type request struct {
 
 // past is the workload's stored runs when a request begins.
 type past struct {
-	runs     []model.Run
+	runs []model.Run
+	// screened has the verdicts that need no assessment, and counted the runs that pass them.
 	screened history.History
-	doubts   doubts
+	counted  []model.Run
 }
 
 // begin makes a request of settings as a client gives them, and fetches what peers know of its topic
@@ -142,7 +143,7 @@ func (a *Advisor) newRequest(ctx context.Context, s *karasuv1.SearchSettings, st
 		return r, err
 	}
 	screened := h.Screened(a.machines(r))
-	r.past = past{runs: stored, screened: screened, doubts: doubtsOf(screened)}
+	r.past = past{runs: stored, screened: screened, counted: countedOf(stored, screened.Runs)}
 	return r, nil
 }
 

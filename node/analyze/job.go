@@ -134,21 +134,29 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 }
 
 // addDetails adds what only the view of a single job shows.
-func (s *Service) addDetails(a *analysis) {
-	runs := a.runs
+func (s *Service) addDetails(ctx context.Context, a *analysis) error {
+	runs := history.Plain(history.Chronological(history.Wrap(a.runs[max(0, len(a.runs)-job.MaxRuns):])))
+	verdicts := make([]history.Verdict, len(runs))
+	if judge, ok := s.peers.(*advisor.Advisor); ok {
+		var err error
+		if verdicts, err = judge.WhyIgnored(ctx, runs); err != nil {
+			return err
+		}
+	}
 	if j := a.job; j != nil && j.Runs() > 0 {
 		a.Advice.RuledOut = advice.RuledOut(j, j.ExplainAdvice(j.Candidates(), a.advice))
 	}
 	if b := a.GetAdvice().GetBacktest(); b != nil {
 		b.Sample = advice.Sample(a.job, a.advice.Size)
 	}
-	for _, r := range history.Chronological(history.Wrap(runs[max(0, len(runs)-job.MaxRuns):])) {
+	for i, r := range runs {
 		c := r.Configuration
 		a.History = append(a.History, &karasuv1.AnalyzedRun{
 			Id: r.ID(), Start: advice.Timestamp(r.Start), Outcome: r.Outcome.String(), MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut),
 			RuntimeSeconds: r.RuntimeSeconds, InputBytes: r.Workload.InputBytes,
-			CostUsd: s.prices.spent(&r.Run),
+			CostUsd: s.prices.spent(&r), Ignored: string(verdicts[i]),
 		})
 	}
 	a.reports.addHistory(a.JobAnalysis)
+	return nil
 }

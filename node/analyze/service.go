@@ -124,7 +124,9 @@ func (s *Service) Job(ctx context.Context, r *karasuv1.AnalyzeJobRequest) (*kara
 	if a == nil {
 		return nil, s.unknownJob(ctx, name)
 	}
-	s.addDetails(a)
+	if err := s.addDetails(ctx, a); err != nil {
+		return nil, err
+	}
 	all, err := s.source.jobs(ctx)
 	if err != nil {
 		return nil, err

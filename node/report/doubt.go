@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -49,3 +50,6 @@ func describeDoubtfulJob(doubts []*karasuv1.Doubt) string {
 func AskOperatorToApprove(operatorJob string) string {
 	return "ask the site's operator to run: karasu share approve --job " + terminal.ShellWord(operatorJob)
 }
+
+// WhyIgnored describes a value of [karasuv1.Run.Ignored].
+func WhyIgnored(verdict string) string { return Clean(history.Verdict(verdict).Reason()) }

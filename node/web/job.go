@@ -117,6 +117,9 @@ type runRow struct {
 	Trial, Missed bool
 }
 
+// WhyIgnored is "" if the run counts.
+func (r runRow) WhyIgnored() string { return report.WhyIgnored(r.GetIgnored()) }
+
 // runs returns the history, oldest first.
 func (v *jobView) runs() []runRow {
 	// A run that is not stored has no ID, and is identified by its start.

@@ -54,7 +54,7 @@ func (v *jobView) historyChart(title string, unit chart.Unit, value func(runRow)
 	if slices.ContainsFunc(runs, func(r runRow) bool { return r.GetStart() == "" }) {
 		c.XLabel, c.X = "Run number", chart.Count
 	}
-	var line, ordinary, trials, failed, changes []chart.Point
+	var line, ordinary, trials, ignored, failed, changes []chart.Point
 	for i, r := range runs {
 		p := chart.Point{X: float64(i + 1), Y: value(r), Tip: r.tip()}
 		if c.X == chart.Time {
@@ -64,18 +64,21 @@ func (v *jobView) historyChart(title string, unit chart.Unit, value func(runRow)
 		case p.Y == 0:
 		case r.GetOutcome() != model.OK.String():
 			failed = append(failed, p)
+		case r.GetIgnored() != "":
+			ignored = append(ignored, p)
 		case r.Trial:
 			trials, line = append(trials, p), append(line, chart.Point{X: p.X, Y: p.Y})
 		default:
 			ordinary, line = append(ordinary, p), append(line, chart.Point{X: p.X, Y: p.Y})
 		}
 	}
-	if len(line)+len(failed) < 2 {
+	if len(line)+len(ignored)+len(failed) < 2 {
 		return c
 	}
 	c.Add("", chart.Line, chart.Pale, line...)
 	c.Add("Run", chart.Dots, chart.Primary, ordinary...)
 	c.Add("Trial", chart.Triangles, chart.Warning, trials...)
+	c.Add("Ignored", chart.Dots, chart.Muted, ignored...)
 	c.Add("Failed", chart.Squares, chart.Bad, failed...)
 	for _, change := range v.GetChanges() {
 		if c.X == chart.Time {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -24,5 +25,14 @@ func TestAnObservedJobOfUnknownSizeHasPages(t *testing.T) {
 	}
 	if _, body := user.fetch(t, "job?name=etl.load", ""); strings.Count(body, ">missed deadline</span>") != 1 {
 		t.Errorf("one run missed its deadline:\n%s", body)
+	}
+}
+
+func TestAJobsPageSaysWhyARunDoesNotCount(t *testing.T) {
+	d, runs := newDaemon(t, "acme"), daily("etl", 0, 5, 600)
+	runs[2].Timing = model.TimingClockGap
+	d.store(t, runs)
+	if _, body := login(t, d.Server).fetch(t, "job?name=etl", ""); strings.Count(body, "Ignored: the clock jumped") != 1 {
+		t.Errorf("one run is no measurement:\n%s", body)
 	}
 }

@@ -18,6 +18,8 @@ const (
 	Dismissed Decision = "dismissed"
 	// Upheld means that the user has revoked that approval.
 	Upheld Decision = "upheld"
+	// Inherited means that an earlier release held the runs, and that the user has not answered yet.
+	Inherited Decision = "inherited"
 )
 
 // prefix begins the names under which decisions are stored among the suspensions, where earlier releases ignore them.
@@ -27,7 +29,7 @@ func (d Decision) prefix() string { return "\x00" + string(d) + " " }
 func (a Approvals) Decisions() map[string]Decision {
 	out := map[string]Decision{}
 	for _, name := range a.Suspended {
-		for _, decision := range []Decision{Dismissed, Upheld} {
+		for _, decision := range []Decision{Dismissed, Upheld, Inherited} {
 			if id, found := strings.CutPrefix(name, decision.prefix()); found {
 				out[id] = decision
 			}
@@ -43,7 +45,7 @@ func (d *DB) Decide(ctx context.Context, ids []string, decision Decision) error 
 	}
 	return d.changeApprovals(ctx, Approvals{Jobs: ids}, func(t *kv.Txn, key []byte) error {
 		keyOf := func(d Decision) []byte { return approvalKey(d.prefix() + string(key[1:])) }
-		err := errors.Join(t.Delete(keyOf(Dismissed)), t.Delete(keyOf(Upheld)))
+		err := errors.Join(t.Delete(keyOf(Dismissed)), t.Delete(keyOf(Upheld)), t.Delete(keyOf(Inherited)))
 		if err != nil || decision == Undecided {
 			return err
 		}
@@ -86,4 +88,22 @@ func (d *DB) ApprovedRuns(ctx context.Context, id string) (description []byte, e
 		return nil, ctx.Err()
 	}
 	return description, err
+}
+
+// inheritedKey is among the cached results, which earlier releases ignore.
+const inheritedKey = string(cachePrefix) + "inherited"
+
+// InheritOnce makes the doubts that held returns [Inherited], unless that has been done in this database.
+func (d *DB) InheritOnce(ctx context.Context, held func() (ids []string, _ error)) error {
+	if len(d.cachedValue([]byte(inheritedKey))) > 0 {
+		return nil
+	}
+	ids, err := held()
+	if err == nil {
+		err = d.Decide(ctx, ids, Inherited)
+	}
+	if err != nil {
+		return err
+	}
+	return d.kv.Update(func(t *kv.Txn) error { return t.Set([]byte(inheritedKey), []byte{1}) })
 }

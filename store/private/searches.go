@@ -44,9 +44,7 @@ func (d *DB) PutSearch(ctx context.Context, s *karasuv1.Search, runs ...model.Ru
 		if _, err = addRuns(t, reports); err != nil {
 			return err
 		}
-		if err := touchLatest(ctx, d, t, s.GetSettings().GetWorkload().GetJob()); err != nil {
-			return err
-		}
+		t.touchJob(s.GetSettings().GetWorkload().GetJob())
 		return markMerged(t, s, s.GetImportedRuns()...)
 	})
 	if err != nil {
@@ -138,9 +136,7 @@ func (d *DB) DeleteSearch(ctx context.Context, job string) error {
 		if !present {
 			return noSearch(job)
 		}
-		if err := touchLatest(ctx, d, t, job); err != nil {
-			return err
-		}
+		t.touchJob(job)
 		return t.Delete(searchKey(job))
 	})
 	if err != nil {

@@ -83,11 +83,9 @@ func answersClaim(s *karasuv1.Search, imported *model.Run) bool {
 	return isClaimed && !isProduction && !endedBefore
 }
 
-// touchLatest gives a search's job a new revision, because what is known of the job includes the search's goal and result.
-func touchLatest(ctx context.Context, d *DB, t *indexTxn, job string) error {
-	latest, err := d.Runs(ctx, Filter{Job: job, Latest: 1})
-	if len(latest) > 0 {
-		t.touch(latest[0].Workload)
+// touchJob gives a job's workloads new revisions, because its search and its tuning help to decide which runs count.
+func (t *indexTxn) touchJob(job string) {
+	for _, e := range t.table.matching(Filter{Job: job}) {
+		t.touch(e.names)
 	}
-	return err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -29,7 +30,13 @@ func (d *DB) PutTuning(ctx context.Context, s *karasuv1.StoredTuning, add []mode
 	if err != nil {
 		return fmt.Errorf("tuning: %w: %w", model.ErrInvalid, err)
 	}
+	job := s.GetStatus().GetJob()
+	old, _ := d.GetTuning(ctx, job) // a missing or corrupt one has no verdicts
+	rejudged := !slices.EqualFunc(storedEntries(old), storedEntries(s), sameVerdict)
 	err = d.update(func(t *indexTxn) error {
+		if rejudged {
+			t.touchJob(job)
+		}
 		if _, err := addRuns(t, clean); err != nil {
 			return err
 		}
@@ -38,12 +45,21 @@ func (d *DB) PutTuning(ctx context.Context, s *karasuv1.StoredTuning, add []mode
 				return err
 			}
 		}
-		return t.Set(tuningKey(s.GetStatus().GetJob()), value)
+		return t.Set(tuningKey(job), value)
 	})
-	if err == nil && len(add)+len(remove) > 0 {
+	if err == nil && (rejudged || len(add)+len(remove) > 0) {
 		d.kv.Notify()
 	}
 	return err
+}
+
+// storedEntries returns the entries of a tuning that have a stored run.
+func storedEntries(s *karasuv1.StoredTuning) []*karasuv1.TunedRun {
+	return slices.DeleteFunc(slices.Clone(s.GetStatus().GetHistory()), func(e *karasuv1.TunedRun) bool { return e.GetStoredRunId() == "" })
+}
+
+func sameVerdict(a, b *karasuv1.TunedRun) bool {
+	return a.GetStoredRunId() == b.GetStoredRunId() && a.GetVerdict() == b.GetVerdict() && a.GetForgiven() == b.GetForgiven()
 }
 
 // GetTuning returns a job's tuning state, or [ErrNotFound].
@@ -76,7 +92,11 @@ func (d *DB) DeleteTuning(ctx context.Context, job string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return d.kv.Update(func(t *kv.Txn) error { return t.Delete(tuningKey(job)) })
+	defer d.kv.Notify()
+	return d.update(func(t *indexTxn) error {
+		t.touchJob(job)
+		return t.Delete(tuningKey(job))
+	})
 }
 
 func decodeTuning(key, value []byte) (*karasuv1.StoredTuning, error) {

@@ -90,6 +90,14 @@ func (d *DB) SelectWorkloads(ctx context.Context, f Filter) ([]WorkloadCount, er
 	return d.describe(ctx, d.table.matching(f))
 }
 
+// Revision returns a workload's [WorkloadCount.Revision], or 0 if it has no runs.
+func (d *DB) Revision(w model.Workload) uint64 {
+	if e := d.table.get(idOf(w)); e != nil {
+		return e.revision
+	}
+	return 0
+}
+
 // describe counts the runs of entries, in a snapshot that is at least as new as they are.
 func (d *DB) describe(ctx context.Context, entries []*workloadEntry) ([]WorkloadCount, error) {
 	out := make([]WorkloadCount, 0, len(entries))

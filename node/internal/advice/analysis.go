@@ -226,7 +226,7 @@ func warnings(j *sizing.Assessment, advice *karasuv1.SizingAdvice, stored int) (
 	warn(len(runs) < stored, report.FindingOtherRuns, float64(stored-len(runs)))
 	warn(!j.Machine(j.Current()).Rate.Known(), report.FindingNoPrice)
 	warn(j.Latest.Chosen && calendar.Of(j.History).Varies(), report.FindingSizedPerRun)
-	if short := slices.DeleteFunc(runs, func(r *history.Run) bool { return !r.Incomplete }); len(short) > 0 {
+	if short := history.With(runs, history.Incomplete); len(short) > 0 {
 		warn(true, report.FindingIncomplete, float64(len(short)), float64(short[len(short)-1].Start.Unix()))
 	}
 	if input := j.InputBytes; input > 0 {

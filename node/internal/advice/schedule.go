@@ -52,7 +52,10 @@ func runsPerMonth(j *sizing.Assessment) *float64 {
 	if times == 0 {
 		return nil
 	}
-	return new(times * float64(len(slices.DeleteFunc(recent, func(r *history.Run) bool { return r.Outcome != j.Latest.Outcome || r.Excluded }))))
+	isExceptional := func(r *history.Run) bool {
+		return r.Outcome != j.Latest.Outcome || r.Verdict.Is(history.OtherContext, history.Excused, history.Forgiven, history.Backfill)
+	}
+	return new(times * float64(len(slices.DeleteFunc(recent, isExceptional))))
 }
 
 // addSavings adds the saving of a typical run, and the monthly figures: the sum of the last month's

@@ -7,10 +7,8 @@ package doubt
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 )
 
 // Kind is the reason for a doubt.
@@ -83,37 +81,4 @@ const maxBusyShare = 0.65
 // ExplainsFlatCurve reports whether the log of a job's largest size shows that it had too few tasks for its slots.
 func ExplainsFlatCurve(log *model.Execution) bool {
 	return log.Tasks.Count > 0 && log.Tasks.Seconds <= maxBusyShare*log.Cluster.CoreSeconds
-}
-
-// sameWorkFactor is how far a production run may be from the trials on its size, and still be taken for the same work.
-const sameWorkFactor = 1.25
-
-// WithoutOtherWork returns the runs that form a workload's curve. A simulation is studied with a short
-// benchmark and then runs for longer, and its input size does not show that. A run after the trials,
-// or one of karasu run, therefore counts only if it agrees with one of them.
-func WithoutOtherWork(runs []model.Run, style model.Style) []model.Run {
-	if style != model.ComputeBound {
-		return runs
-	}
-	studied := map[model.Configuration][]float64{}
-	var begun time.Time
-	for _, r := range runs {
-		if !r.Trial || r.Outcome != model.OK {
-			continue
-		}
-		if len(studied) == 0 || r.Start.Before(begun) {
-			begun = r.Start
-		}
-		studied[r.Configuration] = append(studied[r.Configuration], r.RuntimeSeconds)
-	}
-	if len(studied) < 2 {
-		return runs
-	}
-	return slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool {
-		agrees := func(seconds float64) bool {
-			return max(seconds/r.RuntimeSeconds, r.RuntimeSeconds/seconds) <= sameWorkFactor
-		}
-		isProduction := !r.Trial && (r.Start.After(begun) || job.IsProduction(r.Origin))
-		return isProduction && !slices.ContainsFunc(studied[r.Configuration], agrees)
-	})
 }

@@ -3,12 +3,9 @@ package doubt
 import (
 	"math"
 	"math/rand/v2"
-	"reflect"
 	"testing"
-	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 )
 
 // doubling returns a curve on 1, 2, 4 and more nodes.
@@ -98,20 +95,5 @@ func TestTrueCurvesPassAndFalseOnesDoNot(t *testing.T) {
 				t.Fatalf("got %q, want %q for %+v", got, want, points)
 			}
 		}
-	}
-}
-
-func TestOtherWorkIsNotPartOfAStudy(t *testing.T) {
-	run := func(day, nodes int, seconds float64) model.Run {
-		return model.Run{Configuration: model.Configuration{MachineType: "batch", ScaleOut: nodes}, RuntimeSeconds: seconds, Outcome: model.OK, Start: time.Unix(0, 0).AddDate(0, 0, day)}
-	}
-	first, second, beforeRestart := run(5, 1, 100), run(5, 2, 50), run(1, 2, 100)
-	first.Trial, second.Trial, beforeRestart.Origin = true, true, job.ProductionOrigin+"1"
-	movedToSite := run(2, 2, 900)
-	movedToSite.Origin = "user:ada/" + job.ProductionOrigin + "2"
-	imported, agreeing, longer := run(1, 4, 30), run(6, 2, 52), run(6, 2, 500)
-	want := []model.Run{imported, first, second, agreeing}
-	if got := WithoutOtherWork(append([]model.Run{beforeRestart, movedToSite, longer}, want...), model.ComputeBound); !reflect.DeepEqual(got, want) {
-		t.Errorf("the curve has the runs %+v", got)
 	}
 }

@@ -92,18 +92,22 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 		}
 		for _, id := range e.GetOtherStoredRunIds() {
 			if other := byID[id]; other != nil {
-				r.Log, other.Log, other.Excluded = r.Log.Join(other.Log), nil, true
+				r.Log, other.Log, other.Verdict = r.Log.Join(other.Log), nil, history.OtherContext
 			}
 		}
 		applyEntry(r, e, requested)
 		tuned = append(tuned, r)
 		// Resuming forgets bad runs, but not the peak that may have caused one.
 		peak := r.Outcome == model.OK && e.GetInputBytes() > params.MaxInputGrowth*latest.InputBytes
-		r.Excluded = r.Excluded || r.Forgiven && !e.GetOnBaseline() && harm.Verdict(e.GetVerdict()).Harmful() && !peak
+		wasHarmful := !e.GetOnBaseline() && harm.Verdict(e.GetVerdict()).Harmful()
+		if wasHarmful && r.Forgiven && !peak {
+			history.Exclude(history.Forgiven, r)
+		}
 	}
 	if len(overheads) > 0 {
 		h.Overhead = stats.Median(overheads)
 	}
+	history.MarkUnmeasured(h.Runs)
 	history.ExcludeBursts(tuned)
 	history.MarkIncomplete(h.Runs)
 	return h
@@ -158,7 +162,9 @@ func applyEntry(r *history.Run, e *karasuv1.TunedRun, requested bool) {
 	r.Tuning, r.Outcome = TuningOf(e), cmp.Or(outcome(e), r.Outcome)
 	r.Start, r.RuntimeSeconds, r.Workload.InputBytes = Start(e), e.GetRuntimeSeconds(), e.GetInputBytes()
 	r.Timing = cmp.Or(model.Timing(e.GetTiming()), r.Timing)
-	r.Excluded = wasDisturbed(e)
+	if wasDisturbed(e) {
+		r.Verdict = history.Excused
+	}
 	r.Lost = e.GetVerdict() == string(harm.Lost)
 	if c := Configuration(e.GetConfiguration()); requested && c.ScaleOut > 0 {
 		if r.Configuration = c; e.GetImported() {

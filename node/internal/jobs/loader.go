@@ -58,6 +58,8 @@ type Loader struct {
 	summaries map[string]*karasuv1.StoredTuning
 
 	unfinished unfinished
+	// judgements has the latest of each workload, by its identity.
+	judgements sync.Map
 }
 
 type cachedLog struct {

@@ -171,9 +171,9 @@ func (a *Models) histories(ctx context.Context, of Scope) (all []predict.History
 	return all, skipped, apart, nil
 }
 
-// groupRuns groups the runs that a model is of by context, without the implausible ones.
+// groupRuns groups the runs that a model is of by context.
 func (a *Models) groupRuns(runs []model.Run, of Scope) (all []predict.History, skipped predict.Skipped, apart int) {
-	runs = slices.DeleteFunc(model.PlausibleRuns(runs, a.Lookup.Resources), func(r model.Run) bool {
+	runs = slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool {
 		w := r.Workload
 		if of.Without != "" && w.Identity() == of.Without {
 			return true

@@ -23,6 +23,8 @@ type finding struct {
 	decision private.Decision
 	// replaced is true if the workload had an approval, which has ended with its runs.
 	replaced bool
+	// lifted is true if only runs that do not count give the doubt.
+	lifted bool
 }
 
 type findings []finding
@@ -49,14 +51,36 @@ func (all findings) ids() (ids []string) {
 	return ids
 }
 
-// findingsIn checks some workloads.
-func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCount) (all findings, _ error) {
-	version := s.catalog.Version()
-	for _, w := range workloads {
-		doubts, err := s.reviewed(ctx, w, version)
+// findingsIn checks some workloads. A lifted doubt lasts only if it held the workload before an upgrade.
+func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCount) (findings, error) {
+	if err := s.inheritHolds(ctx); err != nil {
+		return nil, err
+	}
+	all, err := s.allFindingsIn(ctx, workloads)
+	hasLapsed := func(f finding) bool { return f.lifted && (f.decision == private.Undecided || f.replaced) }
+	return slices.DeleteFunc(all, hasLapsed), err
+}
+
+// inheritHolds keeps an upgrade from publishing a workload that was held for a run that no longer counts.
+func (s *Service) inheritHolds(ctx context.Context) error {
+	return s.private.InheritOnce(ctx, func() ([]string, error) {
+		workloads, err := s.private.Workloads(ctx)
 		if err != nil {
 			return nil, err
 		}
+		all, err := s.allFindingsIn(ctx, workloads)
+		return all.where(func(f finding) bool { return f.lifted && f.decision == private.Undecided }).ids(), err
+	})
+}
+
+func (s *Service) allFindingsIn(ctx context.Context, workloads []private.WorkloadCount) (all findings, _ error) {
+	version := s.catalog.Version()
+	for _, w := range workloads {
+		r, err := s.reviewed(ctx, w, version)
+		if err != nil {
+			return nil, err
+		}
+		doubts := slices.Concat(r.Doubts, r.Lifted)
 		if len(doubts) == 0 {
 			continue
 		}
@@ -64,8 +88,8 @@ func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCo
 		if err != nil {
 			return nil, err
 		}
-		for _, d := range doubts {
-			all = append(all, finding{Doubt: d, workload: w.Workload, replaced: replaced})
+		for i, d := range doubts {
+			all = append(all, finding{Doubt: d, workload: w.Workload, replaced: replaced, lifted: i >= len(r.Doubts)})
 		}
 	}
 	if len(all) == 0 {

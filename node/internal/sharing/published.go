@@ -120,7 +120,7 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 	if err != nil || len(curve.sizes) == 0 || slices.ContainsFunc(open, isUpheld) {
 		return nil, err
 	}
-	runs, err := s.curveRuns(ctx, w)
+	_, runs, err := s.runsOf(ctx, w)
 	if err != nil || len(runs) == 0 {
 		return nil, err
 	}

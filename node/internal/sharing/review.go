@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/doubt"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -17,7 +18,7 @@ import (
 const minCachedRuns = 8
 
 // rulesVersion outdates stored reviews. Raise it when the rules or the fields of a doubt change.
-const rulesVersion = 2
+const rulesVersion = 3
 
 // review is the result of the check for one revision of a workload.
 type review struct {
@@ -25,6 +26,8 @@ type review struct {
 	Basis    string
 	Revision uint64
 	Doubts   []doubt.Doubt
+	// Lifted are the further doubts of releases up to 0.7.0, which also checked most runs that do not count.
+	Lifted []doubt.Doubt
 }
 
 // reviews holds the latest review of each workload, by its identity.
@@ -48,35 +51,43 @@ func (r *reviews) put(w model.Workload, result review) {
 	r.latest[w.Identity()] = result
 }
 
-// reviewed returns all doubts about a workload, including those that the user has dismissed.
-func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalogVersion string) ([]doubt.Doubt, error) {
+// reviewed returns all doubts about a workload, whatever the user has decided on them.
+func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalogVersion string) (review, error) {
 	basis := fmt.Sprint(rulesVersion, s.labels.StyleOf(w.Workload.Topic()), catalogVersion)
 	isCurrent := func(r review) bool { return r.Basis == basis && r.Revision == w.Revision }
 	if r := s.reviews.get(w.Workload); isCurrent(r) {
-		return r.Doubts, nil
+		return r, nil
 	}
 	var r review
 	worthCaching := w.Runs() >= minCachedRuns
 	if worthCaching && s.private.Cached(private.CachedDoubts, w.Workload, w.Revision, &r) && isCurrent(r) {
 		s.reviews.put(w.Workload, r)
-		return r.Doubts, nil
+		return r, nil
 	}
-	runs, err := s.curveRuns(ctx, w.Workload)
+	stored, counted, err := s.runsOf(ctx, w.Workload)
 	if err != nil {
-		return nil, err
+		return r, err
 	}
-	r = review{basis, w.Revision, s.check(ctx, runs)}
+	r = review{Basis: basis, Revision: w.Revision, Doubts: s.check(ctx, counted)}
+	if len(counted) < len(stored) {
+		isOtherWork := history.OtherWorkOf(stored, false, s.labels.StyleOf(w.Workload.Topic()))
+		r.Lifted = slices.DeleteFunc(s.check(ctx, slices.DeleteFunc(stored, isOtherWork)), func(old doubt.Doubt) bool {
+			return slices.ContainsFunc(r.Doubts, func(d doubt.Doubt) bool { return d.ID(w.Workload) == old.ID(w.Workload) })
+		})
+	}
 	s.reviews.put(w.Workload, r)
 	if worthCaching {
 		err = s.private.Cache(private.CachedDoubts, w.Workload, w.Revision, r)
 	}
-	return r.Doubts, err
+	return r, err
 }
 
-// curveRuns returns the runs of a workload that its records are based on.
-func (s *Service) curveRuns(ctx context.Context, w model.Workload) ([]model.Run, error) {
-	runs, err := s.private.Runs(ctx, private.Filter{Workload: &w})
-	return doubt.WithoutOtherWork(runs, s.labels.StyleOf(w.Topic())), err
+// runsOf returns the runs of a workload, and those of them that its records are based on.
+func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted []model.Run, err error) {
+	if stored, err = s.private.Runs(ctx, private.Filter{Workload: &w}); err == nil {
+		counted, err = s.judge.Counted(ctx, stored)
+	}
+	return stored, counted, err
 }
 
 // check judges the runs of one workload by the curve that would be published of them.

@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/elastic"
 	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/node/internal/users"
 	"github.com/karasu-project/karasu/node/share"
@@ -25,7 +26,7 @@ import (
 // Options are the dependencies of a [Service]. All are required.
 type Options struct {
 	Config  config.Config
-	Private *private.DB
+	Private *jobs.Store
 	Commons *commons.DB
 	Signer  *commons.Signer
 	Catalog *catalog.Catalog
@@ -54,6 +55,7 @@ type Service struct {
 	signer   *commons.Signer
 	catalog  *catalog.Catalog
 	labels   labels.Rule
+	judge    jobs.Judge
 	finished func() []elastic.Finished
 	ignores  func(users.User) bool
 	logger   *slog.Logger
@@ -84,16 +86,22 @@ type Service struct {
 // New builds the service. It publishes nothing until [Service.Run].
 func New(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{
-		private: o.Private, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, labels: o.Labels, finished: o.Finished, logger: o.Logger,
+		private: o.Private.DB, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, labels: o.Labels, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
 		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
 		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores,
 		compared: comparisons{latest: map[string]comparison{}},
+		judge:    jobs.Judge{Loader: jobs.LoaderOf(o.Private), Catalog: o.Catalog, Labels: o.Labels},
 	}
 	s.stageModels.Near, s.throughputs.Near = o.Near, o.Near
 	policy, err := o.Config.Policy()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
+	}
+	if runs, err := s.private.CountRuns(ctx); err == nil && runs == 0 { // a new home must not inherit from its first import
+		if err := s.inheritHolds(ctx); err != nil {
+			return nil, err
+		}
 	}
 	secret, err := s.private.Secret(ctx)
 	if err != nil {
@@ -112,8 +120,8 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	}
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
 	s.publisher = &share.Publisher{
-		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private, Ledger: ledger,
-		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private}, Training: trainingSource{s}, Speeds: trainingSource{s},
+		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private.DB, Ledger: ledger,
+		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private.DB}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,
 			UsersFile: o.QuotaFile,

@@ -134,7 +134,7 @@ func (r *runSource) Runs(ctx context.Context, w model.Workload) ([]model.Run, er
 	if runs, isDoubtful := r.kept[w.Identity()]; isDoubtful {
 		return runs, nil
 	}
-	runs, err := r.service.curveRuns(ctx, w)
+	_, runs, err := r.service.runsOf(ctx, w)
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,8 @@
 package sizing
 
 import (
+	"slices"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/ensemble"
 	"github.com/karasu-project/karasu/node/internal/goal"
@@ -98,6 +100,16 @@ func Assess(r Request) *Assessment {
 		return assess(r)
 	}
 	return a
+}
+
+// Judge returns the runs of a request with the verdicts that [Assess] gives them. It fits a model only if a verdict
+// may depend on it.
+func Judge(r Request) []history.Run {
+	needsModel := func(run *history.Run) bool { return run.Trial || run.Chosen || run.Late }
+	if slices.ContainsFunc(r.History.Runs, needsModel) {
+		return Assess(r).All
+	}
+	return facts.Select(r.History, r.Goal, r.Machines).All
 }
 
 func assess(r Request) *Assessment {

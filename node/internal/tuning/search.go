@@ -208,7 +208,7 @@ func measurements(state *karasuv1.SearchState) []*karasuv1.SearchStep {
 		inputBytes := run.GetWorkload().GetInputBytes()
 		hadSameInput := max(inputBytes, searchedBytes) <= params.SameInput*min(inputBytes, searchedBytes)
 		isComparable := hadSameInput && run.GetStartUnixMillis() < lastTrial && !step.GetOutside()
-		completed := run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && !step.GetImplausible()
+		completed := run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && run.GetIgnored() == ""
 		informedSearch := run.GetTrial() || isComparable
 		return !completed || !informedSearch
 	})

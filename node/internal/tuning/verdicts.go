@@ -68,8 +68,8 @@ func (l *ledger) examine(e *karasuv1.TunedRun, run *history.Run) {
 		e.Result, e.Overdue, e.Note = unknown, true, "no result was reported"
 	}
 	examined := run != nil && (run.Logged() || !e.GetImported())
-	if examined && run.Incomplete != e.GetIncomplete() {
-		e.Incomplete, e.Result, e.Note = run.Incomplete, succeeded, ""
+	if examined && (run.Verdict == history.Incomplete) != e.GetIncomplete() {
+		e.Incomplete, e.Result, e.Note = !e.GetIncomplete(), succeeded, ""
 		if e.GetIncomplete() {
 			e.Note = incompleteNote
 		}

@@ -2090,8 +2090,10 @@ type AnalyzedRun struct {
 	RuntimeSeconds float64  `protobuf:"fixed64,6,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
 	InputBytes     float64  `protobuf:"fixed64,7,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
 	CostUsd        *float64 `protobuf:"fixed64,8,opt,name=cost_usd,json=costUsd,proto3,oneof" json:"cost_usd,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in Run.
+	Ignored       string `protobuf:"bytes,9,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AnalyzedRun) Reset() {
@@ -2178,6 +2180,13 @@ func (x *AnalyzedRun) GetCostUsd() float64 {
 		return *x.CostUsd
 	}
 	return 0
+}
+
+func (x *AnalyzedRun) GetIgnored() string {
+	if x != nil {
+		return x.Ignored
+	}
+	return ""
 }
 
 var File_karasu_v1_analyze_proto protoreflect.FileDescriptor
@@ -2397,7 +2406,7 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\rRuntimeChange\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x16\n" +
 	"\x06factor\x18\x02 \x01(\x01R\x06factor\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"\x84\x02\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"\x9e\x02\n" +
 	"\vAnalyzedRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\tR\x05start\x12\x18\n" +
@@ -2407,7 +2416,8 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\x0fruntime_seconds\x18\x06 \x01(\x01R\x0eruntimeSeconds\x12\x1f\n" +
 	"\vinput_bytes\x18\a \x01(\x01R\n" +
 	"inputBytes\x12\x1e\n" +
-	"\bcost_usd\x18\b \x01(\x01H\x00R\acostUsd\x88\x01\x01B\v\n" +
+	"\bcost_usd\x18\b \x01(\x01H\x00R\acostUsd\x88\x01\x01\x12\x18\n" +
+	"\aignored\x18\t \x01(\tR\aignoredB\v\n" +
 	"\t_cost_usd2\xac\x01\n" +
 	"\x0eAnalyzeService\x12O\n" +
 	"\fAnalyzeFleet\x12\x1e.karasu.v1.AnalyzeFleetRequest\x1a\x1f.karasu.v1.AnalyzeFleetResponse\x12I\n" +

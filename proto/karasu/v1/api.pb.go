@@ -308,8 +308,11 @@ type Run struct {
 	// The run was a trial of a search. It is evidence, but not the size that the job has in production.
 	Trial bool `protobuf:"varint,11,opt,name=trial,proto3" json:"trial,omitempty"`
 	// Why the run may not be comparable with the job's others. Such a run is published only after approval.
-	Doubt         string `protobuf:"bytes,12,opt,name=doubt,proto3" json:"doubt,omitempty"`
-	Timing        Timing `protobuf:"varint,13,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
+	Doubt  string `protobuf:"bytes,12,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	Timing Timing `protobuf:"varint,13,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
+	// Why the run does not count, such as too-fast, disturbed or restarted; empty if it counts. The daemon sets it in
+	// lists of runs and in the steps of a search. More reasons may be added.
+	Ignored       string `protobuf:"bytes,14,opt,name=ignored,proto3" json:"ignored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -440,6 +443,13 @@ func (x *Run) GetTiming() Timing {
 		return x.Timing
 	}
 	return Timing_TIMING_UNSPECIFIED
+}
+
+func (x *Run) GetIgnored() string {
+	if x != nil {
+		return x.Ignored
+	}
+	return ""
 }
 
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
@@ -4823,7 +4833,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\x9d\x04\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xb7\x04\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -4841,7 +4851,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\abilling\x182 \x01(\v2\x15.karasu.v1.RunBillingR\abilling\x12\x14\n" +
 	"\x05trial\x18\v \x01(\bR\x05trial\x12\x14\n" +
 	"\x05doubt\x18\f \x01(\tR\x05doubt\x12)\n" +
-	"\x06timing\x18\r \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\"\x96\x03\n" +
+	"\x06timing\x18\r \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12\x18\n" +
+	"\aignored\x18\x0e \x01(\tR\aignored\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +

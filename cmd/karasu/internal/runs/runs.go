@@ -66,7 +66,7 @@ func (c runsListCmd) printPage(a *cmdutil.App, runs []*karasuv1.Run, first bool)
 	t := report.NewTable("ID", "START", "JOB", "DATASET", "TOPIC", ">INPUT", "CONFIGURATION", ">RUNTIME", "OUTCOME")
 	for _, r := range runs {
 		t.Add(report.Short(r.GetId()), startOf(r), report.Dash(report.TableName(r.GetWorkload().GetJob())), report.Dash(report.TableName(r.GetWorkload().GetDataset())), report.TopicOf(r.GetWorkload()),
-			report.Size(r.GetWorkload().GetInputBytes()), report.Configuration(r.GetConfiguration()), report.Seconds(r.GetRuntimeSeconds()), report.Outcome(r.GetOutcome()))
+			report.Size(r.GetWorkload().GetInputBytes()), report.Configuration(r.GetConfiguration()), report.Seconds(r.GetRuntimeSeconds()), outcomeOf(r))
 	}
 	text := t.String()
 	if !first {
@@ -74,6 +74,14 @@ func (c runsListCmd) printPage(a *cmdutil.App, runs []*karasuv1.Run, first bool)
 	}
 	_, err := io.WriteString(a.Stdout, text)
 	return err
+}
+
+// outcomeOf says how a run ended, and why it does not count if so.
+func outcomeOf(r *karasuv1.Run) string {
+	if r.GetIgnored() == "" {
+		return report.Outcome(r.GetOutcome())
+	}
+	return fmt.Sprintf("%s (ignored: %s)", report.Outcome(r.GetOutcome()), report.WhyIgnored(r.GetIgnored()))
 }
 
 // none says that nothing is there, and what is.

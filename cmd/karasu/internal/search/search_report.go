@@ -143,6 +143,8 @@ func stepOutcome(settings *karasuv1.SearchSettings, step *karasuv1.SearchStep) s
 	switch {
 	case step.GetImplausible():
 		return "implausible"
+	case o == karasuv1.Outcome_OUTCOME_OK && step.GetRun().GetIgnored() != "":
+		return "ok, but ignored"
 	case step.GetOutside() && step.GetValid():
 		return report.Outcome(o) + ", not a candidate"
 	case o != karasuv1.Outcome_OUTCOME_OK || step.GetValid():

@@ -51,7 +51,9 @@ func TestNightsDaysAndWeeklyPeaksAreSeparated(t *testing.T) {
 			r.RuntimeSeconds *= 4
 		}
 		// With a run missing, either time of day can be the majority of its week.
-		r.Excluded = r.Start.YearDay()%9 == r.Start.Hour()%9
+		if r.Start.YearDay()%9 == r.Start.Hour()%9 {
+			r.Verdict = history.Excused
+		}
 	})
 	for all, n := h.Runs, 60; n <= len(all); n++ {
 		h.Runs = all[:n]

@@ -74,10 +74,8 @@ func (j *Job) excludeFromLighterTimes() bool {
 		punctualWithLessWork := r.Chosen && !r.Late && j.ChangeSince(r) > params.OrdinarySlowdown
 		return punctualWithLessWork || j.superseded(r)
 	})
-	for _, r := range lighter {
-		r.Excluded, r.Outdated = true, true
-	}
-	j.Counted = seq.Filter(j.Counted, func(r *history.Run) bool { return !r.Excluded })
+	history.Exclude(history.Outdated, lighter...)
+	j.Counted = history.With(j.Counted, history.Counts)
 	return len(lighter) > 0
 }
 

@@ -165,7 +165,7 @@ func (j *Job) excludeConfounded(runs []*history.Run) {
 			neededForMoreInput := func(other *history.Run) bool {
 				return cluster.Smaller(r.Configuration, other.Configuration) && !r.Covers(other.Input())
 			}
-			exclude(slices.DeleteFunc(j.uncontrolled(runs[:i]), neededForMoreInput))
+			history.Exclude(history.Confounded, slices.DeleteFunc(j.uncontrolled(runs[:i]), neededForMoreInput)...)
 		}
 		controls = append(controls, r)
 	}

@@ -21,9 +21,9 @@ const (
 	shortID = 8
 )
 
-// Doubts returns a clause for users on each implausible run, with what to do about it.
+// Doubts returns a clause for users on the runs that are implausible, disturbed or no measurement.
 func (j *Job) Doubts() (clauses []string) {
-	doubted := j.History.Doubted()
+	doubted := history.Chronological(history.With(j.History.Runs, history.OddInput, history.TooFast, history.TooSlow))
 	for _, r := range seq.Last(doubted, namedDoubts) {
 		clause := fmt.Sprintf("%s on %s %s beside the job's other runs, so it is ignored and not published; repeat it to confirm it, or %s",
 			r.Name(), r.Configuration, describeDoubt(r), deletion(r))
@@ -35,12 +35,16 @@ func (j *Job) Doubts() (clauses []string) {
 	if len(doubted) > namedDoubts {
 		clauses = append(clauses, fmt.Sprintf("the job has %d implausible runs in all", len(doubted)))
 	}
-	for _, r := range j.Disturbed() {
+	for _, r := range history.With(j.History.Runs, history.Disturbed) {
 		what := "took " + finding.Seconds(r.RuntimeSeconds)
 		if r.Outcome != model.OK {
 			what = "did not complete"
 		}
 		clauses = append(clauses, fmt.Sprintf("a trial on %s %s, which another run there and the other sizes contradict, so it is ignored", r.Configuration, what))
+	}
+	unmeasured := history.With(j.History.Runs, history.Restarted, history.Ambiguous, history.ClockGap, history.Unstated)
+	for _, r := range seq.Last(unmeasured, namedDoubts) {
+		clauses = append(clauses, fmt.Sprintf("%s on %s is ignored and not published: %s", r.Name(), r.Configuration, r.Verdict.Reason()))
 	}
 	return clauses
 }
@@ -53,14 +57,11 @@ func (j *Job) doubtFindings() []finding.Finding {
 
 func describeDoubt(r *history.Run) string {
 	took := finding.Seconds(r.RuntimeSeconds)
-	if r.Doubt == model.OddInput {
+	if r.Verdict == history.OddInput {
 		gigabytes := strconv.FormatFloat(r.Workload.InputBytes/1e9, 'f', -1, 32)
 		return fmt.Sprintf("took %s for an input of %s GB, which is implausible", took, gigabytes)
 	}
-	if r.Doubt == model.TooSlow {
-		return fmt.Sprintf("took %s, which is implausibly long", took)
-	}
-	return fmt.Sprintf("took %s, which is implausibly short", took)
+	return fmt.Sprintf("took %s, which is %s", took, r.Verdict.Reason())
 }
 
 func deletion(r *history.Run) string {

@@ -248,8 +248,8 @@ func (j *Job) limitByOnset(r *history.Run, seconds float64) float64 {
 func (all onsets) admit(runs []*history.Run) {
 	for _, r := range runs {
 		covers := func(o onset) bool { return !r.Start.Before(o.start) && (o.lasts() || r.Start.Before(o.end)) }
-		if r.LateAnyway && slices.ContainsFunc(all, covers) {
-			r.Excluded = false
+		if r.Verdict == history.Excused && r.LateAnyway && slices.ContainsFunc(all, covers) {
+			r.Verdict = history.Counts
 		}
 	}
 }

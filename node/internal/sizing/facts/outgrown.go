@@ -120,7 +120,7 @@ func (j *Job) excludePassedPeaks(runs []*history.Run) {
 		case stopped == nil || !r.Completed():
 		case r.Configuration == baseline:
 			if hasLessWork := r.RuntimeSeconds < stopped.RuntimeSeconds; hasLessWork && r.HadInput(stopped.Input()) {
-				exclude(heavy)
+				history.Exclude(history.PassedPeak, heavy...)
 			}
 			stopped, heavy = nil, nil
 		case cluster.Smaller(baseline, r.Configuration) && r.OnlyRuntimeKnown() && !j.fitsTimeOf(stopped, r):

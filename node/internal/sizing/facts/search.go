@@ -82,11 +82,6 @@ func (j *Job) HasOutgrownSearch() bool {
 	return wasMoved || hasRecurred && j.Tunable()
 }
 
-// Disturbed returns the trials that a repeat has contradicted.
-func (j *Job) Disturbed() []*history.Run {
-	return seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Disturbed })
-}
-
 // StoppedEarly reports whether a trial was stopped only because it could not win.
 // It had neither missed the present target nor taken longer than a completed run, or linear scaling from the search's result, explains.
 // It is false within the search, whose history omits its result.

@@ -32,7 +32,7 @@ func (j *Job) Unrecovered(c model.Configuration) (out []*history.Run) {
 // failure excuses them, but does not show that the size was large enough.
 func (j *Job) attemptsOn(c model.Configuration) []*history.Run {
 	excused := seq.Filter(j.History.Runs, func(r *history.Run) bool {
-		return r.Excluded && r.Chosen && r.Outcome == model.Failed && r.Configuration == c
+		return r.Ignored() && r.Chosen && r.Outcome == model.Failed && r.Configuration == c
 	})
 	if len(excused) == 0 {
 		return j.On(c)

@@ -31,9 +31,9 @@ func (j *Job) excludeUnrelated(runs []*history.Run) {
 			return slices.ContainsFunc(j.otherWorkload, func(r *history.Run) bool { return r.Configuration == c })
 		}
 	}
-	exclude(seq.Filter(history.Completed(runs), func(r *history.Run) bool {
+	history.Exclude(history.Unrelated, seq.Filter(history.Completed(runs), func(r *history.Run) bool {
 		return r.Configuration != j.Current() && !r.Chosen && !r.Trial && unrelated(r.Configuration)
-	}))
+	})...)
 }
 
 // unrelatedSessions returns a test for the sizes whose sessions cannot be compared with those on the

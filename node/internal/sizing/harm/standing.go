@@ -56,7 +56,7 @@ func (f Fallback) String() string {
 // from before tuning.
 func Judge(attempts []*Attempt, before []*history.Run) Standing {
 	var s Standing
-	idles := slices.ContainsFunc(before, func(r *history.Run) bool { return r.Incomplete }) ||
+	idles := slices.ContainsFunc(before, func(r *history.Run) bool { return r.Verdict == history.Incomplete }) ||
 		slices.ContainsFunc(attempts, func(a *Attempt) bool { return a.Baseline && a.Incomplete })
 	recent, nextSuspension := window{}, params.HarmWindow
 	for i, a := range attempts {

@@ -21,7 +21,9 @@ func ExcludeBursts(chronological []*Run) {
 		return
 	}
 	for r := range inBurst {
-		r.Excluded = r.Excluded || r.Outcome == model.OK
+		if r.Outcome == model.OK && r.Verdict.Is(Counts, Excused) {
+			r.Verdict = Backfill
+		}
 		r.LateAnyway = false // the backfill explains it
 	}
 }

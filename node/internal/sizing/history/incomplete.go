@@ -15,7 +15,10 @@ import (
 // MarkIncomplete marks the successful runs that did not do the job's usual work. Spark logs a
 // success if the driver dies between two Spark jobs, and scripts can hide an exit code.
 func MarkIncomplete(runs []*Run) {
-	runs = seq.Filter(Chronological(runs), func(r *Run) bool { return r.Outcome == model.OK && (r.Chosen || !r.Excluded) })
+	runs = seq.Filter(Chronological(runs), func(r *Run) bool {
+		isJudgedByTuning := r.Chosen && r.Outcome == model.OK && !r.Timing.Partial()
+		return r.Completed() || isJudgedByTuning
+	})
 	markAmong(seq.Filter(runs, (*Run).Logged))
 	markAmong(seq.Filter(runs, func(r *Run) bool { return !r.Logged() }))
 }
@@ -28,11 +31,13 @@ func markAmong(runs []*Run) {
 	}
 	var short []*Run
 	for _, r := range runs {
-		r.Incomplete = r.fallsShort(usual)
+		if r.fallsShort(usual) {
+			r.Verdict = Incomplete
+		}
 		shrunk := !r.Dynamic() && r.Configuration.ScaleOut < usual[len(usual)-1].Configuration.ScaleOut
 		switch {
 		case r.Chosen:
-		case !r.Incomplete:
+		case r.Verdict != Incomplete:
 			usual, short = seq.Last(append(usual, r), params.UsualRuns), nil
 		case !shrunk:
 			short = append(short, r)
@@ -40,7 +45,7 @@ func markAmong(runs []*Run) {
 		// Short runs in a row, on a size that did the full work, mean that the job has changed.
 		if len(short) == params.ConfirmingStreak {
 			for _, s := range short {
-				s.Incomplete = false
+				s.Verdict = Counts
 			}
 			usual, short = short, nil
 		}

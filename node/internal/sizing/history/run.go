@@ -19,18 +19,12 @@ type Run struct {
 	// Log is nil unless the run has a Spark event log and is in the [Sample].
 	Log *sparklog.Log
 	Tuning
-	// Excluded runs say nothing about their configuration.
-	Excluded bool
-	// Outdated is true if the run is excluded only because the job has changed since. Package facts sets it.
-	Outdated bool
-	// Incomplete is set by [MarkIncomplete]. Such a run is ignored, or a failure if its verdict is Lost.
-	Incomplete, Lost bool
+	// Verdict is final only in the runs of an assessment, which are copies.
+	Verdict Verdict
+	// Lost is true if tuning holds the run against its size. It is then a failure even if it is [Incomplete].
+	Lost bool
 	// Archived is true if a client's report made the run, and the ledger has since dropped its class and verdict.
 	Archived bool
-	// Doubt is set by [History.Screened]. A doubted run is ignored.
-	Doubt model.Doubt
-	// Disturbed is true for a trial that a repeat has contradicted. It is ignored.
-	Disturbed bool
 	// OnSearchedSize is true if the run has the size of [History.Search] or, if that has none, the fastest size.
 	OnSearchedSize bool
 	// storedID is set if the run was changed in a way that changes its ID.
@@ -78,10 +72,7 @@ func Completed(runs []*Run) []*Run { return seq.Filter(runs, (*Run).Completed) }
 func (r *Run) Completed() bool { return r.Outcome == model.OK && !r.Ignored() }
 
 // Ignored reports whether the run counts neither for nor against its configuration.
-func (r *Run) Ignored() bool {
-	didNoWork := r.Incomplete && r.Outcome == model.OK
-	return r.Excluded || didNoWork || r.Disturbed || r.Doubt != model.NoDoubt || r.Timing.Partial() && r.Outcome == model.OK
-}
+func (r *Run) Ignored() bool { return r.Verdict != Counts }
 
 // StoredID returns the ID under which the run is stored.
 func (r *Run) StoredID() string {

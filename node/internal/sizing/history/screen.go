@@ -17,31 +17,28 @@ func (h History) Screened(machines cluster.Catalog) History {
 	if slices.ContainsFunc(h.Runs, hasNoUsualRuntime) {
 		return h
 	}
-	completed, doubts := Completed(h.Runs), map[*Run]model.Doubt{}
+	completed, verdicts := Completed(h.Runs), map[*Run]Verdict{}
 	resources := func(machineType string) model.Resources { return machines(machineType).Resources }
 	for i, doubt := range model.Doubts(Plain(completed), resources) {
 		if r := completed[i]; doubt != model.NoDoubt && !r.Chosen && !r.isLoggedQuietDay(completed) {
-			doubts[r] = doubt
+			verdicts[r] = implausible[doubt]
 		}
 	}
 	h.Runs = seq.Map(h.Runs, func(r *Run) *Run {
-		if doubts[r] == model.NoDoubt {
+		if verdicts[r] == Counts {
 			return r
 		}
 		doubted := *r
-		doubted.Doubt = doubts[r]
+		doubted.Verdict = verdicts[r]
 		return &doubted
 	})
 	return h
 }
 
+var implausible = map[model.Doubt]Verdict{model.OddInput: OddInput, model.TooFast: TooFast, model.TooSlow: TooSlow}
+
 // isLoggedQuietDay reports whether a short run is on a size with other runs, and has a log. Had it skipped
-// stages, it would be [Run.Incomplete].
+// stages, it would be [Incomplete].
 func (r *Run) isLoggedQuietDay(completed []*Run) bool {
 	return r.Logged() && slices.ContainsFunc(completed, func(other *Run) bool { return other != r && other.Configuration == r.Configuration })
-}
-
-// Doubted returns the runs that [History.Screened] doubts, oldest first.
-func (h History) Doubted() []*Run {
-	return Chronological(seq.Filter(h.Runs, func(r *Run) bool { return r.Doubt != model.NoDoubt }))
 }

@@ -48,7 +48,7 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 	raiseToTimeout(j, out)
 	markUnchecked(j, out)
 	for i := range j.All {
-		if r := &j.All[i]; r.Outdated {
+		if r := &j.All[i]; r.Verdict == history.Outdated {
 			out[r] = Comparison{Final: true}
 		}
 	}

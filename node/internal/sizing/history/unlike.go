@@ -1,0 +1,62 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+)
+
+// MarkUnmeasured marks the runs whose runtime does not measure their work. A trial that states no runtime
+// has only the time of its whole command, which cannot be compared with the times that most trials state.
+func MarkUnmeasured(runs []*Run) {
+	for _, r := range runs {
+		showsSizeAnyway := r.Outcome == model.Failed || r.OutOfTime
+		if r.Timing.Partial() && !showsSizeAnyway {
+			r.Verdict, r.LateAnyway = Verdict(r.Timing.String()), false
+		}
+	}
+	trials := seq.Filter(runs, func(r *Run) bool { return r.Trial && r.Completed() })
+	unstated := seq.Filter(trials, func(r *Run) bool { return r.Timing != model.TimingStated })
+	if 2*len(unstated) <= len(trials) {
+		Exclude(Unstated, unstated...)
+	}
+}
+
+// sameWorkFactor is how far a production run may be from the trials on its size, and still be taken for the same work.
+const sameWorkFactor = 1.25
+
+// OtherWorkOf returns a test for the runs that are not on a job's curve, although they show what production needs.
+//
+// Trials often time a short benchmark, and the input size does not show that. A study therefore takes other
+// runs only if they are imported measurements of a size without a trial. A simulation with trials on
+// several sizes takes a later run only if it agrees with one of them.
+func OtherWorkOf(runs []model.Run, isStudy bool, style model.Style) func(model.Run) bool {
+	trials := map[model.Configuration][]float64{}
+	var begun time.Time
+	for i := range runs {
+		if r := &runs[i]; r.Trial && r.Outcome == model.OK {
+			if len(trials) == 0 || r.Start.Before(begun) {
+				begun = r.Start
+			}
+			trials[r.Configuration] = append(trials[r.Configuration], r.RuntimeSeconds)
+		}
+	}
+	return func(r model.Run) bool {
+		if r.Trial || len(trials) == 0 {
+			return false
+		}
+		isProduction, onSameSize := job.IsProduction(r.Origin), trials[r.Configuration]
+		if isStudy && (isProduction || len(onSameSize) > 0) {
+			return true
+		}
+		agrees := func(seconds float64) bool {
+			return max(seconds/r.RuntimeSeconds, r.RuntimeSeconds/seconds) <= sameWorkFactor
+		}
+		wasBenchmarked := style == model.ComputeBound && len(trials) > 1
+		isLater := isProduction || r.Start.After(begun)
+		return wasBenchmarked && isLater && !slices.ContainsFunc(onSameSize, agrees)
+	}
+}
