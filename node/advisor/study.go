@@ -146,8 +146,11 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	ev = cmp.Or(concluded, ev)
 	s := ev.study(ev.problem, ev.result.Predictions)
 	sizes, caveats := ev.justifiedSizes(s)
+	isExcluded := func(c model.Configuration) bool {
+		return cannotStart(c) || s.HasResult() && c != s.Result() && ev.ruledOut(c)
+	}
 	var ranked ranking
-	for _, c := range slices.DeleteFunc(sizes, cannotStart) {
+	for _, c := range slices.DeleteFunc(sizes, isExcluded) {
 		ranked.considered = append(ranked.considered, candidateIndex(ev.problem, c))
 	}
 	ranked.options = ev.options(ranked.considered[:min(len(ranked.considered), recommended)])
@@ -170,11 +173,18 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	return found, err
 }
 
-// justifiedSizes ranks a study's sizes. How far a job scales depends on its problem, so other jobs justify a
-// large size only if one of them is known to have no more input.
+// justifiedSizes ranks a study's sizes. The job's own curve justifies one step beyond its result. How far a job
+// scales depends on its problem, so other jobs justify more only if one of them is known to have no more input.
 func (ev *evaluation) justifiedSizes(s study.Study) (sizes []model.Configuration, caveats []string) {
 	all, nearby := s.Ranked(), s.RankedNearby()
-	if s.OwnCurve || len(all) == 0 || all[0] == nearby[0] || ev.poolHasInputBelow(params.SimilarInput*ev.problem.InputBytes) {
+	if s.OwnCurve {
+		isTooLarge := func(c model.Configuration) bool { return c.ScaleOut > s.Justified }
+		if len(all) > 0 && isTooLarge(all[0]) {
+			caveats = []string{fmt.Sprintf("the job's curve extends to %s, but its runs justify at most %d times its largest efficient size", all[0], study.MaxGrowth)}
+		}
+		return slices.DeleteFunc(all, isTooLarge), caveats
+	}
+	if len(all) == 0 || all[0] == nearby[0] || ev.poolHasInputBelow(params.SimilarInput*ev.problem.InputBytes) {
 		return all, nil
 	}
 	scaled := "a typical program scales"

@@ -29,6 +29,8 @@ type Study struct {
 	// Curve has the job's own estimates for the untried sizes if OwnCurve is true.
 	Curve    Curve
 	OwnCurve bool
+	// Justified is the most nodes that the job's own runs justify: [MaxGrowth] times its largest efficient size.
+	Justified int
 
 	machineType   string
 	minEfficiency float64
@@ -55,6 +57,7 @@ func New(machineType string, curve Curve, offCurve Curve, minEfficiency float64)
 	slices.SortFunc(tried, func(a, b Size) int { return a.Nodes - b.Nodes })
 	s.above = tried.where(func(size Size) bool { return size.Nodes > s.result.Nodes && (size.Runs == 0 || !s.reaches(size)) })
 	measured = tried.where(func(size Size) bool { return size.Runs > 0 && size.Nodes >= curve[0].Nodes })
+	s.Justified = MaxGrowth * slices.MaxFunc(measured.where(s.reaches), func(a, b Size) int { return a.Nodes - b.Nodes }).Nodes
 	s = s.following(measured, s.above)
 	if len(s.undecided) > 0 || len(s.above) == 0 {
 		return s
