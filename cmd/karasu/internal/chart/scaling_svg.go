@@ -1,13 +1,17 @@
 package chart
 
 import (
+	"fmt"
 	"image/color"
 
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -59,7 +63,7 @@ func (panel scalingPanel) plot(s *karasuv1.Scaling) *figure {
 			chosen = append(chosen, at(p.GetSpeedUp()))
 		}
 	}
-	f := &figure{Plot: NewPlot(panel.title, "nodes", panel.unit)}
+	f := &figure{Plot: NewPlot(panel.title, unitOf(s.GetMachineType()), panel.unit)}
 	f.Add(Grid())
 	f.line("ideal", ideal, plotter.NoStep, dashed)
 	if len(peers) > 0 {
@@ -71,4 +75,30 @@ func (panel scalingPanel) plot(s *karasuv1.Scaling) *figure {
 	logarithmic(&f.X)
 	f.X.Tick.Marker = nodeTicks(nodes)
 	return f
+}
+
+// unitOf names what the sizes of a machine type count.
+func unitOf(machineType string) string {
+	_, isExecutor := model.ParseExecutorShape(machineType)
+	switch part, isPart := catalog.ParsePart(machineType); {
+	case isExecutor:
+		return "executors"
+	case !isPart:
+		return "nodes"
+	case part.GPUs == 1:
+		return "GPUs"
+	case part.GPUs > 1:
+		return fmt.Sprintf("tasks of %d GPUs", part.GPUs)
+	case part.CPUs == 1:
+		return "cores"
+	default:
+		return fmt.Sprintf("tasks of %d cores", part.CPUs)
+	}
+}
+
+// WithoutAnswer returns a curve on which no size is marked.
+func WithoutAnswer(s *karasuv1.Scaling) *karasuv1.Scaling {
+	s = proto.CloneOf(s)
+	s.ChosenNodes = 0
+	return s
 }

@@ -2,6 +2,7 @@ package chart
 
 import (
 	"image/color"
+	"slices"
 
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg/draw"
@@ -14,9 +15,18 @@ import (
 // Pareto front, side by side. For the goal of a parallel efficiency, it is [WriteScalingSVG].
 func WriteSearchSVG(path string, s *karasuv1.SearchState) error {
 	if s.GetScaling().GetMinEfficiency() > 0 {
-		return WriteScalingSVG(path, s.GetSettings().GetWorkload().GetJob(), s.GetScaling())
+		return WriteScalingSVG(path, s.GetSettings().GetWorkload().GetJob(), curveOfStudy(s))
 	}
 	return saveFigures(path, bestPlot(s), scatterPlot(s))
+}
+
+// curveOfStudy marks no answer while the trials do not show how the program scales.
+func curveOfStudy(s *karasuv1.SearchState) *karasuv1.Scaling {
+	isInDoubt := slices.ContainsFunc(s.GetDoubts(), func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
+	if isInDoubt || len(report.MeasuredPoints(s.GetScaling())) < 2 {
+		return WithoutAnswer(s.GetScaling())
+	}
+	return s.GetScaling()
 }
 
 // bestPlot is the best valid value of the first objective after each run.

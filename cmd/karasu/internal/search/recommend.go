@@ -110,6 +110,8 @@ func (c RecommendCmd) writeSVG(r *karasuv1.RecommendResponse) error {
 	switch {
 	case c.SVG == "":
 		return nil
+	case r.GetScaling() != nil && r.GetNeverCompleted():
+		return chart.WriteScalingSVG(c.SVG, c.Job, chart.WithoutAnswer(r.GetScaling()))
 	case r.GetScaling() != nil:
 		return chart.WriteScalingSVG(c.SVG, c.Job, r.GetScaling())
 	}

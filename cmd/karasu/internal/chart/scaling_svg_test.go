@@ -1,0 +1,50 @@
+package chart
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+func studyOn(machineType string) *karasuv1.SearchState {
+	return &karasuv1.SearchState{Scaling: &karasuv1.Scaling{MachineType: machineType, MinEfficiency: 0.7, ChosenNodes: 2, Points: []*karasuv1.ScalingSize{
+		{Nodes: 1, Runs: 1, SpeedUp: 1, Efficiency: 1}, {Nodes: 2, Runs: 1, SpeedUp: 1.8, Efficiency: 0.9},
+	}}}
+}
+
+func hasLabel(t *testing.T, s *karasuv1.SearchState, label string) bool {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "study.svg")
+	if err := WriteSearchSVG(path, s); err != nil {
+		t.Fatal(err)
+	}
+	svg, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Contains(string(svg), ">"+label+"<")
+}
+
+func TestAStudysAxisNamesItsUnit(t *testing.T) {
+	for machineType, unit := range map[string]string{
+		"batch": "nodes", "batch-1cpu": "cores", "batch-4cpu": "tasks of 4 cores", "gpu-8cpu-1gpu": "GPUs", "gpu-8cpu-2gpu": "tasks of 2 GPUs", "exec-4c-16g": "executors",
+	} {
+		if !hasLabel(t, studyOn(machineType), unit) {
+			t.Errorf("the chart of %s does not count %s", machineType, unit)
+		}
+	}
+}
+
+func TestAStudyWithoutAnAnswerMarksNone(t *testing.T) {
+	doubtful, oneSize := studyOn("batch"), studyOn("batch")
+	doubtful.Doubts = []*karasuv1.Doubt{{Kind: "flat"}}
+	oneSize.Scaling.Points[0].Runs = 0
+	for s, want := range map[*karasuv1.SearchState]bool{studyOn("batch"): true, doubtful: false, oneSize: false} {
+		if got := hasLabel(t, s, "answer"); got != want {
+			t.Errorf("an answer is marked: %t, want %t, in %v", got, want, s)
+		}
+	}
+}
