@@ -212,3 +212,20 @@ func (s *site) speedUps() (out []float64) {
 	}
 	return out
 }
+
+// storeStudies has each of some new users make a study of three trials, and publish it as karasu search run does.
+func (s *site) storeStudies(users int) {
+	for i := range users {
+		u, w := s.user(fmt.Sprint("user", i)), simulation("md", "gromacs")
+		seconds := func(n float64) float64 { return (scalesWell(n) + float64(i%50)) * float64(1+i%7) }
+		ask(u, rpc.NewKarasuServiceClient, rpc.KarasuServiceClient.StartSearch, &karasuv1.StartSearchRequest{Settings: studyOf(w)})
+		for _, r := range curve(w, seconds, []int{1, 4, 16}) {
+			ask(u, rpc.NewKarasuServiceClient, rpc.KarasuServiceClient.ReportRun, &karasuv1.ReportRunRequest{
+				Job: w.Job, Configuration: wire.FromConfiguration(r.Configuration), RuntimeSeconds: r.RuntimeSeconds, Outcome: karasuv1.Outcome_OUTCOME_OK,
+			})
+		}
+		if got := u.publishes(w.Job); got.GetState() != "published" {
+			s.Fatalf("study %d is %v", i, got)
+		}
+	}
+}

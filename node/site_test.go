@@ -15,6 +15,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	rpc "github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/private"
@@ -95,7 +96,7 @@ func TestSiteLaws(t *testing.T) {
 		generate := func(job string, seconds scaling) []model.Run {
 			w := simulation(job, []string{"gromacs", "gromacs", "GROMACS-2024", "lammps"}[random.IntN(4)])
 			w.InputBytes = math.Exp2(float64(28 + random.IntN(5)))
-			return curve(w, seconds.times(1+random.Float64()), sixSizes[:3+random.IntN(4)])
+			return curve(w, seconds.times(1+random.Float64()), sixSizes[:4+random.IntN(2)])
 		}
 		sound := func(job string) []model.Run {
 			serial := 20 + 400*random.Float64()
@@ -248,6 +249,26 @@ func TestSiteApprovalOfAnEarlierRelease(t *testing.T) {
 	s.user("ada").replaces(curve(w, isFlat, fiveSizes), curve(w, slowsDown, fiveSizes))
 	if published := s.speedUps(); len(published) != 0 {
 		t.Errorf("after the replacement, the published speed-ups are %.2f", published)
+	}
+}
+
+// TestSiteListEvaluatesNoOthersSearches counts allocations, of which evaluating one study makes thousands.
+func TestSiteListEvaluatesNoOthersSearches(t *testing.T) {
+	const colleagues = 4
+	s := startSite(t)
+	allocations := func() float64 {
+		s.flush()
+		return testing.AllocsPerRun(200, func() {
+			searches, err := s.Advisor().List(users.With(t.Context(), "bob"))
+			if err != nil || len(searches) > 0 {
+				t.Fatalf("a new user has %d searches (%v)", len(searches), err)
+			}
+		})
+	}
+	alone := allocations()
+	s.storeStudies(colleagues)
+	if among := allocations(); among > alone+100*colleagues {
+		t.Errorf("an empty list makes %.0f allocations among colleagues, and %.0f without", among, alone)
 	}
 }
 

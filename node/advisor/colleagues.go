@@ -16,6 +16,8 @@ const (
 	reservedPlaces = 2
 	// maxColleagues bounds the colleagues behind one answer, so that its cost does not grow with the site.
 	maxColleagues = search.MaxPooledJobsPerOwner - reservedPlaces
+	// maxEqualWorkloads bounds the summaries that are compared to choose one of a colleague's workloads.
+	maxEqualWorkloads = 256
 )
 
 // selection chooses the organisation's own workloads for an answer. On a site's daemon, each colleague is
@@ -52,10 +54,10 @@ func (s selection) isFilledBy(all []private.WorkloadCount) bool {
 func (a *Advisor) selectOwn(ctx context.Context, all []private.WorkloadCount, s selection) ([]ownSupport, error) {
 	var askers, operators, colleagues []int
 	represented := map[users.User]bool{}
-	for _, i := range s.rank(all) {
-		owner := users.Of(all[i].Workload.Job)
+	for _, equals := range s.rank(all) {
+		owner := users.Of(all[equals[0]].Workload.Job)
 		if owner == s.asker {
-			askers = append(askers, i)
+			askers = append(askers, equals...)
 			continue
 		}
 		hasPlace := len(operators) < s.limit
@@ -65,11 +67,11 @@ func (a *Advisor) selectOwn(ctx context.Context, all []private.WorkloadCount, s 
 		if !hasPlace {
 			continue
 		}
-		usable, err := a.isUsable(ctx, all[i], s)
+		i, found, err := a.pickUsable(ctx, all, equals, s)
 		switch {
 		case err != nil:
 			return nil, err
-		case !usable:
+		case !found:
 		case s.isColleague(owner):
 			colleagues, represented[owner] = append(colleagues, i), true
 		default:
@@ -86,9 +88,9 @@ func (a *Advisor) selectOwn(ctx context.Context, all []private.WorkloadCount, s 
 	return a.summaries(ctx, chosen)
 }
 
-// rank returns the indices of workloads, best first. Of a colleague's equally good ones the newest is
-// first, so that their names do not matter.
-func (s selection) rank(all []private.WorkloadCount) []int {
+// rank returns the indices of workloads, best first. A colleague's newer workload is the better of two with
+// one score. Those that are still equal form a group; every other workload is a group of its own.
+func (s selection) rank(all []private.WorkloadCount) (groups [][]int) {
 	order, scores, colleague := make([]int, len(all)), make([]float64, len(all)), make([]users.User, len(all))
 	for i := range all {
 		order[i], scores[i] = i, s.score(&all[i])
@@ -96,14 +98,24 @@ func (s selection) rank(all []private.WorkloadCount) []int {
 			colleague[i] = owner
 		}
 	}
-	slices.SortFunc(order, func(i, j int) int {
-		newer := 0
-		if colleague[i] != "" {
-			newer = all[j].Last.Compare(all[i].Last)
+	compare := func(i, j int) int {
+		if c := cmp.Or(cmp.Compare(scores[j], scores[i]), cmp.Compare(colleague[i], colleague[j])); c != 0 {
+			return c
 		}
-		return cmp.Or(cmp.Compare(scores[j], scores[i]), cmp.Compare(colleague[i], colleague[j]), newer, cmp.Compare(i, j))
-	})
-	return order
+		if colleague[i] == "" {
+			return cmp.Compare(i, j)
+		}
+		return all[j].Last.Compare(all[i].Last)
+	}
+	slices.SortFunc(order, func(i, j int) int { return cmp.Or(compare(i, j), cmp.Compare(i, j)) })
+	for len(order) > 0 {
+		n := 1
+		for n < len(order) && compare(order[0], order[n]) == 0 {
+			n++
+		}
+		groups, order = append(groups, order[:n]), order[n:]
+	}
+	return groups
 }
 
 func alternate(first, second []int) (out []int) {
@@ -114,16 +126,43 @@ func alternate(first, second []int) (out []int) {
 	return slices.Concat(out, first[both:], second[both:])
 }
 
-// isUsable reports whether another's workload may take a place in a selection. The caller holds a.known.mu.
-func (a *Advisor) isUsable(ctx context.Context, w private.WorkloadCount, s selection) (bool, error) {
+// pickUsable returns the one of another's equal workloads that may take a place in a selection. Their content
+// decides, so that their names do not matter. The caller holds a.known.mu.
+func (a *Advisor) pickUsable(ctx context.Context, all []private.WorkloadCount, equals []int, s selection) (picked int, found bool, _ error) {
+	var lowest uint64
+	compared := 0
+	for _, i := range equals {
+		support, err := a.usableSupport(ctx, all[i], s)
+		if err != nil {
+			return 0, false, err
+		}
+		if support == nil {
+			continue
+		}
+		if hash := support.ContentHash(); !found || hash < lowest {
+			picked, lowest, found = i, hash, true
+		}
+		if compared++; compared == maxEqualWorkloads {
+			break
+		}
+	}
+	return picked, found, nil
+}
+
+// usableSupport returns nil if a workload may not take a place in a selection. The caller holds a.known.mu.
+func (a *Advisor) usableSupport(ctx context.Context, w private.WorkloadCount, s selection) (*search.Support, error) {
 	if informs, err := a.informs(ctx, s.asker, w); err != nil || !informs {
-		return false, err
+		return nil, err
 	}
 	summarised, err := a.summaries(ctx, []private.WorkloadCount{w})
 	if err != nil || len(summarised) == 0 {
-		return false, err
+		return nil, err
 	}
-	return slices.ContainsFunc(summarised[0].support.Summary.Points, func(p model.Point) bool { return s.among.has(p.Resources) }), nil
+	support := &summarised[0].support
+	if !slices.ContainsFunc(support.Summary.Points, func(p model.Point) bool { return s.among.has(p.Resources) }) {
+		return nil, nil
+	}
+	return support, nil
 }
 
 // informs reports whether a workload may affect a user's answers. Another's held workload does not, since

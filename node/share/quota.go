@@ -31,11 +31,11 @@ type Quota struct {
 	Records, Bytes, Topics int
 	// Held lists the stored records; see [commons.DB.Held].
 	Held func(match func(model.Topic) bool) []commons.Held
-	// UsersFile stores which of a site's users each record is from. If it is "", that is kept in memory only.
+	// UsersFile stores which of a site's users each retraction is from. If it is "", that is kept in memory only.
 	UsersFile string
 
-	// users is nil until the file has been read.
-	users slotUsers
+	// users is nil until the file has been read, and saved is the file's content.
+	users, saved slotUsers
 }
 
 // OverQuota returns how many records the last update withheld because of the quota. It
@@ -50,12 +50,16 @@ type budget struct {
 	occupied map[slot]bool
 	users    slotUsers
 	byUser   map[users.User]*usage
+	// drafted holds the slots of the published and admitted drafts, which name their users.
+	drafted map[slot]bool
 	// refused holds the topics of the drafts that exceeded their users' shares.
 	refused map[model.Topic]bool
 }
 
 func (q *Quota) budget(self commons.Writer) (*budget, error) {
-	b := &budget{quota: q, occupied: map[slot]bool{}, users: slotUsers{}, byUser: map[users.User]*usage{}, refused: map[model.Topic]bool{}}
+	b := &budget{
+		quota: q, occupied: map[slot]bool{}, users: slotUsers{}, byUser: map[users.User]*usage{}, drafted: map[slot]bool{}, refused: map[model.Topic]bool{},
+	}
 	if q == nil {
 		return b, nil
 	}
@@ -69,7 +73,7 @@ func (q *Quota) budget(self commons.Writer) (*budget, error) {
 		b.add(h.Topic, 1, h.Bytes)
 		if s := (slot{h.Topic, h.Key}); h.Own {
 			b.occupied[s] = true
-			b.charge(q.users[s.String()], s, h.Bytes)
+			b.charge(q.users[s], s, h.Bytes)
 		}
 	}
 	delete(b.topics, commons.ControlTopic())
@@ -109,8 +113,8 @@ func (b *budget) admit(drafts []Draft, current map[slot]*commons.Record) (admitt
 	})
 	lowest := ranked[len(ranked)-1].information()
 	for _, d := range ranked {
-		if r := current[d.slot()]; r != nil { // an earlier release did not note its user
-			b.charge(users.Of(d.Job()), d.slot(), len(d.Body)+envelopeBytes)
+		if r := current[d.slot()]; r != nil {
+			b.chargeDraft(d, len(r.Body))
 		}
 	}
 	var waiting []*Draft
@@ -160,7 +164,7 @@ func (b *budget) take(d *Draft, useReserve bool) bool {
 		records = 1
 	}
 	b.add(d.Topic, records, size)
-	b.charge(users.Of(d.Job()), d.slot(), size)
+	b.chargeDraft(d, size)
 	return true
 }
 

@@ -3,6 +3,7 @@ package share
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jsonfile"
@@ -14,11 +15,16 @@ import (
 // with which switches share a buffer among queues.
 const userShare = 4
 
-// slotUsers has the user of each published record, by topic and key. It is stored, because a retraction
-// counts against the quota long after its runs have been deleted.
-type slotUsers map[string]users.User
+// slotUsers has the user of each published record and retraction.
+type slotUsers map[slot]users.User
 
-func (s slot) String() string { return s.topic.String() + " " + s.key }
+// formerSlot is an entry of [Quota.UsersFile]. A retraction counts against the quota long after its runs have
+// been deleted, and then nothing else says whose it is.
+type formerSlot struct {
+	Topic string     `json:"topic"`
+	Key   string     `json:"key"`
+	User  users.User `json:"user"`
+}
 
 // usage is a part of a quota.
 type usage struct {
@@ -38,38 +44,66 @@ func (q *Quota) loadUsers() error {
 	if q.users != nil {
 		return nil
 	}
-	stored := slotUsers{}
+	var stored []formerSlot
 	if err := jsonfile.Read(q.UsersFile, &stored); err != nil {
 		return err
 	}
-	q.users = stored
+	former := slotUsers{}
+	for _, s := range stored {
+		topic, err := model.ParseTopic(s.Topic)
+		if err != nil {
+			return fmt.Errorf("%s: %w; correct or delete the file", q.UsersFile, err)
+		}
+		former[slot{topic, s.Key}] = s.User
+	}
+	q.users, q.saved = former, former
 	return nil
 }
 
-// saveUsers stores whose the stored and the admitted records are, if that has changed.
+// saveUsers keeps whose the stored and the admitted records are, and stores that of those without a draft.
 func (b *budget) saveUsers() error {
-	if b.quota == nil || maps.Equal(b.users, b.quota.users) {
+	q := b.quota
+	if q == nil {
 		return nil
 	}
-	if b.quota.UsersFile != "" {
-		if err := jsonfile.Write(b.quota.UsersFile, b.users); err != nil {
-			return fmt.Errorf("save the users' shares of the quota: %w", err)
+	q.users = b.users
+	former := slotUsers{}
+	for s, user := range b.users {
+		if !b.drafted[s] {
+			former[s] = user
 		}
 	}
-	b.quota.users = maps.Clone(b.users)
+	if q.UsersFile == "" || maps.Equal(former, q.saved) {
+		return nil
+	}
+	stored := []formerSlot{}
+	for _, s := range slices.SortedFunc(maps.Keys(former), slot.compare) {
+		stored = append(stored, formerSlot{s.topic.String(), s.key, former[s]})
+	}
+	if err := jsonfile.Write(q.UsersFile, stored); err != nil {
+		return fmt.Errorf("save the users' shares of the quota: %w", err)
+	}
+	q.saved = former
 	return nil
 }
 
 // charge counts a record against a user's share, unless it is counted already.
 func (b *budget) charge(user users.User, s slot, bytes int) {
-	if user == users.Operator || b.users[s.String()] != "" {
+	if user == users.Operator || b.users[s] != "" {
 		return
 	}
 	if b.byUser[user] == nil {
 		b.byUser[user] = new(usage)
 	}
-	b.users[s.String()] = user
+	b.users[s] = user
 	b.byUser[user].add(s.topic, 1, bytes)
+}
+
+func (b *budget) chargeDraft(d *Draft, bytes int) {
+	if user := users.Of(d.Job()); user != users.Operator {
+		b.drafted[d.slot()] = true
+		b.charge(user, d.slot(), bytes)
+	}
 }
 
 // exceedsShare reports whether a new record for d would take more than its user's share. A record about a

@@ -71,7 +71,8 @@ type Options struct {
 type DB struct {
 	kv *kv.DB
 	// index has its own lock. Never acquire mu while holding the index's lock.
-	index *Index
+	index    *Index
+	ownCache ownCache
 
 	mu    sync.RWMutex
 	slots map[slot][]*meta

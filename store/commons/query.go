@@ -110,7 +110,7 @@ func (d *DB) All(matchTopic func(model.Topic) bool) ([]*Record, error) {
 }
 
 // Own is like [DB.All] but returns only this node's records. It does not read other nodes' records from
-// disk.
+// disk. The records may be shared with other callers, and must not be modified.
 func (d *DB) Own(matchTopic func(model.Topic) bool) ([]*Record, error) {
 	return d.all(matchTopic, func(m *meta) bool { return m.own })
 }
@@ -139,7 +139,7 @@ func (d *DB) all(matchTopic func(model.Topic) bool, matchRecord func(*meta) bool
 		unlock()
 		out = make([]*Record, 0, len(metas))
 		for _, m := range metas {
-			r, err := read(t, m.id)
+			r, err := d.ownCache.read(t, m)
 			if err != nil {
 				return err
 			}

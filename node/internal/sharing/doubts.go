@@ -152,7 +152,7 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 			text += fmt.Sprintf(" (dataset %q)", model.Clip(f.workload.Dataset))
 		}
 		out = append(out, &karasuv1.Doubt{
-			Job: f.workload.Job, Kind: string(f.Kind), Finding: text, Causes: f.Kind.Causes(), Published: len(curve.sizes) > 0, Provisional: f.Provisional,
+			Job: f.workload.Job, Kind: string(f.Kind), Finding: text, Causes: f.Kind.Causes(), Published: len(curve.sizes) > 0 && !f.replaced, Provisional: f.Provisional,
 			ConcernsOnlyPeers: f.ConcernsOnlyPeers(),
 		})
 	}
