@@ -30,22 +30,28 @@ func (r *Runner) mayBeException(t *trial) bool {
 	return len(above) > 0 && above[0] == t
 }
 
-// repeatOnlyCrash gives a size a second trial if it is the only one above a study's result that crashed. It
-// returns what [Runner.fill] does.
-func (r *Runner) repeatOnlyCrash(ctx context.Context, end End) End {
+// repeatCrashes gives the sizes above a study's result that crashed a second trial, one at a time, if there is only one
+// or if they may have crashed on each other's files. It returns what [Runner.fill] does.
+func (r *Runner) repeatCrashes(ctx context.Context, end End) End {
 	result := configuration(r.state.GetIncumbent().GetConfiguration())
 	crashes := slices.DeleteFunc(r.quickCrashes(), func(t *trial) bool { return t.Configuration.ScaleOut < result.ScaleOut })
 	hasNoTrialLeft := end == Concluded || end == Blocked
 	wouldEnd := hasNoTrialLeft && r.isIdle()
 	mayRepeat := r.commandHasWorked() && !r.hasRepeatedCrash && r.begun() < r.Limits.Runs
-	if !wouldEnd || !mayRepeat || len(crashes) != 1 {
+	mayBeChance := len(crashes) == 1 || len(crashes) > 1 && r.Limits.Parallel > 1
+	if !wouldEnd || !mayRepeat || !mayBeChance {
 		return end
 	}
-	r.hasRepeatedCrash, crashes[0].refused = true, false
+	r.hasRepeatedCrash, r.Limits.Parallel = true, 1
+	for _, t := range crashes {
+		t.refused = false
+	}
 	r.fail(r.releaseSkipped(ctx))
 	end = r.fill(ctx)
 	if isRepeated := len(r.running) > 0; !isRepeated {
-		crashes[0].refused = true
+		for _, t := range crashes {
+			t.refused = true
+		}
 	}
 	return end
 }

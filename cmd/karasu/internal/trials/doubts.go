@@ -50,7 +50,8 @@ func (r *Runner) futility() string {
 	isFinal := func(d *karasuv1.Doubt) bool {
 		isAboutFailures := d.GetKind() == "one-size" // the job may only need more memory, so their pattern decides
 		mayStillPass := d.GetProvisional() && r.Spent().Trials < maxFutileTrials
-		return !isAboutFailures && !mayStillPass && !d.GetConcernsOnlyPeers()
+		awaitsRepeat := d.GetKind() == "superlinear" && r.state.GetNext().GetRepeat() // the first trial may have been slow
+		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !d.GetConcernsOnlyPeers()
 	}
 	// The user was warned of a command whose time includes the queue, and has started it all the same.
 	if r.Spent().Trials > 0 && !r.Launch.Launcher.HidesSlurm && slices.ContainsFunc(r.state.GetDoubts(), isFinal) {

@@ -99,7 +99,7 @@ type Runner struct {
 	neverStarted error
 	// refusals counts the latest trials that did not start.
 	refusals int
-	// hasRepeatedCrash limits [Runner.repeatOnlyCrash] to one trial.
+	// hasRepeatedCrash limits [Runner.repeatCrashes] to one round.
 	hasRepeatedCrash bool
 	// disruptions counts the latest trials that were [wrapper.Disrupted].
 	disruptions int
@@ -152,7 +152,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 			r.fail(r.retryCrowded(ctx))
 			r.fail(r.tryOwnSize(ctx))
 			r.renewLimits()
-			end = r.repeatOnlyCrash(ctx, r.fill(ctx))
+			end = r.repeatCrashes(ctx, r.fill(ctx))
 		case s := <-r.signals:
 			r.forward(s)
 		}
