@@ -21,16 +21,20 @@ const (
 	TimingAmbiguous
 	// TimingClockGap is a runtime on which the wall and monotonic clocks disagree, as when the computer slept.
 	TimingClockGap
+	// TimingUnstated is the runtime of a trial that could have stated one, and did not.
+	TimingUnstated
 )
 
-var timingNames = []string{"measured", "stated", "restarted", "ambiguous", "clock-gap"}
+var timingNames = []string{"measured", "stated", "restarted", "ambiguous", "clock-gap", "unstated"}
 
 // Partial reports whether the runtime may not cover the whole run. Such a run is no measurement.
-func (t Timing) Partial() bool { return t != TimingMeasured && t != TimingStated }
+func (t Timing) Partial() bool {
+	return t == TimingRestarted || t == TimingAmbiguous || t == TimingClockGap
+}
 
 func (t Timing) known() bool { return t >= 0 && int(t) < len(timingNames) }
 
-// String returns measured, stated, restarted, ambiguous or clock-gap.
+// String returns measured, stated, restarted, ambiguous, clock-gap or unstated.
 func (t Timing) String() string {
 	if !t.known() {
 		return fmt.Sprintf("timing(%d)", int(t))

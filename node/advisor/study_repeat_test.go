@@ -67,7 +67,7 @@ func TestAStudyRepeatsItsSmallestParallelCrashAlone(t *testing.T) {
 
 func TestATrialThatIsNoMeasurementIsRepeatedOnce(t *testing.T) {
 	const law = serialShare(0.1)
-	for _, timing := range []karasuv1.Timing{karasuv1.Timing_TIMING_RESTARTED, karasuv1.Timing_TIMING_UNSPECIFIED} {
+	for _, timing := range []karasuv1.Timing{karasuv1.Timing_TIMING_RESTARTED, karasuv1.Timing_TIMING_UNSTATED} {
 		f, trials := newFixture(t), map[uint32]int{}
 		state := succeeded(f.Start(t.Context(), efficiencyGoal(0.7)))
 		for n := 0; n < 10 && !state.GetNext().GetStop(); n++ {

@@ -28,7 +28,7 @@ func TestRunRoundTrip(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := run()
 		r.Outcome = rapid.SampledFrom([]model.Outcome{model.OK, model.Failed, model.Timeout}).Draw(rt, "outcome")
-		r.Timing = model.Timing(rapid.IntRange(0, int(model.TimingClockGap)).Draw(rt, "timing"))
+		r.Timing = model.Timing(rapid.IntRange(0, int(model.TimingUnstated)).Draw(rt, "timing"))
 		r.RuntimeSeconds = rapid.Float64Range(1e-3, 1e8).Draw(rt, "runtime")
 		r.Workload.InputBytes = rapid.SampledFrom([]float64{0, 1, 1e9, 1 << 60}).Draw(rt, "input")
 		r.Workload.Job = model.NormalizeName(rapid.StringOfN(rapid.RuneFrom([]rune("aé\u0301 /\"%")), 0, 20, -1).Draw(rt, "job"))
@@ -111,7 +111,7 @@ func TestTimingKeepsItsMeaningAndTheID(t *testing.T) {
 	want := map[model.Timing]karasuv1.Timing{
 		model.TimingMeasured: karasuv1.Timing_TIMING_UNSPECIFIED, model.TimingStated: karasuv1.Timing_TIMING_STATED,
 		model.TimingRestarted: karasuv1.Timing_TIMING_RESTARTED, model.TimingAmbiguous: karasuv1.Timing_TIMING_AMBIGUOUS,
-		model.TimingClockGap: karasuv1.Timing_TIMING_CLOCK_GAP,
+		model.TimingClockGap: karasuv1.Timing_TIMING_CLOCK_GAP, model.TimingUnstated: karasuv1.Timing_TIMING_UNSTATED,
 	}
 	if len(want) != len(karasuv1.Timing_name) {
 		t.Errorf("the schema has %d timings, and the model %d", len(karasuv1.Timing_name), len(want))

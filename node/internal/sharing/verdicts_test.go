@@ -63,7 +63,7 @@ var lives = map[history.Verdict]func(*life){
 	history.ClockGap:  withPartialRuntime(model.TimingClockGap),
 	history.Unstated: func(l *life) {
 		l.runs(on(1, 2, 4), trial, timed(model.TimingStated))
-		l.runs(on(8), trial, times(0.5), disregarded)
+		l.runs(on(8), trial, times(0.5), timed(model.TimingUnstated), disregarded)
 	},
 	history.Backfill: func(l *life) {
 		l.runs(on(8, 8, 8, 4, 4, 2, 2, 8), good)

@@ -147,9 +147,9 @@ func (r *Runner) runtimeSeconds(t *trial, logs []*karasuv1.Execution) float64 {
 // timingOf describes [Runner.runtimeSeconds]. Event logs have a clock of their own.
 func timingOf(t *trial, logs []*karasuv1.Execution) model.Timing {
 	if t.ending.Timing == model.TimingClockGap && loggedSeconds(logs) > 0 {
-		return model.TimingMeasured
+		return model.TimingUnstated
 	}
-	return t.ending.Timing
+	return cmp.Or(t.ending.Timing, model.TimingUnstated)
 }
 
 // loggedSeconds returns the total runtime of some Spark contexts.

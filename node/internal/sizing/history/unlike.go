@@ -18,9 +18,10 @@ func MarkUnmeasured(runs []*Run) {
 			r.Verdict, r.LateAnyway = Verdict(r.Timing.String()), false
 		}
 	}
-	trials := seq.Filter(runs, func(r *Run) bool { return r.Trial && r.Completed() })
-	unstated := seq.Filter(trials, func(r *Run) bool { return r.Timing != model.TimingStated })
-	if 2*len(unstated) <= len(trials) {
+	timed := func(t model.Timing) []*Run {
+		return seq.Filter(runs, func(r *Run) bool { return r.Timing == t && r.Completed() })
+	}
+	if unstated := timed(model.TimingUnstated); len(unstated) <= len(timed(model.TimingStated)) {
 		Exclude(Unstated, unstated...)
 	}
 }
