@@ -168,6 +168,11 @@ YEARS ?= 200
 years:
 	go run ./node/internal/years/simulate -first 8001 -years $(YEARS)
 
+# Lives on the held-out half of the measured curves, which need make data.
+.PHONY: lives
+lives:
+	go run ./node/internal/years/simulate -half held-out -first 101 -lives 14
+
 # Every decoder of bytes from outside, FUZZTIME each.
 FUZZTIME ?= 30s
 fuzz:

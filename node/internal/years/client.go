@@ -17,7 +17,8 @@ import (
 // JobName is the name of the simulated job.
 const JobName = "orders"
 
-const algorithm = "kmeans"
+// Algorithm is the label of the simulated job.
+const Algorithm = "kmeans"
 
 // Daemon is a tuning service whose clock the simulation controls.
 type Daemon interface {
@@ -126,7 +127,7 @@ func (c *client) request(i int) *karasuv1.BeginRunRequest {
 	r := c.Runs[i]
 	request := &karasuv1.BeginRunRequest{
 		Job: JobName, RunId: "run-" + strconv.Itoa(i+1), Baseline: wire.FromConfiguration(c.configuration(r.Own)), TargetSeconds: c.TargetSeconds,
-		Infrastructure: c.infrastructure(), Framework: "spark", Algorithm: algorithm, CanSetMemory: c.Mode.logged(), SizeIsCeiling: c.Mode == Dynamic,
+		Infrastructure: c.infrastructure(), Framework: "spark", Algorithm: Algorithm, CanSetMemory: c.Mode.logged(), SizeIsCeiling: c.Mode == Dynamic,
 	}
 	if c.TellsSchedule {
 		request.ScheduledUnixMillis = wire.FromTime(r.Due)
@@ -214,7 +215,7 @@ func (c *client) finish(ctx context.Context, o *Outcome, report *karasuv1.Finish
 
 func (y *Year) infrastructure() string {
 	if y.Mode.logged() {
-		return "on-premises"
+		return LoggedInfrastructure
 	}
 	return "aws-ec2"
 }

@@ -14,7 +14,7 @@ func (y *Year) eventLog(runID string, o *Outcome, c course) model.Execution {
 	memory := model.MemoryRequest{HeapBytes: o.HeapGiB * gib, OverheadBytes: overheadGiB * gib}
 	executorBytes := memory.HeapBytes + memory.OverheadBytes
 	x := model.Execution{
-		Origin: "spark/" + runID + "/1", Framework: "spark", Version: "3.5.3", ApplicationID: runID, Name: JobName, Algorithm: algorithm,
+		Origin: "spark/" + runID + "/1", Framework: "spark", Version: "3.5.3", ApplicationID: runID, Name: JobName, Algorithm: Algorithm,
 		Properties: y.properties(runID, o.Size), Start: o.Start, End: o.Start.Add(duration(c.seconds) + time.Millisecond),
 		Outcome: model.OK, Jobs: 1, InputBytes: usualInput * o.Load, Graph: &model.StageGraph{Stages: stagesOf(c, o.Load)},
 		PeakMemory: model.MemoryPeak{HeapBytes: min(o.HeapGiB, y.heapNeeded(o.Work)) * gib},

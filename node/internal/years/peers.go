@@ -8,7 +8,7 @@ import (
 
 // PeerRuns returns the runs that each of the year's peers has made: two on each of five sizes.
 func (y *Year) PeerRuns() (byPeer [][]model.Run) {
-	w := model.Workload{Job: JobName, Infrastructure: y.infrastructure(), Framework: "spark", Algorithm: algorithm, InputBytes: usualInput}
+	w := model.Workload{Job: JobName, Infrastructure: y.infrastructure(), Framework: "spark", Algorithm: Algorithm, InputBytes: usualInput}
 	work := Work{Load: 1, Code: 1, Slowdown: 1}
 	for _, p := range y.Peers {
 		var runs []model.Run

@@ -23,17 +23,20 @@ const (
 	ruleTolerance, ruleWait = 1.05, 60
 	// Without a target, the deadline is based on the latest ruleBaselineRuns on the user's size.
 	ruleBaselineRuns = 9
+	// Within bounds, the size grows by ruleGrowth after ruleMisses misses in a row, up to ruleMaxGrowth times the user's.
+	ruleGrowth, ruleMisses, ruleMaxGrowth = 1.3, 2, 4
 )
 
 // SimpleRule is the baseline that tuning is compared with. It steps down by 15% after three punctual
 // runs, if the slowest recent run would still fit. After a miss or a more expensive step, it steps
-// back and waits. The zero value is ready to use.
+// back and waits. A job with a maximum size also grows by 30% after two misses of its target. The zero value is ready to use.
 type SimpleRule struct {
 	own   *karasuv1.Configuration
 	steps []step
 	// seen are the times of the runs since the last change of size, and onOwn those on the user's size.
-	seen, onOwn []float64
-	wait        int
+	seen, onOwn  []float64
+	wait, misses int
+	bounds       *karasuv1.TuningBounds
 }
 
 // step is a size, and the node seconds that a run took before it.
@@ -50,6 +53,12 @@ func (*SimpleRule) Restart(context.Context) error { return nil }
 
 // Upgrade implements [Daemon].
 func (*SimpleRule) Upgrade(context.Context) error { return nil }
+
+// UpdateTuning sets the bounds.
+func (s *SimpleRule) UpdateTuning(_ context.Context, req *connect.Request[karasuv1.UpdateTuningRequest]) (*connect.Response[karasuv1.UpdateTuningResponse], error) {
+	s.bounds = req.Msg.GetBounds()
+	return connect.NewResponse(&karasuv1.UpdateTuningResponse{}), nil
+}
 
 func (s *SimpleRule) current() *karasuv1.Configuration {
 	if len(s.steps) == 0 {
@@ -85,18 +94,25 @@ func (s *SimpleRule) learn(seconds float64, failed bool, target float64) (deadli
 	if len(s.onOwn) > 0 {
 		usual = stats.Median(latest(s.onOwn, ruleBaselineRuns))
 	}
-	deadline = cmp.Or(target, defaultSlowdown*usual)
+	deadline = cmp.Or(target, DefaultSlowdown*usual)
 	s.seen, s.wait = append(s.seen, seconds), s.wait-1
 	nodes := s.current().GetScaleOut()
 	nodeSeconds := float64(nodes) * stats.Median(s.seen)
 	costsMore := len(s.steps) > 0 && len(s.seen) == ruleRuns && nodeSeconds > ruleTolerance*s.steps[len(s.steps)-1].before
+	if s.misses++; target == 0 || seconds <= target {
+		s.misses = 0
+	}
+	more := min(uint32(math.Ceil(ruleGrowth*float64(nodes))), s.bounds.GetMaxNodes(), ruleMaxGrowth*s.own.GetScaleOut())
 	switch {
+	case s.misses >= ruleMisses && more > nodes:
+		s.steps, s.seen, s.misses = []step{{more, math.Inf(1)}}, nil, 0
+	case s.misses > 0 && len(s.steps) == 1 && nodes > s.own.GetScaleOut(): // the user's size has been late too
 	case failed || seconds > deadline || costsMore:
 		if s.seen = nil; len(s.steps) > 0 {
 			s.steps, s.wait = s.steps[:len(s.steps)-1], ruleWait
 		}
-	case len(s.seen) >= ruleRuns && s.wait <= 0 && nodes > 1:
-		fewer := min(nodes-1, uint32(math.Round(ruleStep*float64(nodes))))
+	case len(s.seen) >= ruleRuns && s.wait <= 0 && nodes > max(1, s.bounds.GetMinNodes()):
+		fewer := max(s.bounds.GetMinNodes(), min(nodes-1, uint32(math.Round(ruleStep*float64(nodes)))))
 		if slices.Max(latest(s.seen, ruleMemory))*float64(nodes)/float64(fewer) <= deadline {
 			s.steps, s.seen = append(s.steps, step{fewer, nodeSeconds}), nil
 		}

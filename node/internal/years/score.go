@@ -7,12 +7,12 @@ import (
 
 // What the manual promises.
 const (
-	// Of any harmWindow runs, at most maxHarmed are lost or late because of a chosen size, and at most
+	// Of any HarmWindow runs, at most MaxHarmed are lost or late because of a chosen size, and at most
 	// maxBad are lost or late on such a size for any reason.
-	harmWindow        = 60
-	maxHarmed, maxBad = 3, 5
-	// defaultSlowdown is the deadline of a job without a target, in runtimes of the user's own size.
-	defaultSlowdown = 1.5
+	HarmWindow        = 60
+	MaxHarmed, maxBad = 3, 5
+	// DefaultSlowdown is the deadline of a job without a target, in runtimes of the user's own size.
+	DefaultSlowdown = 1.5
 	// knownAfter is the number of times that a recurring peak must have been seen to count as known.
 	knownAfter = 4
 )
@@ -50,7 +50,7 @@ type Result struct {
 func (r Result) Share() float64 { return r.Saved / r.Possible }
 
 // WithinBound reports whether the bound on harm held.
-func (r Result) WithinBound() bool { return r.Harmed <= maxHarmed && r.Bad <= maxBad }
+func (r Result) WithinBound() bool { return r.Harmed <= MaxHarmed && r.Bad <= maxBad }
 
 // Accurate reports whether the stated saving is within its range, or within 10% of the truth.
 func (r Result) Accurate() bool {
@@ -94,7 +94,7 @@ func Score(l *Life) Result {
 			sightings[o.Peak][o.Due.YearDay()] = true
 		}
 	}
-	r.Harmed, r.Bad = worstWindow(harmed), worstWindow(bad)
+	r.Harmed, r.Bad = WorstWindow(harmed, HarmWindow), WorstWindow(bad, HarmWindow)
 	return r
 }
 
@@ -149,7 +149,7 @@ func (l *Life) deadline(o *Outcome, w Work, nodes int) float64 {
 	if l.TargetSeconds > 0 {
 		return l.TargetSeconds - o.waitSeconds(nodes)
 	}
-	return defaultSlowdown * l.course(w, o.Own.Nodes).seconds
+	return DefaultSlowdown * l.course(w, o.Own.Nodes).seconds
 }
 
 func (l *Life) late(o *Outcome) bool {
@@ -165,13 +165,14 @@ func (l *Life) Harmed(o *Outcome) bool {
 // UntunedSeconds returns what a run would have taken on the user's own size.
 func (l *Life) UntunedSeconds(o *Outcome) float64 { return l.course(o.Work, o.Own.Nodes).seconds }
 
-func worstWindow(marked []bool) (worst int) {
+// WorstWindow returns the maximum number of marked runs among any successive ones.
+func WorstWindow(marked []bool, runs int) (worst int) {
 	count := 0
 	for i := range marked {
 		if marked[i] {
 			count++
 		}
-		if i >= harmWindow && marked[i-harmWindow] {
+		if i >= runs && marked[i-runs] {
 			count--
 		}
 		worst = max(worst, count)

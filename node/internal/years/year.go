@@ -101,10 +101,7 @@ func plan(seed uint64) generator {
 	g := generator{&Year{Seed: seed}, rand.New(rand.NewPCG(seed, 35))}
 	g.Mode = pick(g, Plain, Input, Log, Dynamic)
 	g.TellsSchedule = g.chance(0.5)
-	g.Program = Program{
-		WideSeconds: g.logUniform(12_000, 60_000), NarrowTasks: pick(g, 8, 16, 32), NarrowSeconds: g.logUniform(200, 700),
-		DriverSeconds: g.logUniform(100, 600), Noise: g.uniform(0.02, 0.07), HeapGiB: g.uniform(4, 10),
-	}
+	g.Program = DrawProgram(g.random)
 	g.schedule(Size{pick(g, 24, 32, 40, 64), ownHeapGiB})
 	g.apply(events())
 	if g.chance(0.5) {

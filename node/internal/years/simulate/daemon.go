@@ -21,6 +21,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/tuning"
 	"github.com/karasu-project/karasu/node/internal/years"
+	"github.com/karasu-project/karasu/node/internal/years/lives"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -38,13 +39,22 @@ type daemon struct {
 }
 
 // live runs one year on a daemon of its own.
-func live(ctx context.Context, y *years.Year) (_ *years.Life, err error) {
+func live(ctx context.Context, y *years.Year) (*years.Life, error) {
+	return withDaemon(ctx, publish(y.PeerRuns()), func(d *daemon) (*years.Life, error) { return years.Live(ctx, y, d) })
+}
+
+// tune runs one life on a daemon of its own.
+func tune(ctx context.Context, l *lives.Life) (*lives.Record, error) {
+	return withDaemon(ctx, nil, func(d *daemon) (*lives.Record, error) { return lives.Live(ctx, l, d) })
+}
+
+func withDaemon[T any](ctx context.Context, received published, use func(*daemon) (*T, error)) (_ *T, err error) {
 	dir, err := os.MkdirTemp("", "karasu-year")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	d := &daemon{received: publish(y.PeerRuns())}
+	d := &daemon{received: received}
 	if d.db, err = private.Open(ctx, filepath.Join(dir, "private"), private.Options{}, nil); err != nil {
 		return nil, err
 	}
@@ -53,7 +63,17 @@ func live(ctx context.Context, y *years.Year) (_ *years.Life, err error) {
 	if err := d.Restart(ctx); err != nil {
 		return nil, err
 	}
-	return years.Live(ctx, y, d)
+	return use(d)
+}
+
+// StartSearch implements [lives.Daemon].
+func (d *daemon) StartSearch(ctx context.Context, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
+	return d.advisor.Start(ctx, settings)
+}
+
+// ReportTrial implements [lives.Daemon].
+func (d *daemon) ReportTrial(ctx context.Context, report *karasuv1.ReportRunRequest) (*karasuv1.SearchState, error) {
+	return d.advisor.Report(ctx, report)
 }
 
 // SetClock implements [years.Daemon].

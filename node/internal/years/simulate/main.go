@@ -3,10 +3,16 @@
 //	go run ./node/internal/years/simulate -first 8001 -years 200
 //	go run ./node/internal/years/simulate -first 3007 -years 1 -trace
 //
-// It exits with status 1 if a year breaks a guarantee.
+// It exits with status 1 if a year breaks a guarantee. With -lives, it runs those of package lives instead,
+// and prints their summary to standard error. To judge a change, pair its results with earlier ones:
+//
+//	go run ./node/internal/years/simulate -lives 8 -json > before.jsonl
+//	go run ./node/internal/years/simulate -lives 8 -against before.jsonl
+//	go run ./node/internal/years/simulate -lives 1 -first 3 -kind cliff -trace
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,6 +25,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/karasu-project/karasu/node/internal/years"
+	"github.com/karasu-project/karasu/node/internal/years/lives"
 )
 
 // comparison is a year's result beside that of the simple rule.
@@ -31,6 +38,9 @@ type options struct {
 	first       uint64
 	count       int
 	trace, json bool
+	// lives is the number of seeds, and the rest applies only to lives.
+	lives                     int
+	data, half, kind, against string
 }
 
 func main() {
@@ -39,6 +49,11 @@ func main() {
 	flag.IntVar(&o.count, "years", 20, "number of years")
 	flag.BoolVar(&o.trace, "trace", false, "print every run")
 	flag.BoolVar(&o.json, "json", false, "print one JSON object for each year")
+	flag.IntVar(&o.lives, "lives", 0, "run this many lives of each kind in place of the years")
+	flag.StringVar(&o.data, "data", cmp.Or(os.Getenv("KARASU_DATA"), "measurements"), "folder of the measurements for lives")
+	flag.StringVar(&o.half, "half", string(lives.Development), "half of the measurements: development or held-out")
+	flag.StringVar(&o.kind, "kind", "", "run only lives of this kind")
+	flag.StringVar(&o.against, "against", "", "file with earlier results of the same lives, from -json")
 	flag.Parse()
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "simulate:", err)
@@ -52,6 +67,9 @@ func run(o options) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
+	if o.lives > 0 {
+		return judgeLives(ctx, o)
+	}
 	results := make([]comparison, o.count)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.GOMAXPROCS(0))
