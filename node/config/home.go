@@ -117,6 +117,9 @@ func (h Home) Hubs() p2p.HubFile { return p2p.HubFile(filepath.Join(h.DataDir, "
 // NoiseFile holds the privacy budget that published runtimes have spent.
 func (h Home) NoiseFile() string { return filepath.Join(h.DataDir, "noise.json") }
 
+// QuotaFile holds which of a site's users each retraction counts against.
+func (h Home) QuotaFile() string { return filepath.Join(h.DataDir, "quota-users.json") }
+
 // HoldFile exists from a restore, or the start of a second history, until the operator resumes sharing. It is
 // empty or has a warning for the user, and is not backed up.
 func (h Home) HoldFile() string { return filepath.Join(h.DataDir, "RESTORED") }

@@ -93,8 +93,8 @@ func visitHead(t *kv.Txn, id []byte, head *karasuv1.StoredExecution, fn func(Sto
 
 // CountExecutions counts executions, and those of them that are no run.
 func (d *DB) CountExecutions(ctx context.Context) (all, unmatched int, err error) {
-	c, err := d.Counts(ctx)
-	return c.Executions, c.Unmatched, err
+	_, _, state := d.table.counts()
+	return int(state.executions), int(state.unmatched), ctx.Err()
 }
 
 // GetExecution returns an execution with its graph, by the ID of its run or the first
