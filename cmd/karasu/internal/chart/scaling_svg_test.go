@@ -38,11 +38,11 @@ func TestAStudysAxisNamesItsUnit(t *testing.T) {
 	}
 }
 
-func TestAStudyWithoutAnAnswerMarksNone(t *testing.T) {
+func TestAStudyMarksOnlyAnAnswer(t *testing.T) {
 	doubtful, oneSize := studyOn("batch"), studyOn("batch")
 	doubtful.Doubts = []*karasuv1.Doubt{{Kind: "flat"}}
 	oneSize.Scaling.Points[0].Runs = 0
-	for s, want := range map[*karasuv1.SearchState]bool{studyOn("batch"): true, doubtful: false, oneSize: false} {
+	for s, want := range map[*karasuv1.SearchState]bool{studyOn("batch"): true, doubtful: true, oneSize: false} {
 		if got := hasLabel(t, s, "answer"); got != want {
 			t.Errorf("an answer is marked: %t, want %t, in %v", got, want, s)
 		}

@@ -2,7 +2,6 @@ package chart
 
 import (
 	"image/color"
-	"slices"
 
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg/draw"
@@ -20,10 +19,9 @@ func WriteSearchSVG(path string, s *karasuv1.SearchState) error {
 	return saveFigures(path, bestPlot(s), scatterPlot(s))
 }
 
-// curveOfStudy marks no answer while the trials do not show how the program scales.
+// curveOfStudy marks no answer until two sizes are measured.
 func curveOfStudy(s *karasuv1.SearchState) *karasuv1.Scaling {
-	isInDoubt := slices.ContainsFunc(s.GetDoubts(), func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
-	if isInDoubt || len(report.MeasuredPoints(s.GetScaling())) < 2 {
+	if len(report.MeasuredPoints(s.GetScaling())) < 2 {
 		return WithoutAnswer(s.GetScaling())
 	}
 	return s.GetScaling()
