@@ -26,12 +26,27 @@ var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0"
 // binary has initialised and runs on.
 func sinceRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
 	t.Helper()
+	withReleases(t, releases[indexOfRelease(version):], test)
+}
+
+// withRelease is [sinceRelease] for what only one release did.
+func withRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
+	t.Helper()
+	withReleases(t, releases[indexOfRelease(version):][:1], test)
+}
+
+func indexOfRelease(version string) int {
+	return slices.IndexFunc(releases, func(r release) bool { return r.version == version })
+}
+
+func withReleases(t *testing.T, chosen []release, test func(*testing.T, release, *organisation)) {
+	t.Helper()
 	dir := os.Getenv("KARASU_RELEASED")
 	if dir == "" {
 		t.Skip("needs the released binaries: run make compat")
 	}
 	t.Parallel()
-	for _, r := range releases[slices.IndexFunc(releases, func(r release) bool { return r.version == version }):] {
+	for _, r := range chosen {
 		t.Run(r.version, func(t *testing.T) {
 			t.Parallel()
 			o := newHome(t, "released")

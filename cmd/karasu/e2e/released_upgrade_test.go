@@ -53,7 +53,7 @@ func testAddedTypeAndTrial(t *testing.T, r release, o *organisation) {
 	}
 }
 
-func TestReleasedDuplicates(t *testing.T) { sinceRelease(t, "0.6.0", testDuplicatedRow) }
+func TestReleasedDuplicates(t *testing.T) { withRelease(t, "0.6.0", testDuplicatedRow) }
 
 // testDuplicatedRow has a row that the release stored twice, with different outcomes.
 func testDuplicatedRow(t *testing.T, _ release, o *organisation) {

@@ -262,7 +262,7 @@ func TestUsersRequestsHaveKnownReferences(t *testing.T) {
 
 // TestReleasedDaemonDeniesUsers opens a site's home with a release that does not know the user scope.
 func TestReleasedDaemonDeniesUsers(t *testing.T) {
-	sinceRelease(t, "0.6.0", func(t *testing.T, _ release, o *organisation) {
+	withRelease(t, "0.6.0", func(t *testing.T, _ release, o *organisation) {
 		released := o.program
 		o.configure("released", siteAPI)
 		o.program = binary
