@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/store/private"
 )
 
 // holdForMissingHistory puts sharing on hold before empty databases are created under a key that had others.
@@ -26,6 +27,14 @@ func (a *App) matchHistory(ctx context.Context) error {
 	a.historyID = share.NewPseudonymizer(secret).Source()
 	if earlierDir, isOther := a.home.OtherHistory(a.historyID); isOther {
 		return a.holdSecondHistory(earlierDir)
+	}
+	counts, err := a.private.Counts(ctx)
+	if err != nil {
+		return err
+	}
+	// Release 0.7.0 left empty databases wherever a session lacked XDG_DATA_HOME.
+	if isEmpty := counts == (private.Counts{}) && a.commons.Len() == 0; isEmpty && a.home.HasExportedEarlier() {
+		return a.holdSecondHistory("")
 	}
 	if !a.hold.Active() {
 		a.rememberHistory(ctx)

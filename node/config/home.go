@@ -145,6 +145,9 @@ func (h Home) Init(organisation string, o InitOptions) error {
 	if o.Share != "" && !o.Share.Valid() {
 		return fmt.Errorf("%w: mode %q must be one of off, summaries, models, both", share.ErrPolicy, o.Share)
 	}
+	if err := h.CheckOwner(); err != nil {
+		return err
+	}
 	known := h.HasIdentity()
 	if _, err := os.Stat(h.ConfigFile()); err == nil && known {
 		return fmt.Errorf("%w: %s exists; edit it, or choose another home with KARASU_HOME", ErrHomeExists, h.ConfigFile())

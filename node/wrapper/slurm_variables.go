@@ -2,12 +2,14 @@ package wrapper
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	"github.com/karasu-project/karasu/node/platform"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -43,8 +45,15 @@ func environmentOf(kind command, size *karasuv1.Configuration) []string {
 }
 
 // Environment returns the variables that the trials of a job had or would have had on a size, as NAME=value.
-func (s Spool) Environment(job string, size *karasuv1.Configuration) []string {
-	return s.sizingOf(job).environment(size)
+// There is a caveat if the size counts parts of a node, and the spool does not know who chose that unit.
+func (s Spool) Environment(job string, size *karasuv1.Configuration) (variables []string, caveat string) {
+	searched := s.sizingOf(job)
+	if searched == nil && catalog.IsPart(size.GetMachineType()) {
+		searched = new(sizing)
+		caveat = fmt.Sprintf("warning: the job was not searched from this home, so %s counts %s and not nodes, as with --unit; use %s or --format sbatch",
+			nodesVariable, size.GetMachineType(), unitsVariable)
+	}
+	return searched.environment(size), caveat
 }
 
 // readsNodes reports whether the job sizes itself by [nodesVariable], in its command or in a script that it names.

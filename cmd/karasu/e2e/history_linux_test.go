@@ -34,13 +34,15 @@ func TestAKeyHasOneHistory(t *testing.T) {
 	hub, login, cron, retracted := withRetractedJob(t)
 	where := cron.home + "/scratch/karasu"
 	for _, command := range []string{"import csv -", "status", "share preview", recommendKMeans} {
-		cron.types(command, retracted, 3, where, "XDG_DATA_HOME")
+		cron.types(command, retracted, 3, where, "XDG_DATA_HOME="+cron.home+"/scratch;")
 	}
 	cron.types("doctor", "", 1, where)
 	cron.types("run --job j --baseline 2xm5.xlarge -- echo on {nodes}", "", 0, "on 2", where)
 	if _, err := os.Stat(filepath.Join(cron.dataDir(), "private")); err == nil {
 		t.Fatal("a command has created a second database")
 	}
+	login.types("tune status", "", 0, "reported 1 earlier run")
+	login.must("daemon", "--stop")
 
 	cron.start()
 	cron.types("import csv -", retracted, 0, where)
@@ -75,6 +77,50 @@ func TestAMovedHistoryIsFound(t *testing.T) {
 	}
 	cron.types("share publish", "", 0)
 	login.types("status", "", 3, cron.dataDir())
+}
+
+func TestACopyThatWasLeftBehindIsHeld(t *testing.T) {
+	t.Parallel()
+	_, login, cron, _ := withRetractedJob(t)
+	if err := os.CopyFS(cron.dataDir(), os.DirFS(cron.home+"/scratch/karasu")); err != nil {
+		t.Fatal(err)
+	}
+	cron.types("share retract --job study", "", 0)
+	cron.must("daemon", "--stop")
+	login.types("records export -", "", 1, cron.dataDir(), "share resume")
+	login.must("daemon", "--stop")
+	cron.types("share publish", "", 0)
+}
+
+func TestAHistoryHasOneKey(t *testing.T) {
+	t.Parallel()
+	cron := newNamespace(t).person("ada")
+	variable := "XDG_CONFIG_HOME=" + cron.home + "/settings"
+	cron.with(variable).types("import csv -", kmeansRuns("j"), 0)
+	cron.with(variable).must("daemon", "--stop")
+	cron.types("jobs", "", 3, variable)
+	cron.types("init --personal", "", 1, variable)
+}
+
+// Release 0.7.0 started a daemon on empty databases for any query without XDG_DATA_HOME.
+func TestEmptyDatabasesOfAnOlderHomeAreNotItsHistory(t *testing.T) {
+	t.Parallel()
+	cron := newNamespace(t).person("ada")
+	login := cron.with("XDG_DATA_HOME=" + cron.home + "/scratch")
+	for _, p := range []person{cron, login} {
+		p.types(recommendKMeans, "", 0)
+		p.must("daemon", "--stop")
+		_ = os.Remove(filepath.Join(filepath.Dir(cron.configFile()), "history"))
+	}
+	login.types("import csv -", kmeansRuns("secret"), 0)
+	login.types("records export - --org uni --yes", "", 0)
+	login.must("daemon", "--stop")
+	_ = os.Remove(filepath.Join(filepath.Dir(cron.configFile()), "history"))
+
+	cron.types("import csv -", kmeansRuns("secret"), 0, "another history")
+	cron.types("records export -", "", 1)
+	cron.must("daemon", "--stop")
+	login.types("records export -", "", 0)
 }
 
 // A home of 0.7.0 does not say where its history is, but only a home that was used has a name.
@@ -133,6 +179,12 @@ func TestSiteUserWithoutVariables(t *testing.T) {
 	cron.types("status", "", 3, address)
 	cron.must("init", "--personal")
 	cron.types("import csv -", kmeansRuns("k"), 0, "KARASU_API", address)
+
+	onScratch := host.person("cy")
+	onScratch.with(token).with("KARASU_API="+address).with("XDG_DATA_HOME="+onScratch.home+"/scratch").types("import csv -", kmeansRuns("j"), 0)
+	onScratch.types("import csv -", kmeansRuns("k"), 3, address)
+	onScratch.types("run --job r --baseline 2xm5.xlarge -- echo on {nodes}", "", 0, "on 2")
+	onScratch.with(token).with("KARASU_API="+address).types("tune status", "", 0, "reported 1 earlier run")
 
 	// Earlier releases left only a spool.
 	earlier := host.person("bo")

@@ -56,6 +56,9 @@ func (c FsckCmd) Run(a *cmdutil.App) error {
 	if _, err := os.Stat(h.ConfigFile()); errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("no home found at %s; set --home or KARASU_HOME", h.ConfigDir)
 	}
+	if missing := h.CheckHistory(); missing != nil {
+		a.Note("warning: %v", missing)
+	}
 	if _, err := (ondemand.Home{Home: h}).Stop(a.Ctx); err != nil {
 		return err
 	}

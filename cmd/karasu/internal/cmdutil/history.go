@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -27,24 +28,30 @@ func runningOnly(h config.Home, reason error, o client.Options) *client.Conn {
 	}, o)
 }
 
-// siteFile has the address of the site's daemon that the user has last used.
-func siteFile(h config.Home) string { return filepath.Join(h.DataDir, "site-address") }
+// siteFile has the address of the site's daemon that the user has last used. It is in both of the home's
+// folders, because a session may lack the variable that leads to either.
+const siteFile = "site-address"
 
 // rememberedSite returns the address in [siteFile], or "".
-func rememberedSite(h config.Home) string {
-	address, _ := os.ReadFile(siteFile(h)) // most users have no site
+func rememberedSite(h config.Home) string { return cmp.Or(siteIn(h.ConfigDir), siteIn(h.DataDir)) }
+
+func siteIn(dir string) string {
+	address, _ := os.ReadFile(filepath.Join(dir, siteFile)) // most users have no site
 	return OneLine(string(address))
 }
 
 // RememberSite notes the address of a site's daemon after it has served one of its users.
 func (a *App) RememberSite() {
 	h, err := a.LocateHome()
-	if err != nil || !a.IsSiteUser() || rememberedSite(h) == a.API {
+	if err != nil || !a.IsSiteUser() {
 		return
 	}
-	// A site's user needs no writable folder, and the note only improves a later message.
-	_ = os.MkdirAll(h.DataDir, 0o700)
-	_ = os.WriteFile(siteFile(h), []byte(a.API+"\n"), 0o600)
+	for _, dir := range []string{h.ConfigDir, h.DataDir} {
+		if siteIn(dir) != a.API { // a site's user needs no writable folder, so this may fail
+			_ = os.MkdirAll(dir, 0o700)
+			_ = os.WriteFile(filepath.Join(dir, siteFile), []byte(a.API+"\n"), 0o600)
+		}
+	}
 }
 
 // checkNotSiteUser returns an error for a user who has no home, and is known to use a daemon elsewhere.

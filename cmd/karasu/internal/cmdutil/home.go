@@ -22,12 +22,19 @@ func (a *App) LocateHome() (node.Home, error) {
 }
 
 // Spool returns that of the command's daemon. It keeps nothing for a client of a remote daemon that has no home.
+// A session that lacks its variables gets the spool from which the next complete one delivers.
 func (a *App) Spool() wrapper.Spool {
 	h, err := a.LocateHome()
 	if err != nil {
 		return wrapper.Spool{}
 	}
-	return wrapper.NewSpool(h.DataDir, a.API)
+	switch {
+	case a.API != "":
+		return wrapper.NewSpool(h.DataDir, a.API)
+	case a.checkNotSiteUser(h) != nil:
+		return wrapper.NewSpool(h.DataDir, rememberedSite(h))
+	}
+	return wrapper.NewSpool(h.HistoryDir(), "")
 }
 
 // Catalog returns the machine types and cost settings of the home, or the built-in ones

@@ -128,7 +128,13 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 func sizeAsTrials(plan *platform.Plan, spool wrapper.Spool, job string) {
 	job = model.NormalizeName(job)
 	plan.TrialOptions = func(size model.Configuration) ([]string, error) { return spool.SlurmOptions(job, size) }
-	plan.TrialEnvironment = func(size *karasuv1.Configuration) []string { return spool.Environment(job, size) }
+	plan.TrialEnvironment = func(size *karasuv1.Configuration) []string {
+		variables, caveat := spool.Environment(job, size)
+		if caveat != "" {
+			plan.Notes = append(plan.Notes, caveat)
+		}
+		return variables
+	}
 }
 
 // frameworkOf returns the framework that was given, or else that of the job's latest run.
