@@ -144,7 +144,7 @@ func TestInitAfterCommandsThatStoreNothing(t *testing.T) {
 	host := newNamespace(t)
 	const initOrg = "init --org acme --local --listen /ip4/127.0.0.1/tcp/0"
 	p := host.person("ada")
-	p.types("search list", "", 3)
+	p.types("search list", "", 3, "init --personal")
 	p.types(recommendKMeans, "", 0, createdHome)
 	p.types("init --org acme --listen nonsense", "", 2)
 	p.types(initOrg, "", 0, "Created the home of acme")

@@ -78,7 +78,7 @@ var lives = map[history.Verdict]func(*life){
 	history.TooFast:  withImplausibleRun(times(0.005)),
 	history.TooSlow:  withImplausibleRun(times(500)),
 	history.InitialFailure: func(l *life) {
-		l.runs(on(4, 4, 4), failed, times(0.05), disregarded)
+		l.runs(on(4, 8, 4), failed, times(0.05), disregarded)
 		l.runs(on(4, 4, 8, 16, 32))
 	},
 	history.PassedPeak: func(l *life) {

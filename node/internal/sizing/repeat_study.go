@@ -12,11 +12,12 @@ import (
 )
 
 // Two kinds of a study's trials have other conditions than the rest. The first one may fill a cache or build an
-// index, and parallel ones may crash on each other's files.
+// index, and parallel ones may crash on each other's files. Only a study repeats them, but the verdict after a
+// repeat does not depend on the goal, because the runs outlast their search.
 
-// SlowFirstTrial returns a study's first trial if it makes another size more than 100% efficient, and else nil.
+// SlowFirstTrial returns a job's first trial if it makes another size more than 100% efficient, and else nil.
 func (a *Assessment) SlowFirstTrial() *history.Run {
-	if !a.IsStudy() || len(a.TriedSizes) == 0 {
+	if len(a.TriedSizes) == 0 {
 		return nil
 	}
 	reference := a.TriedSizes[0]
@@ -42,11 +43,12 @@ func (a *Assessment) SlowFirstTrial() *history.Run {
 
 // wasColdStart reports whether a repeat of the slow first trial was clearly faster.
 func (a *Assessment) wasColdStart(first *history.Run) bool {
-	repeats := history.Completed(a.On(first.Configuration))[1:]
+	later := history.Completed(a.On(first.Configuration))[1:]
+	repeats := seq.Filter(later, func(r *history.Run) bool { return r.Trial })
 	return len(repeats) > 0 && first.Adjusted > params.ClearlySlower*seq.Median(repeats, (*history.Run).AdjustedSeconds)
 }
 
-// crashedInParallel reports whether a study's trial failed beside one of the assessed trials, above a size that works.
+// crashedInParallel reports whether a trial failed beside one of the assessed trials, above a size that works.
 func (a *Assessment) crashedInParallel(r *history.Run) bool {
 	began, ended := span(r)
 	ranBeside := func(other *history.Run) bool {
@@ -55,7 +57,7 @@ func (a *Assessment) crashedInParallel(r *history.Run) bool {
 	}
 	worksBelow := func(c model.Configuration) bool { return cluster.Smaller(c, r.Configuration) && a.Reliable(c) }
 	isDatedCrash := r.Outcome == model.Failed && !r.Start.IsZero()
-	return a.IsStudy() && isDatedCrash && slices.ContainsFunc(a.Counted, ranBeside) && slices.ContainsFunc(a.TriedSizes, worksBelow)
+	return isDatedCrash && slices.ContainsFunc(a.Counted, ranBeside) && slices.ContainsFunc(a.TriedSizes, worksBelow)
 }
 
 // span returns when a trial ran. One that was only reported has the time of its report as its start.

@@ -72,7 +72,7 @@ func (a *App) unixConn(timeout time.Duration) (*client.Conn, error) {
 	}
 	o := client.Options{Timeout: timeout, StartCommand: a.DaemonCommand()}
 	a.usesHome = true
-	if reason := cmp.Or(h.CheckHistory(), h.CheckOwner(), a.checkNotSiteUser(h)); reason != nil {
+	if reason := cmp.Or(h.CheckHistory(), h.CheckOwner(), a.checkNotSiteUser(h), a.checkHasHome(h)); reason != nil {
 		return runningOnly(h, reason, o), nil
 	}
 	if personal := (ondemand.Home{Home: h}); personal.Enabled() {

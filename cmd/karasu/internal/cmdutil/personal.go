@@ -2,7 +2,9 @@ package cmdutil
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"strings"
@@ -21,6 +23,14 @@ const serviceConfig = "/var/lib/karasu/config.toml"
 
 // namesHome reports whether the user has chosen a home.
 func (a *App) namesHome() bool { return a.Home != "" || a.Getenv("KARASU_HOME") != "" }
+
+// checkHasHome returns an error for a user who has not chosen a home, and has none.
+func (a *App) checkHasHome(h config.Home) error {
+	if _, err := os.Stat(h.ConfigFile()); a.namesHome() || !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return fmt.Errorf("there is no home in %s; name yours with --home, or create one with: karasu init --personal", h.ConfigDir)
+}
 
 // createHome creates a personal home, if the command may and the user has no other.
 func (a *App) createHome() error {

@@ -52,7 +52,7 @@ var reasons = map[Verdict]string{
 	OddInput:       "implausible input",
 	TooFast:        "implausibly short",
 	TooSlow:        "implausibly long",
-	InitialFailure: "failed before the job's first success on the same size",
+	InitialFailure: "failed before the job's first success, on a size that then worked",
 	PassedPeak:     "ran during a peak that has passed",
 	Confounded:     "the job became faster at about that time",
 	Unrelated:      "did other work than the job's latest runs",
