@@ -65,12 +65,16 @@ func (c *csvRows) next() ([]string, int, error) {
 	switch {
 	case errors.Is(err, io.EOF):
 		return nil, 0, io.EOF
+	case errors.Is(err, csv.ErrBareQuote) && errors.As(err, &syntax) && c.isFromSacct():
+		return nil, 0, &rowError{syntax.StartLine, splitBySacct}
 	case errors.As(err, &syntax):
 		return nil, 0, &rowError{syntax.StartLine, syntaxText(syntax)}
 	case err != nil:
 		return nil, 0, csvError(err)
 	case slices.Equal(c.in.Header, record):
 		return nil, 0, &rowError{line, "repeats the header: remove the line"}
+	case len(record) > len(c.in.Header) && c.isFromSacct():
+		return nil, 0, &rowError{line, splitBySacct}
 	case len(record) != len(c.in.Header):
 		return nil, 0, &rowError{line, fmt.Sprintf("has %d fields, the header has %d: complete the line, and quote values that contain a separator", len(record), len(c.in.Header))}
 	}
@@ -78,6 +82,14 @@ func (c *csvRows) next() ([]string, int, error) {
 		record[i] = delimited.Unprotect(cell)
 	}
 	return record, line, nil
+}
+
+// splitBySacct also explains a stray quote, which is an error only in a line with too many or too few pipes.
+const splitBySacct = "has a | or a line break inside a value, which sacct cannot quote: " +
+	"export the table without columns of free text, such as SubmitLine and Comment"
+
+func (c *csvRows) isFromSacct() bool {
+	return c.in.Separator == '|' && slices.ContainsFunc(c.in.Header, isSacctColumn)
 }
 
 func csvError(err error) error {

@@ -13,10 +13,8 @@ import (
 	"github.com/karasu-project/karasu/model/delimited"
 )
 
-const (
-	parsableHint = "export it with sacct --parsable2"
-	sacctHint    = "for Slurm's accounting, " + parsableHint + " --format=JobID,JobName,Partition,State,Start,Elapsed,NNodes"
-)
+// sacctHint has the command of the guide to imports. Without --duplicates, a requeued job shows only its last attempt.
+const sacctHint = "export it with sacct --allocations --duplicates --parsable2 --format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,DerivedExitCode"
 
 var (
 	// ruler matches the line below a header of fixed width, which has a run of dashes for each column.
@@ -64,7 +62,7 @@ func (t *Table) openFixed(text io.Reader, headerLine int) (rows, error) {
 		}
 	}
 	if f.spans = dashes.FindAllStringIndex(f.lines.Text(), -1); len(f.spans) != len(f.names) || len(f.names) > maxSheetColumns {
-		return nil, fmt.Errorf("%w: its columns of fixed width cannot be told apart; %s", ErrHeader, parsableHint)
+		return nil, fmt.Errorf("%w: its columns of fixed width cannot be told apart; %s", ErrHeader, sacctHint)
 	}
 	t.noteHeaderLine(headerLine)
 	return f, nil
@@ -94,7 +92,7 @@ func (f *fixedRows) split(line string) ([]string, int, error) {
 		from, to := min(span[0], len(line)), min(span[1], len(line))
 		isLast := i == len(f.spans)-1
 		if overflows := to < len(line) && (isLast || line[to] != ' '); overflows {
-			return nil, 0, &rowError{f.line, "does not line up with the header: " + parsableHint}
+			return nil, 0, &rowError{f.line, "does not line up with the header: " + sacctHint}
 		}
 		record[i] = strings.TrimSpace(line[from:to])
 		if state, isCut := cutStates[record[i]]; isCut {
@@ -114,7 +112,7 @@ func (t *Table) cutValue(record []string, place int) error {
 	for _, at := range t.others.used {
 		i, cell := at-partitionColumns, value(record, at)
 		if i >= 0 && strings.HasSuffix(cell, "+") && len(cell) == f.spans[i][1]-f.spans[i][0] {
-			return t.problem(place, "", fmt.Sprintf("has only the start of its %s, %q: %s", model.Clip(f.names[i]), model.Clip(cell), parsableHint))
+			return t.problem(place, "", fmt.Sprintf("has only the start of its %s, %q: %s", model.Clip(f.names[i]), model.Clip(cell), sacctHint))
 		}
 	}
 	return nil

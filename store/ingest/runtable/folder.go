@@ -48,7 +48,7 @@ func (t *Table) readFolder(ctx context.Context, yield func(model.Run, error) boo
 		part := Open(filepath.Join(t.path, name), t.opts)
 		part.presets, part.partition, part.skipped, part.rows = t.presets, partitionOf(name), t.skipped, t.rows
 		part.spelling, part.unknownMachines, part.unused = t.spelling, t.unknownMachines, t.unused
-		part.unitOfWork = t.unitOfWork
+		part.unitOfWork, part.onlyAttempts = t.unitOfWork, t.onlyAttempts
 		err := part.readPath(ctx, func(r model.Run, err error) bool {
 			more, t.rows = yield(r, err), part.rows
 			return more

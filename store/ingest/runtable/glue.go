@@ -9,15 +9,32 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
-// useGlueWorkers takes the nodes from Glue's NumberOfWorkers if nothing else provides them.
-func (p *plan) useGlueWorkers(excluded []string) {
-	i := slices.IndexFunc(p.ignored, func(name string) bool {
-		return delimited.Key(name) == "numberofworkers" && !slices.Contains(excluded, name)
-	})
-	if i >= 0 && !p.provides("nodes") {
-		p.at["nodes"], p.guessed["nodes"] = p.raw[p.ignored[i]], p.ignored[i]
-		p.ignored = slices.Delete(p.ignored, i, i+1)
+// useGlueColumns reads the names of Glue's job runs where nothing else provides their columns.
+func (p *plan) useGlueColumns(names, excluded []string) {
+	use := func(key, column, unit string) {
+		i := slices.IndexFunc(p.ignored, func(name string) bool {
+			return delimited.Key(name) == key && !slices.Contains(excluded, name)
+		})
+		if i >= 0 && !p.provides(column) {
+			p.at[column], p.units[column], p.guessed[column] = p.raw[p.ignored[i]], unit, p.ignored[i]
+			p.ignored = slices.Delete(p.ignored, i, i+1)
+		}
 	}
+	use("numberofworkers", "nodes", "")
+	// A table whose runtimes come from elsewhere may be stored already, and a start would change its runs' IDs.
+	isOfGlue := slices.ContainsFunc(names, func(name string) bool { return delimited.Key(name) == "jobrunstate" })
+	if isOfGlue && delimited.Key(p.guessed["runtime_s"]) == "executiontime" && p.endAt == absent {
+		p.units["runtime_s"] = "s"
+		use("startedon", "start", unitDate)
+	}
+}
+
+// glueExecutor extends [catalog.GlueWorker] to the type of streaming jobs, which has 2 vCPUs and 4 GB.
+func glueExecutor(workerType string) (_ model.ExecutorShape, known bool) {
+	if workerType == "G.025X" {
+		return model.ExecutorShape{Cores: 2, MemoryGiB: 4}, true
+	}
+	return catalog.GlueWorker(workerType)
 }
 
 // convertGlueWorkers sizes a run on Glue's workers in executors, as its logs and its definition do. A
@@ -27,7 +44,7 @@ func (t *Table) convertGlueWorkers(r *model.Run) error {
 	if t.opts.NodeSize == nil || !strings.Contains(infrastructure, "glue") {
 		return nil
 	}
-	shape, isWorker := catalog.GlueWorker(strings.ToUpper(size.MachineType))
+	shape, isWorker := glueExecutor(strings.ToUpper(size.MachineType))
 	if !isWorker || t.opts.NodeSize(infrastructure, size.MachineType) != (NodeSize{}) {
 		return nil
 	}

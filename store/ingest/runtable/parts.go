@@ -99,8 +99,14 @@ func (p *plan) doubtedCount(r model.Run) string {
 	if p.counted == nil || p.counted.halfNodes[r.Workload.Job] == 0 {
 		return ""
 	}
-	return doubtOf(p.counted.name, "may count either physical cores or vCPUs")
+	return doubtOf(p.counted.name, ambiguousCount)
 }
+
+// ambiguousCount ends the doubt about a count. It is stored.
+const ambiguousCount = "may count either physical cores or vCPUs"
+
+// HasAmbiguousCount reports whether a run is in doubt for want of [Options.PerNode].
+func HasAmbiguousCount(r model.Run) bool { return strings.HasSuffix(r.Doubt, ambiguousCount) }
 
 // notes describes the conversion, and asks about the first job that may count physical cores.
 func (c *countColumn) notes() []string {
@@ -110,7 +116,7 @@ func (c *countColumn) notes() []string {
 	job := slices.Min(slices.Collect(maps.Keys(c.halfNodes)))
 	half := c.halfNodes[job]
 	question := fmt.Sprintf("in job %q, %q fills half nodes of vCPUs, so it is read as physical cores on whole nodes; "+
-		"if that is right, add --per-node %g to later tables; if not, delete the job's runs and add --per-node %g", model.Clip(job), c.name, half, threadsPerCore*half)
+		"if that is right, import the table again with --replace --per-node %g, and keep --per-node for later tables; if not, delete the job's runs and add --per-node %g", model.Clip(job), c.name, half, threadsPerCore*half)
 	if c.inParts[job] {
 		question = fmt.Sprintf("the job %q is stored in vCPUs, but %q may count physical cores; if it does, delete the job's runs and add --per-node %g", model.Clip(job), c.name, half)
 	}

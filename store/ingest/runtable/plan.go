@@ -155,7 +155,7 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	if err := p.planNodes(header, opts); err != nil {
 		return nil, err
 	}
-	p.useGlueWorkers(opts.Ignore)
+	p.useGlueColumns(names, opts.Ignore)
 	if err := p.inferRate(header, opts.Ignore); err != nil {
 		return nil, err
 	}

@@ -39,6 +39,8 @@ func TestSlurmAccountingIsReadAsSacctWritesIt(t *testing.T) {
 		{name: "JSON in a comment", text: fmt.Sprintf(comments, `{"ncpu": 128}`, ""), runs: all},
 		{name: "two stray quotes", text: fmt.Sprintf(comments, `"first`, `last"`), runs: all},
 		{name: "a stray quote in the last line", text: fmt.Sprintf(comments, "", `"last`), runs: all},
+		{name: "a pipe", text: fmt.Sprintf(comments, "a | b", ""), runs: "2x 7200s ok|4x 3600s ok", message: "has a | "},
+		{name: "a pipe and quotes", text: fmt.Sprintf(comments, `echo "a b" | cat`, ""), runs: "2x 7200s ok|4x 3600s ok", message: "has a | "},
 		{name: "a spreadsheet's quotes", text: fmt.Sprintf(comments, `"a|b"`, "\"two\nlines\""), runs: all},
 		{
 			name: "a suspended job", runs: "4x 3900s ok 2026-10-20 01:00:00|2x 600s ok 2026-10-21 01:00:00",
@@ -96,6 +98,7 @@ func TestARuntimeThatMayNotCoverItsRunIsMarked(t *testing.T) {
 		{"ignored IDs", attempts + "14|REQUEUED|01:10:00|8\n14|COMPLETED|01:05:00|8\n", runtable.Options{Ignore: []string{"JobID"}}, "measured", ""},
 		{"a count of restarts", "JobID|Restarts|Elapsed|NNodes\n1|0|01:00:00|2\n2|1|00:10:00|4\n", berlin, "measured restarted", "line 3"},
 		{"a repeated hour", times + "2026-10-25T01:00:00,2026-10-25T02:20:00,2\n2026-10-25T02:20:10,2026-10-25T03:02:10,1\n", berlin, "ambiguous ambiguous", "2 runs"},
+		{"an end before its start", times + "2026-10-25T02:40:00,2026-10-25T02:15:00,2\n", berlin, "ambiguous", "duration_s"},
 		{"a repeated hour at UTC", times + "2026-10-25T00:00:00,2026-10-25T01:20:00,2\n", inZone(t, "Europe/London"), "ambiguous", "clocks"},
 		{"a skipped hour", times + "2026-03-29T01:00:00,2026-03-29T02:20:00,2\n", berlin, "ambiguous", "clocks"},
 		{"around the repeated hour", times + "2026-10-25T01:59:59,2026-10-25T03:00:00,2\n", berlin, "measured", ""},
@@ -126,6 +129,11 @@ func TestAListInsideAnAnswerIsRead(t *testing.T) {
 		{name: "nested, beside another list", text: `{"status": "ok", "links": [{"rel": "next"}], "apps": {"app": [` + run + `]}}`, runs: "2x 60s ok"},
 		{name: "a run with a list of its own", text: `{"nodes": 8, "runtime_s": 9, "tasks": [` + run + `]}`, runs: "8x 9s ok"},
 		{name: "a bad element", text: `{"runs": [` + run + `, 7]}`, runs: "2x 60s ok", message: "problem:2: is not a JSON object"},
+		{
+			name: "Glue's job runs", runs: "3x 3000s ok 2026-10-01 01:00:00",
+			text: `{"JobRuns": [{"StartedOn": "2026-10-01T02:00:00.123000+01:00", "JobRunState": "SUCCEEDED", "ExecutionTime": 3000, "WorkerType": "G.1X", "NumberOfWorkers": 3}]}`,
+		},
+		{name: "another producer's execution time", text: `{"runs": [{"ExecutionTime": 3000, "nodes": 3}]}`, message: "has no unit"},
 		{name: "unknown names", text: `{"runs": [{"a": 1, "b": 2}], "has_more": false}`, message: `"runs"`},
 		{
 			name: "a duration without a unit", runs: "2x 900s ok 2026-09-21 14:13:20",
@@ -139,14 +147,14 @@ func TestGlueWorkersAreExecutorsAndADriver(t *testing.T) {
 	onlyOwnType := func(_, name string) runtable.NodeSize {
 		return map[string]runtable.NodeSize{"G.8X": {Cores: 32}}[name]
 	}
-	text := table + "aws-glue,G.1X,10,900\naws-glue,r.2x,3,900\naws-glue,G.8X,3,900\naws-emr,G.1X,3,900\n"
+	text := table + "aws-glue,G.1X,10,900\naws-glue,r.2x,3,900\naws-glue,G.8X,3,900\naws-emr,G.1X,3,900\naws-glue,G.025X,3,900\n"
 	options := withDefaults(runtable.Options{NodeSize: onlyOwnType})
 	delete(options.Defaults, "machine_type")
 	report, err := ingest.Collect(t.Context(), runtable.New(strings.NewReader(text), options))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := sizesOf(report.Runs); got != "9xexec-4c-16g 2xexec-8c-64g 3xG.8X 3xG.1X" {
+	if got := sizesOf(report.Runs); got != "9xexec-4c-16g 2xexec-8c-64g 3xG.8X 3xG.1X 2xexec-2c-4g" {
 		t.Error(got)
 	}
 }

@@ -184,6 +184,9 @@ func (p *plan) statedOutcome(record []string) (model.Outcome, error) {
 	if how, interrupted := units.ParseInterruption(s); interrupted {
 		return 0, interruptedRow(how)
 	}
+	if strings.EqualFold(s, "resizing") {
+		return 0, &skipError{"the part of a job before it was resized", resized}
+	}
 	o, err := parseOutcome(s, p.units["outcome"])
 	if err != nil {
 		return 0, field("outcome", err)

@@ -101,6 +101,7 @@ func (t *Table) dropFalseAliases(p *plan, s *sample) bool {
 	}
 	if p.units["runtime_s"] == unitRequired && p.endAt != absent && areBareNumbers(s.column(p.at["runtime_s"])) {
 		t.excluded = append(t.excluded, p.guessed["runtime_s"]) // the end time needs no unit
+		t.unitlessDurations = p.guessed["runtime_s"]
 	}
 	return len(t.excluded) > before
 }

@@ -52,7 +52,12 @@ func (p *plan) secondsUntil(s string, start time.Time) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	switch took := end.Sub(start); {
+	took := end.Sub(start)
+	if took < 0 && p.isAmbiguous(s) && p.isAmbiguous(start.In(p.locale.Zone).Format(time.DateTime)) {
+		before, after := p.offsetsAround(end)
+		took += before - after // the run ended when the hour was repeated
+	}
+	switch {
 	case start.IsZero() || took < 0:
 		return 0, fmt.Errorf("needs a start before the end time %q", model.Clip(s))
 	case took > 0 && took%(24*time.Hour) == 0 && !strings.Contains(s, ":"):

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -110,6 +111,8 @@ type runValues struct {
 	RuntimeSeconds float64   `json:"runtime_seconds"`
 	Outcome        string    `json:"outcome"`
 	InputBytes     float64   `json:"input_bytes"`
+	Timing         string    `json:"timing,omitempty"`
+	Doubt          string    `json:"doubt,omitempty"`
 }
 
 func valuesOf(r model.Run) runValues {
@@ -118,10 +121,15 @@ func valuesOf(r model.Run) runValues {
 	for i, argument := range w.Arguments {
 		arguments[i] = argument.String()
 	}
+	timing := ""
+	if r.Timing.Partial() {
+		timing = r.Timing.String()
+	}
 	return runValues{
 		Job: w.Job, Dataset: w.Dataset, Topic: w.Topic().String(), Arguments: strings.Join(arguments, " "),
 		Configuration: r.Configuration.String(), Start: r.Start.UTC(),
 		RuntimeSeconds: r.RuntimeSeconds, Outcome: r.Outcome.String(), InputBytes: w.InputBytes,
+		Timing: timing, Doubt: r.Doubt,
 	}
 }
 
@@ -212,5 +220,10 @@ func differences(stored, imported runValues) []string {
 	addNumber("runtime", stored.RuntimeSeconds, imported.RuntimeSeconds, report.Seconds, "s")
 	add("outcome", stored.Outcome, imported.Outcome)
 	addNumber("input", stored.InputBytes, imported.InputBytes, report.Size, "B")
+	measured := model.TimingMeasured.String()
+	add("timing", cmp.Or(stored.Timing, measured), cmp.Or(imported.Timing, measured))
+	if len(out) == 0 && stored.Doubt != imported.Doubt {
+		add("doubt", cmp.Or(stored.Doubt, "none"), cmp.Or(imported.Doubt, "none"))
+	}
 	return out
 }

@@ -117,6 +117,7 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	if r.Imported, r.Unchanged, err = sendStaged(a, daemon, staged); err != nil {
 		return err
 	}
+	r.Demoted = compared.Demoted
 	if err = r.keep(a.Ctx, daemon, toKeep); err == nil {
 		err = r.replace(a, toReplace)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
 var errInterrupted = errors.New("interrupted; nothing was stored")
@@ -31,6 +32,8 @@ type importResult struct {
 	Files     []importResult `json:"files,omitempty"`
 
 	Replaced int `json:"replaced,omitempty"`
+	// Demoted counts the stored runs that the import showed to be no measurements.
+	Demoted int `json:"demoted,omitempty"`
 	// Conflicts counts the stored runs that a row identifies and contradicts, and that were kept.
 	Conflicts   int          `json:"conflicts,omitempty"`
 	Corrections []correction `json:"corrections,omitempty"`
@@ -69,6 +72,8 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 	if err != nil {
 		return err
 	}
+	paths := slices.DeleteFunc(slices.Clone(c.Files), func(name string) bool { return name == "-" })
+	options.Attempts = runtable.FindAttempts(a.Ctx, paths, options)
 	if len(c.Files) == 1 {
 		r, err := c.file(a, options, machines, c.Files[0])
 		if err != nil {
@@ -102,6 +107,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		all.topics = append(all.topics, r.topics...)
 		maps.Copy(all.jobs, r.jobs)
 		all.Conflicts += r.Conflicts
+		all.Demoted += r.Demoted
 		all.Imported, all.Unchanged = all.Imported+r.Imported, all.Unchanged+r.Unchanged
 	}
 	all.Workloads = sumGroups(all.Files)
@@ -203,6 +209,9 @@ func (r importResult) printCounts(w *bytes.Buffer) {
 	fmt.Fprintf(w, "Imported %s of %s%s", report.Counted(r.Imported, "run"), report.Counted(r.workloads, "workload"), countedOnce(r.Repeated))
 	if r.Unchanged > 0 {
 		fmt.Fprintf(w, "; %s already stored", report.Number(r.Unchanged))
+	}
+	if r.Demoted > 0 {
+		fmt.Fprintf(w, "; %s", report.Plural(r.Demoted, "stored run no longer counts as a measurement", "stored runs no longer count as measurements"))
 	}
 	if r.Replaced > 0 {
 		fmt.Fprintf(w, "; %s replaced", report.Counted(r.Replaced, "stored run"))

@@ -34,7 +34,7 @@ const (
 	// StoredTwice is [SameRow] for a row that is also stored as it is read now.
 	StoredTwice
 	// Remapped is the same job, configuration, runtime and start, read with other columns or in another time zone,
-	// or a row that an earlier release read with another runtime or size.
+	// or a row that an earlier release read with another runtime or size, or one whose runtime or count was ambiguous and no longer is.
 	Remapped
 )
 
@@ -88,13 +88,15 @@ type Comparison struct {
 	Conflicts []Conflict
 	// Undecided are new rows that must not be stored until the user says how to read a column.
 	Undecided []runtable.Doubt
+	// Demoted counts the stored measurements that their rows show to be none. Storing the rows corrects them.
+	Demoted int
 }
 
 // Find compares the distinct rows of a table with the runs that were stored before its import.
 // It reads stored once and rows at most twice, in the same order. zone is that of the table's dates, or nil
 // if every start has a time of day.
 func Find(rows, stored Runs, doubts []runtable.Doubt, reread []runtable.Reread, zone *time.Location) (Comparison, error) {
-	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[uint64]*group{}, twins: newTwins()}
+	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[uint64]*group{}, twins: newTwins(), standings: newStandings()}
 	f.indexDoubts(doubts)
 	f.indexRereads(reread)
 	for run, err := range stored {
@@ -106,13 +108,14 @@ func Find(rows, stored Runs, doubts []runtable.Doubt, reread []runtable.Reread, 
 		}
 		f.addStored(run)
 	}
-	if len(f.groups)+len(f.twins.byResult) > 0 {
+	if len(f.groups)+len(f.twins.byResult)+len(f.standings.ambiguous) > 0 {
 		if err := f.addRows(rows); err != nil {
 			return Comparison{}, err
 		}
 	}
 	remapped := slices.Concat(f.markPaired(f.rereads.found), f.remapped())
-	return Comparison{Conflicts: slices.Concat(f.conflicts(), f.outcomeConflicts(), remapped), Undecided: f.undecided()}, nil
+	conflicts := slices.Concat(f.conflicts(), f.outcomeConflicts(), remapped, f.standings.settled)
+	return Comparison{Conflicts: conflicts, Undecided: f.undecided(), Demoted: f.standings.demoted}, nil
 }
 
 // key is equal for runs that may be one execution.
@@ -141,11 +144,12 @@ type finder struct {
 	keys, isStored map[uint64]bool
 	groups         map[uint64]*group
 	// rows has the hashes of each row, in the table's order.
-	rows    []hashes
-	ordered []*group
-	doubts  doubts
-	twins   twins
-	rereads rereads
+	rows      []hashes
+	ordered   []*group
+	doubts    doubts
+	twins     twins
+	rereads   rereads
+	standings standings
 	// importedBefore is set if a row is stored, in any reading.
 	importedBefore bool
 }
@@ -158,6 +162,7 @@ func (f *finder) index(rows Runs) error {
 		}
 		h := hashes{maphash.Comparable(f.seed, f.keyOf(row)), f.contentOf(row)}
 		f.rows = append(f.rows, h)
+		f.standings.indexRow(row, h.content)
 		f.twins.inTable[f.resultOf(row)] = true
 		f.twins.rows[row.Workload.Job]++
 		f.keys[h.key], f.isStored[h.content] = true, false
@@ -176,6 +181,7 @@ func (f *finder) addStored(run model.Run) {
 	content := f.contentOf(run)
 	if _, inTable := f.isStored[content]; inTable {
 		f.isStored[content], f.importedBefore = true, true
+		f.standings.addStored(run, content)
 		f.twins.known++
 		return
 	}
@@ -207,6 +213,7 @@ func (f *finder) addRows(rows Runs) error {
 }
 
 func (f *finder) addRow(row model.Run, h hashes) {
+	f.standings.addRow(row, h.content)
 	d := f.doubts.byRow[h.content]
 	hasOwnConflict := d != nil && len(d.others) > 0
 	f.twins.addStart(row, h.content, hasOwnConflict || f.isStored[h.content])
