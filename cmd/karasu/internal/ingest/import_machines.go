@@ -160,7 +160,7 @@ func adoptCatalog(home config.Home, file string) (string, error) {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return "", err
 	}
-	if err := os.WriteFile(path, rows, 0o600); err != nil {
+	if err := os.WriteFile(path, rows, 0o600); err != nil { //nolint:gosec // the path is in the user's own home
 		return "", err
 	}
 	edit, err := home.PrepareEdit(config.Setting{Table: "catalog", Key: "file", Value: name})

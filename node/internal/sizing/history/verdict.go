@@ -38,7 +38,7 @@ const (
 	Disturbed Verdict = "disturbed"
 )
 
-var reasons = map[Verdict]string{
+var reasons = map[Verdict]string{ //nolint:gosec // PassedPeak is no password
 	OtherWork:      "may have done other work than the job's trials",
 	OtherContext:   "counted with another Spark context of its command",
 	Excused:        "late or lost for another cause than its size",
