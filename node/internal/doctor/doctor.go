@@ -85,7 +85,7 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 		c.warn("sharing", "review and end the hold with: karasu share resume", "on hold after a restore or a lost history; no records are sent")
 	}
 	if len(d.HeldByUpgrade) > 0 {
-		c.warn("upgrade", "review them with: karasu share approve", "added runs or labels to jobs that are now withheld: %s", some(d.HeldByUpgrade))
+		c.warn("upgrade", "review them with: karasu share approve", "changed what these jobs would publish, so they are withheld: %s", some(d.HeldByUpgrade))
 	}
 	if d.AcceleratorsUndecided {
 		c.warn("accelerators", report.AcceleratorsAnswer, "%s", report.AcceleratorsQuestion)

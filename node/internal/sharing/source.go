@@ -16,7 +16,7 @@ import (
 const (
 	reasonRetracted  = "you retracted the job"
 	reasonUnapproved = "not approved yet; see karasu share approve"
-	reasonUpgraded   = "an upgrade added to what it would publish; see karasu share approve"
+	reasonUpgraded   = "an upgrade changed what it would publish; see karasu share approve"
 	reasonOpenStudy  = "its study has not ended; resume it, or run karasu search stop"
 	reasonDoubtful   = "its runs are in doubt (%s); see karasu share approve"
 )

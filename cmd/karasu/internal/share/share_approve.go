@@ -28,7 +28,7 @@ type shareApproveCmd struct {
 // Help implements kong's interface for examples.
 func (shareApproveCmd) Help() string {
 	return `Jobs from logs or karasu run that match no rule stay private until approved. So does
-any job to which an upgrade would add runs or labels, and any whose runs are in doubt, such as
+any job whose runs, sizes or labels an upgrade changes, and any whose runs are in doubt, such as
 one with a flat curve. This command shows every record that would be published and asks for
 confirmation. Job names are never published, and the sharing policy still applies.
 
@@ -94,7 +94,7 @@ func printApproval(w *bytes.Buffer, m *karasuv1.PreviewApprovalResponse) {
 	for _, job := range m.GetJobs() {
 		note := ""
 		if slices.Contains(m.GetHeldByUpgrade(), job) {
-			note = " (an upgrade added runs or labels)"
+			note = " (an upgrade changed what it would publish)"
 		}
 		fmt.Fprintf(w, "  %s%s\n", report.Clean(job), note)
 		for _, d := range m.GetDoubts() {
