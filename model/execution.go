@@ -116,7 +116,7 @@ type Cluster struct {
 	// of executors at one time. A local run has one of each.
 	Hosts, MaxExecutors int
 	// ExecutorCores and ExecutorMemoryBytes (heap and overhead) are those of the
-	// greatest executor, or the request of a failed application that got none; 0 is unknown.
+	// greatest executor, or the request of an application that got none; 0 is unknown.
 	ExecutorCores       int
 	ExecutorMemoryBytes float64
 	// HostCores and HostMemoryBytes are what executors held on one host at most. The
@@ -199,7 +199,7 @@ type Quality struct {
 	Compacted bool
 	// Truncated reports that the source has more stages or executors than are stored.
 	Truncated bool
-	// MissingJobs counts the jobs that have an ID, but no start in the source.
+	// MissingJobs counts the jobs that have an ID, but whose start or end the source has lost.
 	MissingJobs int
 	// Notes say what else is not as it should be, for people; at most [MaxNotes].
 	Notes []string

@@ -62,6 +62,7 @@ type logWriter struct {
 	parser    *spark.Parser
 	now       int64
 	intercept func(w *logWriter, event string, fields object) bool
+	text      []byte
 }
 
 func (w *logWriter) emit(event string, fields object) {
@@ -71,15 +72,23 @@ func (w *logWriter) emit(event string, fields object) {
 }
 
 func (w *logWriter) write(event string, fields object) {
-	fields["Event"] = "SparkListener" + event
-	line, err := json.Marshal(fields)
+	rest, err := json.Marshal(fields)
 	must(w.t, err)
+	line := fmt.Appendf(nil, `{"Event":"SparkListener%s",%s`, event, rest[1:])
 	w.parser.Line(line)
+	w.text = append(append(w.text, line...), '\n')
 }
 
 func (l eventLog) execution(t *testing.T, day int) *model.Execution {
 	t.Helper()
-	w := &logWriter{t, spark.NewParser(), firstDay.AddDate(0, 0, day).UnixMilli(), l.intercept}
+	e, err := l.written(t, day).parser.Execution()
+	must(t, err)
+	return e
+}
+
+func (l eventLog) written(t *testing.T, day int) *logWriter {
+	t.Helper()
+	w := &logWriter{t: t, parser: spark.NewParser(), now: firstDay.AddDate(0, 0, day).UnixMilli(), intercept: l.intercept}
 	settings := properties("master=yarn executor.cores=4 executor.memory=8g")
 	maps.Copy(settings, properties(l.conf))
 	w.emit("LogStart", object{"Spark Version": cmp.Or(l.version, "3.5.3")})
@@ -93,9 +102,7 @@ func (l eventLog) execution(t *testing.T, day int) *model.Execution {
 		w.job(l, id, s)
 	}
 	w.emit("ApplicationEnd", object{"Timestamp": w.now + int64(1000*l.tailSeconds)})
-	e, err := w.parser.Execution()
-	must(t, err)
-	return e
+	return w
 }
 
 func (w *logWriter) job(l eventLog, id int, s loggedStage) {

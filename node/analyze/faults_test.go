@@ -1,14 +1,18 @@
 package analyze
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -90,6 +94,80 @@ func TestAReplacedExecutorDoesNotEnlargeTheSize(t *testing.T) {
 	}
 }
 
+func TestAnExecutorWhoseRemovalIsLostDoesNotEnlargeTheSize(t *testing.T) {
+	for name, c := range map[string]struct{ everyNthTask, want int }{"replaced": {1, 10}, "requested in code": {20, 11}} {
+		l := nightly()
+		l.intercept = func(w *logWriter, event string, fields object) bool {
+			if event == "JobStart" && fields["Job ID"] == 2 {
+				w.write("ExecutorAdded", object{"Timestamp": w.now - 5000, "Executor ID": "10", "Executor Info": object{"Host": "spare", "Total Cores": 4}})
+			}
+			if task, _ := fields["Task Info"].(object); fields["Stage ID"] == 2 && task["Executor ID"] == "0" && task["Index"].(int)%c.everyNthTask == 0 {
+				task["Executor ID"], task["Host"] = "10", "spare"
+			}
+			return true
+		}
+		if got := l.execution(t, 0).Cluster; got.MaxExecutors != c.want || got.Hosts != c.want {
+			t.Errorf("%s: %d executors on %d hosts, want %d", name, got.MaxExecutors, got.Hosts, c.want)
+		}
+	}
+}
+
+func TestApplicationsThatRanNoJobAppearInTheirJobsAnswer(t *testing.T) {
+	for exitCode, want := range map[int]string{0: "3 applications ran no Spark job", 1: "the last 3 runs failed"} {
+		jobless := eventLog{conf: "executor.instances=10", tailSeconds: 600}
+		jobless.intercept = func(_ *logWriter, event string, fields object) bool {
+			if event == "ApplicationEnd" {
+				fields["ExitCode"] = exitCode
+			}
+			return true
+		}
+		dir := t.TempDir()
+		for day, l := range []eventLog{nightly(), jobless, nightly(), nightly(), jobless, jobless, jobless} {
+			must(t, os.WriteFile(filepath.Join(dir, fmt.Sprint("application_", day)), l.written(t, day).text, 0o600))
+		}
+		s, _, err := ReadLogs(t.Context(), []string{dir}, LogOptions{})
+		must(t, err)
+		j, err := s.Job(t.Context(), &karasuv1.AnalyzeJobRequest{Job: "orders"})
+		must(t, err)
+		if got := printed(j); !strings.Contains(strings.ToLower(got), strings.ToLower(want)) {
+			t.Errorf("exit code %d: want %q in\n%s", exitCode, want, got)
+		}
+	}
+}
+
+func printed(j *karasuv1.JobAnalysis) string {
+	var out bytes.Buffer
+	report.PrintJobAnalysis(&out, j)
+	return out.String()
+}
+
+func TestNowIsTheSizeOnWhichTheJobFails(t *testing.T) {
+	fewer := starved("executor.instances=5")
+	text := printed(analyzeNights(t, nightly(), nightly(), nightly(), nightly(), fewer, fewer, fewer))
+	for _, want := range []string{"\nNow:       5xexec-4c-9g: failed\n", "\nBefore:    10xexec-4c-9g: ", "4  before\n"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in\n%s", want, text)
+		}
+	}
+}
+
+func TestNoUndoLowersAHeapThatHasRunOut(t *testing.T) {
+	heap := func(size string) func(*model.Execution) { return conf(platform.KeyMemory, size) }
+	worked, ranOut := busy(heap("8g")).heap(8), busy(heap("16g"), heapOOM, fails).heap(16)
+	for want, later := range map[string]synthetic{
+		"add-memory heap-oom must-fit failing executor.memory=32g": ranOut,
+		"undo harmful-change": ranOut.with(conf("spark.sql.shuffle.partitions", "8")),
+	} {
+		j := analyzeRuns(t, nil, slices.Concat(times(4, worked), times(2, later))...)
+		if got := brief(j.GetAdvice()); !strings.HasPrefix(got, want) || strings.Contains(got, "executor.memory=8g") {
+			t.Errorf("advice: %s, want %s", got, want)
+		}
+		if text := printed(j); !strings.Contains(text, "x"+j.GetHistory()[5].GetMachineType()+": failed\n") {
+			t.Errorf("the larger heap is not the present one:\n%s", text)
+		}
+	}
+}
+
 func TestALogThatLostEventsGivesNoAdvice(t *testing.T) {
 	ofStage := func(fields object) any {
 		if info, has := fields["Stage Info"].(object); has {
@@ -105,13 +183,43 @@ func TestALogThatLostEventsGivesNoAdvice(t *testing.T) {
 		"a whole job":          func(_ string, fields object) bool { return ofStage(fields) == 1 || fields["Job ID"] == 1 },
 		"the first job":        func(_ string, fields object) bool { return ofStage(fields) == 0 || fields["Job ID"] == 0 },
 		"the tasks of a stage": func(event string, fields object) bool { return ofStage(fields) == 1 && event == "TaskEnd" },
+		"the last job's end":   func(event string, fields object) bool { return event == "JobEnd" && fields["Job ID"] == 2 },
+		"a third of the tasks": func(event string, fields object) bool {
+			return event == "TaskEnd" && fields["Task Info"].(object)["Index"].(int)%3 == 0
+		},
 	} {
 		l := nightly()
 		l.intercept = func(_ *logWriter, event string, fields object) bool { return !lost(event, fields) }
-		advice := analyzeNights(t, l, l, l).GetAdvice()
-		if brief(advice) != "none lost-events" || !strings.Contains(advice.GetReason().GetText(), "eventqueue.capacity") {
-			t.Errorf("without %s: %s: %s", name, brief(advice), advice.GetReason().GetText())
+		if e := l.execution(t, 0); e.Outcome != model.OK || e.InputBytes != 0 {
+			t.Errorf("without %s: %s with %g bytes of input", name, e.Outcome, e.InputBytes)
 		}
+		larger := nightly()
+		larger.executors, larger.conf = 20, "executor.instances=20"
+		for _, earlier := range []eventLog{l, nightly(), larger} {
+			j := analyzeNights(t, earlier, earlier, earlier, earlier, earlier, l, l, l)
+			advice := j.GetAdvice()
+			if brief(advice) != "none lost-events" || !strings.Contains(advice.GetReason().GetText(), "eventqueue.capacity") {
+				t.Errorf("without %s: %s: %s", name, brief(advice), advice.GetReason().GetText())
+			}
+			if len(j.GetScaling()) > 0 || strings.Contains(followUps(j), "input changed") {
+				t.Errorf("without %s: a curve of %d points, and the changes %s", name, len(j.GetScaling()), followUps(j))
+			}
+		}
+	}
+}
+
+func TestLostTasksUnderstateNeitherInputNorCPU(t *testing.T) {
+	l := nightly()
+	l.stages[1].input, l.stages[2].input = 0, 0
+	l.intercept = func(_ *logWriter, event string, fields object) bool {
+		if event != "TaskEnd" {
+			return true
+		}
+		fields["Task Metrics"].(object)["Executor CPU Time"] = int64(50e9)
+		return fields["Stage ID"] != 0 || fields["Task Info"].(object)["Index"].(int)%4 != 0
+	}
+	if e := l.execution(t, 0); e.InputBytes != 0 || e.Metrics.CPU != nil {
+		t.Errorf("%g bytes of input, and the CPU use %v", e.InputBytes, e.Metrics.CPU)
 	}
 }
 

@@ -84,6 +84,7 @@ func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJ
 	timeline := reported.timeline(runs)
 	reported.addTo(a.JobAnalysis, timeline)
 	a.runs, a.reports, a.activity = runs, reported, activityOf(a.JobAnalysis, timeline)
+	others.jobless.warn(a)
 	return a, nil
 }
 

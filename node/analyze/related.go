@@ -18,10 +18,11 @@ import (
 
 // related fetches other jobs' records for one request, once per topic. It is safe for concurrent use.
 type related struct {
-	peers  Peers
-	killed map[string][]model.Run
-	mu     sync.Mutex
-	topics map[model.Topic]relatedTopic
+	peers   Peers
+	killed  map[string][]model.Run
+	jobless jobless
+	mu      sync.Mutex
+	topics  map[model.Topic]relatedTopic
 }
 
 type relatedTopic struct {
@@ -31,7 +32,7 @@ type relatedTopic struct {
 }
 
 func (s *Service) related(unfinished []*unfinishedRun) *related {
-	return &related{peers: s.peers, killed: jobs.Killed(unfinished), topics: map[model.Topic]relatedTopic{}}
+	return &related{peers: s.peers, killed: jobs.Killed(unfinished), jobless: joblessOf(unfinished), topics: map[model.Topic]relatedTopic{}}
 }
 
 func (r *related) topic(ctx context.Context, topic model.Topic) (t relatedTopic, err error) {

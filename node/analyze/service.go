@@ -60,7 +60,7 @@ type cached struct {
 	analysis            *karasuv1.JobAnalysis
 	runs, prices, peers uint64
 	deadline            float64
-	killed              int
+	killed, jobless     int
 	tuning              *karasuv1.StoredTuning
 	// seriesRule is set if the job may be a single run of a recurring one.
 	seriesRule string
@@ -234,8 +234,9 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 			c = &cached{}
 		}
 		s.cache[j.Name] = c
+		killed, jobless := len(others.killed[j.Name]), len(others.jobless[j.Name])
 		switch {
-		case c.analysis != nil && c.runs == j.Revision && c.killed == len(others.killed[j.Name]) && c.prices == priced && c.deadline == deadline && c.tuning == tuning && c.peers == others.revision(ctx, c.analysis):
+		case c.analysis != nil && c.runs == j.Revision && c.killed == killed && c.jobless == jobless && c.prices == priced && c.deadline == deadline && c.tuning == tuning && c.peers == others.revision(ctx, c.analysis):
 			continue
 		case began.IsZero():
 			began = time.Now()
@@ -253,7 +254,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 				return nil
 			}
 			*c = cached{
-				analysis: a.JobAnalysis, runs: j.Revision, killed: len(others.killed[j.Name]), prices: priced, peers: others.revision(ctx, a.JobAnalysis), deadline: deadline, tuning: tuning,
+				analysis: a.JobAnalysis, runs: j.Revision, killed: killed, jobless: jobless, prices: priced, peers: others.revision(ctx, a.JobAnalysis), deadline: deadline, tuning: tuning,
 				seriesRule: a.seriesRule(), activity: a.activity, charges: make([]charge, len(a.runs), len(a.runs)+len(a.reports)), reports: len(a.reports),
 			}
 			for i := range a.runs {

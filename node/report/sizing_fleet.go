@@ -130,7 +130,7 @@ func PrintFleet(w *bytes.Buffer, fleet *karasuv1.AnalyzeFleetResponse) {
 
 // listedKinds are the findings that the list shows even if a job has no proposal.
 var listedKinds = []FindingKind{
-	FindingFailing, FindingUnfinishedBound, FindingKilled, FindingGPUUnpriced, FindingGPUOOM, FindingSkew, FindingSpill, FindingLostWork,
+	FindingFailing, FindingUnfinishedBound, FindingKilled, FindingJobless, FindingGPUUnpriced, FindingGPUOOM, FindingSkew, FindingSpill, FindingLostWork,
 	FindingMixedJob, FindingTwoWorkloads, FindingTriedBefore, FindingInputGrowth, FindingImplausible,
 }
 

@@ -66,3 +66,33 @@ func confirmedHeadline(t *karasuv1.FleetTotals) string {
 	}
 	return text + "."
 }
+
+// failingSize returns the size that the job was last given, if no run has completed on it, and otherwise "".
+// The size and the figures of the analysis are then those from before that change.
+func failingSize(j *karasuv1.JobAnalysis) string {
+	i := slices.IndexFunc(j.GetFollowUps(), func(c *karasuv1.FollowUp) bool {
+		inEffect := c.GetCause() == string(followup.Settings) && c.GetEnd() == ""
+		return inEffect && c.GetFailedRuns() == c.GetRuns()
+	})
+	if i < 0 {
+		return ""
+	}
+	machineType, workers, autoscaled := j.GetMachineType(), j.GetScaleOut(), j.GetDynamicAllocation()
+	before := sizeInSentence(machineType, workers, autoscaled)
+	for _, s := range j.GetFollowUps()[i].GetSettings() {
+		switch s.GetKey() {
+		case history.KeyMachineType:
+			machineType = s.GetAfter()
+		case history.KeyAutoscaling:
+			autoscaled = s.GetAfter() != ""
+		case history.KeyWorkers:
+			if n, err := strconv.ParseUint(s.GetAfter(), 10, 32); err == nil {
+				workers = uint32(n)
+			}
+		}
+	}
+	if now := sizeInSentence(machineType, workers, autoscaled); now != before {
+		return now
+	}
+	return ""
+}

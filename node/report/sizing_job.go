@@ -24,7 +24,12 @@ func PrintAdvice(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	}
 
 	now := sizeInSentence(j.GetMachineType(), j.GetScaleOut(), j.GetDynamicAllocation())
-	fmt.Fprintf(w, "\nNow:       %s: %s%s%s\n", now, Seconds(j.GetRuntimeSeconds()), costPer(j.CostUsd, "run"), costPer(j.MonthlyCostUsd, "month"))
+	if failing := failingSize(j); failing != "" {
+		fmt.Fprintf(w, "\nNow:       %s: failed\nBefore:    ", failing)
+	} else {
+		w.WriteString("\nNow:       ")
+	}
+	fmt.Fprintf(w, "%s: %s%s%s\n", now, Seconds(j.GetRuntimeSeconds()), costPer(j.CostUsd, "run"), costPer(j.MonthlyCostUsd, "month"))
 	if to := a.GetProposed(); to.GetRuntimeSeconds() > 0 && ProposesChange(j) && a.GetAction() != ActionUndo {
 		fmt.Fprintf(w, "Proposed:  %s: %s (80%%: %s)%s\n", sizeInSentence(to.GetMachineType(), to.GetScaleOut(), j.GetDynamicAllocation() || a.GetAction() == ActionAutoscale),
 			Seconds(to.GetRuntimeSeconds()), runtimeRange(to), costPer(to.CostUsd, "run"))
@@ -136,12 +141,15 @@ func printScaling(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	if len(j.GetScaling()) == 0 || j.GetScalingBasis() == BasisStreaming {
 		return
 	}
-	to := j.GetAdvice().GetProposed()
+	to, measured := j.GetAdvice().GetProposed(), "now"
+	if failingSize(j) != "" {
+		measured = "before"
+	}
 	t := NewTable(">SIZE", ">RUNTIME", ">80% INTERVAL", ">COST", ">RUNS", "")
 	for _, p := range j.GetScaling() {
 		mark := ""
 		if p.GetScaleOut() == j.GetScaleOut() {
-			mark = "now"
+			mark = measured
 		} else if p.GetScaleOut() == to.GetScaleOut() && p.GetMachineType() == to.GetMachineType() {
 			mark = "proposed"
 		}

@@ -104,6 +104,9 @@ func addsToRecords(old *model.Run, run model.Run) bool {
 	if old.Workload.InputBytes > 0 {
 		harmless.Workload.InputBytes = run.Workload.InputBytes
 	}
+	if run.Metrics == (model.Metrics{}) {
+		harmless.Metrics = run.Metrics
+	}
 	// A failed run does not count towards the minimum, and an inferred name needs approval.
 	if run.Outcome == model.Failed {
 		harmless.Outcome = model.Failed

@@ -73,6 +73,7 @@ func TestUpgradeHoldsWhatItAdds(t *testing.T) {
 		"the input becomes known": {func(r *model.Run) { r.Workload.InputBytes = 0 }, unchanged, []string{"orders"}},
 		"a failure is a success":  {func(r *model.Run) { r.Outcome = model.Failed }, unchanged, []string{"orders"}},
 		"utilisation is read":     {unchanged, func(r *model.Run) { r.Metrics.CPU = &model.Percentiles{} }, []string{"orders"}},
+		"utilisation is dropped":  {func(r *model.Run) { r.Metrics.CPU = &model.Percentiles{} }, unchanged, nil},
 		"nothing changes":         {unchanged, unchanged, nil},
 		"values are corrected":    {unchanged, func(r *model.Run) { r.RuntimeSeconds, r.Workload.InputBytes = 90, 2e9 }, nil},
 		"a success is a failure":  {unchanged, func(r *model.Run) { r.Outcome = model.Failed }, nil},

@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/calendar"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -53,6 +54,8 @@ func Analysis(j *sizing.Assessment, a policy.Advice, stored []model.Run) *karasu
 	if j.Runs() > 0 {
 		now := j.Option(current)
 		out.RuntimeSeconds, held = now.Seconds, now.Workers
+	}
+	if j.Runs() > 0 && j.Obstacle().Kind != facts.LostEvents {
 		addScaling(j, out)
 	}
 	hours, machine := held*out.GetRuntimeSeconds()/3600, j.Machine(current)

@@ -37,6 +37,7 @@ func restoring(j *sizing.Assessment, c *followup.Change) (set []*karasuv1.Sizing
 		setByPlatform := strings.HasPrefix(d.Key, sparklog.DatabricksTags) || j.Platform().Managed() && (d.OfSize() || d.OfAllocation())
 		followsProperties := !j.OnNodes() && (d.OfSize() || d.OfAllocation())
 		switch {
+		case c.Keeps(d):
 		case setByPlatform:
 			outsideSpark = true
 		case !d.OfProperty():

@@ -1226,7 +1226,7 @@ type ExecutionQuality struct {
 	Compacted     bool                   `protobuf:"varint,7,opt,name=compacted,proto3" json:"compacted,omitempty"`
 	// The log has more stages or executors than are stored. Up to release 0.3.0, only a note states that.
 	Truncated bool `protobuf:"varint,8,opt,name=truncated,proto3" json:"truncated,omitempty"`
-	// The jobs that have an ID, but no start in the log.
+	// The jobs that have an ID, but whose start or end the log has lost.
 	MissingJobs   uint64 `protobuf:"varint,9,opt,name=missing_jobs,json=missingJobs,proto3" json:"missing_jobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -63,7 +63,8 @@ func noNodes(e model.Execution) error {
 }
 
 func gotNoExecutor(e model.Execution) bool {
-	return e.Framework == "spark" && e.Outcome == model.Failed && e.Cluster.MaxExecutors == 0
+	isDriverOnly := slices.Contains(e.Quality.Notes, sparkcluster.DriverOnly)
+	return e.Framework == "spark" && (e.Outcome == model.Failed || isDriverOnly) && e.Cluster.MaxExecutors == 0
 }
 
 // nothingHeld is the held share of a run without executors, since 0 means a fixed size.
@@ -157,7 +158,7 @@ func (r *Rules) Warnings(e model.Execution, run model.Run) []string {
 		}
 	}
 	c, machineType := e.Cluster, run.Configuration.MachineType
-	warn(e.Quality.Cut || e.Quality.BadLines > 0 || e.Quality.MissingJobs > 0, "parts of the log are missing or unreadable, so its totals may be too low")
+	warn(e.Quality.Cut || e.Quality.BadLines > 0 || e.LostEvents(), "parts of the log are missing or unreadable, so its totals may be too low")
 	warn(e.EndEstimated, "the log has no application end, so the runtime ends with the last job or query")
 	warn(e.Tags[model.TagCompute] == "all-purpose", "the log covers a whole session of an all-purpose cluster, including idle time")
 	if _, isShape := model.ParseExecutorShape(machineType); isShape {

@@ -87,10 +87,12 @@ func (r *Rules) Run(e model.Execution, h Hints, check CheckMachine) (model.Run, 
 	if wrapped != "" {
 		r, h.Infrastructure = r.WithAutomatic(), cmp.Or(h.Infrastructure, slug(e.Properties[PropertyInfrastructure]))
 	}
+	ranNothing := e.Finished() && e.Quality.Events > 0 && e.Jobs+e.FailedJobs+e.Tasks.Count == 0
+	failedWithoutExecutor := e.Outcome == model.Failed && gotNoExecutor(e)
 	switch {
 	case e.Quality.Compacted:
 		return model.Run{}, notARun(Compacted, "the History Server compacted the log, which removes stages and executors; import the original log")
-	case e.Finished() && e.Quality.Events > 0 && e.Jobs+e.FailedJobs+e.Tasks.Count == 0:
+	case ranNothing && !failedWithoutExecutor:
 		return model.Run{}, notARun(NoJobs, "the application ran no job")
 	case !matched && !r.automatic:
 		return model.Run{}, notARun(NoRule, "no rule matches; set automatic = true under [naming] in config.toml, or add a [[workload]] rule")

@@ -31,10 +31,14 @@ func (p *Parser) cluster(list []model.Executor) model.Cluster {
 // noExecutor is the [model.Execution.Failure] of an application that was stopped while it waited for its first executor.
 const noExecutor = "the cluster granted no executor"
 
-// describeRequest gives a failed application that got no executor the size of those that it asked for.
-func (p *Parser) describeRequest(e *model.Execution) {
-	if e.Outcome != model.Failed || len(e.Executors) > 0 || p.local() {
+// describeRequest gives an application that got no executor, and failed or ran no job, the size of those that it asked for.
+func (p *Parser) describeRequest(e *model.Execution, notes map[string]int) {
+	driverOnly := e.Outcome == model.OK && e.Jobs == 0
+	if e.Outcome != model.Failed && !driverOnly || len(e.Executors) > 0 || p.local() {
 		return
+	}
+	if driverOnly {
+		notes[sparkcluster.DriverOnly] = 1
 	}
 	requested := Requested(e.Properties)
 	e.Cluster.ExecutorCores, e.Cluster.ExecutorMemory = min(requested.ExecutorCores, maxCores), p.memory(0)

@@ -62,8 +62,9 @@ func (p *Parser) Execution() (*model.Execution, error) {
 	e.Cluster = p.cluster(e.Executors)
 	p.memoryEvidence(e)
 	e.DriverContainerBytes, e.DiskBytes, e.Failure = p.env.driverContainer(), p.env.disk(), p.jobs.failure
-	p.describeRequest(e)
+	p.describeRequest(e, notes)
 	sparkcluster.Correct(e)
+	sparkcluster.EndSilent(e, p.silentExecutors(start, end))
 	e.Graph = p.graph(start, end, notes)
 	if e.Program = p.env.program; !p.program.streaming {
 		e.Algorithm = p.stages.algorithm()
@@ -72,7 +73,11 @@ func (p *Parser) Execution() (*model.Execution, error) {
 	e.Metrics = model.Metrics{CPU: p.cpuShares(start, end), Memory: p.totals.memory.shares()}
 	e.Quality = p.quality
 	if e.Quality.MissingJobs = p.missingJobs(); e.Quality.MissingJobs > 0 {
-		notes["a job is missing from the log"] = e.Quality.MissingJobs
+		notes["the start or end of a job is missing from the log"] = e.Quality.MissingJobs
+	}
+	if e.LostEvents() {
+		notes["the log has lost events; the input size and the use of CPU and memory are unknown"] = 1
+		e.InputBytes, e.InputMeasure, e.ReadBytes, e.Metrics = 0, model.InputRead, 0, model.Metrics{}
 	}
 	e.Quality.Notes = noteList(notes)
 	if err := e.Validate(); err != nil {
@@ -120,7 +125,7 @@ func (p *Parser) end(start int64, notes map[string]int) (int64, bool) {
 // whether the last job, or the last query, failed. Spark does not write how the
 // program itself ended.
 func (p *Parser) outcome() model.Outcome {
-	if p.exitCode != 0 || p.jobs.lastFailed || p.queries.lastFailed || p.jobs.interrupted() || p.queries.interrupted() {
+	if p.exitCode != 0 || p.jobs.lastFailed || p.queries.lastFailed || p.jobInterrupted() || p.queries.interrupted() {
 		return model.Failed
 	}
 	return model.OK

@@ -24,7 +24,10 @@ type executor struct {
 	reason         string
 	peak           model.MemoryPeak
 	oom            oomKind
-	slots          []int64 // ms at which each becomes free, ascending; only where cores are unknown
+	// lastLaunch is that of its latest task, in ms, and tasksBefore how many tasks had succeeded anywhere when that ended.
+	lastLaunch  int64
+	tasksBefore int
+	slots       []int64 // ms at which each becomes free, ascending; only where cores are unknown
 }
 
 // executors over time.
@@ -200,4 +203,23 @@ func (p *Parser) executorList(start, end int64, notes map[string]int) []model.Ex
 // the start.
 func offset(at, start, end int64) float64 {
 	return float64(min(max(at, start), end)-start) / 1000
+}
+
+// silentExecutors returns when each executor launched its last task, if the log never removes it although
+// the others then finished enough tasks to fill half the slots. Spark offers tasks to all executors in turn.
+func (p *Parser) silentExecutors(start, end int64) map[string]float64 {
+	slots := 0
+	for i := range p.executors.list {
+		if x := &p.executors.list[i]; !x.gone {
+			slots += max(x.cores, 1)
+		}
+	}
+	silent := make(map[string]float64)
+	for i := range p.executors.list {
+		x := &p.executors.list[i]
+		if passedOver := p.totals.Count-x.tasksBefore >= slots/2; passedOver && !x.gone && x.lastLaunch != 0 {
+			silent[x.id] = offset(x.lastLaunch, start, end)
+		}
+	}
+	return silent
 }

@@ -3,6 +3,7 @@ package spark
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -126,13 +127,34 @@ func (p *Parser) jobEnd(text []byte) error {
 	return nil
 }
 
-// missingJobs counts the gaps in the jobs' IDs, which start at 0. Before Spark 3, a job without tasks left one
-// too, and so do the jobs that a failing application submits while it shuts down.
-func (p *Parser) missingJobs() int {
-	if model.MajorVersion(p.sparkVersion()) < 3 || p.outcome() != model.OK {
+// missingJobs counts the jobs whose end is lost, and the gaps in the jobs' IDs, which start at 0. Before Spark 3,
+// a job without tasks left a gap too, and so do the jobs that a failing application submits while it shuts down.
+func (p *Parser) missingJobs() (missing int) {
+	if p.outcome() != model.OK {
 		return 0
 	}
-	return max(0, int(p.jobs.nextID)-p.jobs.total)
+	for _, j := range p.jobs.running {
+		if p.ended && p.hasCompleted(j) {
+			missing++
+		}
+	}
+	if model.MajorVersion(p.sparkVersion()) >= 3 {
+		missing += max(0, int(p.jobs.nextID)-p.jobs.total)
+	}
+	return missing
+}
+
+// hasCompleted reports that the latest attempt of a job's final stage, which has the highest ID, succeeded.
+// Spark logs the job's end right after that.
+func (p *Parser) hasCompleted(j *job) bool {
+	if len(j.stages) == 0 {
+		return false
+	}
+	final, completed := slices.Max(j.stages), false
+	for attempt := 0; p.stages.at[[2]int{final, attempt}] != nil; attempt++ {
+		completed = p.stages.at[[2]int{final, attempt}].Outcome == model.OK
+	}
+	return completed
 }
 
 // queryOf returns the number of a SQL execution; -1 is none.
@@ -163,8 +185,8 @@ func (j *jobs) queryEnded(query int, succeeded bool) {
 	}
 }
 
-// interrupted reports that the last job is still running and needed.
-func (j *jobs) interrupted() bool {
-	last := j.running[j.lastStarted]
-	return last != nil && !last.unneeded
+// jobInterrupted reports that the last job is still running and needed.
+func (p *Parser) jobInterrupted() bool {
+	last := p.jobs.running[p.jobs.lastStarted]
+	return last != nil && !last.unneeded && !p.hasCompleted(last)
 }

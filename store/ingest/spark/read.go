@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/store/ingest"
 	"github.com/karasu-project/karasu/store/ingest/internal/stream"
 	"github.com/karasu-project/karasu/store/ingest/spark/codec"
+	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
 
 // MaxLogBytes bounds a log's decompressed size: a terabyte is no event log, but a few
@@ -194,6 +195,7 @@ func (r *reader) execution(name string, notes []string) (*model.Execution, error
 // stages, tasks, queries and dead executors (Spark's BasicEventFilterBuilder).
 func dropPartial(e *model.Execution) {
 	e.Quality.Compacted = true
+	e.Quality.Notes = slices.DeleteFunc(e.Quality.Notes, func(note string) bool { return note == sparkcluster.DriverOnly })
 	e.Quality.Notes = append(e.Quality.Notes, "the History Server compacted this log: input size, executors and stages are unknown")
 	e.InputBytes, e.QuerySignature, e.Class, e.Algorithm, e.Graph, e.Executors = 0, "", "", "", nil, nil
 	e.InputMeasure, e.ReadBytes = model.InputRead, 0

@@ -194,6 +194,7 @@ func addTo(st, s *model.Stage) {
 
 // observeExecutor records what a task shows about the executor that ran it.
 func (p *Parser) observeExecutor(x *executor, e *taskEnd, launch int64) {
+	x.lastLaunch, x.tasksBefore = max(x.lastLaunch, launch), p.totals.Count
 	// A fetch failure quotes the error of another executor.
 	if r := e.Reason; r.Reason == "ExceptionFailure" || r.Reason == "ExecutorLostFailure" {
 		x.oom = max(x.oom, classifyOOM(r.Class+": "+r.Description+" "+r.Loss+" "+r.Stack))

@@ -11,6 +11,9 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
+// DriverOnly is the note on an application that ended without an error, a job or an executor.
+const DriverOnly = "the application ran no job and got no executor"
+
 // IsDataprocServerless reports whether a master is that of a serverless batch or session.
 func IsDataprocServerless(master string) bool {
 	return strings.HasPrefix(master, "dataproc") || strings.HasPrefix(master, "spark://gdpic-srvls-")
@@ -92,6 +95,43 @@ func handOver(executors []model.Executor, request int) {
 		at, _ := slices.BinarySearchFunc(leaving, arrived.RemovedSeconds, func(x *model.Executor, t float64) int { return cmp.Compare(x.RemovedSeconds, t) })
 		leaving = slices.Insert(leaving, at, arrived)
 	}
+}
+
+// EndSilent ends the executors whose removal a log has lost. In a cluster of fixed size, an arrival beyond the
+// request replaces an executor that got no task afterwards. silent has the seconds of their last tasks, by ID.
+// The executors must be in order of arrival.
+func EndSilent(e *model.Execution, silent map[string]float64) {
+	request := fixedRequest(e)
+	if request == 0 || e.Cluster.MaxExecutors <= request {
+		return
+	}
+	var candidates []*model.Executor
+	var removals []float64
+	for i := range e.Executors {
+		x := &e.Executors[i]
+		if _, isSilent := silent[x.ID]; x.Removed {
+			removals = append(removals, x.RemovedSeconds)
+		} else if isSilent {
+			candidates = append(candidates, x)
+		}
+	}
+	slices.Sort(removals)
+	slices.SortStableFunc(candidates, func(a, b *model.Executor) int { return cmp.Compare(silent[a.ID], silent[b.ID]) })
+	running := 0
+	for i := range e.Executors {
+		arrival := e.Executors[i].AddedSeconds
+		for running++; len(removals) > 0 && removals[0] <= arrival; running-- {
+			removals = removals[1:]
+		}
+		if running <= request || len(candidates) == 0 || silent[candidates[0].ID] >= arrival {
+			continue
+		}
+		replaced := candidates[0]
+		e.Cluster.CoreSeconds -= float64(replaced.Cores) * (replaced.RemovedSeconds - arrival)
+		replaced.Removed, replaced.RemovedSeconds = true, arrival
+		candidates, running = candidates[1:], running-1
+	}
+	Count(e.Executors, &e.Cluster)
 }
 
 // Count sets the maximum numbers of executors and hosts, and of what one host held, at one time.

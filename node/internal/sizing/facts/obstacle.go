@@ -17,6 +17,9 @@ type Obstacle struct {
 	Reason string
 }
 
+// LostEvents is the obstacle of a job whose latest log lacks part of its work.
+const LostEvents finding.Kind = "lost-events"
+
 // Exists reports whether there is an obstacle.
 func (o Obstacle) Exists() bool { return o.Kind != "" }
 
@@ -24,6 +27,9 @@ func (o Obstacle) Exists() bool { return o.Kind != "" }
 func (o Obstacle) Finding() finding.Finding {
 	if o.Kind == TwoWorkloads {
 		return finding.New(o.Kind).With("No advice: " + o.Reason + ". Give each its own spark.app.name or spark.karasu.job.")
+	}
+	if o.Kind == LostEvents {
+		return finding.New(o.Kind).With("Events are missing from the latest log, so busy executors would look idle. If the driver reports dropped events, raise spark.scheduler.listenerbus.eventqueue.capacity.")
 	}
 	return finding.New(o.Kind)
 }
@@ -52,6 +58,8 @@ func (j *Job) Obstacle() Obstacle {
 		return Obstacle{finding.LogTruncated, "the job's log has more stages or executors than Karasu stores"}
 	case v.MixedExecutors && (v.UnitExecutors == 0 || j.History.Baseline.ScaleOut > 0):
 		return Obstacle{finding.MixedExecutors, "the job uses executors of different sizes"}
+	case v.LostEvents && !j.History.IsTuning() && !j.Latest.Trial: // tuning and searches measure each size
+		return Obstacle{LostEvents, "events are missing from the job's latest log"}
 	}
 	return Obstacle{}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 )
 
 // Cause is what changed. The values are part of the API.
@@ -65,6 +66,8 @@ type Change struct {
 	Former *history.Run
 	// Cured is true if the job failed or ran out of memory more often before it.
 	Cured bool
+	// HeapRanOut is true if it raised the heap, and the larger one has run out. That part is never undone.
+	HeapRanOut bool
 	// Undone is true if the job has returned to an earlier setup.
 	Undone bool
 	// SavedUSD is what the runs cost less than before, or nil if no difference is confirmed.
@@ -91,7 +94,15 @@ func (c *Change) OnlyOfSize() bool { return seq.All(c.Differences(), history.Dif
 
 // Harmful reports whether a change of settings failed, or cost more without curing failures.
 func (c *Change) Harmful() bool {
-	return c.Cause == Settings && (c.Verdict == Failed || c.Verdict == Costlier && !c.Cured)
+	didDamage := c.Cause == Settings && (c.Verdict == Failed || c.Verdict == Costlier && !c.Cured)
+	nothingToUndo := c.HeapRanOut && seq.All(c.Differences(), c.Keeps)
+	return didDamage && !nothingToUndo
+}
+
+// Keeps reports whether a difference stays when the change is undone.
+func (c *Change) Keeps(d history.Difference) bool {
+	heldByHeap := []string{history.KeyMachineType, sparklog.DatabricksNodeType, "spark.executor.memory", "spark.executor.memoryOverhead"}
+	return c.HeapRanOut && slices.Contains(heldByHeap, d.Key)
 }
 
 // Record is what has changed about a job. The lists are oldest first.

@@ -106,6 +106,7 @@ func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
 	}
 	recent := seq.Last(from.Runs, params.RecentRuns)
 	c.Cured = cured(recent, to.Runs)
+	c.HeapRanOut = largerHeapRanOut(c.Former, seq.Last(to.Runs, params.RecentRuns))
 	lost := extraFailuresUSD(j, to.Runs, share(recent, failed))
 	if brokeTheJob(recent, to.Runs) {
 		if c.Verdict = Failed; lost > 0 {
@@ -127,6 +128,14 @@ func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
 		c.SavedUSD = &total
 	}
 	return c
+}
+
+// largerHeapRanOut reports whether one of some runs ran out of a larger heap than a former run had.
+func largerHeapRanOut(former *history.Run, runs []*history.Run) bool {
+	return former.Logged() && slices.ContainsFunc(runs, func(r *history.Run) bool {
+		ranOut := r.Logged() && r.Log.OOM.Heap > 0
+		return ranOut && r.Log.Cluster.ExecutorMemory.HeapBytes > former.Log.Cluster.ExecutorMemory.HeapBytes
+	})
 }
 
 // afterPassingSpell returns the runs that show the effect of a change. Those are the first ones under it,

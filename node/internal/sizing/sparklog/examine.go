@@ -63,7 +63,7 @@ func (v *Log) readApplication(e *model.Execution) {
 	v.Streaming = e.Class == model.ClassStreaming
 	v.Interactive = e.Tags[model.TagCompute] == "all-purpose" || sessionName.MatchString(e.Name) || sessionClass.MatchString(e.MainClass)
 	v.SessionTimeout = sessionTimeouts[sessionName.FindString(e.Name)]
-	v.Truncated, v.LostEvents = e.Quality.Truncated, lostEvents(e)
+	v.Truncated, v.LostEvents = e.Quality.Truncated, e.LostEvents()
 }
 
 func (v *Log) readExecutors(e *model.Execution) {
@@ -140,27 +140,8 @@ func (v *Log) readProfile(e *model.Execution) {
 // complete reports whether the log has the work that the application did. Missing stages
 // or dropped task events would look like idle executors.
 func complete(e *model.Execution) bool {
-	if q := e.Quality; q.Cut || q.Compacted || q.Truncated || lostEvents(e) {
+	if q := e.Quality; q.Cut || q.Compacted || q.Truncated || e.LostEvents() {
 		return false
 	}
 	return slices.ContainsFunc(e.Graph.Stages, func(s model.Stage) bool { return s.Outcome == model.OK && s.Attempt == 0 && s.TaskSeconds > 0 })
-}
-
-// lostEvents reports whether the log of a successful application lacks a job, the end of a stage, or
-// many tasks. Spark drops events while its queue for them is full.
-func lostEvents(e *model.Execution) bool {
-	if e.Outcome != model.OK || e.Graph == nil {
-		return false
-	}
-	var tasks, logged float64
-	for i := range e.Graph.Stages {
-		switch s := &e.Graph.Stages[i]; {
-		case s.Outcome == 0:
-			return true
-		case s.Outcome == model.OK && s.Attempt == 0:
-			tasks += float64(s.Tasks)
-			logged += float64(s.Finished)
-		}
-	}
-	return e.Quality.MissingJobs > 0 || logged < params.MinLoggedTasks*tasks
 }

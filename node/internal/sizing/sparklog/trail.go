@@ -58,6 +58,9 @@ var (
 
 func trailOf(e *model.Execution) Trail {
 	t := Trail{Settings: map[string]string{}, Stages: stageTimes(e), ShuffledBytes: e.Tasks.ShuffleWriteBytes}
+	if e.LostEvents() {
+		t.ShuffledBytes = 0
+	}
 	if stages := cmp.Or(e.Graph, &model.StageGraph{}).Stages; e.Tasks.Count > 0 { // those releases kept no task groups either
 		t.Partial = !slices.ContainsFunc(stages, func(s model.Stage) bool { return len(s.TaskGroups) > 0 })
 	}
