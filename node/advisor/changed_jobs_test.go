@@ -192,7 +192,9 @@ func TestASecondSlowdownSoonAfterTheFirstIsFollowed(t *testing.T) {
 		s.ScaleOuts = []uint32{2, 4, 8}
 		f := searchedOn(t, s, scaledJob(1), 2, 4)
 		f.produce(t, runOn(2, 0, 0), 3, scaledJob(1))
-		nodes := nodesOfRuns(f.produce(t, runOn(2, 0, 0), between, inTurn(map[float64][]float64{2: {2600}, 4: {1300}, 8: {800}})))
+		onKnownSizes := runOn(2, 0, 0) // only they can show the first slowdown
+		onKnownSizes.NoTrial = true
+		nodes := nodesOfRuns(f.produce(t, onKnownSizes, between, inTurn(map[float64][]float64{2: {2600}, 4: {1300}, 8: {800}})))
 		nodes = append(nodes, nodesOfRuns(f.produce(t, runOn(2, 0, 1200), 10, scaledJob(4)))...)
 		for _, p := range succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}})).GetPredictions() {
 			if share := p.GetRuntimeSeconds() / scaledJob(4)(float64(p.GetNodes())); share < 0.8 {

@@ -41,7 +41,9 @@ func TestAnUntriedSizeHasAChanceIfItsIntervalContainsTheTarget(t *testing.T) {
 	const target = 1150
 	f, job := searchedOnAPlateau(t)
 	f.produce(t, runOn(12, 1, 0), 30, job)
-	f.produce(t, runOn(12, 1, target), 1, job)
+	withoutTrial := runOn(12, 1, target)
+	withoutTrial.NoTrial = true
+	f.produce(t, withoutTrial, 1, job)
 	sweep := succeeded(f.Sweep(t.Context(), &karasuv1.SweepRequest{Target: &karasuv1.PredictionTarget{Job: "new"}})).GetPredictions()
 	largest := sweep[len(sweep)-1]
 	containsTarget := largest.GetRuntimeLowSeconds() < target && target < largest.GetRuntimeSeconds()

@@ -96,6 +96,14 @@ var lives = map[history.Verdict]func(*life){
 		l.runs(on(4), session, times(0.5), disregarded)
 		l.runs(on(8, 8, 8), session)
 	},
+	history.SlowDay: func(l *life) {
+		surprising := func(s *step) {
+			s.entry.MissedDeadline, s.entry.Expected = true, &karasuv1.RunExpectation{RuntimeSeconds: s.RuntimeSeconds / 1.6}
+		}
+		l.runs(on(8, 8, 8), good)
+		l.runs(on(4), times(1.6), tuned("late"), surprising, disregarded)
+		l.runs(slices.Repeat(on(8), 40), good)
+	},
 	history.Outdated: func(l *life) {
 		l.runs(on(8, 8, 8, 8, 8, 8), good)
 		l.runs(on(4), good, disregarded)

@@ -39,11 +39,17 @@ func (j *Job) ChangeSince(r *history.Run) float64 {
 	return now / min(then, max(fastestBefore, now))
 }
 
-// SinceChange returns those of a tuned job's runs that follow its last large change, or else all of them. The job
-// model adjusts all sizes alike, so one run since a change says more about its size than many before it.
-func (j *Job) SinceChange(runs []*history.Run) []*history.Run {
+// WithPresentWork returns those of a tuned job's runs that follow its last large change and had about its input, or
+// else all of them. The job model adjusts all sizes alike, so one such run says more about its size than many others.
+func (j *Job) WithPresentWork(runs []*history.Run) []*history.Run {
 	if !j.Tuned() || j.Logged() {
 		return runs
+	}
+	hadInput := func(r *history.Run) bool {
+		return calc.LogDistance(r.Input(), j.Input()) <= math.Log(params.OrdinarySlowdown)
+	}
+	if withInput := seq.Filter(runs, hadInput); len(withInput) > 0 {
+		runs = withInput
 	}
 	for _, c := range slices.Backward(j.Changes()) {
 		isLarge := calc.LogDistance(c.Factor, 1) > math.Log(params.OrdinarySlowdown)
@@ -129,8 +135,23 @@ func (j *Job) MayHaveBecomeFaster() bool {
 	latest := seq.Last(history.Completed(j.Counted), params.ConfirmingStreak-1)
 	wasFast := func(r *history.Run) bool {
 		wasMeasured := j.On(r.Configuration)[0] != r
-		return wasMeasured && r.RuntimeSeconds < params.SurprisingSpeed*r.Expected.Seconds && !r.Start.Before(j.Changed())
+		return wasMeasured && r.Surprise() < params.SurprisingSpeed && !r.Start.Before(j.Changed())
 	}
 	sameWork := func(r *history.Run) bool { return !r.Late && r.HadInput(j.Input()) }
 	return slices.ContainsFunc(latest, wasFast) && seq.All(latest, sameWork)
+}
+
+// MayHaveSlowedSince reports whether, after the last run on a size, another measured size was late and far slower
+// than its forecast. Too few runs may have followed on measured sizes to confirm a change.
+func (j *Job) MayHaveSlowedSince(c model.Configuration) bool {
+	for _, r := range slices.Backward(j.Counted) {
+		if r.Configuration == c {
+			break
+		}
+		wasMeasured := j.On(r.Configuration)[0] != r
+		if wasMeasured && r.Late && r.Surprise() > params.MinOnsetSlowdown {
+			return len(j.On(c)) > 0 && j.ChangeSince(history.Latest(j.On(c))) == j.ChangeSince(r)
+		}
+	}
+	return false
 }

@@ -226,7 +226,11 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 		others = farEnough
 	}
 	nearest := seq.MinBy(others, func(other *history.Run) float64 { return math.Abs(j.parallelTime(o, other.Configuration) - share) })
-	parallelSeconds := (latestLevel(runsLike(nearest, before)) - o.formerSeconds) / (j.parallelTime(o, nearest.Configuration) - 1)
+	there := runsLike(nearest, before)
+	if missedTarget(there[0]) { // the job has left that size, perhaps because of an earlier slowdown
+		there = there[:1]
+	}
+	parallelSeconds := (latestLevel(there) - o.formerSeconds) / (j.parallelTime(o, nearest.Configuration) - 1)
 	return max(linear, o.formerSeconds+parallelSeconds*(share-1))
 }
 

@@ -36,11 +36,6 @@ func (j *Job) NearestPossible(c model.Configuration) model.Configuration {
 	return cluster.Resized(c, seq.MinBy(j.History.Possible.Nodes, distance))
 }
 
-// IsLargestPossible reports whether the job cannot have more of a configuration's machine type.
-func (j *Job) IsLargestPossible(c model.Configuration) bool {
-	return j.NearestPossible(cluster.Resized(c, model.MaxScaleOut)) == c
-}
-
 func (j *Job) withinPartition(c model.Configuration) model.Configuration {
 	if m := j.Machine(c); m.MaxNodes > 0 {
 		c.ScaleOut = min(max(c.ScaleOut, m.MinNodes), m.MaxNodes)
@@ -48,29 +43,27 @@ func (j *Job) withinPartition(c model.Configuration) model.Configuration {
 	return c
 }
 
-// RefusedInProduction returns a size that the job's scheduler has refused to start, if that rules out c. A refusal above
-// the baseline rules out all larger sizes. Several also rule out untried ones near them, so that a quota is not probed.
+// RefusedInProduction returns a size that the job's scheduler has refused to start, if that rules out c.
+// Several refusals also rule out untried sizes near them, so that a quota is not probed.
 func (j *Job) RefusedInProduction(c model.Configuration) (_ model.Configuration, found bool) {
 	for _, refused := range j.History.Refused {
-		isQuota := cluster.Smaller(j.Own(), refused)
 		hasRunBetween := slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool {
 			return (tried == c || cluster.Smaller(c, tried)) && cluster.Smaller(tried, refused)
 		})
-		probes := len(j.History.Refused) >= params.ConclusiveFailures && cluster.Smaller(j.Own(), c) && !hasRunBetween
-		if c == refused || isQuota && (cluster.Smaller(refused, c) || probes) {
+		bothGrow := cluster.Smaller(j.Own(), c) && cluster.Smaller(j.Own(), refused)
+		probes := len(j.History.Refused) >= params.ConclusiveFailures && bothGrow && !hasRunBetween
+		if c == refused || exceedsQuota(c, refused, j.Own()) || probes {
 			return refused, true
 		}
 	}
 	return model.Configuration{}, false
 }
 
-// exceedsRefused reports whether a size is above a refused one that was itself larger than any that has run.
+// exceedsQuota reports whether a size is above a refused one that is itself larger than all that have started.
 // A quota then probably ends below both.
-func (j *Job) exceedsRefused(c, refused model.Configuration) bool {
-	isAsLarge := func(other model.Configuration) bool {
-		return other.MachineType == refused.MachineType && other.ScaleOut >= refused.ScaleOut
-	}
-	return isAsLarge(c) && !slices.ContainsFunc(j.AttemptedSizes(), isAsLarge)
+func exceedsQuota(c, refused model.Configuration, started ...model.Configuration) bool {
+	isAsLarge := func(other model.Configuration) bool { return other == refused || cluster.Smaller(refused, other) }
+	return isAsLarge(c) && !slices.ContainsFunc(started, isAsLarge)
 }
 
 // Refusals returns a clause for users on a refused size that limits a tuned job, if there is one.

@@ -50,7 +50,7 @@ func (j *Job) CannotStart(c model.Configuration) bool {
 	listed := j.History.Goal.Searched.Listed
 	isListed := listed.ListsNodes() && listed.Admits(c)
 	wasRefused := slices.ContainsFunc(j.History.Search.Unavailable, func(refused model.Configuration) bool {
-		return c == refused || !isListed && j.exceedsRefused(c, refused)
+		return c == refused || !isListed && exceedsQuota(c, refused, j.AttemptedSizes()...)
 	})
 	return wasRefused && len(j.On(c)) == 0 && !j.resumedSinceSearch()
 }

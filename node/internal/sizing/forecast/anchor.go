@@ -38,7 +38,7 @@ func (f *Forecaster) newAnchor(c model.Configuration) *anchor {
 	if len(a.similar) > 0 {
 		a.runs = a.similar
 	}
-	a.seconds = seq.Median(seq.Last(j.SinceChange(a.runs), params.RecentRuns), (*history.Run).AdjustedSeconds)
+	a.seconds = seq.Median(seq.Last(j.WithPresentWork(a.runs), params.RecentRuns), (*history.Run).AdjustedSeconds)
 	a.sd = j.Noise() / math.Sqrt(float64(len(a.runs)))
 	// A trial is taken as measured. The job model smooths repeated runs, unless the runs with
 	// similar input contradict it.

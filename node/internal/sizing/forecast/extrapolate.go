@@ -75,7 +75,8 @@ func (f *Forecaster) cluster(c model.Configuration) ensemble.Cluster {
 func (f *Forecaster) extrapolate(a *anchor, c model.Configuration) (scaling.Estimate, []ensemble.Credit) {
 	e := f.ensemble.Runtime(f.cluster(a.on), f.cluster(c))
 	median := calc.Exactly(calc.Possible(max(math.Exp(e.Mean), f.floorOfStops(a, c), f.floorOfSpeedUp(a, c))))
-	return f.withCliffs(a, c, calc.Widen(median, calc.Z90*math.Sqrt(e.Variance))), e.Credits
+	typical := f.coverUpturn(c, calc.Widen(median, calc.Z90*math.Sqrt(e.Variance)))
+	return f.withCliffs(a, c, typical), e.Credits
 }
 
 // replay predicts the median runtime on an untried configuration from the job's stages. The ensemble

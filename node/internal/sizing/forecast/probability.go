@@ -54,12 +54,36 @@ func (f Forecast) Within(e scaling.Estimate, seconds float64) float64 {
 
 // Gain returns the expected improvement of a trial, which is adopted only if its typical runtime
 // turns out to be within a limit and to be an improvement.
-func (f Forecast) Gain(limit float64, improvement func(seconds float64) float64) (gain float64) {
+func (f Forecast) Gain(limit float64, improvement func(seconds float64) float64) float64 {
+	return (1 - f.Risk) * f.Mean(func(seconds float64) float64 {
+		if seconds > limit {
+			return 0
+		}
+		return max(0, improvement(seconds))
+	})
+}
+
+// Mean returns the expectation of a function of the typical runtime.
+func (f Forecast) Mean(of func(seconds float64) float64) (mean float64) {
 	below, above := calc.LogDistance(f.Typical.Low, f.Seconds), calc.LogDistance(f.Typical.High, f.Seconds)
 	for _, z := range f.errors().quantiles {
-		if seconds := f.Seconds * math.Exp(below*min(z, 0)+above*max(z, 0)); seconds <= limit {
-			gain += max(0, improvement(seconds)) / gainQuantiles
-		}
+		mean += of(f.Seconds*math.Exp(below*min(z, 0)+above*max(z, 0))) / gainQuantiles
 	}
-	return (1 - f.Risk) * gain
+	return mean
+}
+
+// Exceeds returns the probability that a run takes longer than a limit, if the typical runtime were known.
+func (f Forecast) Exceeds(typicalSeconds, limit float64) float64 {
+	return distuv.UnitNormal.CDF(math.Log(typicalSeconds/limit) * calc.Z90 / max(f.variation, 1e-6))
+}
+
+// Revealed returns the forecast that one run will lead to. Its typical interval is that of the median after the
+// run, which is narrower the noisier runs are. The doubt that remains is part of its variation.
+func (f Forecast) Revealed() Forecast {
+	doubt := calc.LogDistance(f.Typical.High, f.Typical.Low) / 2
+	share := doubt / max(math.Hypot(doubt, f.variation), 1e-6)
+	f.Typical.Low = f.Seconds * math.Pow(f.Typical.Low/f.Seconds, share)
+	f.Typical.High = f.Seconds * math.Pow(f.Typical.High/f.Seconds, share)
+	f.variation = math.Hypot(f.variation, share*f.variation)
+	return f
 }

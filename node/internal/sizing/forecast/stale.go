@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -34,6 +35,31 @@ func (f *Forecaster) widenIfStale(a *anchor, e scaling.Estimate) scaling.Estimat
 	e.Low *= min(1, factor)
 	e.High *= max(1, factor)
 	return e
+}
+
+// limitStaleAnchors keeps the sizes of a tuned, compute-bound job from slowing down by more than its input has grown,
+// until they have run with that input. The job model may blame the input for a new size that is no faster.
+func (f *Forecaster) limitStaleAnchors() {
+	j := f.job
+	if !j.Tuned() || j.Logged() || f.known.Framework.Style != model.ComputeBound {
+		return
+	}
+	for _, a := range f.anchors {
+		if seq.All(a.runs, func(r *history.Run) bool { return r.Input() > 0 && params.SameInput*r.Input() < j.Input() }) {
+			proportional := func(r *history.Run) float64 { return r.RuntimeSeconds * j.ChangeSince(r) * j.Input() / r.Input() }
+			a.seconds = min(a.seconds, seq.Median(a.runs, proportional))
+		}
+	}
+}
+
+// MayBeOutdated reports whether a forecast is based on a size that has not run since the job seemed to slow down.
+func (f *Forecaster) MayBeOutdated(c model.Configuration) bool {
+	return f.job.MayHaveSlowedSince(f.nearest(c).on)
+}
+
+// IsStale reports whether a tried size of a job without logs has not run since the job's work changed.
+func (f *Forecaster) IsStale(c model.Configuration) bool {
+	return !f.job.Logged() && f.nearest(c).stale()
 }
 
 // stale reports whether all of the anchor's recent runs had clearly more or less work than the job has today.

@@ -33,6 +33,7 @@ const (
 	PassedPeak     Verdict = "passed-peak"
 	Confounded     Verdict = "confounded"
 	Unrelated      Verdict = "unrelated"
+	SlowDay        Verdict = "slow-day"
 	Outdated       Verdict = "outdated"
 	// Package sizing compares a repeated trial with the forecast for its size.
 	Disturbed Verdict = "disturbed"
@@ -56,6 +57,7 @@ var reasons = map[Verdict]string{ //nolint:gosec // PassedPeak is no password
 	PassedPeak:     "ran during a peak that has passed",
 	Confounded:     "the job became faster at about that time",
 	Unrelated:      "did other work than the job's latest runs",
+	SlowDay:        "a late trial that may have fallen on a slow day",
 	Outdated:       "the job has had more to do since",
 	Disturbed:      "contradicted by a repeat and by the other sizes",
 }

@@ -111,6 +111,8 @@ const (
 	MinMeasurementSD = 0.01
 	// InputSlopeSD is the error of a size's runtime per unit of ln(input) that it is extrapolated over.
 	InputSlopeSD = 0.15
+	// TrendSpan is the factor of vCPUs from which two measured sizes show a trend.
+	TrendSpan = 1.2
 	// MaxTriedSizes bounds the work for a job that ran on very many sizes. The nearest are used.
 	MaxTriedSizes = 128
 	// A memory cliff is one-sided: less memory never speeds a job up, and more never slows it down.
@@ -341,6 +343,8 @@ const (
 	MissPenalty = 2
 	// ConfirmingRuns is how often a size is run before a saving within noise is given up.
 	ConfirmingRuns = 4
+	// RetryAfter is the number of runs after which a trial that may have met a slow day is repeated.
+	RetryAfter = 10
 	// ErraticSpread is the ratio of the longest to the shortest baseline run from which a job is erratic.
 	ErraticSpread = 2
 	// SafeTrialRisk is the risk of being late that a trial may have if the bound allows only one more miss.
@@ -353,16 +357,21 @@ const (
 	ClearlySlower = 1.1
 	// ClearlyLikelier is the difference in the probability of being in time from which one late size is better than another.
 	ClearlyLikelier = 0.15
+	// A run whose typical runtime is e times its target is OvershootWeight times as bad again as one that just misses it.
+	OvershootWeight = 2
+	// SimilarLateness is the difference in expected lateness within which sizes are equally late.
+	SimilarLateness = 0.05
+	// HarmWeight is the extra price of the first miss that counts towards the bound on harm, in late runs.
+	// That of the nth is n² times as high.
+	HarmWeight = 0.25
 	// MinOnsetSlowdown is the slowdown from which two late runs in a row are taken for a change of the job.
 	MinOnsetSlowdown = 1.2
 	// MaxExtrapolation is how many times the difference between two measured sizes is extended to a third.
 	MaxExtrapolation = 1.5
-	// RescueChance is the probability of being in time that a trial needs, if the job is as likely to be late without it.
-	RescueChance = 2.0 / 3
-	// A probe for a memory cliff has ProbeMemory times the memory, and costs at most ProbeCost times as
-	// much. It is not needed once ProbedMemory times the memory has been tried.
+	// A probe for a memory cliff has ProbeMemory times the memory, and is expected to save CliffGain of the
+	// cost of later runs. It is not needed once ProbedMemory times the memory has been tried.
 	ProbeMemory  = 2
-	ProbeCost    = 1.25
+	CliffGain    = 0.0125
 	ProbedMemory = 1.5
 	// UnseenInput is the multiple of the baseline's largest input from which a run gets the baseline.
 	UnseenInput = 2

@@ -133,9 +133,7 @@ func (p *Planner) resizeWithinLimits(candidates []model.Configuration) Advice {
 	now, chosen := p.job.Current(), p.choose(candidates)
 	furtherOverBudget := p.rules.OverBudget(chosen) && p.forecasts.Cost(chosen) > p.forecasts.Cost(now)
 	needlesslyDearer := furtherOverBudget && p.rules.Check(now, rules.Veto) == nil
-	isBaseline := p.job.Tuned() && chosen == p.job.Own()
-	returnsToLateBaseline := isBaseline && p.usuallyLate(chosen) && p.rules.Inadequate(chosen)
-	isWorse := p.LaterThanNow(chosen) || needlesslyDearer || returnsToLateBaseline
+	isWorse := p.LaterThanNow(chosen) || needlesslyDearer
 	if isWorse && slices.Contains(candidates, now) {
 		chosen = now
 	}

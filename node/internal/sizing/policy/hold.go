@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
-	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
@@ -90,18 +89,6 @@ func (t tuner) heldSizes() []model.Configuration {
 		wasChosen := slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Chosen })
 		return c == j.Own() || wasChosen && !j.OnSearchResult()
 	})
-}
-
-// hold keeps the incumbent. If a target has enlarged the job, it first tries the smaller sizes that should
-// be in time, since they are better for a budget, and for every objective but the runtime.
-func (t tuner) hold() {
-	d := t.decision
-	mayStepBack := !t.prefersSpeed(d.Incumbent) && d.Trials < params.MaxTrials
-	if smaller := t.stepBack(t.trialCandidates(d.Incumbent)); mayStepBack && !t.job.Proven(smaller) {
-		t.run(smaller, search.TuningTrial, t.whyTrial(smaller))
-		return
-	}
-	t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
 }
 
 // prefersSpeed reports whether the goal is the lowest runtime, and a size is within its budget.

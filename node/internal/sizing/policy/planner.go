@@ -47,7 +47,7 @@ func (p *Planner) choose(candidates []model.Configuration) model.Configuration {
 	trials := seq.Filter(p.byCost(candidates), func(c model.Configuration) bool { return !p.job.Proven(c) })
 	resizes := seq.Filter(trials, p.job.TriedType)
 	switches := seq.Filter(trials, func(c model.Configuration) bool { return !p.job.TriedType(c) })
-	best := p.incumbent(candidates)
+	best := p.incumbent(candidates, 0)
 	for _, group := range [][]model.Configuration{resizes, switches} { // another machine type must beat a mere resize
 		mustChange := p.rules.Inadequate(best) || !slices.Contains(candidates, best)
 		i := slices.IndexFunc(group, func(c model.Configuration) bool {
@@ -76,21 +76,23 @@ func (p *Planner) founded(c model.Configuration) bool {
 }
 
 // incumbent returns the best candidate that is known to work. The user's own stays unless it is
-// late, or the saving is beyond doubt.
-func (p *Planner) incumbent(candidates []model.Configuration) model.Configuration {
-	own := p.job.Own()
+// late, or the saving is beyond doubt. misses are those that count towards the bound on harm.
+func (p *Planner) incumbent(candidates []model.Configuration, misses int) model.Configuration {
+	j, own := p.job, p.job.Own()
+	candidates = p.worthTheirPrice(candidates)
+	proven := seq.Filter(candidates, j.Proven)
+	if j.Tuned() && p.missesTarget() {
+		return p.weigh(candidates, misses).best(proven, own)
+	}
 	mustChange := p.rules.Inadequate(own) || !slices.Contains(candidates, own)
-	proven := seq.Filter(p.worthTheirPrice(candidates), p.job.Proven)
 	eligible := seq.Filter(proven, func(c model.Configuration) bool {
 		return (mustChange || c == own || p.worthMovingTo(c)) && p.rules.Allowed(c)
 	})
-	switch {
-	case len(eligible) > 0:
+	if len(eligible) > 0 {
 		return seq.MinBy(eligible, p.score)
-	case p.job.Stance == facts.Experimental: // a size that has only had less input is a trial
-		return p.lessLate(own, proven)
 	}
-	return p.lessLate(own, candidates)
+	timely := seq.Filter(candidates, func(c model.Configuration) bool { return p.usuallyLate(own) && !p.usuallyLate(c) })
+	return p.weigh(candidates, 0).best(timely, own)
 }
 
 // worthMovingTo reports whether a tried configuration saves enough. Tuning moves for less than

@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -75,7 +76,9 @@ func (p *Planner) reach(open []model.Configuration) (_ reach, isLimited bool) {
 
 // smallestOfFastest returns the smallest size that no other clearly beats in runtime, or zero if there are none.
 func (p *Planner) smallestOfFastest(sizes []model.Configuration) model.Configuration {
-	return seq.MinBy(p.fastest(sizes), p.job.Cores)
+	seconds := func(c model.Configuration) float64 { return p.forecasts.Of(c).Seconds }
+	best := seq.MinBy(sizes, seconds)
+	return seq.MinBy(seq.Filter(sizes, func(c model.Configuration) bool { return seconds(c) <= params.ClearlySlower*seconds(best) }), p.job.Cores)
 }
 
 func (p *Planner) reaches(r reach, c model.Configuration) bool {

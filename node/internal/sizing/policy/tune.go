@@ -2,11 +2,11 @@ package policy
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -138,7 +138,7 @@ func (t tuner) appraise() {
 	if t.holdsBaseline() {
 		d.Candidates = t.heldSizes()
 	}
-	d.Incumbent = t.incumbent(t.withinBounds(d.Candidates))
+	d.Incumbent = t.incumbent(t.withinBounds(d.Candidates), t.guard.Harmed+t.guard.Excused)
 	if usd := t.forecasts.CostUSD(own); usd != nil && t.guard.BudgetUSD > 0 {
 		d.Budget = t.guard.BudgetUSD / *usd
 	}
@@ -185,8 +185,6 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, cmp.Or(t.whyMemoryStays(), t.whyBaselineFails(), obstacle))
 	case obstacle != "":
 		t.run(baseline, search.TuningBaseline, obstacle)
-	case t.mayNotScale():
-		t.run(baseline, search.TuningBaseline, fmt.Sprintf("checking whether %s is any faster than the baseline with this input", t.job.Current()))
 	case g.Fallback != harm.NoFallback:
 		d.Incumbent = t.safest()
 		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyMemoryStays(), t.whyBaselineFails(), g.Fallback.String()))
@@ -207,36 +205,31 @@ func (t tuner) decide(obstacle string) {
 	case t.awaitsSpeedUp():
 		d.Incumbent = t.job.Current()
 		t.run(d.Incumbent, search.TuningSettled, "a run was unusually fast; checking whether the job has changed")
-	case t.holds(d.Incumbent):
-		t.hold()
-	case t.lastMissLeft():
-		t.sizeTrial()
-		if d.State == search.TuningSettled && !d.AwaitsResume {
-			d.Reason = fmt.Sprintf("no smaller size is tried while %d of the last %d runs were lost or late", d.Misses, params.HarmWindow)
-		}
+	case t.holds(d.Incumbent) && (!t.isEnlarged() || t.prefersSpeed(d.Incumbent)): // otherwise a smaller size serves the goal
+		t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
+	case t.missesTarget() || t.isEnlarged():
+		t.weighSizes()
 	default:
 		t.sizeTrial()
-		if d.State == search.TuningSettled {
-			t.memoryTrial()
-		}
 	}
 }
 
+// needsControlRun also holds if the job's work has changed since its baseline last ran, by so much that the
+// latest run may have been late. The default deadline is a multiple of the baseline's runtime.
 func (t tuner) needsControlRun() bool {
-	j := t.job
-	if t.guard.BaselineEnlarged || !j.ControlDue() {
-		return false
-	}
-	return !t.rules.Inadequate(j.History.Baseline) || j.BaselineMayBeInTime()
+	j, f := t.job, t.forecasts
+	hasDefaultDeadline := j.Deadline == 0 && !t.rules.OnlyBudgetLimits()
+	mayBeLate := j.Shrinks(j.Current()) && f.Of(j.Current()).Seconds > scaling.MaxSlowdown*f.Of(j.Own()).Typical.Low
+	isDue := j.ControlDue() || hasDefaultDeadline && mayBeLate && f.IsStale(j.Own())
+	return isDue && !t.guard.BaselineEnlarged && (!t.rules.Inadequate(j.Own()) || j.BaselineMayBeInTime())
 }
 
-// awaitsSpeedUp reports whether an enlarged job must keep its size to show if it has less to do. Another size
-// would be credited with the change, and the wider forecast would make this one seem unsafe.
+// awaitsSpeedUp reports whether a job with a late baseline must keep its size to show if it has less to do. Another
+// size would be credited with the change, and the wider forecast would make this one seem unsafe.
 func (t tuner) awaitsSpeedUp() bool {
 	j, now := t.job, t.job.Current()
-	isEnlarged := j.Grows(now) && t.usuallyLate(j.Own()) && slices.Contains(t.withinBounds(t.decision.Candidates), now)
-	mayStay := isEnlarged && !t.usuallyLate(now) && t.rules.AllowedButForLateness(now)
-	return mayStay && j.MayHaveBecomeFaster()
+	mayStay := slices.Contains(t.withinBounds(t.decision.Candidates), now) && t.rules.AllowedButForLateness(now)
+	return t.missesTarget() && mayStay && j.MayHaveBecomeFaster()
 }
 
 // lastMissLeft reports whether one more miss would suspend the job. It is not spent on exploring.

@@ -34,7 +34,8 @@ func (t tuner) keepLoweredMemory() {
 // memoryTrial follows a settled size with a smaller heap, so that each trial makes one change.
 func (t tuner) memoryTrial() {
 	j, d, from := t.job, t.decision, t.decision.Incumbent
-	mayTry := t.tunesMemory() && d.Trials < params.MaxTrials && d.Spent < d.Budget
+	isFree := d.State == search.TuningSettled && !t.lastMissLeft() && !t.holds(from)
+	mayTry := isFree && t.tunesMemory() && d.Trials < params.MaxTrials && d.Spent < d.Budget
 	measured := slices.ContainsFunc(j.On(from), func(r *history.Run) bool { return r.Completed() && r.Logged() && r.Log.Peak.HeapBytes > 0 })
 	if !mayTry || !measured || t.rules.Inadequate(from) {
 		return

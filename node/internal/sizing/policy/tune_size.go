@@ -8,41 +8,40 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
-	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
-	"github.com/karasu-project/karasu/node/internal/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
-// sizeTrial completes the decision with the most valuable trial, or settles on the incumbent.
+// The reasons for making no trial.
+const (
+	noTrialPays     = "no further trial is expected to pay for itself"
+	overTrialBudget = "further trials could exceed the trial budget"
+)
+
+// sizeTrial completes the decision for a job that is punctual on its baseline: it makes the most valuable trial, or settles.
 func (t tuner) sizeTrial() {
 	d := t.decision
 	leader := t.leader()
-	d.Candidates = cluster.Distinct(d.Candidates, seq.Filter(t.smallSteps(leader), t.applicable))
 	candidates := t.trialCandidates(leader)
-	if d.Trials >= params.MaxTrials || d.Spent >= d.Budget {
-		t.settle(candidates, leader)
-		return
-	}
-	affordable := seq.Filter(candidates, func(c model.Configuration) bool { return t.affordable(c, leader) })
+	mayTry := d.Trials < params.MaxTrials && d.Spent < d.Budget
+	affordable := seq.Filter(candidates, func(c model.Configuration) bool { return mayTry && t.affordable(c, leader, d.Budget-d.Spent) })
 	next := t.best(affordable, leader)
-	// A size that looked clearly cheaper in too few runs gets another before the job settles.
-	if next == d.Incumbent && t.needsConfirming(leader) {
-		next = leader
-	}
-	if next != d.Incumbent {
+	larger, mayProbe := t.probe(affordable)
+	switch {
+	case mayTry && next != d.Incumbent:
 		t.run(next, search.TuningTrial, t.whyTrial(next))
-		return
-	}
-	if larger, found := t.probe(affordable); found {
+	case mayTry && t.needsConfirming(leader): // it looked clearly cheaper, but in too few runs
+		t.run(leader, search.TuningTrial, t.whyTrial(leader))
+	case mayProbe:
 		t.run(larger, search.TuningTrial, "trial of a larger size: fewer workers save nothing, so the job may be short of memory")
-		return
+	default:
+		t.settle(candidates, leader)
+		t.memoryTrial()
 	}
-	t.settle(candidates, leader)
 }
 
 // leader returns the cheapest size so far, which may not be distinguishable from the baseline yet.
@@ -58,9 +57,10 @@ func (t tuner) needsConfirming(leader model.Configuration) bool {
 	return clearlyCheaper && t.job.Tried(leader) < params.ConfirmingRuns
 }
 
-// trialCandidates adds other machine types to the decision's candidates, and removes those that may not be tried.
+// trialCandidates adds small steps and other machine types to the decision's candidates, and removes those that may not be tried.
 func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration {
 	j, d := t.job, t.decision
+	d.Candidates = cluster.Distinct(d.Candidates, seq.Filter(t.smallSteps(leader), t.applicable))
 	// The effect of a new size could not be told from that of a new input.
 	hadInput := slices.ContainsFunc(j.Counted, func(r *history.Run) bool { return r.Covers(j.Input()) })
 	isNewInput := !hadInput && t.exploring()
@@ -69,27 +69,18 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 		// Another CPU architecture needs the user's consent: bounds that name the type.
 		needsConsent := !j.Proven(c) && cluster.OtherArchitecture(c, j.Own()) && !slices.Contains(t.guard.MachineTypes, c.MachineType)
 		grows := c != d.Incumbent && j.Grows(c)
-		risksSuspension := t.lastMissLeft() && !j.Proven(c)
-		tooRisky := risksSuspension && !t.safeRetreat(c) && !t.onlyLessLate(c)
+		risksSuspension := t.lastMissLeft() && !j.Proven(c) && t.addsRisk(c)
 		changesTwoThings := isNewInput && j.Tried(c) == 0
 		growsOnNoise := grows && !mayGrow
-		return !needsConsent && !tooRisky && !changesTwoThings && !growsOnNoise
+		return !needsConsent && !risksSuspension && !changesTwoThings && !growsOnNoise
 	})
 }
 
-// safeRetreat reports whether an untried size lies between the baseline and one that has worked,
-// and is all but certain to be in time.
-func (t tuner) safeRetreat(c model.Configuration) bool {
+// addsRisk reports whether a trial is likelier to be late than the incumbent, or may fail because no smaller size has worked.
+func (t tuner) addsRisk(c model.Configuration) bool {
 	j := t.job
 	workedBelow := slices.ContainsFunc(j.TriedSizes, func(tried model.Configuration) bool { return cluster.Smaller(tried, c) && j.Proven(tried) })
-	return workedBelow && cluster.Smaller(c, j.Own()) && t.rules.InTime(c) >= 1-params.SafeTrialRisk
-}
-
-// onlyLessLate reports whether a size is above that of a job that is late anyway, and far later on its
-// baseline. A miss there does not count towards the bound on harm if it clearly beats the baseline.
-func (t tuner) onlyLessLate(c model.Configuration) bool {
-	now := t.job.Current()
-	return cluster.Smaller(now, c) && t.usuallyLate(now) && t.LaterThanNow(t.job.Own())
+	return !workedBelow || t.rules.InTime(c) < t.rules.InTime(t.decision.Incumbent)-params.SafeTrialRisk
 }
 
 // otherMachines returns the trials on other machine types, if the caller can apply them: the default
@@ -123,22 +114,22 @@ func unexplainedSeconds(r *history.Run) float64 {
 	return r.Adjusted
 }
 
-// affordable reports whether a trial fits the remaining budget even if it is slow. Its cost is
+// affordable reports whether a trial fits a budget, in runs of the baseline, even if it is slow. Its cost is
 // compared at equal input, because the baseline pays for more input too.
-func (t tuner) affordable(c, leader model.Configuration) bool {
+func (t tuner) affordable(c, leader model.Configuration, budget float64) bool {
 	if t.job.Proven(c) {
 		return true
 	}
-	d, f := t.decision, t.forecasts.Of(c)
+	f := t.forecasts.Of(c)
 	slow := f.Typical.High
 	if t.exploring() { // more workers may not help at all
 		slow = max(slow, t.forecasts.Of(leader).Seconds)
 	}
-	return t.forecasts.Cost(c)*slow/f.Seconds <= (1+d.Budget-d.Spent)*t.forecasts.Cost(t.job.Own())
+	return t.forecasts.Cost(c)*slow/f.Seconds <= (1+budget)*t.forecasts.Cost(t.job.Own())
 }
 
 // exploring reports whether trials are valued for what they may reveal. With stages, or when the job
-// is late, the trial is simply what would be advised.
+// misses its budget, the trial is simply what would be advised.
 func (t tuner) exploring() bool {
 	return !t.forecasts.HasStages() && !t.rules.Inadequate(t.decision.Incumbent)
 }
@@ -146,7 +137,7 @@ func (t tuner) exploring() bool {
 // best returns the best trial among candidates, or else the incumbent.
 func (t tuner) best(candidates []model.Configuration, leader model.Configuration) model.Configuration {
 	if !t.exploring() {
-		return t.rescue(t.choose(candidates), candidates)
+		return t.choose(candidates)
 	}
 	// A larger size costs much more if its forecast is wrong. Unless it promises a clear saving, it is tried last.
 	clearlyCheaper := (1 - params.MinMeasuredSaving) * t.forecasts.Cost(leader)
@@ -157,41 +148,19 @@ func (t tuner) best(candidates []model.Configuration, leader model.Configuration
 	return t.mostValuable(candidates, leader)
 }
 
-// rescue replaces a choice that is usually late by an untried size that is probably not. The job
-// has little to lose, and one run narrows the forecast. Failing that, it takes a size that was faster with less input.
-func (t tuner) rescue(chosen model.Configuration, candidates []model.Configuration) model.Configuration {
-	if t.rules.InTime(chosen) >= 1-params.RescueChance {
-		return chosen
-	}
-	c := t.closest(candidates)
-	untried := !t.job.Proven(c) && slices.Contains(candidates, c)
-	if untried && t.rules.InTime(c) >= params.RescueChance && t.rules.Check(c, rules.Veto) == nil {
-		return c
-	}
-	return t.lessLateTrial(chosen, candidates)
-}
-
-// lessLateTrial is [Planner.lessLate] among the sizes that have only had less input. The incumbent is the best of the others.
-func (t tuner) lessLateTrial(from model.Configuration, candidates []model.Configuration) model.Configuration {
-	return t.lessLate(from, seq.Filter(candidates, func(c model.Configuration) bool { return !t.job.Proven(c) }))
-}
-
 // mostValuable returns the allowed trial whose gain over the horizon most exceeds its own extra
 // cost and risk, or else the incumbent.
 func (t tuner) mostValuable(candidates []model.Configuration, leader model.Configuration) model.Configuration {
 	j, best, highest := t.job, t.decision.Incumbent, 0.0
 	toBeat := t.forecasts.Cost(leader)
 	limit := min(j.ApplicationSeconds(), t.rules.Limit()) / math.Exp(calc.Z90*j.Noise())
-	lastingRuns := params.LastingShare * float64(cmp.Or(t.guard.Horizon, search.DefaultHorizon))
 	for _, c := range candidates {
-		extraCost := t.forecasts.Cost(c) - toBeat
-		if j.Proven(c) || j.Grows(c) && extraCost > 0 { // more workers than the user asked for need a reason
+		if j.Proven(c) || j.Grows(c) && t.forecasts.Cost(c) > toBeat { // more workers than the user asked for need a reason
 			continue
 		}
 		costAt := t.forecasts.CostAt(c)
 		gain := t.forecasts.Of(c).Gain(limit, func(seconds float64) float64 { return toBeat - costAt(seconds) })
-		risk := params.MissPenalty * t.forecasts.Cost(j.Own()) * (1 - t.rules.InTime(c))
-		value := lastingRuns*gain - extraCost - risk
+		value := t.trialValue(t.forecasts, c, leader, gain)
 		minimum := params.MinStepGain
 		if c.MachineType != leader.MachineType {
 			minimum = params.MinTrialGain
@@ -201,6 +170,17 @@ func (t tuner) mostValuable(candidates []model.Configuration, leader model.Confi
 		}
 	}
 	return best
+}
+
+// trialValue is the gain of a trial over the runs for which it lasts, less its extra cost and its risk.
+func (t tuner) trialValue(f *forecast.Forecaster, c, leader model.Configuration, gain float64) float64 {
+	risk := params.MissPenalty * f.Cost(t.job.Own()) * (1 - t.rules.InTime(c))
+	return t.lastingRuns()*gain - (f.Cost(c) - f.Cost(leader)) - risk
+}
+
+// lastingRuns is the number of runs for which the gain of a trial counts.
+func (t tuner) lastingRuns() float64 {
+	return params.LastingShare * float64(cmp.Or(t.guard.Horizon, search.DefaultHorizon))
 }
 
 // probe returns the candidate with the most memory, at least twice the incumbent's, that is worth
@@ -214,21 +194,21 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 		return model.Configuration{}, false
 	case j.OnSearchResult(), t.guard.BaselineEnlarged: // the search has weighed more memory
 		return model.Configuration{}, false
-	case t.rules.NearTimeout(from): // fewer workers were not tried, so nothing suggests a cliff
+	case t.rules.NearTimeout(from), j.Deadline > 0 && j.Tried(from) < params.MinBaselineRuns: // fewer workers may only have seemed too risky
 		return model.Configuration{}, false
 	}
 	worthwhile := seq.Filter(candidates, func(c model.Configuration) bool {
 		doubled := j.MemoryGiB(c) >= params.ProbeMemory*j.MemoryGiB(from) && j.Cores(c) <= params.ProbeMemory*j.Cores(from)
-		return doubled && t.cheapEnoughToProbe(from, c) && t.rules.Allowed(c)
+		return doubled && t.probePays(from, c) && t.rules.Allowed(c)
 	})
 	return seq.MinBy(worthwhile, func(c model.Configuration) float64 { return -j.MemoryGiB(c) }), len(worthwhile) > 0
 }
 
-// cheapEnoughToProbe believes related jobs only if they would have met the cliff. Those with more
+// probePays believes related jobs only if they would have met the cliff. Those with more
 // memory per input byte scale badly precisely because they are past it.
-func (t tuner) cheapEnoughToProbe(from, to model.Configuration) bool {
-	cheap := func(f *forecast.Forecaster) bool { return f.Cost(to) <= params.ProbeCost*f.Cost(from) }
-	return cheap(t.forecasts) || !t.forecasts.CliffTested(from) && cheap(t.forecasts.Alone())
+func (t tuner) probePays(from, to model.Configuration) bool {
+	pays := func(f *forecast.Forecaster) bool { return t.trialValue(f, to, from, params.CliffGain*f.Cost(from)) > 0 }
+	return pays(t.forecasts) || !t.forecasts.CliffTested(from) && pays(t.forecasts.Alone())
 }
 
 func (t tuner) whyTrial(c model.Configuration) string {
@@ -247,110 +227,35 @@ func (t tuner) whyTrial(c model.Configuration) string {
 	case percent <= 0:
 		reason = "trial of a size whose cost is uncertain and may be lower"
 	}
-	chance := t.rules.InTime(c)
-	if j.Deadline > 0 {
-		chance = t.rules.Chance(c)
-	}
-	return reason + fmt.Sprintf(", %.0f%% likely to meet the deadline", min(99, math.Floor(100*chance)))
+	return reason + fmt.Sprintf(", %.0f%% likely to meet the deadline", t.percentInTime(c))
 }
 
-// settle keeps the incumbent, and says why there is no trial. A late job may get one despite the budget.
+// settle keeps the incumbent, and says why there is no trial.
 func (t tuner) settle(candidates []model.Configuration, leader model.Configuration) {
-	j, d, own := t.job, t.decision, t.job.Own()
-	if faster := t.neededForTarget(candidates); !j.Proven(faster) && d.Trials < params.MaxTrials {
-		t.run(faster, search.TuningTrial, t.whyTrial(faster))
-		return
-	}
-	if cheaper := t.stepBack(candidates); !j.Proven(cheaper) && d.Trials < params.MaxTrials {
-		t.run(cheaper, search.TuningTrial, t.whyTrial(cheaper))
-		return
-	}
-	if smaller, found := t.formerlyFaster(candidates); found {
-		t.run(smaller, search.TuningFallback, fmt.Sprintf("checking whether the job has slowed down only on %s", d.Incumbent))
-		return
-	}
-	t.run(d.Incumbent, search.TuningSettled, "no further trial is expected to pay for itself")
-	switch punctual, hasFailed := t.punctualButFailed(); {
-	case hasFailed:
-		d.Reason, d.AwaitsResume = fmt.Sprintf("this size is late, but the job failed on %s, which was in time", punctual), true
-	case t.returnsToLateSize():
-		d.Reason = "checking whether this size was late only because of slow days"
+	d, own := t.decision, t.job.Own()
+	t.run(d.Incumbent, search.TuningSettled, noTrialPays)
+	switch {
+	case t.lastMissLeft():
+		d.Reason = fmt.Sprintf("no smaller size is tried while %d of the last %d runs were lost or late", d.Misses, params.HarmWindow)
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:
-		d.Reason = "further trials could exceed the trial budget"
-		if t.usuallyLate(d.Incumbent) {
-			d.Reason = "this size is late, but " + d.Reason
-		}
-	case t.rules.Inadequate(d.Incumbent) && t.riskAccepted(d.Incumbent) && t.rules.Chance(own) >= j.Confidence:
-		d.Reason = "the size that the job's search found is in time again"
-	case t.rules.Inadequate(d.Incumbent) && t.riskAccepted(d.Incumbent):
-		d.Reason = fmt.Sprintf("the job's search accepted that this size may be late, and no safer one is worth its cost; it is %.0f%% likely to finish within %s",
-			math.Floor(100*t.rules.Chance(own)), finding.Seconds(j.Deadline))
-	case j.Deadline > 0 && t.rules.Inadequate(d.Incumbent):
+		d.Reason = overTrialBudget
+	case t.job.Deadline > 0 && t.rules.Inadequate(d.Incumbent):
 		d.Reason = t.whyNoSizeIsSafe()
 	case d.Incumbent == own && slices.ContainsFunc(candidates, func(c model.Configuration) bool { return c != own && t.works(c) }):
 		d.Reason = "no tried size saves more than the noise between runs"
 	default:
-		if r, found := t.nextSmaller(); found {
-			d.Reason = fmt.Sprintf("%s would be cheaper, but %s", r.Configuration, r.Reason)
-		} else if j.Deadline > 0 && j.Grows(d.Incumbent) && t.rules.Inadequate(own) {
-			d.Reason = fmt.Sprintf("%s risks being late, and %s", own, d.Reason)
-		}
+		d.Reason = cmp.Or(t.whyNotSmaller(), d.Reason)
 	}
 }
 
-// returnsToLateSize reports whether the job leaves a punctual size for a smaller one whose last run was clearly late.
-func (t tuner) returnsToLateSize() bool {
-	j, last := t.job, history.Latest(t.job.On(t.decision.Incumbent))
-	wasLate := last.RuntimeSeconds > params.ClearlySlower*j.ApplicationSeconds() && last.Input() <= j.Input()
-	return wasLate && j.Latest.RuntimeSeconds <= j.ApplicationSeconds() && cluster.Smaller(last.Configuration, j.Current())
-}
-
-// neededForTarget returns the size to which a late job moves whatever it has spent, or else the incumbent. That is one
-// that it has measured, if only with less input. A job whose target has already enlarged it, or is clearly missed by the
-// result of its search, may also try a new one.
-func (t tuner) neededForTarget(candidates []model.Configuration) model.Configuration {
-	from := t.decision.Incumbent
-	measured := t.nextSizeUp(t.lessLateTrial(from, candidates), candidates)
-	isEnlargedButLate := t.job.Grows(from) && t.usuallyLate(from)
-	if measured == from && (isEnlargedButLate || t.searchResultIsLate()) {
-		return t.rescue(t.choose(candidates), candidates)
-	}
-	return measured
-}
-
-// searchResultIsLate reports whether a baseline that the user did not choose clearly misses the target, and no stated budget limits trials.
-func (t tuner) searchResultIsLate() bool {
-	g, j := &t.guard, t.job
-	hasBudget := g.Budget+g.BudgetUSD > 0
-	isClearlyLate := t.forecasts.Of(t.decision.Incumbent).Seconds > params.ClearlySlower*j.ApplicationSeconds()
-	return g.BaselineFromSearch && !hasBudget && isClearlyLate
-}
-
-// stepBack returns a cheaper trial for a job that its target has enlarged, or else the incumbent. The budget
-// is relative to the baseline, so it would forbid even a trial that costs less than making none.
-func (t tuner) stepBack(candidates []model.Configuration) model.Configuration {
-	from := t.decision.Incumbent
-	if isEnlarged := t.job.Grows(from) && t.rules.Inadequate(t.job.Own()); !isEnlarged && !t.guard.BaselineEnlarged {
-		return from
-	}
-	searchedType := t.job.History.Search.Size.MachineType
-	isStepBack := func(c model.Configuration) bool {
-		isNoLarger := c == from || cluster.Smaller(c, from)
-		returnsToType := c.MachineType == searchedType && from.MachineType != searchedType
-		savesByReturning := returnsToType && t.forecasts.Cost(c) < t.forecasts.Cost(from)
-		return isNoLarger || savesByReturning
-	}
-	return t.best(seq.Filter(candidates, isStepBack), from)
-}
-
-// nextSmaller returns the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude.
-func (t tuner) nextSmaller() (_ Rejection, found bool) {
+// whyNotSmaller names the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude, or is "".
+func (t tuner) whyNotSmaller() string {
 	cores := t.job.Cores(t.decision.Incumbent)
 	for _, r := range slices.Backward(t.ExplainDecision(t.guard, t.decision)) {
 		excluded := r.Rule != needsTrial && r.Rule != smallSaving
 		if smaller := t.job.Cores(r.Configuration); excluded && smaller < cores && 2*smaller >= cores {
-			return r, true
+			return fmt.Sprintf("%s would be cheaper, but %s", r.Configuration, r.Reason)
 		}
 	}
-	return Rejection{}, false
+	return ""
 }

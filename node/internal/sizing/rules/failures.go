@@ -85,8 +85,7 @@ func (k *Checker) findRejections() (out []*history.Run) {
 		last, rate := bad[len(bad)-1], float64(len(bad))/float64(len(runs))
 		rejected := last == runs[len(runs)-1] || rate > max(params.MostlyFailing, params.BackgroundFailureFactor*background)
 		if last.Chosen {
-			onlySlowDay := k.onlySlowDay(bad)
-			rejected = !onlySlowDay && (k.metCliff(last) || rate > params.ToleratedFailureRate)
+			rejected = !k.wasLateByChance(bad) && (k.metCliff(last) || rate > params.ToleratedFailureRate)
 		}
 		if rejected {
 			out = append(out, last)
@@ -95,11 +94,18 @@ func (k *Checker) findRejections() (out []*history.Run) {
 	return out
 }
 
-// onlySlowDay reports whether a size's only bad run was slow by chance, on work that the size has shown
-// that it can do. The backtest judges how often that may happen.
-func (k *Checker) onlySlowDay(bad []*history.Run) bool {
+// wasLateByChance reports whether a size's only bad run was a late one that is no reason to rule it out: it no longer
+// counts towards the bound on harm, or it was slow by chance on work that the size has done in time. Such a
+// run remains part of the size's forecast and backtest.
+func (k *Checker) wasLateByChance(bad []*history.Run) bool {
 	r := bad[0]
-	if len(bad) > 1 || r.Outcome != model.OK || !k.slowByChance(r) {
+	if len(bad) > 1 || r.Outcome != model.OK {
+		return false
+	}
+	if !slices.Contains(seq.Last(k.job.Counted, params.HarmWindow), r) {
+		return !k.metCliff(r)
+	}
+	if !k.slowByChance(r) {
 		return false
 	}
 	witnesses := seq.Count(k.job.On(r.Configuration), func(other *history.Run) bool {

@@ -33,7 +33,8 @@ func boundByControls(j *facts.Job, all map[*history.Run]Comparison) {
 				continue
 			}
 			// The median removes the run's own luck, which the baseline would have had too.
-			sameSize := around(runs, i, func(other *history.Run) bool { return other.Configuration == r.Configuration })
+			isComparedOnSize := func(other *history.Run) bool { return other.Configuration == r.Configuration && all[other].Seconds > 0 }
+			sameSize := around(runs, i, isComparedOnSize)
 			modelled := seq.Median(append(sameSize, r), func(other *history.Run) float64 { return all[other].Seconds })
 			bounded[r] = c.within(slices.Min(measured)/modelled, slices.Max(measured)/modelled)
 		}

@@ -48,7 +48,7 @@ func Compare(j *facts.Job, forecasts *forecast.Forecaster) map[*history.Run]Comp
 	raiseToTimeout(j, out)
 	markUnchecked(j, out)
 	for i := range j.All {
-		if r := &j.All[i]; r.Verdict == history.Outdated {
+		if r := &j.All[i]; r.Verdict.Is(history.Outdated, history.SlowDay) {
 			out[r] = Comparison{Final: true}
 		}
 	}
@@ -188,7 +188,7 @@ func Spent(j *facts.Job, forecasts *forecast.Forecaster) (runs float64) {
 		}
 		typical := forecasts.Cost(r.Configuration) / forecasts.Cost(j.Own())
 		length := r.Adjusted / forecasts.Of(r.Configuration).Seconds
-		if r.Completed() {
+		if r.Completed() || r.Verdict == history.SlowDay {
 			runs += typical*length - 1
 		} else {
 			runs += typical * max(1, length)

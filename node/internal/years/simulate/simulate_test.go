@@ -72,6 +72,21 @@ func TestTheSearchForPeaksEnds(t *testing.T) {
 	checkBound(t, 8088, 210)
 }
 
+// In this year, an upgrade leaves runs without a comparison next to runs that have one.
+func TestTheRangeOfASavingIsFinite(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a year takes several seconds")
+	}
+	t.Parallel()
+	life, err := live(t.Context(), years.GenerateHard(8010))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := years.Score(life); r.Margin > r.Untuned {
+		t.Error(line(r))
+	}
+}
+
 func TestAYearRepeats(t *testing.T) {
 	var outcomes [2][]years.Outcome
 	for i := range outcomes {

@@ -1,19 +1,97 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
-	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
-	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/optimizer/search"
 )
+
+// isEnlarged reports whether a target keeps the job above the size that its user or its search chose.
+func (t tuner) isEnlarged() bool {
+	return t.job.Deadline > 0 && (t.guard.BaselineEnlarged || t.job.Grows(t.decision.Incumbent) && t.missesTarget())
+}
+
+// weighSizes completes the decision by the rule of [balance].
+func (t tuner) weighSizes() {
+	d := t.decision
+	candidates := t.worthTheirPrice(t.trialCandidates(d.Incumbent))
+	b := t.weigh(candidates, t.guard.Harmed+t.guard.Excused)
+	ranked := b.rank(seq.Filter(candidates, t.isOpen), d.Incumbent, t.lastingRuns())
+	moves := append(seq.Filter(ranked, func(c model.Configuration) bool { return c == d.Incumbent || !t.job.Proven(c) }), d.Incumbent)
+	smaller, mayBeFaster := t.formerlyFaster(candidates)
+	switch next := moves[slices.IndexFunc(moves, t.mayPayFor)]; {
+	case next != d.Incumbent:
+		t.run(next, search.TuningTrial, t.whyTrial(next))
+	case mayBeFaster:
+		t.run(smaller, search.TuningFallback, fmt.Sprintf("checking whether the job has slowed down only on %s", next))
+	case moves[0] != d.Incumbent:
+		t.run(next, search.TuningSettled, "this size risks being late, but "+overTrialBudget)
+	default:
+		t.run(next, search.TuningSettled, t.whyItStays())
+	}
+	if others := slices.DeleteFunc(ranked, func(c model.Configuration) bool { return c == d.Configuration }); len(others) > 0 {
+		d.Reason += "; " + b.compare(d.Configuration, others[0])
+	}
+	t.memoryTrial()
+}
+
+// isOpen reports whether a size works, or may be tried. Once a held job is in time, it only returns towards its search's result.
+func (t tuner) isOpen(c model.Configuration) bool {
+	j, d := t.job, t.decision
+	if j.Proven(c) {
+		return j.Reliable(c)
+	}
+	if d.Trials >= params.MaxTrials {
+		return false
+	}
+	returnsToType := c.MachineType == j.History.Search.Size.MachineType && c.MachineType != d.Incumbent.MachineType
+	return !t.holds(d.Incumbent) || cluster.Smaller(c, d.Incumbent) || returnsToType
+}
+
+// mayPayFor applies the trial budget to a new size, until the job has left its baseline. Unless the user has stated
+// that budget, it applies to each trial alone, and not at all to a job that is clearly late.
+func (t tuner) mayPayFor(c model.Configuration) bool {
+	j, d := t.job, t.decision
+	switch {
+	case j.Tried(c) > 0 || t.isEnlarged():
+		return true
+	case t.guard.Budget+t.guard.BudgetUSD > 0:
+		return t.affordable(c, d.Incumbent, d.Budget-d.Spent)
+	}
+	isClearlyLate := t.forecasts.Of(d.Incumbent).Seconds > params.ClearlySlower*j.ApplicationSeconds()
+	return isClearlyLate || t.affordable(c, d.Incumbent, d.Budget)
+}
+
+// whyItStays is the reason to keep the incumbent if no trial is better.
+func (t tuner) whyItStays() string {
+	j, d, own := t.job, t.decision, t.job.Own()
+	switch punctual, hasFailed := t.punctualButFailed(); {
+	case hasFailed:
+		d.AwaitsResume = true
+		return fmt.Sprintf("this size is late, but the job failed on %s, which was in time", punctual)
+	case t.holds(d.Incumbent):
+		return t.whyHeld()
+	case !t.rules.Inadequate(d.Incumbent) && d.Incumbent == own:
+		return cmp.Or(t.whyNotSmaller(), noTrialPays)
+	case !t.rules.Inadequate(d.Incumbent):
+		return cmp.Or(t.whyNotSmaller(), fmt.Sprintf("%s risks being late, and %s", own, noTrialPays))
+	case !t.riskAccepted(d.Incumbent):
+		return t.whyNoSizeIsSafe()
+	case t.rules.Chance(own) >= j.Confidence:
+		return "the size that the job's search found is in time again"
+	}
+	return fmt.Sprintf("the job's search accepted that this size may be late, and no safer one is worth its cost; it is %.0f%% likely to finish within %s",
+		t.percentInTime(own), finding.Seconds(j.Deadline))
+}
 
 // formerlyFaster returns the next smaller size of a job that has long been late, if that was clearly faster
 // when it last ran. Forecasts assume that it has slowed down too, which only a run can show.
@@ -33,8 +111,7 @@ func (t tuner) formerlyFaster(candidates []model.Configuration) (_ model.Configu
 	}
 	next := smaller[len(smaller)-1]
 	// An excluded run counts too, or the check would be repeated.
-	there := history.Chronological(seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration == next }))
-	last := there[len(there)-1]
+	last := seq.Last(history.Chronological(seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration == next })), 1)[0]
 	hadAsMuchInput := params.SameInput*last.Input() >= j.Input()
 	return next, last.Completed() && hadAsMuchInput && params.OrdinarySlowdown*last.RuntimeSeconds < t.forecasts.Of(now).Seconds
 }
@@ -81,25 +158,4 @@ func (t tuner) whyNoSizeIsSafe() string {
 		reason = fmt.Sprintf("%s was late, and this size may be better, but %s", now, reason)
 	}
 	return strings.Join(append([]string{reason}, j.Refusals()...), "; ")
-}
-
-// mayNotScale reports whether a compute-bound job was enlarged for a new input, and was as late as its baseline
-// would be if its runtime grew with that input. Only a run there can tell the size's effect from the input's.
-func (t tuner) mayNotScale() bool {
-	j, latest := t.job, t.job.Latest
-	isEnlargedButLate := latest.Late && j.Grows(latest.Configuration) && latest.HadInput(j.Input())
-	if !isEnlargedButLate || t.guard.Paused || t.forecasts.Framework().Style != model.ComputeBound {
-		return false
-	}
-	// A run that was excused leaves no control, so the check must not wait for one.
-	runsWithInput := seq.Count(j.Counted, func(r *history.Run) bool { return r.HadInput(latest.Input()) })
-	if runsWithInput > params.MinRepeats || t.guard.Fallback == harm.RunFailed {
-		return false
-	}
-	controls := j.On(j.Own())
-	if !seq.All(controls, func(r *history.Run) bool { return facts.HadMoreInput(latest, r.Input()) }) {
-		return false
-	}
-	proportional := seq.Median(history.Completed(controls), func(r *history.Run) float64 { return r.RuntimeSeconds * latest.Input() / r.Input() })
-	return proportional <= params.ClearlySlower*latest.RuntimeSeconds
 }
