@@ -44,11 +44,11 @@ func (a *App) matchHistory(ctx context.Context) error {
 
 func (a *App) holdSecondHistory(earlierDir string) error {
 	earlier := "another history before"
-	if earlierDir != "" {
+	if earlierDir != "" && earlierDir != a.home.DataDir {
 		earlier += ", in " + earlierDir
 	}
-	return a.hold.Begin(fmt.Sprintf("the home's key had %s, whose runs and retractions are missing from the one in %s; "+
-		"nothing is published or retracted until you return to that history, or replace it with: karasu share resume", earlier, a.home.DataDir))
+	return a.hold.Begin(fmt.Sprintf("the home's key had %s, and the one in %s may lack its runs and retractions; "+
+		"nothing is published or retracted here until you choose this history with: karasu share resume", earlier, a.home.DataDir))
 }
 
 // rememberHistory only logs a failure, because the configuration's folder may be read-only.

@@ -77,7 +77,7 @@ func (h Home) CheckHistory() error {
 		}
 		return fmt.Errorf("%w from %s; set XDG_DATA_HOME as when the home was last used; %s", ErrHistoryMissing, h.DataDir, startAgain)
 	case h.DataDir:
-		return fmt.Errorf("%w: %s is gone; mount it, or restore a backup; %s", ErrHistoryMissing, h.PrivateDir(), startAgain)
+		return fmt.Errorf("%w: %s is gone; mount it, restore a backup, or set XDG_DATA_HOME if you have moved it; %s", ErrHistoryMissing, h.PrivateDir(), startAgain)
 	}
 	return fmt.Errorf("%w from %s: it was in %s; set XDG_DATA_HOME=%s; %s",
 		ErrHistoryMissing, h.DataDir, remembered.DataDir, filepath.Dir(remembered.DataDir), startAgain)
@@ -112,12 +112,13 @@ func (h Home) HasExportedEarlier() bool {
 }
 
 // OtherHistory reports whether the home remembers another private database than the one with an ID, and where
-// that was. A copy is another database once the home has been used elsewhere.
+// that was. A copy is another database once the home has been used without it.
 func (h Home) OtherHistory(id []byte) (dataDir string, isOther bool) {
 	remembered, _ := h.readHistory()
 	hasOtherID := remembered.ID != "" && remembered.ID != hex.EncodeToString(id)
-	isElsewhere := !h.isOneFolder() && remembered.DataDir != h.DataDir
-	isLeftBehind := isElsewhere && h.readOwner().Starts < remembered.Starts
+	starts := h.readOwner().Starts
+	mayBeACopy := remembered.DataDir != h.DataDir || starts > 0 // a folder that has only lost its count is none
+	isLeftBehind := !h.isOneFolder() && mayBeACopy && starts < remembered.Starts
 	return remembered.DataDir, hasOtherID || isLeftBehind
 }
 

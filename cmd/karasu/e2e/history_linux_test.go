@@ -88,8 +88,22 @@ func TestACopyThatWasLeftBehindIsHeld(t *testing.T) {
 	cron.types("share retract --job study", "", 0)
 	cron.must("daemon", "--stop")
 	login.types("records export -", "", 1, cron.dataDir(), "share resume")
+	login.types("run --job j --baseline 2xm5.xlarge -- echo on {nodes}", "", 0, "on 2", "another history")
 	login.must("daemon", "--stop")
 	cron.types("share publish", "", 0)
+	cron.must("daemon", "--stop")
+
+	// The older copy is no better in the place of the newer one.
+	if err := os.RemoveAll(cron.dataDir()); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename(cron.home+"/scratch/karasu", cron.dataDir()); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Remove(filepath.Join(cron.dataDir(), "RESTORED")); err != nil {
+		t.Fatal(err)
+	}
+	cron.types("records export -", "", 1, "another history")
 }
 
 func TestAHistoryHasOneKey(t *testing.T) {

@@ -73,7 +73,7 @@ func TestANewcomerCanImportAPlatformsHistory(t *testing.T) {
 	p.types("export --job a", "", 0, ",4,900,ok,")
 
 	const glue = `{"JobRuns": [{"JobName": "b", "JobRunState": "SUCCEEDED", "ExecutionTime": 900, "WorkerType": "G.1X", "NumberOfWorkers": 10}]}`
-	p.types(line+"aws-glue", glue, 1, "map it to runtime_s")
-	p.types(line+"aws-glue --map ExecutionTime=runtime_s", glue, 0, "Imported 1 run", "driver")
+	p.types(line+"aws-glue", glue, 0, "Imported 1 run", "driver")
+	p.types(line+"aws-glue --map ExecutionTime=runtime_s", glue, 0, "1 already stored")
 	p.types("export --job b", "", 0, "exec-4c-16g,9,900,ok,")
 }

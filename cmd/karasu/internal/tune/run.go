@@ -102,6 +102,7 @@ func (c RunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if err != nil {
 		return notStarted(err, parsed.Args)
 	}
+	a.NoteOtherHistory() // the exit skips what follows other commands
 	a.Parser.Exit(code)
 	return nil
 }
