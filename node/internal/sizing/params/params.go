@@ -294,8 +294,6 @@ const (
 
 // What is reported about a log.
 const (
-	// MinLoggedTasks is the share of its tasks that a log must have for its stages to be replayed.
-	MinLoggedTasks = 0.9
 	// MinDriverShare and MinIdleShare are the shares of time from which driver work and idle slots are reported.
 	MinDriverShare = 0.25
 	MinIdleShare   = 0.3

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -239,12 +240,9 @@ func (p *Planner) keep(candidates []model.Configuration) Advice {
 	return because(finding.NoSaving, scaling.MinSaving, p.rules.Limit())
 }
 
-// LostEvents is the reason to give no advice from a log that lacks part of its work.
-const LostEvents finding.Kind = "lost-events"
-
 func (p *Planner) whyNoStages() finding.Finding {
 	if latest := p.job.Latest; latest.Logged() && latest.Log.LostEvents {
-		return finding.New(LostEvents).With("Events are missing from the latest log, so busy executors would look idle. If the driver reports dropped events, raise spark.scheduler.listenerbus.eventqueue.capacity.")
+		return facts.Obstacle{Kind: facts.LostEvents}.Finding()
 	}
 	return finding.New(finding.NoStages)
 }
