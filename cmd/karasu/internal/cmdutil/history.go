@@ -73,6 +73,8 @@ func (a *App) checkNotSiteUser(h config.Home) error {
 	return fmt.Errorf("KARASU_API is not set, but %s; set that variable and KARASU_TOKEN_FILE, or create a home of your own with: karasu init --personal", sign)
 }
 
+func (a *App) lacksSiteVariables(h config.Home) bool { return a.checkNotSiteUser(h) != nil }
+
 // NoteOtherHistory warns if the command has used a home, and the user's runs may belong elsewhere.
 func (a *App) NoteOtherHistory() {
 	h, err := a.LocateHome()

@@ -31,7 +31,7 @@ func (a *App) Spool() wrapper.Spool {
 	switch {
 	case a.API != "":
 		return wrapper.NewSpool(h.DataDir, a.API)
-	case a.checkNotSiteUser(h) != nil:
+	case a.lacksSiteVariables(h):
 		return wrapper.NewSpool(h.DataDir, rememberedSite(h))
 	}
 	return wrapper.NewSpool(h.HistoryDir(), "")

@@ -44,7 +44,7 @@ func (a *App) createHome() error {
 	if err != nil {
 		return err
 	}
-	if isSiteUser := a.checkNotSiteUser(h) != nil; isSiteUser {
+	if a.lacksSiteVariables(h) {
 		return nil // the first request reports it
 	}
 	created, err := ondemand.Home{Home: h}.CreateIfAbsent(a.Ctx)

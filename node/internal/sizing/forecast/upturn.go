@@ -38,7 +38,7 @@ func (f *Forecaster) measuredAround(c model.Configuration) (small, large *anchor
 	if len(below) > 0 && len(above) > 0 {
 		return below[0], above[0], farApart(below[0], above[0])
 	}
-	side := append(below, above...)
+	side := slices.Concat(below, above)
 	next := slices.IndexFunc(side, func(a *anchor) bool { return farApart(a, side[0]) })
 	switch {
 	case next < 0:

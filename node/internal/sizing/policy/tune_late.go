@@ -62,7 +62,7 @@ func (t tuner) isOpen(c model.Configuration) bool {
 func (t tuner) mayPayFor(c model.Configuration) bool {
 	j, d := t.job, t.decision
 	switch {
-	case j.Tried(c) > 0 || t.isEnlarged():
+	case c == d.Incumbent || j.Tried(c) > 0 || t.isEnlarged():
 		return true
 	case t.guard.Budget+t.guard.BudgetUSD > 0:
 		return t.affordable(c, d.Incumbent, d.Budget-d.Spent)
