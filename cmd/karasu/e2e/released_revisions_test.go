@@ -28,8 +28,15 @@ pattern = "*/spark/scan"
 policy = "off"
 `
 
-// logRule names all logs, so that they need no approval.
+// logRule names all logs, so that they need no approval. One program has a job of its own, because its runs
+// would count as other work among the rest, and an upgrade rightly takes those out of the records.
 const logRule = `
+[[workload]]
+name = "^customers$"
+infrastructure = "aws-emr"
+algorithm = "etl"
+job = "customers"
+machine_type = "m5.xlarge"
 [[workload]]
 name = "."
 infrastructure = "aws-emr"
