@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/karasu-project/karasu/node/internal/atomicfile"
+	"github.com/karasu-project/karasu/node/internal/jsonfile"
 )
 
 // A key has one history: the private database with its runs, retractions and approvals. A second one under
@@ -108,7 +108,9 @@ func (h Home) HistoryDir() string {
 func (h Home) HasExportedEarlier() bool {
 	remembered, wasUsed := h.readHistory()
 	settings, err := Load(h)
-	return wasUsed && remembered.ID == "" && err == nil && settings.Daemon.OnDemand && settings.Isolated()
+	wasUsedEarlier := wasUsed && remembered.ID == ""
+	isPersonalWithoutPeers := err == nil && settings.Daemon.OnDemand && settings.Isolated()
+	return wasUsedEarlier && isPersonalWithoutPeers
 }
 
 // OtherHistory reports whether the home remembers another private database than the one with an ID, and where
@@ -129,20 +131,12 @@ func (h Home) RememberHistory(id []byte) error {
 	if !h.isOneFolder() {
 		present.Starts = remembered.Starts + 1
 		// This comes first, so that a crash never leaves the folder behind its home.
-		if err := writeJSON(h.ownerFile(), dataOwner{h.ConfigDir, present.Starts}); err != nil {
+		if err := jsonfile.Write(h.ownerFile(), dataOwner{h.ConfigDir, present.Starts}); err != nil {
 			return err
 		}
 	}
 	if present == remembered {
 		return nil
 	}
-	return writeJSON(h.historyFile(), present)
-}
-
-func writeJSON(path string, value any) error {
-	text, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-	return atomicfile.Write(path, append(text, '\n'))
+	return jsonfile.Write(h.historyFile(), present)
 }
