@@ -21,8 +21,9 @@ ci:
 ci-steps:
 	@echo $(CI_$(or $(GROUP),STEPS))
 
+# Without -trimpath, this shares the build cache with go install and the tests. Releases have the flag.
 build:
-	go build -trimpath -o bin/karasu ./cmd/karasu
+	go build -o bin/karasu ./cmd/karasu
 
 # go.mod and go.sum hold exactly what is needed.
 tidy:

@@ -36,7 +36,7 @@ func (a *App) prune(ctx context.Context, req *karasuv1.PruneRunsRequest) (*karas
 		return nil, api.Invalid("give a maximum age of at least 100d, with --older-than or as retention.max_age in config.toml")
 	}
 	cutoff := time.Unix(int64(max(0, float64(time.Now().Unix())-seconds)), 0)
-	return retention.Prune(ctx, a.private, cutoff, func(ids []string) (err error) {
+	return retention.Prune(ctx, a.private, cutoff, config.MinRetention, func(ids []string) (err error) {
 		if !req.GetDryRun() {
 			_, _, err = a.advisor.DeleteRuns(ctx, ids)
 		}

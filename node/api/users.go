@@ -13,7 +13,7 @@ import (
 
 // UserTokenPrefix starts the secret of a token with [ScopeUser], so that a client knows without a
 // request that it is a site's user. It grants nothing.
-const UserTokenPrefix = "karasu_user_" //nolint:gosec // it is no secret
+const UserTokenPrefix = users.TokenPrefix
 
 var (
 	errNotForUsers = errors.New("a user's token allows only searches, predictions, imports and runs of the user's own jobs; ask the site's operator")

@@ -15,6 +15,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/node/internal/onbehalf"
+	"github.com/karasu-project/karasu/node/internal/users"
 )
 
 const (
@@ -37,6 +38,11 @@ type Options struct {
 	RootCAs *x509.CertPool
 	// StartCommand is suggested when the daemon is unreachable; the default is "karasu daemon".
 	StartCommand string
+}
+
+// IsUserToken reports, without a request, whether a token was issued to a site's user.
+func IsUserToken(token string) bool {
+	return strings.HasPrefix(strings.TrimSpace(token), users.TokenPrefix)
 }
 
 // Conn is the way to one daemon. It dials on first use and is safe for concurrent use.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -23,8 +22,8 @@ const (
 )
 
 // Prune passes the IDs of the runs and unmatched applications that started before cutoff and are
-// no longer needed to remove, in batches.
-func Prune(ctx context.Context, db *private.DB, cutoff time.Time, remove func(ids []string) error) (*karasuv1.PruneRunsResponse, error) {
+// no longer needed to remove, in batches. Every job keeps the given history before its latest run.
+func Prune(ctx context.Context, db *private.DB, cutoff time.Time, history time.Duration, remove func(ids []string) error) (*karasuv1.PruneRunsResponse, error) {
 	jobs, err := db.Jobs(ctx)
 	if err != nil {
 		return nil, err
@@ -37,7 +36,7 @@ func Prune(ctx context.Context, db *private.DB, cutoff time.Time, remove func(id
 		if err != nil {
 			return nil, err
 		}
-		keep, err := needed(ctx, db, job.Name, runs)
+		keep, err := needed(ctx, db, job.Name, runs, history)
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +70,7 @@ func Prune(ctx context.Context, db *private.DB, cutoff time.Time, remove func(id
 }
 
 // needed returns the IDs that a job keeps at any age. runs are oldest first.
-func needed(ctx context.Context, db *private.DB, job string, runs []model.Run) (map[string]bool, error) {
+func needed(ctx context.Context, db *private.DB, job string, runs []model.Run, history time.Duration) (map[string]bool, error) {
 	keep, latest := make(map[string]bool), keptRuns
 	if tuning, err := db.GetTuning(ctx, job); err == nil {
 		latest = keptTunedRuns
@@ -89,7 +88,7 @@ func needed(ctx context.Context, db *private.DB, job string, runs []model.Run) (
 	// Without an automatically named run, a job would be published without approval.
 	marked := false
 	for i, r := range slices.Backward(runs) {
-		if len(runs)-i <= latest || runs[len(runs)-1].Start.Sub(r.Start) <= config.MinRetention || r.AutoNamed && !marked {
+		if len(runs)-i <= latest || runs[len(runs)-1].Start.Sub(r.Start) <= history || r.AutoNamed && !marked {
 			keep[r.ID()] = true
 		}
 		marked = marked || r.AutoNamed

@@ -53,7 +53,8 @@ func TestPruneKeepsWhatIsNeeded(t *testing.T) {
 	}
 
 	remove := func(ids []string) error { _, _, err := db.DeleteRuns(ctx, ids); return err }
-	done, err := retention.Prune(ctx, db, now.AddDate(0, 0, -199), remove)
+	const history = 100 * 24 * time.Hour
+	done, err := retention.Prune(ctx, db, now.AddDate(0, 0, -199), history, remove)
 	ok(err)
 	want := map[string]uint32{"daily": 100, "monthly": 6, "retired": 49, "tuned": 99, "unapproved": 99}
 	if !maps.Equal(done.GetRuns(), want) || done.GetUnmatchedExecutions() != 1 {
@@ -62,7 +63,7 @@ func TestPruneKeepsWhatIsNeeded(t *testing.T) {
 	if pending, err := db.Unapproved(ctx); !pending["unapproved"] {
 		t.Errorf("the job no longer needs approval: %v", err)
 	}
-	if again, err := retention.Prune(ctx, db, now.AddDate(0, 0, -199), remove); err != nil || len(again.GetRuns()) > 0 || again.GetUnmatchedExecutions() > 0 {
+	if again, err := retention.Prune(ctx, db, now.AddDate(0, 0, -199), history, remove); err != nil || len(again.GetRuns()) > 0 || again.GetUnmatchedExecutions() > 0 {
 		t.Errorf("the second time: %v, %v", again, err)
 	}
 }

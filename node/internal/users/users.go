@@ -12,6 +12,9 @@ import (
 
 const mark = "user:"
 
+// TokenPrefix starts the secret of a user's token.
+const TokenPrefix = "karasu_user_" //nolint:gosec // it is no secret
+
 // User is the name of a token with the user scope. It has no slash.
 type User string
 

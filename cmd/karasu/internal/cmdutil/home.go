@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,8 +13,8 @@ import (
 
 // LocateHome returns the home that --home, $KARASU_HOME or the XDG variables name. It
 // need not exist.
-func (a *App) LocateHome() (node.Home, error) {
-	h, err := node.LocateHome(a.Home, a.Getenv)
+func (a *App) LocateHome() (config.Home, error) {
+	h, err := config.LocateHome(a.Home, a.Getenv)
 	if err != nil {
 		return h, &UsageError{err}
 	}
@@ -43,10 +43,10 @@ func (a *App) Catalog(file string) (*catalog.Catalog, error) {
 	if a.IsSiteUser() {
 		return a.siteCatalog(file)
 	}
-	var config node.Config
+	var settings config.Config
 	h, err := a.LocateHome()
 	if err == nil {
-		if config, err = node.LoadConfig(h); err != nil && !errors.Is(err, node.ErrNoHome) {
+		if settings, err = config.Load(h); err != nil && !errors.Is(err, config.ErrNoHome) {
 			if file == "" {
 				return nil, err
 			}
@@ -54,11 +54,11 @@ func (a *App) Catalog(file string) (*catalog.Catalog, error) {
 		}
 	}
 	if file != "" {
-		if config.Catalog.File, err = filepath.Abs(file); err != nil {
+		if settings.Catalog.File, err = filepath.Abs(file); err != nil {
 			return nil, err
 		}
 	}
-	return h.Catalog(config)
+	return h.Catalog(settings)
 }
 
 // NotePrices says on standard error which of the shown prices are old, where they

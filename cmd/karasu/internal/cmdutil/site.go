@@ -1,11 +1,9 @@
 package cmdutil
 
 import (
-	"strings"
-
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -17,7 +15,7 @@ func (a *App) IsSiteUser() bool {
 		return false
 	}
 	token, _ := a.token() // the first request reports a missing token
-	return strings.HasPrefix(strings.TrimSpace(token), api.UserTokenPrefix)
+	return client.IsUserToken(token)
 }
 
 // SiteClusters returns the infrastructures that the site's operator has described.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -51,7 +50,7 @@ func (s Siting) Locate(a *cmdutil.App) (wrapper.Site, error) {
 	return s.adopt(a, home, site)
 }
 
-func (s Siting) adopt(a *cmdutil.App, home node.Home, site wrapper.Site) (wrapper.Site, error) {
+func (s Siting) adopt(a *cmdutil.App, home config.Home, site wrapper.Site) (wrapper.Site, error) {
 	stored, err := home.Clusters()
 	if err != nil {
 		return site, err

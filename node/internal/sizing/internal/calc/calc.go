@@ -48,15 +48,6 @@ func Times(e scaling.Estimate, factor float64) scaling.Estimate {
 
 // Widen adds a half-width of log runtime to both sides of an interval, in quadrature.
 func Widen(e scaling.Estimate, half float64) scaling.Estimate {
-	return resize(e, func(side float64) float64 { return math.Hypot(side, half) })
-}
-
-// Narrow reverses [Widen].
-func Narrow(e scaling.Estimate, half float64) scaling.Estimate {
-	return resize(e, func(side float64) float64 { return Excess(side, half) })
-}
-
-func resize(e scaling.Estimate, width func(side float64) float64) scaling.Estimate {
-	factor := func(bound float64) float64 { return math.Exp(width(math.Log(bound / e.Seconds))) }
+	factor := func(bound float64) float64 { return math.Exp(math.Hypot(math.Log(bound/e.Seconds), half)) }
 	return scaling.Estimate{Seconds: e.Seconds, Low: e.Seconds / factor(e.Low), High: e.Seconds * factor(e.High)}
 }
