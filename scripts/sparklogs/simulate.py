@@ -82,14 +82,25 @@ def events(app: Application, start: int, app_id: str) -> Iterator[Event]:
     yield event("ApplicationEnd", {"Timestamp": now})
 
 
+def shuffled_bytes(app: Application, stage: int) -> int:
+    """Return the size of a stage's shuffle output, which is what the next stage reads."""
+    if stage == len(app.stages) - 1:
+        return 0
+    readers, _ = app.stages[stage + 1]
+    surplus = app.skew - 1 if stage == 0 else 0
+    return (readers + surplus) * TASK_BYTES
+
+
 def run_stage(
     app: Application, stage: int, start: int, rng: random.Random
 ) -> Generator[Event, None, int]:
     """Yield the events of a job with one stage, and return its end."""
     tasks, seconds = app.stages[stage]
+    written = shuffled_bytes(app, stage)
+    write = {"Shuffle Write Metrics": {"Shuffle Bytes Written": written // tasks}}
     info = {
         "Stage ID": stage,
-        "Stage Name": f"save at job.py:{10 * stage + 12}",
+        "Stage Name": f"{'groupBy' if written else 'save'} at job.py:{10 * stage + 12}",
         "Number of Tasks": tasks,
         "Parent IDs": [stage - 1] if stage else [],
         "Submission Time": start,
@@ -112,7 +123,7 @@ def run_stage(
             "Stage ID": stage,
             "Task End Reason": {"Reason": "Success"},
             "Task Info": {"Index": task, "Executor ID": str(x), **times},
-            "Task Metrics": {"Executor Run Time": ms, **read},
+            "Task Metrics": {"Executor Run Time": ms, **read, **write},
         }
         yield event("TaskEnd", ended)
     end = max(slots)[0]
