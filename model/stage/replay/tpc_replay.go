@@ -40,6 +40,7 @@ const (
 const (
 	forestModel    = "extra trees"
 	sharedModel    = "extra trees, shared"
+	loggedModel    = "extra trees, from logs"
 	scheduleModel  = "schedule"
 	stackedModel   = "schedule, stacked"
 	schedule0Model = "schedule of true times"
@@ -63,7 +64,7 @@ func TPC(ctx context.Context, queries []Query, o Options, more Each) ([]Row, err
 		all.join(p)
 	}
 	all.sort([]string{tpcSubmission, tpcStart}, []string{duration, taskTime, output, start, end, observedEnd},
-		[]string{forestModel, sharedModel, stage.BoostedName, stage.RidgeName, stage.EstimatesName, stage.AverageName,
+		[]string{forestModel, sharedModel, loggedModel, stage.BoostedName, stage.RidgeName, stage.EstimatesName, stage.AverageName,
 			stackedModel, scheduleModel, schedule0Model})
 	return all.rows(func(k key) bool {
 		return k.model == forestModel || k.model == stackedModel || k.data == tpcStart && k.model == scheduleModel
@@ -142,6 +143,9 @@ func (s *scores) leftOut(ctx context.Context, left []Query, known []stage.Job, m
 		if shared, err = stage.FromWeights(weights); err != nil {
 			return err
 		}
+		if err := s.fromLogs(ctx, left, known, o); err != nil {
+			return err
+		}
 	}
 	for _, q := range left {
 		if err := ctx.Err(); err != nil {
@@ -163,6 +167,26 @@ func (s *scores) leftOut(ctx context.Context, left []Query, known []stage.Job, m
 				}
 				s.amounts(q, data, m.Name, list, false)
 			}
+		}
+	}
+	return nil
+}
+
+// fromLogs scores a model that knows only what [stage.FromExecution] reads from an event log,
+// as the daemon's does: neither the optimizer's estimates nor who waits for a broadcast.
+func (s *scores) fromLogs(ctx context.Context, left []Query, known []stage.Job, o Options) error {
+	known = slices.Clone(known)
+	for i := range known {
+		known[i].Estimates, known[i].Broadcasts = nil, nil
+	}
+	model, err := stage.Fit(ctx, known, stage.Options{Trees: o.Trees, Seed: o.Seed})
+	if err != nil {
+		return err
+	}
+	for _, q := range left {
+		q.Estimates, q.Broadcasts = nil, nil
+		if err := s.general(q, loggedModel, model); err != nil {
+			return err
 		}
 	}
 	return nil
