@@ -200,7 +200,7 @@ func describe(g *goal, job *jobGraph, s *solution, name string) (*karasuv1.Advis
 		Stages: job.describe(s.cuts),
 	}
 	for _, c := range s.cuts {
-		out.Cuts = append(out.Cuts, fromCut(c))
+		out.Cuts = append(out.Cuts, fromCut(job.twins.restored(c)))
 	}
 	if len(s.cuts) == 0 {
 		out.Verdict = whyNoCut(g, job)
@@ -231,13 +231,12 @@ func (j *jobGraph) describe(cuts []optimizer.Cut) []*karasuv1.CheckpointStage {
 			persist[id] = true
 		}
 	}
-	by := j.planned()
 	out := make([]*karasuv1.CheckpointStage, 0, len(j.ids))
 	for _, id := range j.ids {
-		s, o := j.stages[id], by[id]
+		s, o := j.stages[id], j.separate[id]
 		m := &karasuv1.CheckpointStage{
 			Id: uint32(id), Name: s.Name, Operators: s.Operators, Parents: numbers(s.Parents), Bytes: o.Bytes,
-			StartSeconds: o.Start, EndSeconds: o.End, Cut: uint32(first[id]), Persist: persist[id], Hotspot: o.Hotspot,
+			StartSeconds: o.Start, EndSeconds: o.End, Cut: uint32(first[j.twins.first(id)]), Persist: persist[id], Hotspot: o.Hotspot,
 		}
 		if p, ok := j.forecast[id]; ok {
 			m.BytesLow, m.BytesHigh = intervalOf(p)

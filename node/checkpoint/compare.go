@@ -370,7 +370,7 @@ func (a *Advisor) advisedRun(ctx context.Context, ix *index, g *goal, e *entry, 
 	if err != nil {
 		return nil, err
 	}
-	if cuts, err = resolved(ctx, g, x, job, p, v); err != nil {
+	if cuts, err = resolved(ctx, g, r.job, job, p, v); err != nil {
 		return nil, err
 	}
 	again, err := v.compared(policyResolved, cuts)
@@ -379,7 +379,8 @@ func (a *Advisor) advisedRun(ctx context.Context, ix *index, g *goal, e *entry, 
 
 // resolved plays a run and solves again as its stages end, which is thinned out in runs
 // with many stages.
-func resolved(ctx context.Context, g *goal, x *model.Execution, job stage.Job, p *predictor, v *evaluator) ([]optimizer.Cut, error) {
+func resolved(ctx context.Context, g *goal, measured *jobGraph, job stage.Job, p *predictor, v *evaluator) ([]optimizer.Cut, error) {
+	x := measured.execution
 	stages, err := stagesOf(x)
 	if err != nil {
 		return nil, err
@@ -389,7 +390,8 @@ func resolved(ctx context.Context, g *goal, x *model.Execution, job stage.Job, p
 		return nil, err
 	}
 	known := make(map[int]bool, len(stages))
-	l := &live{goal: g, stages: stages, marks: marks, done: func(id int) bool { return known[id] }}
+	l := &live{goal: g, stages: stages, twins: measured.twins, marks: marks}
+	l.done = func(id int) bool { return known[l.twins.first(id)] }
 	var out []optimizer.Cut
 	take := func(before []int, at float64) optimizer.Cut {
 		c := v.cut(before)
@@ -397,7 +399,6 @@ func resolved(ctx context.Context, g *goal, x *model.Execution, job stage.Job, p
 		out = append(out, c)
 		return c
 	}
-	measured := newJobGraph(v.graph, stages, x)
 	every := int(math.Ceil(float64(len(v.stages)) / replaySteps))
 	for i, s := range v.stages {
 		known[s.ID] = true

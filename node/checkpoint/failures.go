@@ -137,7 +137,7 @@ func (j *jobGraph) failurePoint(failed *model.Execution) (id int, seconds float6
 	if match < 0 {
 		return j.ids[0], logResolution, "in a stage that this run lacks"
 	}
-	s := j.planned()[j.ids[match]]
+	s := j.separate[j.ids[match]]
 	if len(open) == 0 {
 		return s.ID, s.End + max(logResolution, failed.RuntimeSeconds()-stages[at].EndSeconds), fmt.Sprintf("after stage %d", s.ID)
 	}

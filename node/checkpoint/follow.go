@@ -248,6 +248,8 @@ func (r *running) growth(like *model.Execution) float64 {
 // decide answers with what is best as of now.
 func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv1.FollowCheckpointResponse, error) {
 	done := func(id int) bool { return r.finished[id] }
+	awaited := awaitedOutputs(r.stages)
+	r.job.Graph.Stages = withReader(r.stages, awaited)
 	f, basis, err := r.predictor.predict(r.job, done)
 	if err != nil {
 		return nil, err
@@ -256,8 +258,11 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 	if err != nil {
 		return nil, err
 	}
-	l := &live{goal: g, stages: r.stages, marks: marks, done: done, until: r.length.seconds()}
-	if l.committed, err = r.cuts(g, committed); err != nil {
+	l := &live{
+		goal: g, stages: r.stages, twins: twinsOf(r.stages), marks: marks, done: done,
+		awaited: awaited, until: r.length.seconds(),
+	}
+	if l.committed, err = r.cuts(g, committed, l.twins); err != nil {
 		return nil, err
 	}
 	s, err := l.decide(f)
@@ -276,7 +281,7 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 	if s.cut == nil {
 		return out, nil
 	}
-	out.Planned, out.Missing, out.Commit = fromCut(*s.cut), numbers(s.missing), s.commit()
+	out.Planned, out.Missing, out.Commit = fromCut(l.twins.restored(*s.cut)), numbers(s.missing), s.commit()
 	if out.GetCommit() {
 		out.Waits = r.length.waits(r.now(), r.known(s.graph), l.committed, int(g.message.GetCuts()))
 		out.Commit = out.GetWaits() == ""
@@ -285,20 +290,24 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 	if out.Worth, err = v.worth([]optimizer.Cut{v.cut(s.cut.Before)}); err != nil {
 		return nil, err
 	}
-	durable := make(map[uint32]bool)
-	for _, c := range committed {
-		for _, id := range c.GetPersist() {
+	durable := make(map[int]bool)
+	for _, c := range l.committed {
+		for _, id := range c.Persist {
 			durable[id] = true
 		}
 	}
-	job := newJobGraph(s.graph, r.stages, r.execution)
+	job, err := newJobGraph(s.stages, r.stages, r.execution)
+	if err != nil {
+		return nil, err
+	}
+	job.graph = s.graph
 	for _, m := range job.describe([]optimizer.Cut{*s.cut}) {
-		if m.GetPersist() && !durable[m.GetId()] {
+		if m.GetPersist() && !durable[int(m.GetId())] {
 			out.Persist = append(out.Persist, m)
 		}
 	}
 	fresh := *s.cut
-	fresh.Persist = slices.DeleteFunc(slices.Clone(fresh.Persist), func(id int) bool { return durable[uint32(id)] })
+	fresh.Persist = slices.DeleteFunc(slices.Clone(fresh.Persist), func(id int) bool { return durable[id] })
 	code, err := job.code(g, r.name, []optimizer.Cut{fresh}, out.GetPersist())
 	if out.GetCommit() {
 		out.Code = code
@@ -309,7 +318,7 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 
 // cuts are those that were committed to, as they were answered before. The error wraps
 // [model.ErrInvalid].
-func (r *running) cuts(g *goal, committed []*karasuv1.CheckpointCut) ([]optimizer.Cut, error) {
+func (r *running) cuts(g *goal, committed []*karasuv1.CheckpointCut, t twins) ([]optimizer.Cut, error) {
 	if len(committed) > int(g.message.GetCuts()) {
 		return nil, badInput("committed", "has more cuts than the goal allows: %d of %d", len(committed), g.message.GetCuts())
 	}
@@ -328,6 +337,7 @@ func (r *running) cuts(g *goal, committed []*karasuv1.CheckpointCut) ([]optimize
 		for _, id := range m.GetPersist() {
 			c.Persist = append(c.Persist, int(id))
 		}
+		c.Before, c.Persist = t.firsts(c.Before), t.firsts(c.Persist)
 		out = append(out, c)
 	}
 	return out, nil

@@ -13,7 +13,11 @@ import (
 
 // jobGraph is a job as the optimizer sees it, and what its stages are.
 type jobGraph struct {
+	// graph has one stage for each set of twins.
 	graph *optimizer.Graph
+	twins twins
+	// separate holds the stages by ID as they were before twins were merged.
+	separate map[int]optimizer.Stage
 	// stages by ID, each once, in order of ID.
 	stages map[int]model.Stage
 	ids    []int
@@ -77,7 +81,10 @@ func (g *goal) measured(e *model.Execution) (*jobGraph, error) {
 	if err != nil {
 		return nil, fmt.Errorf("stages of %s: %w", e.Origin, err)
 	}
-	out := newJobGraph(graph, stages, e)
+	out, err := newJobGraph(graph.Stages(), stages, e)
+	if err != nil {
+		return nil, fmt.Errorf("stages of %s: %w", e.Origin, err)
+	}
 	out.assumptions = slices.Concat(notes, recordNotes(e))
 	for _, a := range assumed {
 		out.assumptions = append(out.assumptions, a.String())
@@ -106,23 +113,23 @@ func stagesOf(e *model.Execution) ([]model.Stage, error) {
 	return e.Graph.Collapse().Stages, nil
 }
 
-func newJobGraph(graph *optimizer.Graph, stages []model.Stage, e *model.Execution) *jobGraph {
-	out := &jobGraph{graph: graph, execution: e, applied: appliedIn(stages), stages: make(map[int]model.Stage, len(stages))}
+// newJobGraph joins stages with the sizes and times that the solver is to assume for them.
+func newJobGraph(planned []optimizer.Stage, stages []model.Stage, e *model.Execution) (*jobGraph, error) {
+	out := &jobGraph{
+		execution: e, applied: appliedIn(stages), twins: twinsOf(stages),
+		stages: make(map[int]model.Stage, len(stages)), separate: make(map[int]optimizer.Stage, len(stages)),
+	}
+	for _, s := range planned {
+		out.separate[s.ID] = s
+	}
 	for _, s := range stages {
 		out.stages[s.ID] = s
 		out.ids = append(out.ids, s.ID)
 	}
 	slices.Sort(out.ids)
-	return out
-}
-
-// planned returns the optimizer's stages by ID.
-func (j *jobGraph) planned() map[int]optimizer.Stage {
-	by := make(map[int]optimizer.Stage, len(j.ids))
-	for _, s := range j.graph.Stages() {
-		by[s.ID] = s
-	}
-	return by
+	var err error
+	out.graph, err = optimizer.NewGraph(out.twins.merged(planned))
+	return out, err
 }
 
 // predicted is the graph of an execution with predicted sizes and times; finished stages
@@ -140,12 +147,10 @@ func (g *goal) predicted(e *model.Execution, f *stage.Forecast) (*jobGraph, erro
 	for _, p := range f.Stages {
 		by[p.ID] = p
 	}
-	list := optimizerStages(stages, by, marks)
-	graph, err := optimizer.NewGraph(list)
+	out, err := newJobGraph(optimizerStages(stages, by, marks), stages, e)
 	if err != nil {
 		return nil, fmt.Errorf("predicted stages of %s: %w", e.Origin, err)
 	}
-	out := newJobGraph(graph, stages, e)
 	out.forecast, out.assumptions = by, slices.Concat(notes, recordNotes(e))
 	return out, nil
 }

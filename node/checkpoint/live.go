@@ -14,8 +14,11 @@ import (
 type live struct {
 	goal   *goal
 	stages []model.Stage
+	twins  twins
 	marks  optimizer.Marks
 	done   func(id int) bool
+	// awaited are the stages whose output has a reader that is not known yet.
+	awaited []int
 	// committed are the cuts so far, the earliest first; free those that were passed over
 	// since nothing has to be persisted for them.
 	committed, free []optimizer.Cut
@@ -26,7 +29,9 @@ type live struct {
 
 // step is what is best as of now.
 type step struct {
-	graph *optimizer.Graph
+	// stages are as predicted, and graph is as seen from now, with twins merged.
+	stages []optimizer.Stage
+	graph  *optimizer.Graph
 	// cut is the next one to persist; nil where none is worth it.
 	cut *optimizer.Cut
 	// missing are the stages before it that have not finished; without any, it is time to
@@ -41,11 +46,12 @@ func (s *step) commit() bool { return s.cut != nil && len(s.missing) == 0 }
 // stage: their true sizes, the forecast of the others, and what of the budget and the cuts
 // is left. Free cuts whose stages have finished are passed over.
 func (l *live) decide(f *stage.Forecast) (*step, error) {
-	graph, err := l.now(f)
+	stages := l.predicted(f)
+	graph, err := l.now(stages)
 	if err != nil {
 		return nil, err
 	}
-	out := &step{graph: graph}
+	out := &step{stages: stages, graph: graph}
 	left := int(l.goal.message.GetCuts()) - len(l.committed)
 	if left <= 0 {
 		return out, nil
@@ -56,7 +62,7 @@ func (l *live) decide(f *stage.Forecast) (*step, error) {
 		for _, c := range l.committed {
 			p.Budget = max(0, p.Budget-c.DurableBytes)
 		}
-		p.HotspotsOnly = true // what is freed already is marked as none, see now
+		p.HotspotsOnly = true // what is freed already is marked as none, see predicted
 	}
 	free := l.nothing(graph)
 	s, err := l.goal.paid(graph, p, left, left, free)
@@ -108,8 +114,8 @@ func (l *live) adds(c optimizer.Cut) bool {
 	return true
 }
 
-// now is the graph as of now.
-func (l *live) now(f *stage.Forecast) (*optimizer.Graph, error) {
+// predicted returns the stages with the sizes and times of a forecast.
+func (l *live) predicted(f *stage.Forecast) []optimizer.Stage {
 	by := make(map[int]stage.Prediction, len(f.Stages))
 	for _, p := range f.Stages {
 		by[p.ID] = p
@@ -124,12 +130,30 @@ func (l *live) now(f *stage.Forecast) (*optimizer.Graph, error) {
 	if len(l.committed) > 0 {
 		for i := range list {
 			s := &list[i]
-			s.Hotspot = (s.Hotspot || l.marks.Hotspot == nil) && !freed[s.ID]
+			s.Hotspot = (s.Hotspot || l.marks.Hotspot == nil) && !freed[l.twins.first(s.ID)]
 		}
 	}
+	return list
+}
+
+// now is the graph as of now. A placeholder reads the awaited outputs when the job ends, so
+// that a cut must persist them and cannot count them as freed.
+func (l *live) now(stages []optimizer.Stage) (*optimizer.Graph, error) {
+	list := l.twins.merged(slices.Clone(stages))
 	if l.until > 0 {
 		list = append(list, l.rest(list))
 	}
+	graph, err := l.fromNow(list)
+	if err != nil || len(l.awaited) == 0 {
+		return graph, err
+	}
+	end := graph.Seconds()
+	reader := optimizer.Stage{ID: unusedID(l.stages) + 1, Parents: l.twins.firsts(l.awaited), Start: end, End: end}
+	return l.fromNow(append(list, reader))
+}
+
+// fromNow moves the finished stages to now, and the others behind them.
+func (l *live) fromNow(list []optimizer.Stage) (*optimizer.Graph, error) {
 	planner, err := optimizer.NewPlanner(list, optimizer.Problem{Unlimited: true}, optimizer.Options{})
 	if err != nil {
 		return nil, err
@@ -147,9 +171,8 @@ func (l *live) now(f *stage.Forecast) (*optimizer.Graph, error) {
 // rest stands for the stages that nothing tells of: from now until the job is taken to end,
 // without a size.
 func (l *live) rest(list []optimizer.Stage) optimizer.Stage {
-	out := optimizer.Stage{End: l.until}
+	out := optimizer.Stage{ID: unusedID(l.stages), End: l.until}
 	for _, s := range list {
-		out.ID = max(out.ID, s.ID+1)
 		if l.done(s.ID) {
 			out.Start = max(out.Start, s.End)
 		}

@@ -162,7 +162,7 @@ func (j *jobGraph) tables(s model.Stage) (tables []string) {
 func (j *jobGraph) lineage(s model.Stage, persisted ...int) []model.Stage {
 	out, seen := []model.Stage{s}, map[int]bool{}
 	for i := 0; i < len(out); i++ {
-		for _, p := range out[i].Parents {
+		for _, p := range j.twins.firsts(out[i].Parents) {
 			if !seen[p] && !slices.Contains(persisted, p) {
 				out, seen[p] = append(out, j.stages[p]), true
 			}

@@ -244,3 +244,17 @@ func TestCheckpointIsNotCheckpointed(t *testing.T) {
 		t.Errorf("persist %v, which only shuffles a checkpoint", got)
 	}
 }
+
+func TestCleanupFlagIsOfferedWhereSparkHasIt(t *testing.T) {
+	for version, want := range map[string]bool{"": false, "3.5.3": false, "4.0.1": false, "4.1.0-amzn-0": true, "5.0.0": true} {
+		dataFrames, rdds := query(1, func(*model.Stage) {}), chain(2, 1)
+		dataFrames.Version, rdds.Version = version, version
+		a := over(t, dataFrames, rdds)
+		offered := func(id string) bool {
+			return strings.Contains(stepsOf(advise(t, a, app(id), wide()), "release")[0].GetHow(), "fileCleanup.enabled=true")
+		}
+		if offered("app-1") != want || offered("app-2") {
+			t.Errorf("Spark %q: offered for DataFrames %t and for RDDs %t, want %t and false", version, offered("app-1"), offered("app-2"), want)
+		}
+	}
+}

@@ -44,7 +44,7 @@ func (g *goal) results(e *model.Execution, stages []model.Stage) (stored map[int
 func (j *jobGraph) insideQuery(g *goal, c optimizer.Cut) bool {
 	query := j.stages[c.Before[len(c.Before)-1]].Query
 	return g.message.GetObjective() != Restart && unwritten(c) && query >= 0 && slices.ContainsFunc(j.ids, func(id int) bool {
-		return j.stages[id].Query == query && !slices.Contains(c.Before, id)
+		return j.stages[id].Query == query && !slices.Contains(c.Before, j.twins.first(id))
 	})
 }
 

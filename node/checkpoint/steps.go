@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -29,7 +30,7 @@ type change struct {
 func (j *jobGraph) changes(g *goal, cuts []optimizer.Cut) (out []change) {
 	language, _ := g.language(j.execution)
 	releases := g.message.GetObjective() != Restart && language != ""
-	planned, edited := j.planned(), map[int]bool{}
+	planned, edited := j.separate, map[int]bool{}
 	for _, c := range cuts {
 		for _, id := range c.Before {
 			switch {
@@ -57,6 +58,18 @@ const (
 	trustNote = " The code cannot check this step for changes, so a retry reuses it only with " + trustFlag +
 		". Use a new run key whenever the input or code changes."
 )
+
+const cleanupNote = " Instead of this code, you can submit with --conf spark.sql.classic.shuffleDependency.fileCleanup.enabled=true. " +
+	"Spark then deletes each query's shuffle files when it ends, so a DataFrame that is run again repeats its stages."
+
+// hasCleanupFlag reports Spark 4.1 or later, which has the setting in [cleanupNote].
+func hasCleanupFlag(e *model.Execution) bool {
+	var major, minor int
+	if _, err := fmt.Sscanf(e.Version, "%d.%d", &major, &minor); err != nil {
+		return false
+	}
+	return slices.Compare([]int{major, minor}, []int{4, 1}) >= 0
+}
 
 var uncheckedOperator = regexp.MustCompile(`Python|Pandas|ExistingRDD|JDBC|BatchScan`)
 
@@ -136,13 +149,16 @@ func (j *jobGraph) step(gen *generator, c change) *karasuv1.CheckpointStep {
 		pass := j.iterationOf(s)
 		gen.data.Iteration = pass.number
 		part = kindOf(j.execution.Framework, s)
-		how = j.howToPersist(s) + pass.advice()
+		how = j.howToPersist(s) + j.twins.advice(s.ID) + pass.advice()
 	case actionRelease:
 		how = "After " + j.locate(s) + ","
 		if c.afterWrite {
 			how = "Then"
 		}
 		how += " drop all references to earlier DataFrames and RDDs, and release their shuffle files."
+		if kindOf(j.execution.Framework, s) == kindSQL && hasCleanupFlag(j.execution) {
+			how += cleanupNote
+		}
 	}
 	return &karasuv1.CheckpointStep{Action: c.action, Stage: uint32(s.ID), How: how, Snippet: gen.render(part, s.ID)}
 }

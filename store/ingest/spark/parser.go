@@ -46,8 +46,8 @@ type Parser struct {
 	program        program
 	caches         caches
 	planned        bool // stages that have not been submitted are asked for, too
-	// ends counts the ends of stages that were read, endedStage is the last of these stages.
-	ends, endedStage int
+	// submitted and completed are the stages of the latest such events, until the reader clears them.
+	submitted, completed *stage
 
 	// The earliest and the latest time of any event, and the latest of jobs, stages and
 	// tasks, in ms; 0 is none.

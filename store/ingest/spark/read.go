@@ -33,6 +33,8 @@ type Options struct {
 	// and what is known then, so that a log can be played again; nil is none. An error
 	// ends the reading and is returned as it is.
 	Ended func(stage int, known *Parser) error
+	// Submitted is the same for the submission of a stage.
+	Submitted func(stage int, known *Parser) error
 }
 
 // Read reads the log into an execution. What is not an event log, or has nothing in it
@@ -79,7 +81,7 @@ type reader struct {
 	bytes          int64
 	cut, compacted bool
 	notes          []string
-	// failed is the error of [Options.Ended].
+	// failed is the error of [Options.Ended] or [Options.Submitted].
 	failed error
 }
 
@@ -157,16 +159,25 @@ func (r *reader) lines(in io.Reader, name string) error {
 			r.cut = true
 			r.notes = append(r.notes, "the last line is truncated; earlier events were read")
 		default:
-			ends := r.parser.ends
-			r.parser.Line(ln.text)
-			if r.options.Ended == nil || r.parser.ends == ends {
-				continue
-			}
-			if r.failed = r.options.Ended(r.parser.endedStage, r.parser); r.failed != nil {
+			if r.failed = r.line(ln.text); r.failed != nil {
 				return r.failed
 			}
 		}
 	}
+}
+
+// line parses one line, and reports the submission or end of a stage in it.
+func (r *reader) line(text []byte) error {
+	p := r.parser
+	p.submitted, p.completed = nil, nil
+	p.Line(text)
+	switch {
+	case p.submitted != nil && r.options.Submitted != nil:
+		return r.options.Submitted(p.submitted.ID, p)
+	case p.completed != nil && r.options.Ended != nil:
+		return r.options.Ended(p.completed.ID, p)
+	}
+	return nil
 }
 
 // execution ends the reading of a log.

@@ -116,6 +116,7 @@ func (p *Parser) stageSubmitted(text []byte) error {
 		st.Query = queryOf(e.Properties.Query)
 	}
 	p.queries.describe(st, nil)
+	p.submitted = st
 	return nil
 }
 
@@ -138,7 +139,7 @@ func (p *Parser) stageCompleted(text []byte) error {
 	if e.Info.Failure != "" {
 		st.Outcome, p.jobs.failure = model.Failed, cmp.Or(failureCause(e.Info.Failure), p.jobs.failure)
 	}
-	p.ends, p.endedStage = p.ends+1, st.ID
+	p.completed = st
 	return nil
 }
 

@@ -64,10 +64,11 @@ func (c checkpointFollowCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	f := &follower{app: a, client: client, json: c.JSON, dataSize: float64(c.Input), expect: c.Expect.Seconds(), goal: c.withCode(c.message("storage", c.FailureRate))}
-	first := true
+	first, events := true, &newEvents{follower: f}
 	for {
 		begin := time.Now()
-		e, running, err := c.read(a.Ctx, nil)
+		next := events.poll(a.Ctx, first)
+		e, running, err := c.read(a.Ctx, next, next)
 		if err != nil {
 			return interrupted(a.Ctx, err)
 		}
@@ -106,9 +107,9 @@ func interrupted(ctx context.Context, err error) error {
 }
 
 // read reads the log as it is now, nil where it was just begun, and whether its name says
-// that the application runs. When it ends, Spark takes .inprogress off the name. ended, if
-// not nil, is told of each end of a stage.
-func (c checkpointFollowCmd) read(ctx context.Context, ended func(stage int, known *spark.Parser) error) (e *model.Execution, running bool, err error) {
+// that the application runs. When it ends, Spark takes .inprogress off the name. submitted
+// and ended are called for each such event of a stage.
+func (c checkpointFollowCmd) read(ctx context.Context, submitted, ended stageEvent) (e *model.Execution, running bool, err error) {
 	const suffix = ".inprogress"
 	log, err := oneLog(ctx, c.Log)
 	if errors.Is(err, fs.ErrNotExist) && strings.HasSuffix(c.Log, suffix) {
@@ -120,7 +121,7 @@ func (c checkpointFollowCmd) read(ctx context.Context, ended func(stage int, kno
 	if err != nil {
 		return nil, false, err
 	}
-	e, err = log.Read(ctx, spark.Options{Planned: true, Ended: ended})
+	e, err = log.Read(ctx, spark.Options{Planned: true, Submitted: submitted, Ended: ended})
 	var p *ingest.Problem
 	if errors.As(err, &p) && (log.InProgress || log.Layout != spark.File || log.Bytes == 0) {
 		return nil, log.InProgress, nil // just begun
@@ -192,6 +193,15 @@ func (f *follower) decide(ctx context.Context, e *model.Execution) (*karasuv1.Fo
 		f.committed = append(f.committed, res.Msg.GetPlanned())
 	}
 	return res.Msg, nil
+}
+
+// decideOn is [follower.decide] for the part of a log that has been read.
+func (f *follower) decideOn(ctx context.Context, known *spark.Parser) (*karasuv1.FollowCheckpointResponse, error) {
+	e, err := known.Execution()
+	if err != nil || e.Graph == nil {
+		return nil, err
+	}
+	return f.decide(ctx, e)
 }
 
 func (f *follower) ended() error {

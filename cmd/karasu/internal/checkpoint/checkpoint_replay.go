@@ -15,12 +15,39 @@ import (
 // about 40 ms.
 const replayLooks = 64
 
+// stageEvent receives the submission or the end of a stage, with the log up to that event.
+type stageEvent = func(stage int, known *spark.Parser) error
+
+// newEvents decides at each event that a running application has logged since the previous poll,
+// so that the decisions do not depend on the timing of polls, and equal those of a replay.
+type newEvents struct {
+	follower *follower
+	// known is the number of events that earlier polls have read.
+	known int
+}
+
+// poll returns the receiver for one reading of the log. The first poll decides only on the present.
+func (n *newEvents) poll(ctx context.Context, first bool) stageEvent {
+	earlier, read := n.known, 0
+	return func(_ int, known *spark.Parser) error {
+		read++
+		n.known = max(n.known, read)
+		fresh := read > earlier && read <= earlier+2*replayLooks
+		if first || !fresh || n.follower.done {
+			return nil
+		}
+		_, err := n.follower.decideOn(ctx, known)
+		return err
+	}
+}
+
 // logReplay plays a log that has ended as if it was being written.
 type logReplay struct {
 	ctx      context.Context //nolint:containedctx // lives for one reading of a log
 	follower *follower
 	// total ends of stages are in the log, of which every so-manyth is looked at.
 	total, every int
+	submissions  int
 	// ends were read until now, of these stages.
 	ends  int
 	ended map[uint32]bool
@@ -53,10 +80,22 @@ func (c checkpointFollowCmd) replay(f *follower, e *model.Execution) error {
 	if cmdutil.IsTerminal(f.app.Stderr) {
 		f.bar = cmdutil.CountBar(f.app, "stages", r.total)
 	}
-	if _, _, err := c.read(r.ctx, r.end); err != nil {
+	if _, _, err := c.read(r.ctx, r.submission, r.end); err != nil {
 		return err
 	}
 	return f.ended()
+}
+
+// submission decides when a stage is submitted. No cut is complete before the first end of a stage,
+// and of a long log only some ends are replayed.
+func (r *logReplay) submission(_ int, known *spark.Parser) error {
+	r.submissions++
+	long := r.every > 1 || r.submissions > 2*replayLooks
+	if r.follower.done || r.ends == 0 || long {
+		return nil
+	}
+	_, err := r.follower.decideOn(r.ctx, known)
+	return err
 }
 
 // end takes the end of a stage.
@@ -69,11 +108,7 @@ func (r *logReplay) end(stage int, known *spark.Parser) error {
 	if r.follower.done || !r.due() {
 		return nil
 	}
-	e, err := known.Execution()
-	if err != nil || e.Graph == nil {
-		return err
-	}
-	m, err := r.follower.decide(r.ctx, e)
+	m, err := r.follower.decideOn(r.ctx, known)
 	if m != nil {
 		r.missing = m.GetMissing()
 	}

@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -225,5 +228,50 @@ func TestReplayIsBounded(t *testing.T) {
 	}
 	if n := d.asked.Load(); n > cut/8+4 {
 		t.Errorf("asked %d times", n)
+	}
+}
+
+// TestReplayAgreesWithTheLiveCommand follows jobs without history, whose logs show no stage before its
+// submission. However many events a poll finds, the decisions are those of the replay.
+func TestReplayAgreesWithTheLiveCommand(t *testing.T) {
+	env, _ := decidingDaemon(t, strings.ReplaceAll(strings.Join(threeStages("app-1", 1), ""), "nightly", "other"))
+	follow := func(log string, out io.Writer) int {
+		args := []string{"checkpoint", "follow", log, "--expect", "600s", "--interval", "10ms", "--json"}
+		return run(t.Context(), args, strings.NewReader(""), out, io.Discard, env)
+	}
+	for seed := range uint64(3) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		written := []int64{200e9, 100e9, 1e9 * (1 + random.Int64N(9)), 1e9 * (1 + random.Int64N(9)), 1e9, 0}
+		steps := logLines("app-2", 2, written...)
+		log := filepath.Join(t.TempDir(), "app-2.inprogress")
+		write(t, log, steps[0])
+		var live clitest.Growing
+		done := make(chan int)
+		go func() { done <- follow(log, &live) }()
+		live.Await(t, "\n")
+		finished := 1 + random.IntN(3)
+		appendTo(t, log, steps[1:finished+1])
+		live.Await(t, fmt.Sprintf(`"finished":%d`, finished))
+		appendTo(t, log, steps[finished+1:])
+		var replay bytes.Buffer
+		if liveCode, replayCode := <-done, follow(log, &replay); liveCode != cmdutil.ExitOK || replayCode != cmdutil.ExitOK {
+			t.Fatalf("seed %d: exit codes %d and %d", seed, liveCode, replayCode)
+		}
+		_, afterFirstEnd, _ := strings.Cut(live.String(), "\n")
+		if afterFirstEnd != replay.String() || !strings.Contains(replay.String(), `"commit":true`) {
+			t.Errorf("seed %d: want the same cut; live:\n%s\nreplay:\n%s", seed, live.String(), replay.String())
+		}
+	}
+}
+
+func appendTo(t *testing.T, log string, steps []string) {
+	t.Helper()
+	f, err := os.OpenFile(log, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = f.WriteString(strings.Join(steps, ""))
+	if err := errors.Join(err, f.Close()); err != nil {
+		t.Fatal(err)
 	}
 }
