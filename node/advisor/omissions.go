@@ -5,6 +5,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/karasu-project/karasu/model/ensemble"
 	"github.com/karasu-project/karasu/node/internal/prediction"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -120,7 +121,20 @@ func (t *evidence) peerNotes() (notes []string) {
 	add(search.OneConfiguration, t.oneConfiguration)
 	add(search.OtherMachines, unused.OtherMachines)
 	omitted = appendOmission(omitted, unused.DistantInput, "distant-input", "had over a thousand times more or less input")
-	omitted = appendOmission(omitted, unused.Contradicted, "contradicted", "scaled unlike this job's own runs")
 	omitted = appendOmission(omitted, unused.OverLimit, "over-limit", "had a less similar input than the many that were used")
+	notes = append(notes, weightlessNotes(unused, algorithm)...)
 	return append(notes, omissionCaveats(append(omitted, t.unusable.omissions()...), algorithm)...)
+}
+
+// weightlessNotes say why forecasts give no weight to related jobs that other commands may accept.
+func weightlessNotes(unused ensemble.Unused, algorithm string) (notes []string) {
+	if n := unused.Contradicted - unused.ContradictedAtInput; n > 0 {
+		notes = append(notes, fmt.Sprintf("forecasts give no weight to %s whose runs do not predict this job's; a search and the verdict of karasu topics show "+
+			"allow for larger differences, such as another memory cliff", english.Plural(n, algorithm+" job", "")))
+	}
+	if n := unused.ContradictedAtInput; n > 0 {
+		notes = append(notes, fmt.Sprintf("forecasts give no weight to %s whose runs predict this job's at its usual input, but not at this one; "+
+			"a memory cliff may lie between, so confirm with a trial run", english.Plural(n, algorithm+" job", "")))
+	}
+	return notes
 }

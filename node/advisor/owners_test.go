@@ -1,6 +1,7 @@
 package advisor_test
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math"
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
 	reports "github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -123,10 +125,51 @@ func TestEveryUnusedJobIsCountedAndExplained(t *testing.T) {
 	f.add(t, amdahlRuns(job(50e9), "m5.xlarge", scalesWell, 2, 4, 8))
 	answer := succeeded(f.Predict(t.Context(), &karasuv1.PredictRequest{Target: &karasuv1.PredictionTarget{Job: "job"}, MachineType: "m5.xlarge", Nodes: 16}))
 	notes := strings.Join(answer.GetBasis().GetNotes(), "\n")
-	for _, reason := range []string{"ran on only one", "ran on machines with ", "had over a thousand times", "scaled unlike", "came in a form"} {
+	for _, reason := range []string{"ran on only one", "ran on machines with ", "had over a thousand times", "came in a form"} {
 		if !strings.Contains(notes, "1 kmeans job that "+reason) {
 			t.Errorf("no note says %q: %s", reason, notes)
 		}
+	}
+	if !strings.Contains(notes, "no weight to 1 kmeans job whose runs do not predict this job's") {
+		t.Errorf("no note explains the job that scales differently: %s", notes)
+	}
+}
+
+// The asker's job scales like the one that the others outvote, so that one has weight although it disagrees.
+func TestWeightsCarryTheVerdictsOfTheProgram(t *testing.T) {
+	c, job := newCommunity(), labelled("spark", "kmeans", "job", 50e9)
+	slowsDown := func(nodes float64) float64 { return 100 * nodes }
+	for _, name := range []string{"north", "east", "south", "west", "central"} {
+		c.publish(name, amdahlRuns(job, "m5.xlarge", scalesWell, 2, 4, 8, 16))
+	}
+	c.publish("unlike", amdahlRuns(job, "m5.xlarge", slowsDown, 2, 4, 8, 16, 32))
+	f, s := c.open(t), newJob("kmeans", 50e9, 0)
+	s.MachineTypes, s.ScaleOuts, s.Workload.Job = []string{"m5.xlarge"}, []uint32{2, 4, 8, 16, 32}, "job"
+	seen := map[karasuv1.Verdict]bool{}
+	for _, sizes := range [][]int{nil, {2, 4}} {
+		if sizes != nil {
+			f.add(t, amdahlRuns(job, "m5.xlarge", slowsDown, sizes...))
+		}
+		answer := f.recommend(t, s)
+		if err := f.AddVerdicts(t.Context(), answer.GetWeights()); err != nil {
+			t.Fatal(err)
+		}
+		verdicts := succeeded(f.DescribeProgram(t.Context(), "spark", "kmeans")).WorkloadVerdicts
+		for _, w := range answer.GetWeights() {
+			want := verdicts[advisor.WorkloadID{Organisation: w.GetOrganisationId(), Pseudonym: w.GetWorkload()}]
+			if w.GetShare() >= reports.SmallShare && w.GetVerdict() != want {
+				t.Errorf("with runs on %v: %v; want the verdict %v", sizes, w, want)
+			}
+			seen[w.GetVerdict()] = true
+		}
+		var text bytes.Buffer
+		reports.EnsembleOfAnswer(answer).Print(&text)
+		if explains := strings.Contains(text.String(), "so the two can differ"); explains != (sizes != nil) {
+			t.Errorf("with runs on %v:%s", sizes, &text)
+		}
+	}
+	if !seen[karasuv1.Verdict_VERDICT_AGREES] || !seen[karasuv1.Verdict_VERDICT_DISAGREES] {
+		t.Errorf("only these verdicts occur: %v", seen)
 	}
 }
 

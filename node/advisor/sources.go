@@ -3,6 +3,7 @@ package advisor
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -45,35 +46,78 @@ func (ev *evaluation) sources() *karasuv1.Sources {
 	return out
 }
 
-// firstPeerEffect says what peers' summaries made of a first answer; nil if none has weight. A
-// runtime model is credited in the answer's basis.
-func (ev *evaluation) firstPeerEffect(s *karasuv1.Sources, ranked ranking, alone *option) *karasuv1.PeerEffect {
-	var names []string
-	peerJobs := 0
-	for _, c := range s.GetContributors() {
-		if c.GetOrganisationId() != "" {
-			names, peerJobs = append(names, c.GetOrganisation()), peerJobs+int(c.GetJobs())
+// describePeers is "2 kmeans jobs of acme and globex", or "" if no job is a peer's. It also counts those organisations.
+func describePeers(jobs []search.PooledJob, algorithm string) (phrase string, organisations int) {
+	nameOf, peerJobs := map[string]string{}, 0
+	for _, j := range jobs {
+		if j.Owner != "" {
+			nameOf[j.Owner] = j.Organisation
+			peerJobs++
 		}
 	}
-	if peerJobs == 0 || alone == nil || len(ranked.options) == 0 {
+	if peerJobs == 0 {
+		return "", 0
+	}
+	const maxNames = 3
+	whose := english.WordSeries(slices.Sorted(maps.Values(nameOf)), "and")
+	if len(nameOf) > maxNames {
+		whose = english.Plural(len(nameOf), "organisation", "")
+	}
+	if ownJobs := len(jobs) - peerJobs; ownJobs > 0 {
+		whose += fmt.Sprintf(", and %d of yours", ownJobs)
+	}
+	return english.Plural(peerJobs, algorithm+" job", "") + " of " + whose, len(nameOf)
+}
+
+// pooledPeers says whose jobs a search starts from, in the words of the job's first answer.
+func (ev *evaluation) pooledPeers() string {
+	if ev.problem.Pool == nil {
+		return ""
+	}
+	whose, organisations := describePeers(ev.problem.Pool.Sources().Jobs, ev.problem.Topic.Algorithm)
+	if organisations == 0 {
+		return ""
+	}
+	return "Based on " + whose + "."
+}
+
+// unweightedPeers names the peers' jobs that the engine accepts, but that are not among some weights of its forecasts.
+func (ev *evaluation) unweightedPeers(weights []*karasuv1.Weight) string {
+	if !ev.forecastByEngine() {
+		return ""
+	}
+	var unweighted []search.PooledJob
+	for _, c := range ev.job.UsableRelated() {
+		isIt := func(w *karasuv1.Weight) bool {
+			return w.GetAuthor() == c.Author && w.GetWorkload() == c.Summary.Pseudonym
+		}
+		if c.Author != "" && !slices.ContainsFunc(weights, isIt) {
+			unweighted = append(unweighted, search.PooledJob{Owner: c.OwnerID(), Organisation: c.Organisation})
+		}
+	}
+	whose, organisations := describePeers(unweighted, ev.problem.Topic.Algorithm)
+	if organisations == 0 {
+		return ""
+	}
+	return "It gives no weight to " + whose + ", whose runs add nothing to this job's own on these sizes."
+}
+
+// firstPeerEffect says what peers' summaries made of a first answer; nil if none has weight. A
+// runtime model is credited in the answer's basis.
+func (ev *evaluation) firstPeerEffect(ranked ranking, alone *option) *karasuv1.PeerEffect {
+	if ev.result.Sources == nil || alone == nil || len(ranked.options) == 0 {
 		return nil
 	}
-	if isNegligible := ev.pooledShare() < smallWeight && alone.Configuration == ranked.options[0].Configuration; isNegligible {
+	jobs := ev.result.Sources.Jobs
+	whose, organisations := describePeers(jobs, ev.problem.Topic.Algorithm)
+	isNegligible := ev.pooledShare() < smallWeight && alone.Configuration == ranked.options[0].Configuration
+	if organisations == 0 || isNegligible {
 		return nil
 	}
 	effect := &karasuv1.PeerEffect{
-		Alone: alone.Configuration.String(), Joined: ranked.options[0].Configuration.String(), Organisations: uint32(len(names)),
+		Alone: alone.Configuration.String(), Joined: ranked.options[0].Configuration.String(), Organisations: uint32(organisations),
+		Text: "Based on " + whose + "." + describeAgreement(jobs),
 	}
-	const maxNames = 3
-	slices.Sort(names)
-	whose := english.WordSeries(names, "and")
-	if len(names) > maxNames {
-		whose = english.Plural(len(names), "organisation", "")
-	}
-	if ownJobs := int(s.GetJobs()) - peerJobs; ownJobs > 0 {
-		whose += fmt.Sprintf(", and %d of yours", ownJobs)
-	}
-	effect.Text = fmt.Sprintf("Based on %s of %s.", english.Plural(peerJobs, ev.problem.Topic.Algorithm+" job", ""), whose) + describeAgreement(s)
 	switch {
 	case len(ranked.front) > 0: // a front has no single answer to compare
 	case effect.GetAlone() == effect.GetJoined():
@@ -82,33 +126,6 @@ func (ev *evaluation) firstPeerEffect(s *karasuv1.Sources, ranked ranking, alone
 		effect.Text += " Without any other jobs' runs, the answer is " + effect.GetAlone() + "."
 	}
 	return effect
-}
-
-// describeAgreement returns a sentence with its leading space, or "". It counts organisations, because
-// each has one vote, and jobs only if all are of one organisation.
-func describeAgreement(s *karasuv1.Sources) string {
-	agreeing, all, noun := s.GetAgreeingJobs(), s.GetJobs(), "jobs"
-	if s.GetOrganisations() > 1 {
-		agreeing, all, noun = 0, s.GetOrganisations(), "organisations"
-		for _, c := range s.GetContributors() {
-			if agreesOnTheWhole(c.GetAgreeingJobs(), c.GetJobs()) {
-				agreeing++
-			}
-		}
-	}
-	switch {
-	case all < 2:
-		return ""
-	case agreeing == all && s.GetAgreeingJobs() == s.GetJobs():
-		return " They agree."
-	case agreeing == all:
-		outliers := english.Plural(int(s.GetJobs()-s.GetAgreeingJobs()), "job, which counts", "jobs, which count")
-		return " They agree, except for " + outliers + " for little; see karasu topics show."
-	case agreeing < 2:
-		return " They disagree, so the answer is uncertain; see --explain."
-	default:
-		return fmt.Sprintf(" %d of %d %s agree, and the others count for little.", agreeing, all, noun)
-	}
 }
 
 // distanceCaveats say that the answer is extrapolated far from every known input size.

@@ -157,11 +157,7 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	if concluded != nil {
 		ranked = ranked.ledBy(ev.option(ev.result.Incumbent))
 	}
-	wholeCurve := ev.options(indices(len(ev.problem.Candidates))) // the answer shows a forecast for each
-	found := &answer{model: ev, ranking: ranked, credits: a.credits(ev, wholeCurve), concluded: concluded, caveats: caveats}
-	if s.OwnCurve {
-		found.credits = credits{[]*karasuv1.Weight{{Origin: ownPrior, Share: 1}}, ev.describeRuns(ev.problem)}
-	}
+	found := &answer{model: ev, ranking: ranked, credits: a.studyCredits(ev), concluded: concluded, caveats: caveats}
 	if len(ranked.options) > 0 {
 		found.scaling, err = a.scaling(ctx, ev, ranked.options[0].Configuration)
 	}

@@ -2,11 +2,21 @@ package advisor
 
 import (
 	"cmp"
+	"context"
+	"fmt"
+	"slices"
 
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/ensemble"
+	"github.com/karasu-project/karasu/node/internal/labels"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
+
+// A verdict says whether a job scales like the others of its program. Only the pooled model gives one, and
+// only this file reads it. The other models give a job a weight, which depends on the question.
 
 // maxOutliers bounds the workloads that a description names; commons.proto states it for clients.
 const maxOutliers = 8
@@ -65,6 +75,66 @@ func workloadVerdictsOf(jobs []search.PooledJob, byOrganisation map[string]karas
 		}
 	}
 	return verdicts
+}
+
+// describeAgreement states the verdicts on a pool's jobs in a sentence with its leading space, or returns "".
+// It counts organisations, because each has one vote.
+func describeAgreement(jobs []search.PooledJob) string {
+	byOrganisation := verdictsOf(jobs, "")
+	if len(byOrganisation) == 1 {
+		return describeSpread(jobs)
+	}
+	agreeing := countOf(byOrganisation, karasuv1.Verdict_VERDICT_AGREES)
+	outliers := countOf(workloadVerdictsOf(jobs, byOrganisation, ""), karasuv1.Verdict_VERDICT_DISAGREES)
+	switch {
+	case agreeing == 0:
+		return " They disagree, so the answer is uncertain; see --explain."
+	case agreeing < len(byOrganisation):
+		return fmt.Sprintf(" %d of %d organisations agree, and the others count for little.", agreeing, len(byOrganisation))
+	case outliers > 0:
+		return " They agree, except for " + english.Plural(outliers, "job, which counts", "jobs, which count") + " for little; see karasu topics show."
+	}
+	return " They agree."
+}
+
+// describeSpread warns if the jobs of a single organisation differ. They get no verdict, since nobody else confirms them.
+func describeSpread(jobs []search.PooledJob) string {
+	if len(jobs) < 2 || !slices.ContainsFunc(jobs, func(j search.PooledJob) bool { return !agrees(j) }) {
+		return ""
+	}
+	return " They do not all scale alike, and no other organisation confirms any of them."
+}
+
+func countOf[K comparable](verdicts map[K]karasuv1.Verdict, wanted karasuv1.Verdict) (n int) {
+	for _, v := range verdicts {
+		if v == wanted {
+			n++
+		}
+	}
+	return n
+}
+
+// AddVerdicts gives each peer's workload with a noticeable weight its verdict from [Advisor.DescribeProgram].
+// That pool includes the job that was asked about, so it may have to be fitted first.
+func (a *Advisor) AddVerdicts(ctx context.Context, weights []*karasuv1.Weight) error {
+	described := map[labels.Program]*Program{}
+	for _, w := range weights {
+		if w.GetOrganisationId() == "" || w.GetShare() < smallWeight {
+			continue
+		}
+		topic, err := model.ParseTopic(w.GetTopic())
+		if err != nil {
+			return err
+		}
+		program := a.programOf(model.Workload{Framework: topic.Framework, Algorithm: topic.Algorithm})
+		if described[program] == nil {
+			if described[program], err = a.DescribeProgram(ctx, topic.Framework, topic.Algorithm); err != nil {
+				return err
+			}
+		}
+		w.Verdict = described[program].WorkloadVerdicts[WorkloadID{w.GetOrganisationId(), w.GetWorkload()}]
+	}
+	return nil
 }
 
 // judge sets the verdicts of a program's organisations and workloads. It needs p.Own.

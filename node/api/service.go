@@ -137,6 +137,9 @@ func (s *Service) UndoReport(ctx context.Context, req *connect.Request[karasuv1.
 // GetSearch implements the service.
 func (s *Service) GetSearch(ctx context.Context, req *connect.Request[karasuv1.GetSearchRequest]) (*connect.Response[karasuv1.GetSearchResponse], error) {
 	state, err := s.Advisor.Get(ctx, req.Msg.GetJob())
+	if err == nil && req.Msg.GetVerdicts() {
+		err = s.Advisor.AddVerdicts(ctx, state.GetWeights())
+	}
 	return reply(&karasuv1.GetSearchResponse{State: state}, err)
 }
 
@@ -156,6 +159,9 @@ func (s *Service) Recommend(ctx context.Context, req *connect.Request[karasuv1.R
 	r, err := s.Advisor.Recommend(ctx, req.Msg.GetSettings(), req.Msg.GetCurrent())
 	if r.GetAnalysis() != nil && s.Analyses != nil {
 		r.Analysis, err = s.Analyses.MarkInactive(ctx, r.GetAnalysis())
+	}
+	if err == nil && req.Msg.GetVerdicts() {
+		err = s.Advisor.AddVerdicts(ctx, r.GetWeights())
 	}
 	return reply(r, err)
 }

@@ -95,8 +95,3 @@ func describeOutliers(p *karasuv1.PooledProgram) string {
 func RecommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) string {
 	return Clean(recommendationHeadline(Answered(settings, r), r))
 }
-
-// WeightOrigin says what kind of knowledge a weight stands for.
-func WeightOrigin(w *karasuv1.Weight) string {
-	return cmp.Or(originLabels[w.GetOrigin()], w.GetOrigin())
-}

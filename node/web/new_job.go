@@ -120,7 +120,7 @@ func (s *site) recommendNewJob(ctx context.Context, v *topicView) (*newJobAnswer
 	if err != nil {
 		return nil, err
 	}
-	res, err := call(ctx, s.main.Recommend, &karasuv1.RecommendRequest{Settings: settings})
+	res, err := call(ctx, s.main.Recommend, &karasuv1.RecommendRequest{Settings: settings, Verdicts: true})
 	if err != nil {
 		return nil, err
 	}
@@ -138,6 +138,11 @@ func (s *site) recommendNewJob(ctx context.Context, v *topicView) (*newJobAnswer
 		}
 	}
 	return a, nil
+}
+
+// Ensemble names the model that the weights belong to.
+func (a *newJobAnswer) Ensemble() report.Ensemble {
+	return report.EnsembleOfAnswer(a.RecommendResponse)
 }
 
 // Value formats a prediction's runtime, cost or core hours, as a ratio to the first one's unless a.Absolute.

@@ -194,5 +194,8 @@ func OffersExecutors(infrastructure string, s model.ExecutorShape) bool {
 	return cluster.PlatformOf(infrastructure).Offers(s)
 }
 
+// UsableRelated returns the related jobs that can inform the job, without shares.
+func (a *Assessment) UsableRelated() []forecast.Credit { return a.forecasts.UsableRelated() }
+
 // UnusedRelated counts the related jobs that cannot inform the job. It needs a job with a completed run.
 func (a *Assessment) UnusedRelated() ensemble.Unused { return a.forecasts.UnusedRelated() }

@@ -1583,7 +1583,12 @@ type Weight struct {
 	Workload string `protobuf:"bytes,4,opt,name=workload,proto3" json:"workload,omitempty"`
 	Topic    string `protobuf:"bytes,5,opt,name=topic,proto3" json:"topic,omitempty"`
 	// Shares add up to 1.
-	Share         float64 `protobuf:"fixed64,6,opt,name=share,proto3" json:"share,omitempty"`
+	Share float64 `protobuf:"fixed64,6,opt,name=share,proto3" json:"share,omitempty"`
+	// The id of a peer's organisation.
+	OrganisationId string `protobuf:"bytes,7,opt,name=organisation_id,json=organisationId,proto3" json:"organisation_id,omitempty"`
+	// The verdict that DescribeTopic gives a peer's workload. It is set only if the request asks for
+	// verdicts, and the share is at least 0.005.
+	Verdict       Verdict `protobuf:"varint,8,opt,name=verdict,proto3,enum=karasu.v1.Verdict" json:"verdict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1658,6 +1663,20 @@ func (x *Weight) GetShare() float64 {
 		return x.Share
 	}
 	return 0
+}
+
+func (x *Weight) GetOrganisationId() string {
+	if x != nil {
+		return x.OrganisationId
+	}
+	return ""
+}
+
+func (x *Weight) GetVerdict() Verdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return Verdict_VERDICT_UNSPECIFIED
 }
 
 type Suggestion struct {
@@ -2017,6 +2036,8 @@ type SearchState struct {
 	Safe *Prediction `protobuf:"bytes,13,opt,name=safe,proto3" json:"safe,omitempty"`
 	// Absent unless the candidates have one machine type.
 	Scaling *Scaling `protobuf:"bytes,14,opt,name=scaling,proto3" json:"scaling,omitempty"`
+	// A sentence that says which peers' jobs of the program the search can use; empty if there are none.
+	Peers string `protobuf:"bytes,15,opt,name=peers,proto3" json:"peers,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts        []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2149,6 +2170,13 @@ func (x *SearchState) GetScaling() *Scaling {
 		return x.Scaling
 	}
 	return nil
+}
+
+func (x *SearchState) GetPeers() string {
+	if x != nil {
+		return x.Peers
+	}
+	return ""
 }
 
 func (x *SearchState) GetDoubts() []*Doubt {
@@ -2637,8 +2665,10 @@ func (x *UndoReportResponse) GetRun() *Run {
 }
 
 type GetSearchRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	// Add the verdicts to the state's weights, which may wait for a pooled model.
+	Verdicts      bool `protobuf:"varint,2,opt,name=verdicts,proto3" json:"verdicts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2678,6 +2708,13 @@ func (x *GetSearchRequest) GetJob() string {
 		return x.Job
 	}
 	return ""
+}
+
+func (x *GetSearchRequest) GetVerdicts() bool {
+	if x != nil {
+		return x.Verdicts
+	}
+	return false
 }
 
 type GetSearchResponse struct {
@@ -2889,7 +2926,9 @@ type RecommendRequest struct {
 	// Its job may be empty.
 	Settings *SearchSettings `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
 	// If set, what is used today, to compare with.
-	Current       *Configuration `protobuf:"bytes,2,opt,name=current,proto3" json:"current,omitempty"`
+	Current *Configuration `protobuf:"bytes,2,opt,name=current,proto3" json:"current,omitempty"`
+	// Add the verdicts to the weights, which may wait for a pooled model.
+	Verdicts      bool `protobuf:"varint,3,opt,name=verdicts,proto3" json:"verdicts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2936,6 +2975,13 @@ func (x *RecommendRequest) GetCurrent() *Configuration {
 		return x.Current
 	}
 	return nil
+}
+
+func (x *RecommendRequest) GetVerdicts() bool {
+	if x != nil {
+		return x.Verdicts
+	}
+	return false
 }
 
 type RecommendResponse struct {
@@ -3005,6 +3051,8 @@ type RecommendResponse struct {
 	Outgrown string `protobuf:"bytes,29,opt,name=outgrown,proto3" json:"outgrown,omitempty"`
 	// Why production shows that the job cannot complete on the first prediction; empty unless it does.
 	FirstOutgrown string `protobuf:"bytes,30,opt,name=first_outgrown,json=firstOutgrown,proto3" json:"first_outgrown,omitempty"`
+	// A sentence on the peers' jobs that could inform the job, but are not among the weights; empty if there are none.
+	Unweighted string `protobuf:"bytes,31,opt,name=unweighted,proto3" json:"unweighted,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts        []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3261,6 +3309,13 @@ func (x *RecommendResponse) GetOutgrown() string {
 func (x *RecommendResponse) GetFirstOutgrown() string {
 	if x != nil {
 		return x.FirstOutgrown
+	}
+	return ""
+}
+
+func (x *RecommendResponse) GetUnweighted() string {
+	if x != nil {
+		return x.Unweighted
 	}
 	return ""
 }
@@ -4825,7 +4880,7 @@ var File_karasu_v1_api_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x15karasu/v1/doubt.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x17karasu/v1/pricing.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x17karasu/v1/scaling.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
+	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x17karasu/v1/commons.proto\x1a\x15karasu/v1/doubt.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x17karasu/v1/pricing.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x17karasu/v1/scaling.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
 	"\bWorkload\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x1c\n" +
 	"\tframework\x18\x02 \x01(\tR\tframework\x12\x1c\n" +
@@ -4978,14 +5033,16 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB \n" +
 	"\x1e_probability_of_meeting_targetB\v\n" +
 	"\t_carbon_gB\r\n" +
-	"\v_core_hours\"\xa4\x01\n" +
+	"\v_core_hours\"\xfb\x01\n" +
 	"\x06Weight\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +
 	"\x06author\x18\x03 \x01(\tR\x06author\x12\x1a\n" +
 	"\bworkload\x18\x04 \x01(\tR\bworkload\x12\x14\n" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
-	"\x05share\x18\x06 \x01(\x01R\x05share\"\xde\x04\n" +
+	"\x05share\x18\x06 \x01(\x01R\x05share\x12'\n" +
+	"\x0forganisation_id\x18\a \x01(\tR\x0eorganisationId\x12,\n" +
+	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xde\x04\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -5034,7 +5091,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB\v\n" +
 	"\t_carbon_gB\x14\n" +
 	"\x12_typical_objectiveB\r\n" +
-	"\v_core_hours\"\xff\x04\n" +
+	"\v_core_hours\"\x95\x05\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -5053,7 +5110,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"cost_basis\x18\f \x01(\tR\tcostBasis\x12)\n" +
 	"\x04safe\x18\r \x01(\v2\x15.karasu.v1.PredictionR\x04safe\x12,\n" +
-	"\ascaling\x18\x0e \x01(\v2\x12.karasu.v1.ScalingR\ascaling\x12(\n" +
+	"\ascaling\x18\x0e \x01(\v2\x12.karasu.v1.ScalingR\ascaling\x12\x14\n" +
+	"\x05peers\x18\x0f \x01(\tR\x05peers\x12(\n" +
 	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\"K\n" +
 	"\x12StartSearchRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\"C\n" +
@@ -5087,9 +5145,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"d\n" +
 	"\x12UndoReportResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x12 \n" +
-	"\x03run\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\x03run\"$\n" +
+	"\x03run\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\x03run\"@\n" +
 	"\x10GetSearchRequest\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\"A\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1a\n" +
+	"\bverdicts\x18\x02 \x01(\bR\bverdicts\"A\n" +
 	"\x11GetSearchResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"\x15\n" +
 	"\x13ListSearchesRequest\"J\n" +
@@ -5097,10 +5156,11 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\bsearches\x18\x01 \x03(\v2\x16.karasu.v1.SearchStateR\bsearches\"'\n" +
 	"\x13DeleteSearchRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"\x16\n" +
-	"\x14DeleteSearchResponse\"}\n" +
+	"\x14DeleteSearchResponse\"\x99\x01\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
-	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\"\xcc\n" +
+	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
+	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\xec\n" +
 	"\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
@@ -5141,7 +5201,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x04goal\x18\x1b \x01(\v2\x12.karasu.v1.JobGoalR\x04goal\x12'\n" +
 	"\x0fnever_completed\x18\x1c \x01(\bR\x0eneverCompleted\x12\x1a\n" +
 	"\boutgrown\x18\x1d \x01(\tR\boutgrown\x12%\n" +
-	"\x0efirst_outgrown\x18\x1e \x01(\tR\rfirstOutgrown\x12(\n" +
+	"\x0efirst_outgrown\x18\x1e \x01(\tR\rfirstOutgrown\x12\x1e\n" +
+	"\n" +
+	"unweighted\x18\x1f \x01(\tR\n" +
+	"unweighted\x12(\n" +
 	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubtsB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
@@ -5431,81 +5494,82 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*ResourceMetrics)(nil),              // 55: karasu.v1.ResourceMetrics
 	(*WatchedFolder)(nil),                // 56: karasu.v1.WatchedFolder
 	(*Pricing)(nil),                      // 57: karasu.v1.Pricing
-	(*JobModel)(nil),                     // 58: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 59: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 60: karasu.v1.Doubt
-	(*JobAnalysis)(nil),                  // 61: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 62: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 63: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 64: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 65: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 66: karasu.v1.Refusal
-	(*Record)(nil),                       // 67: karasu.v1.Record
-	(*RunSummary)(nil),                   // 68: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 69: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 70: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 71: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 72: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 73: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 74: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 75: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 76: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 77: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 78: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 79: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 80: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 81: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 82: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 83: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 84: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 85: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 86: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 87: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 88: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 89: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 90: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 91: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 92: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 93: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 94: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 95: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 96: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 97: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 98: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 99: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 100: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 101: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 102: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 103: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 104: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 105: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 106: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 107: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 108: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 109: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 110: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 111: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 112: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 113: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 114: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 115: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 116: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 117: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 118: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 119: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 120: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 121: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 122: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 123: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 124: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 125: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 126: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 127: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 128: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 129: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 130: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 131: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 132: karasu.v1.BackupResponse
+	(Verdict)(0),                         // 58: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 59: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 60: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 61: karasu.v1.Doubt
+	(*JobAnalysis)(nil),                  // 62: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 63: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 64: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 65: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 66: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 67: karasu.v1.Refusal
+	(*Record)(nil),                       // 68: karasu.v1.Record
+	(*RunSummary)(nil),                   // 69: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 70: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 71: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 72: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 73: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 74: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 75: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 76: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 77: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 78: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 79: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 80: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 81: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 82: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 83: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 84: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 85: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 86: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 87: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 88: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 89: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 90: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 91: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 92: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 93: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 94: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 95: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 96: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 97: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 98: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 99: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 100: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 101: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 102: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 103: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 104: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 105: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 106: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 107: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 108: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 109: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 110: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 111: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 112: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 113: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 114: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 115: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 116: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 117: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 118: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 119: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 120: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 121: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 122: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 123: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 124: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 125: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 126: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 127: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 128: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 129: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 130: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 131: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 132: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 133: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
 	54,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
@@ -5522,169 +5586,170 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	3,   // 11: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
 	57,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
 	3,   // 13: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	15,  // 14: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	16,  // 15: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	15,  // 16: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	15,  // 17: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	4,   // 18: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	14,  // 19: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	18,  // 20: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	15,  // 21: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	16,  // 22: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	17,  // 23: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	18,  // 24: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	3,   // 25: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	58,  // 26: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	15,  // 27: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	59,  // 28: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	60,  // 29: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	14,  // 30: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	19,  // 31: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 32: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	17,  // 33: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	3,   // 34: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 35: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 36: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	19,  // 37: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	15,  // 38: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	19,  // 39: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 40: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	19,  // 41: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	19,  // 42: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	14,  // 43: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	3,   // 44: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	15,  // 45: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	16,  // 46: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	15,  // 47: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	15,  // 48: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	17,  // 49: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	61,  // 50: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	58,  // 51: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	3,   // 52: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	15,  // 53: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	62,  // 54: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	63,  // 55: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	15,  // 56: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	64,  // 57: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	36,  // 58: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	15,  // 59: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	59,  // 60: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	65,  // 61: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	60,  // 62: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	51,  // 63: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	52,  // 64: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	66,  // 65: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	38,  // 66: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	41,  // 67: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	67,  // 68: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	68,  // 69: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	69,  // 70: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	70,  // 71: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	71,  // 72: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	72,  // 73: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	73,  // 74: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	74,  // 75: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	75,  // 76: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	76,  // 77: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	45,  // 78: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	46,  // 79: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	44,  // 80: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	45,  // 81: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	53,  // 82: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	49,  // 83: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	48,  // 84: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	50,  // 85: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	6,   // 86: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	8,   // 87: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	10,  // 88: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	12,  // 89: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	77,  // 90: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	78,  // 91: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	79,  // 92: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	80,  // 93: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	81,  // 94: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	20,  // 95: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	22,  // 96: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	24,  // 97: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	26,  // 98: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	28,  // 99: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	30,  // 100: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	32,  // 101: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	34,  // 102: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	82,  // 103: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	83,  // 104: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	84,  // 105: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	85,  // 106: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	86,  // 107: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	87,  // 108: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	88,  // 109: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	89,  // 110: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	90,  // 111: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	91,  // 112: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	92,  // 113: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	93,  // 114: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	37,  // 115: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	94,  // 116: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	95,  // 117: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	40,  // 118: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	96,  // 119: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	97,  // 120: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	98,  // 121: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	99,  // 122: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	100, // 123: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	43,  // 124: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	101, // 125: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	102, // 126: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	103, // 127: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	104, // 128: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	7,   // 129: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	9,   // 130: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	11,  // 131: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	13,  // 132: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	105, // 133: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	106, // 134: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	107, // 135: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	108, // 136: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	109, // 137: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	21,  // 138: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	23,  // 139: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	25,  // 140: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	27,  // 141: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	29,  // 142: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	31,  // 143: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	33,  // 144: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	35,  // 145: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	110, // 146: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	111, // 147: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	112, // 148: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	113, // 149: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	114, // 150: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	115, // 151: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	116, // 152: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	117, // 153: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	118, // 154: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	119, // 155: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	120, // 156: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	121, // 157: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	39,  // 158: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	122, // 159: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	123, // 160: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	42,  // 161: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	124, // 162: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	125, // 163: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	126, // 164: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	127, // 165: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	128, // 166: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	47,  // 167: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	129, // 168: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	130, // 169: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	131, // 170: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	132, // 171: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	129, // [129:172] is the sub-list for method output_type
-	86,  // [86:129] is the sub-list for method input_type
-	86,  // [86:86] is the sub-list for extension type_name
-	86,  // [86:86] is the sub-list for extension extendee
-	0,   // [0:86] is the sub-list for field type_name
+	58,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	15,  // 15: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	16,  // 16: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	15,  // 17: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	15,  // 18: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	4,   // 19: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	14,  // 20: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	18,  // 21: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	15,  // 22: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	16,  // 23: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	17,  // 24: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	18,  // 25: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	3,   // 26: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	59,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	15,  // 28: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	60,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	61,  // 30: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	14,  // 31: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	19,  // 32: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	3,   // 33: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	17,  // 34: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	3,   // 35: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 36: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 37: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	19,  // 38: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	15,  // 39: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	19,  // 40: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 41: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	19,  // 42: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	19,  // 43: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	14,  // 44: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	3,   // 45: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	15,  // 46: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	16,  // 47: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	15,  // 48: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	15,  // 49: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	17,  // 50: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	62,  // 51: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	59,  // 52: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	3,   // 53: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	15,  // 54: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	63,  // 55: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	64,  // 56: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	15,  // 57: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	65,  // 58: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	36,  // 59: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	15,  // 60: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	60,  // 61: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	66,  // 62: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	61,  // 63: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	51,  // 64: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	52,  // 65: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	67,  // 66: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	38,  // 67: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	41,  // 68: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	68,  // 69: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	69,  // 70: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	70,  // 71: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	71,  // 72: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	72,  // 73: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	73,  // 74: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	74,  // 75: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	75,  // 76: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	76,  // 77: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	77,  // 78: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	45,  // 79: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	46,  // 80: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	44,  // 81: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	45,  // 82: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	53,  // 83: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	49,  // 84: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	48,  // 85: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	50,  // 86: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	6,   // 87: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	8,   // 88: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	10,  // 89: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	12,  // 90: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	78,  // 91: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	79,  // 92: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	80,  // 93: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	81,  // 94: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	82,  // 95: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	20,  // 96: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	22,  // 97: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	24,  // 98: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	26,  // 99: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	28,  // 100: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	30,  // 101: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	32,  // 102: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	34,  // 103: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	83,  // 104: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	84,  // 105: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	85,  // 106: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	86,  // 107: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	87,  // 108: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	88,  // 109: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	89,  // 110: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	90,  // 111: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	91,  // 112: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	92,  // 113: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	93,  // 114: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	94,  // 115: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	37,  // 116: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	95,  // 117: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	96,  // 118: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	40,  // 119: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	97,  // 120: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	98,  // 121: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	99,  // 122: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	100, // 123: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	101, // 124: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	43,  // 125: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	102, // 126: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	103, // 127: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	104, // 128: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	105, // 129: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	7,   // 130: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	9,   // 131: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	11,  // 132: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	13,  // 133: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	106, // 134: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	107, // 135: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	108, // 136: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	109, // 137: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	110, // 138: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	21,  // 139: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	23,  // 140: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	25,  // 141: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	27,  // 142: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	29,  // 143: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	31,  // 144: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	33,  // 145: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	35,  // 146: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	111, // 147: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	112, // 148: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	113, // 149: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	114, // 150: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	115, // 151: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	116, // 152: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	117, // 153: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	118, // 154: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	119, // 155: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	120, // 156: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	121, // 157: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	122, // 158: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	39,  // 159: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	123, // 160: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	124, // 161: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	42,  // 162: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	125, // 163: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	126, // 164: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	127, // 165: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	128, // 166: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	129, // 167: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	47,  // 168: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	130, // 169: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	131, // 170: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	132, // 171: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	133, // 172: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	130, // [130:173] is the sub-list for method output_type
+	87,  // [87:130] is the sub-list for method input_type
+	87,  // [87:87] is the sub-list for extension type_name
+	87,  // [87:87] is the sub-list for extension extendee
+	0,   // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -5695,6 +5760,7 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_analyze_proto_init()
 	file_karasu_v1_checkpoint_proto_init()
 	file_karasu_v1_circle_proto_init()
+	file_karasu_v1_commons_proto_init()
 	file_karasu_v1_doubt_proto_init()
 	file_karasu_v1_elastic_proto_init()
 	file_karasu_v1_execution_proto_init()

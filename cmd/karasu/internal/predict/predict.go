@@ -175,7 +175,7 @@ func printSources(w *bytes.Buffer, b *karasuv1.PredictionBasis) {
 		author := s.GetAuthor()
 		t.Add(report.Percent(s.GetShare()), s.GetOrigin(), report.Dash(s.GetOrganisation()), report.Dash(author[max(0, len(author)-8):]), report.Number(s.GetContexts()), report.Number(s.GetRuns()))
 	}
-	fmt.Fprintln(w)
+	fmt.Fprintln(w, "\nWeights of the ensemble that makes this forecast:")
 	t.HideUnknown("PEER").Print(w, "")
 	if m := b.GetJobModel(); m != nil {
 		fmt.Fprintf(w, "\nRun-to-run noise at equal input: %s.\n", report.Percent(m.GetNoise()))

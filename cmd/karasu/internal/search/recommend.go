@@ -100,7 +100,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 				report.PrintRuledOut(w, res.Msg.GetRuledOut())
 			}
 			report.PrintReasons(w, settings, res.Msg)
-			report.PrintWeights(w, res.Msg.GetWeights())
+			report.EnsembleOfAnswer(res.Msg).Print(w)
 			report.PrintSources(w, res.Msg.GetSources())
 		}
 	})

@@ -224,6 +224,9 @@ func repeatableInput(a *cmdutil.App) io.Reader {
 func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, spent trials.Spending) {
 	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeAim(state.GetSettings()),
 		report.Counted(state.GetCandidates(), "configuration"), describeMethod(state.GetSettings()))
+	if peers := state.GetPeers(); peers != "" {
+		a.Note("%s", report.Clean(peers))
+	}
 	if launcher.Slurm {
 		c.noteUnit(a, launcher, state)
 	}

@@ -57,6 +57,9 @@ func (c searchStartCmd) Run(a *cmdutil.App) error {
 		if n := len(s.GetSteps()); n > 0 {
 			fmt.Fprintf(w, "Based on %s of this job.\n", report.Counted(n, "run"))
 		}
+		if peers := s.GetPeers(); peers != "" {
+			fmt.Fprintln(w, report.Clean(peers))
+		}
 		fmt.Fprintln(w)
 		report.PrintSuggestion(w, c.Job, s.GetNext(), report.StandingOf(s).Explained(c.Explain))
 	})

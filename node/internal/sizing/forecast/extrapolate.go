@@ -26,7 +26,7 @@ func (f *Forecaster) newEnsemble() (*ensemble.Forecaster, []search.Support) {
 	target := ensemble.Job{
 		Own: f.cluster(j.Own()), Measurements: f.measurements(), InputBytes: j.Input(),
 		SameProgram: !j.CoarselyLabelled(), Processor: search.Processor, Tuned: j.Tuned(),
-		Style: f.known.Framework.Style,
+		Style: f.known.Framework.Style, MeasuredInputBytes: j.TypicalInput(),
 	}
 	e, err := ensemble.NewForecaster(target, related)
 	if err != nil { // it cannot fail for one finite measurement, which leaves the prior through the job's own size
