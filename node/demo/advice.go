@@ -60,7 +60,7 @@ func askAboutOwnJobs(ctx context.Context, o Options, workloads []share.Group, me
 			runs = append(runs, r)
 		}
 	}
-	m, err := openNode(ctx, o.Dir, Newcomer+"-0", share.Off, runs, true)
+	m, err := openNode(ctx, o.Dir, nodeOptions{name: Newcomer + "-0", mode: share.Off, api: true}, runs)
 	if err != nil {
 		return err
 	}

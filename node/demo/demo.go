@@ -66,6 +66,8 @@ type Report struct {
 	// Predictions is absent if no job has a second size, and Checkpoint unless the runs are simulated.
 	Predictions *Predictions `json:"predictions,omitempty"`
 	Checkpoint  *Checkpoint  `json:"checkpoint,omitempty"`
+	// NewJobs is absent unless the runs are simulated.
+	NewJobs *NewJobs `json:"new_jobs,omitempty"`
 	// Training is played where the runs are simulated, too.
 	Training    *Training `json:"training,omitempty"`
 	WallSeconds float64   `json:"wall_seconds"`
@@ -84,6 +86,8 @@ type Search struct {
 	BestOverOptimum []*float64 `json:"best_over_optimum"`
 	// Weights of the ensemble after the last run.
 	Weights []Weight `json:"weights"`
+	// Influence is that of karasu recommend before the first run, and after a few numbers of runs.
+	Influence []Influence `json:"influence"`
 	// SuggestMillis is the computing time of each suggestion.
 	SuggestMillis []float64 `json:"suggest_ms"`
 }
@@ -93,6 +97,14 @@ type Weight struct {
 	Organisation string  `json:"organisation"`
 	Topic        string  `json:"topic"`
 	Share        float64 `json:"share"`
+}
+
+// Influence is how the weight behind an answer is divided. The shares add up to 1.
+type Influence struct {
+	Runs int `json:"runs"`
+	// Own is the share that uses no other job: the prior, and then the job's own runs.
+	Own   float64 `json:"own"`
+	Peers float64 `json:"peers"`
 }
 
 // Organisation says what one organisation gave and got.
@@ -162,6 +174,9 @@ func Run(ctx context.Context, o Options) (report *Report, err error) {
 		if report.Training, err = training(ctx, o.Dir, members); err != nil {
 			return nil, err
 		}
+		if report.NewJobs, err = predictNewJobs(ctx, o.Dir); err != nil {
+			return nil, err
+		}
 	}
 	for _, m := range members {
 		summary, err := m.describe(ctx)
@@ -178,7 +193,7 @@ func Run(ctx context.Context, o Options) (report *Report, err error) {
 // records. It returns the started ones even on error.
 func startHolders(ctx context.Context, o Options, plan plan, api bool, progress func(string)) (members []*member, _ error) {
 	for i, name := range holders()[:len(plan.shared)] {
-		m, err := openNode(ctx, o.Dir, name, share.Both, plan.shared[i], api)
+		m, err := openNode(ctx, o.Dir, nodeOptions{name: name, mode: share.Both, api: api}, plan.shared[i])
 		if err != nil {
 			return members, err
 		}
@@ -211,11 +226,20 @@ func stopAll(ctx context.Context, members []*member) (err error) {
 
 // open starts an organisation's node in a home of its own and imports its runs.
 func open(ctx context.Context, dir, name string, mode share.Mode, runs []model.Run) (*member, error) {
-	return openNode(ctx, dir, name, mode, runs, false)
+	return openNode(ctx, dir, nodeOptions{name: name, mode: mode}, runs)
 }
 
-// openNode is open with a choice of whether to serve the API on the home's socket.
-func openNode(ctx context.Context, dir, name string, mode share.Mode, runs []model.Run, api bool) (_ *member, err error) {
+// nodeOptions describe an organisation's node.
+type nodeOptions struct {
+	name string
+	mode share.Mode
+	// api serves the API on the home's socket, and runtimeModels opts in to publishing those.
+	api, runtimeModels bool
+}
+
+// openNode is open with all options.
+func openNode(ctx context.Context, dir string, o nodeOptions, runs []model.Run) (_ *member, err error) {
+	name := o.name
 	folder := filepath.Join(dir, name)
 	home, release, err := nodeconfig.TemporaryHome(folder)
 	if err != nil {
@@ -233,7 +257,8 @@ func openNode(ctx context.Context, dir, name string, mode share.Mode, runs []mod
 		return nil, err
 	}
 	// No batches: the demo cannot wait for midnight.
-	settings := fmt.Appendf(nil, "organisation = %q\n[network]\nlisten = ['/ip4/127.0.0.1/tcp/0']\n[share]\npolicy = %q\nthroughput = true\nbatch_interval = '0s'\n", name, mode)
+	settings := fmt.Appendf(nil, "organisation = %q\n[network]\nlisten = ['/ip4/127.0.0.1/tcp/0']\n[share]\npolicy = %q\nthroughput = true\nruntime_models = %t\nbatch_interval = '0s'\n",
+		name, o.mode, o.runtimeModels)
 	if err := os.WriteFile(home.ConfigFile(), settings, 0o600); err != nil {
 		return nil, fmt.Errorf("demo: %w", err)
 	}
@@ -242,7 +267,7 @@ func openNode(ctx context.Context, dir, name string, mode share.Mode, runs []mod
 		return nil, err
 	}
 	loopback := p2p.Loopback()
-	app, err := node.New(ctx, home, config, node.Options{Network: &loopback, NoAPI: !api})
+	app, err := node.New(ctx, home, config, node.Options{Network: &loopback, NoAPI: !o.api})
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, err)
 	}

@@ -127,6 +127,9 @@ func (m *member) trace(ctx context.Context, truth *oracle, mode string, steps in
 		return nil, err
 	}
 	out := &Search{Workload: truth.workload.Job, Mode: mode, TargetSeconds: truth.target}
+	if err := m.addInfluence(ctx, out, settings); err != nil {
+		return nil, err
+	}
 	best := math.Inf(1)
 	for len(out.Configurations) < steps && !state.GetNext().GetExhausted() {
 		next := state.GetNext()
@@ -143,6 +146,9 @@ func (m *member) trace(ctx context.Context, truth *oracle, mode string, steps in
 			return nil, err
 		}
 		out.Configurations = append(out.Configurations, c.String())
+		if err := m.addInfluence(ctx, out, settings); err != nil {
+			return nil, err
+		}
 		if truth.valid(r) {
 			best = min(best, truth.prices[c]*r.RuntimeSeconds)
 		}
@@ -161,6 +167,27 @@ func (m *member) trace(ctx context.Context, truth *oracle, mode string, steps in
 		out.Weights = append(out.Weights, Weight{Organisation: name, Topic: w.GetTopic(), Share: w.GetShare()})
 	}
 	return out, nil
+}
+
+// addInfluence asks for a recommendation, if the search has made one of the numbers of runs that the demo shows.
+func (m *member) addInfluence(ctx context.Context, s *Search, settings *karasuv1.SearchSettings) error {
+	runs := len(s.Configurations)
+	isShown := runs == 0 || !settings.GetSolo() && slices.Contains([]int{1, 3, DefaultSteps}, runs)
+	if !isShown {
+		return nil
+	}
+	answer, err := m.app.Advisor().Recommend(ctx, settings, nil)
+	if err != nil {
+		return err
+	}
+	own := 0.0
+	for _, w := range answer.GetWeights() {
+		if w.GetOrigin() == "own prior" {
+			own += w.GetShare()
+		}
+	}
+	s.Influence = append(s.Influence, Influence{Runs: runs, Own: own, Peers: max(0, 1-own)})
+	return nil
 }
 
 // describe says what the member gave and got.

@@ -33,7 +33,7 @@ func Showcase(ctx context.Context, o Options, visit func([]Daemon) error) (err e
 	if err != nil {
 		return err
 	}
-	newcomer, err := openNode(ctx, o.Dir, Newcomer, share.Both, nil, true)
+	newcomer, err := openNode(ctx, o.Dir, nodeOptions{name: Newcomer, mode: share.Both, api: true}, nil)
 	if err != nil {
 		return err
 	}

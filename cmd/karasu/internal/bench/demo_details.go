@@ -49,7 +49,7 @@ func printPair(w *bytes.Buffer, network, solo demo.Search) {
 			parts = append(parts, fmt.Sprintf("%s %s", report.Clean(x.Organisation), report.Percent(x.Share)))
 		}
 	}
-	fmt.Fprintf(w, "\nThe answer with the network is based on: %s\n", strings.Join(parts, ", "))
+	fmt.Fprintf(w, "\nWeights of the ensemble that chooses the trials: %s\n", strings.Join(parts, ", "))
 }
 
 // ratioChart draws both traces; runs before the first valid one count as [notYet].

@@ -20,11 +20,15 @@ func printDemo(w *bytes.Buffer, r demoReport, details bool) {
 	}
 	printOrganisations(w, r.Organisations)
 	printSearches(w, r.Searches)
+	printInfluence(w, r.Searches)
 	if r.Growth != nil {
 		printGrowth(w, r.Growth)
 	}
 	if r.Predictions != nil {
 		printPredictions(w, r.Predictions)
+	}
+	if r.NewJobs != nil {
+		printNewJobs(w, r.NewJobs)
 	}
 	if r.Checkpoint != nil {
 		printCheckpoint(w, r.Checkpoint)
@@ -111,6 +115,13 @@ func meanRatio(searches []demo.Search, mode string, runs int) float64 {
 func printPredictions(w *bytes.Buffer, p *demo.Predictions) {
 	fmt.Fprintf(w, "\nPredict: after running %s on one size each, it predicts %s (karasu predict).\n", report.Counted(p.Jobs, "job"), report.Counted(p.Sizes, "other size"))
 	fmt.Fprintf(w, "The mean error of the runtime is %s with peers, and %s alone.\n", report.Percent(p.NetworkError), report.Percent(p.SoloError))
+}
+
+func printNewJobs(w *bytes.Buffer, p *demo.NewJobs) {
+	fmt.Fprintf(w, "\nA further peer, %s, opts in to publishing a runtime model of its %s. From those weights alone, the newcomer\n", p.Peer, report.Counted(p.PeerJobs, p.Algorithm+" job"))
+	fmt.Fprintf(w, "predicts %s for a job of %s that it has never run, on %s. The run takes %s.\n",
+		report.Seconds(p.First.PredictedSeconds), report.Size(p.First.InputBytes), p.First.Configuration, report.Seconds(p.First.ActualSeconds))
+	fmt.Fprintf(w, "Over %s of %s, the mean error is %s. Alone, it cannot predict them.\n", report.Counted(p.Sizes, "run"), report.Counted(p.Jobs, "such job"), report.Percent(p.Error))
 }
 
 func printCheckpoint(w *bytes.Buffer, c *demo.Checkpoint) {
