@@ -60,12 +60,12 @@ func Main() {
 type cli struct {
 	cmdutil.Globals
 
-	Analyze    analyze.Cmd         `cmd:"" help:"Find wasteful Spark jobs in event logs. Needs no setup." heading:"Size and tune jobs"`
-	Recommend  search.RecommendCmd `cmd:"" help:"Choose a size now from your runs and peers'. Starts nothing."`
+	Analyze    analyze.Cmd         `cmd:"" help:"Find wasteful Spark jobs in event logs, and what to set." heading:"Size and tune jobs"`
+	Recommend  search.RecommendCmd `cmd:"" help:"Choose a size from your runs and peers', without running the job."`
 	Run        tune.RunCmd         `cmd:"" help:"Start a production job, and tune its size from run to run."`
 	Tune       tune.Cmd            `cmd:"" help:"Show what karasu run has saved; pause, pin or bound its tuning."`
 	Predict    predict.Cmd         `cmd:"" help:"Predict the runtime and cost of a job on any cluster."`
-	Search     search.Cmd          `cmd:"" help:"Find the best size in a few trial runs."`
+	Search     search.Cmd          `cmd:"" help:"Find the best size in a few trials, or how far a Slurm job scales."`
 	Checkpoint checkpoint.Cmd      `cmd:"" help:"Choose which stage outputs to persist."`
 	Elastic    elastic.Cmd         `cmd:"" help:"Size and scale distributed training jobs."`
 	UI         ui.Cmd              `cmd:"" name:"ui" help:"Show jobs, training, network and sharing in a browser."`
@@ -226,7 +226,7 @@ func newParser(c *cli, stdout, stderr io.Writer, ignored ...string) (*kong.Kong,
 	return kong.New(c,
 		kong.IgnoreFields(ignored...),
 		kong.Name("karasu"),
-		kong.Description("Size Spark and training jobs from your own runs and peers' published summaries."),
+		kong.Description("Size Spark, Slurm and training jobs from your runs and peers' summaries."),
 		kong.Help(printHelp),
 		kong.PostBuild(applySpellings),
 		cmdutil.DurationMapper(),

@@ -14,9 +14,10 @@ var firstPage = []struct {
 	heading  string
 	commands []string
 }{
-	{"Get started", []string{"demo", "init", "daemon", "import", "join", "share"}},
-	{"Choose a job's size", []string{"analyze", "recommend", "search", "run"}},
-	{"Plan ahead", []string{"predict", "checkpoint", "elastic"}},
+	{"Start here; these need no set-up", []string{"recommend", "search", "analyze", "import", "demo"}},
+	{"Use a job's history", []string{"run", "predict", "checkpoint", "elastic"}},
+	{"Learn from other organisations", []string{"join", "share"}},
+	{"Serve a team or a site", []string{"init", "daemon"}},
 }
 
 const firstPageFooter = `
