@@ -2,14 +2,21 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+)
+
+const (
+	manualRoot = "../../.."
+	tutorial   = "docs/getting-started.md"
 )
 
 // untilTestTimeout is for commands whose time depends on the machine, such as the demo. It ends shortly
@@ -24,51 +31,171 @@ func untilTestTimeout(t *testing.T) context.Context {
 	return ctx
 }
 
+// example is an sh or console block of the manual.
+type example struct {
+	commands string
+	// shown are the lines of output in a console block, in which "..." stands for any text.
+	shown     []string
+	isConsole bool
+}
+
+func readPage(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(manualRoot, page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func examplesOf(text string) (all []example) {
+	block := regexp.MustCompile("(?ms)^```(sh|console)\n(.*?)^```")
+	built := strings.NewReplacer("go run ./cmd/karasu", "karasu", "go install ./cmd/karasu", ":") // by TestMain
+	for _, b := range block.FindAllStringSubmatch(text, -1) {
+		e := example{isConsole: b[1] == "console"}
+		for line := range strings.Lines(b[2]) {
+			command, hasPrompt := strings.CutPrefix(line, "$ ")
+			isContinued := strings.HasSuffix(e.commands, "\\\n")
+			if hasPrompt || isContinued || !e.isConsole {
+				e.commands += built.Replace(command)
+			} else if strings.TrimSpace(line) != "..." {
+				e.shown = append(e.shown, strings.TrimSuffix(line, "\n"))
+			}
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// session is a shell script that runs examples as one user, and checks their output.
+type session struct {
+	script   strings.Builder
+	examples []example
+}
+
+func (s *session) add(e example) {
+	fmt.Fprintf(&s.script, "{\n%s} >\"$HOME/output-%d\" 2>&1 || { cat \"$HOME/output-%[2]d\"; exit 1; }\n", e.commands, len(s.examples))
+	s.examples = append(s.examples, e)
+}
+
+// run runs the script in the repository, and returns the user's home directory.
+func (s *session) run(t *testing.T) (home string) {
+	t.Helper()
+	home = newHome(t, "manual").home
+	if err := os.MkdirAll(home, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { stopPersonalDaemons(home) })
+	const stopJobs = "trap 'for job in $(jobs -p); do kill $job; done; wait' EXIT\n"
+	shell := exec.CommandContext(untilTestTimeout(t), "bash", "-ec", stopJobs+s.script.String())
+	shell.Dir = manualRoot
+	shell.Env = []string{"HOME=" + home, "TMPDIR=" + filepath.Dir(home), "PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH")}
+	shell.Cancel = func() error { return shell.Process.Signal(syscall.SIGTERM) }
+	shell.WaitDelay = waitLimit
+	if out, err := shell.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for i, e := range s.examples {
+		out, err := os.ReadFile(filepath.Join(home, fmt.Sprint("output-", i)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if line, found := firstMissing(e.shown, string(out)); found {
+			t.Errorf("%sdoes not print %q at that place:\n%s", e.commands, line, out)
+		}
+	}
+	return home
+}
+
+// varying matches what differs between runs: peer IDs, hashes, and the dates and times of today.
+var varying = regexp.MustCompile(`12D3KooW\w+|\b[0-9a-f]{8}(?:[0-9a-f]{24})?\b|\d{4}-\d\d-\d\d \d\d:\d\d(?::\d\d)? UTC`)
+
+// firstMissing returns the first shown line that the output does not have after the earlier ones.
+func firstMissing(shown []string, output string) (line string, found bool) {
+	lines := strings.Split(output, "\n")
+	for _, want := range shown {
+		pattern := regexp.QuoteMeta(varying.ReplaceAllString(want, "..."))
+		matches := regexp.MustCompile("^" + strings.ReplaceAll(pattern, `\.\.\.`, ".*") + "$").MatchString
+		i := slices.IndexFunc(lines, matches)
+		if i < 0 {
+			return want, true
+		}
+		lines = lines[i+1:]
+	}
+	return "", false
+}
+
 // TestManualCommands runs the sh and console blocks of the first pages that a user reads,
 // and compares the output that console blocks show.
 func TestManualCommands(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
 	}
-	const root = "../../.."
-	block := regexp.MustCompile("(?ms)^```(sh|console)\n(.*?)^```")
-	built := strings.NewReplacer("go run ./cmd/karasu", "karasu", "go install ./cmd/karasu", "") // by TestMain
-	for _, page := range []string{"README.md", "docs/getting-started.md"} {
+	for _, page := range []string{"README.md", tutorial} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			text, err := os.ReadFile(filepath.Join(root, page))
-			if err != nil {
-				t.Fatal(err)
+			var s session
+			for _, e := range examplesOf(readPage(t, page)) {
+				s.add(e)
 			}
-			script := "trap 'for job in $(jobs -p); do kill $job; done; wait' EXIT\n"
-			want := []string{"--conf spark."}
-			for _, b := range block.FindAllStringSubmatch(string(text), -1) {
-				for line := range strings.Lines(b[2]) {
-					if command, prompt := strings.CutPrefix(line, "$ "); prompt || b[1] == "sh" {
-						script += built.Replace(command)
-					} else if line != "...\n" {
-						want = append(want, line)
-					}
-				}
+			if !slices.ContainsFunc(s.examples, func(e example) bool { return len(e.shown) > 0 }) {
+				t.Fatal("the page shows no output")
 			}
-			home := newHome(t, "manual").home
-			t.Cleanup(func() { stopPersonalDaemons(home) })
-			shell := exec.CommandContext(untilTestTimeout(t), "bash", "-ec", script)
-			shell.Dir = root
-			shell.Env = []string{"HOME=" + home, "TMPDIR=" + filepath.Dir(home), "PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH")}
-			shell.Cancel = func() error { return shell.Process.Signal(syscall.SIGTERM) }
-			shell.WaitDelay = waitLimit
-			out, err := shell.CombinedOutput()
-			if err != nil {
-				t.Fatalf("%v\n%s", err, out)
-			}
-			for _, line := range want {
-				if !strings.Contains(string(out), line) {
-					t.Fatalf("the output lacks %q:\n%s", line, out)
-				}
+			s.run(t)
+		})
+	}
+}
+
+// TestGuideCommands runs the console blocks of every guide. The script testdata/guides/NAME.sh prepares
+// what a guide assumes. Its line "block COMMAND" runs the next block that begins so, and "skip COMMAND" omits it.
+func TestGuideCommands(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts daemons")
+	}
+	guides, err := filepath.Glob(manualRoot + "/docs/guides/*.md")
+	if err != nil || len(guides) == 0 {
+		t.Fatalf("no guides: %v", err)
+	}
+	for _, path := range guides {
+		name := strings.TrimSuffix(filepath.Base(path), ".md")
+		blocks := slices.DeleteFunc(examplesOf(readPage(t, "docs/guides/"+name+".md")), func(e example) bool { return !e.isConsole })
+		if len(blocks) == 0 {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if s := guideSession(t, name, blocks); len(s.examples) > 0 {
+				s.run(t)
 			}
 		})
 	}
+}
+
+// guideSession fills a guide's script with its blocks, and fails if the script misses one.
+func guideSession(t *testing.T, name string, blocks []example) *session {
+	t.Helper()
+	const folder = "cmd/karasu/e2e/testdata/guides/"
+	s := &session{}
+	s.script.WriteString(readPage(t, folder+"common.sh"))
+	for line := range strings.Lines(readPage(t, folder+name+".sh")) {
+		verb, command, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if verb != "block" && verb != "skip" {
+			s.script.WriteString(line)
+			continue
+		}
+		i := slices.IndexFunc(blocks, func(e example) bool { return strings.HasPrefix(e.commands, command) })
+		if i < 0 {
+			t.Fatalf("no further console block begins with %q", command)
+		}
+		if verb == "block" {
+			s.add(blocks[i])
+		}
+		blocks = slices.Delete(blocks, i, i+1)
+	}
+	for _, e := range blocks {
+		t.Errorf("%s%s.sh neither runs nor skips:\n%s", folder, name, e.commands)
+	}
+	return s
 }
 
 // stopPersonalDaemons stops the daemons of a user's own home, and of the temporary homes beside it.

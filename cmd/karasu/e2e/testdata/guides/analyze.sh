@@ -1,0 +1,3 @@
+block karasu analyze
+block karasu analyze
+block karasu analyze

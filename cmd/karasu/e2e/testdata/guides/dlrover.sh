@@ -1,0 +1,2 @@
+# This needs DLRover.
+skip pip install

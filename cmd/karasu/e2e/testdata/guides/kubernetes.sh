@@ -1,0 +1,2 @@
+# This needs Kubernetes.
+skip kubectl

@@ -1,0 +1,2 @@
+# This needs a hub and NAT.
+skip karasu doctor

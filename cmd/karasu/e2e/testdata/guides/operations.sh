@@ -1,0 +1,3 @@
+organisation acme
+block karasu doctor
+block karasu backup

@@ -1,0 +1,5 @@
+organisation acme
+shoppers
+karasu share publish
+block karasu share preview
+block karasu share retract

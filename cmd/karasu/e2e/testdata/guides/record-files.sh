@@ -1,0 +1,5 @@
+organisation north
+shoppers
+block karasu records export
+personal south
+block karasu records import

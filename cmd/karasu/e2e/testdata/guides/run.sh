@@ -1,0 +1,2 @@
+# This follows eight runs on a Spark cluster.
+skip karasu tune status

@@ -1,0 +1,2 @@
+# This serves a browser until it is interrupted.
+skip karasu demo --ui
