@@ -104,6 +104,14 @@ func (l *Launcher) Refusal(c model.Configuration) string {
 	return refusalOf(l.command, wire.FromConfiguration(c))
 }
 
+// TimeLimitSeconds returns the time limit that a Slurm job states, or 0.
+func (l *Launcher) TimeLimitSeconds() float64 {
+	if c, onSlurm := l.command.(*slurmCommand); onSlurm {
+		return c.own.TimeLimitSeconds()
+	}
+	return 0
+}
+
 // CanSelect reports whether a command of Slurm can be made to run on a machine type.
 func (l *Launcher) CanSelect(machineType string) bool {
 	node, _ := l.job.Site.nodeOf(machineType)

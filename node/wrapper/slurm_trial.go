@@ -2,6 +2,8 @@ package wrapper
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -31,7 +33,23 @@ func (s *supervisor) runOnSlurm(ctx context.Context, job *Job) Ending {
 	if end.Kind == Completed || end.Kind == Failed {
 		s.addStatedRuntime(&end)
 	}
+	if end.Slurm != nil {
+		end.Slurm.Submitted = s.trial.withoutOtherTrials(f.job.Submitted(ctx, f.status))
+	}
 	return end
+}
+
+// withoutOtherTrials removes the jobs of the trial's search from some IDs, and keeps as many as an [Ending] has room for.
+func (t *Trial) withoutOtherTrials(ids []string) []string {
+	const maxIDs = 100
+	journal := filepath.Dir(t.dir)
+	folders, _ := os.ReadDir(journal) // without it, more jobs are named
+	for _, folder := range folders {
+		if job := (&Trial{filepath.Join(journal, folder.Name())}).slurmJob(); job != nil {
+			ids = slices.DeleteFunc(ids, func(id string) bool { return id == job.ID })
+		}
+	}
+	return ids[:min(len(ids), maxIDs)]
 }
 
 // endLauncher ends a command that outlasts its job, as salloc does after a time limit.

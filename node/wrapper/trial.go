@@ -1,6 +1,7 @@
 package wrapper
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -255,6 +256,14 @@ type Ending struct {
 	FailedStep bool
 	// Slurm is the record of a Slurm job that has run, or nil. It is for the methods of [Launcher].
 	Slurm *slurm.Record `json:",omitempty"`
+}
+
+// HeldSeconds returns the time for which a Slurm job held its allocation, even if it added no run.
+func (e Ending) HeldSeconds() float64 {
+	if e.Slurm == nil {
+		return 0
+	}
+	return cmp.Or(e.Slurm.ElapsedSeconds, e.WallSeconds) // earlier releases stored only the second
 }
 
 // OutputFile returns the path of a Slurm job's output, or "".

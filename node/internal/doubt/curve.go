@@ -43,7 +43,17 @@ func OfCurve(points []model.Point, style model.Style) (doubts []Doubt) {
 		}
 	}
 	superlinear := func(c curve) (Doubt, bool) { return c.superlinear(style) }
-	return slices.Concat(ofHalf(doubling, flat), ofHalf(curves, superlinear), oneSize(points, style))
+	return slices.Concat(ofHalf(doubling, flat), ofHalf(curves, superlinear), oneSize(points, style), unfinished(points, style))
+}
+
+// unfinished doubts a simulation that was stopped on several sizes, and completed on none. Its times are those of its limit.
+func unfinished(points []model.Point, style model.Style) []Doubt {
+	stopped := slices.DeleteFunc(slices.Clone(points), func(p model.Point) bool { return !p.IsBound() })
+	hasCompleted := slices.ContainsFunc(points, func(p model.Point) bool { return p.OK > 0 })
+	if style != model.ComputeBound || hasCompleted || len(stopped) < 2 {
+		return nil
+	}
+	return []Doubt{{Kind: Unfinished, Finding: fmt.Sprintf("the job reached a time limit on %d sizes, and completed on none", len(stopped)), Provisional: true}}
 }
 
 // oneSize doubts a simulation that ran on one size, and failed on several others of that machine type.

@@ -22,6 +22,8 @@ const (
 	Superlinear Kind = "superlinear"
 	// OneSize curves have one completed size, and several failed ones.
 	OneSize Kind = "one-size"
+	// Unfinished curves have only runs that reached a time limit.
+	Unfinished Kind = "unfinished"
 	// Stated doubts come from the source of a run: see [model.Run].
 	Stated Kind = "stated"
 	// Usage doubts also come from the source: the runtimes are right, but the job may not have used what its sizes say.

@@ -38,6 +38,13 @@ func firstStopped(points []model.Point) []model.Point {
 	return points
 }
 
+func allStopped(points []model.Point) []model.Point {
+	for i := range points {
+		firstStopped(points[i:])
+	}
+	return points
+}
+
 func kindOf(points []model.Point, style model.Style) Kind {
 	for _, d := range OfCurve(points, style) {
 		return d.Kind
@@ -57,6 +64,7 @@ func TestCurves(t *testing.T) {
 		"a rate as seconds":    {doubling(1.9, 3.6, 6.6, 11), model.Caching, Flat},
 		"a hidden crash":       {doubling(61, 14, 14), model.ComputeBound, Superlinear},
 		"a checkpoint":         {doubling(49, 2.5, 1.7), model.ComputeBound, Superlinear},
+		"only time limits":     {allStopped(doubling(60, 60, 60)), model.ComputeBound, Unfinished},
 		"oversized machines":   {append(doubling(100, 60), larger(doubling(49, 50))...), model.Caching, ""},
 		"one wrong study":      {append(doubling(100, 60), larger(doubling(49, 50))...), model.ComputeBound, Flat},
 		"flat from the start":  {append(doubling(49, 50), larger(doubling(49, 40))...), model.Caching, Flat},

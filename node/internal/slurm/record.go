@@ -31,12 +31,17 @@ type Record struct {
 	CPUSeconds float64
 	// BusyGPUs is the highest utilisation of any step, where 1 is one GPU. Slurm records it from release 23.02.
 	BusyGPUs float64
+	// ElapsedSeconds is the time for which the job's last attempt held its allocation.
+	ElapsedSeconds float64 `json:",omitempty"`
+	// Submitted is the result of [Job.Submitted], if the caller has asked for it.
+	Submitted []string `json:",omitempty"`
 }
 
 // Record reads that of a job whose status is final.
 func (j *Job) Record(ctx context.Context, s Status) Record {
 	got := parseResources(s.resources)
 	r := Record{Partition: s.Partition, Nodes: s.Nodes, CPUs: int(got["cpu"]), GPUs: int(got["gres/gpu"]), MemoryGiB: got["mem"] / 1024}
+	r.ElapsedSeconds = s.ElapsedSeconds
 	details, _ := j.Client.run(ctx, "scontrol", "show", "job", j.ID)
 	for _, line := range details {
 		if path, found := strings.CutPrefix(strings.TrimSpace(line), "StdOut="); found {

@@ -117,7 +117,7 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		return err
 	}
 	a.NotePrices(state.GetSettings(), state.GetNext().GetPrediction())
-	c.introduce(a, launcher, state, runner.Spent())
+	c.introduce(a, launcher, state, runner)
 	if note := state.GetNext().GetFrameworkNote(); note != "" {
 		a.Note("%s", report.Clean(note))
 	}
@@ -221,7 +221,8 @@ func repeatableInput(a *cmdutil.App) io.Reader {
 }
 
 // introduce says what is about to happen, unless the search has nothing left to try.
-func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, spent trials.Spending) {
+func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, runner *trials.Runner) {
+	spent := runner.Spent()
 	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeAim(state.GetSettings()),
 		report.Counted(state.GetCandidates(), "configuration"), describeMethod(state.GetSettings()))
 	if peers := state.GetPeers(); peers != "" {
@@ -243,6 +244,9 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		money = "the limit for all trials is " + report.Dollars(c.maxCostUSD()) + " (--max-cost)"
 	}
 	a.Note("the command will run up to %s (--max-runs), so its job must be safe to repeat; %s", report.Counted(left, "time"), money)
+	if launcher.Slurm {
+		a.Note("%s", runner.DescribeWorstCost())
+	}
 	if launcher.HidesSlurm && !launcher.Trusted() {
 		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is held from publication, " +
 			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")

@@ -68,11 +68,11 @@ func (c searchRunCmd) trialIDs(a *cmdutil.App, dataset string) (ids []string, _ 
 	return ids, nil
 }
 
-// restartLine returns the user's command with --restart.
-func (c searchRunCmd) restartLine() string {
+// restartLine returns the user's command with further flags and --restart.
+func (c searchRunCmd) restartLine(further ...string) string {
 	flags := slices.Clone(c.words[:len(c.words)-len(c.Command)])
 	flags = slices.DeleteFunc(flags, func(word string) bool { return word == "--" || word == "--restart" })
-	return shellLine(slices.Concat([]string{"karasu"}, flags, []string{"--restart", "--"}, c.Command))
+	return shellLine(slices.Concat([]string{"karasu"}, flags, further, []string{"--restart", "--"}, c.Command))
 }
 
 func (c searchRunCmd) describeChange(measured *trials.Measured) string {

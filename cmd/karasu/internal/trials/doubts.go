@@ -44,11 +44,11 @@ func (r *Runner) futility() string {
 	if !r.isStudy() {
 		return ""
 	}
-	if pattern := r.failurePattern(); pattern != "" {
+	if pattern := cmp.Or(r.timeLimitPattern(), r.failurePattern()); pattern != "" {
 		return pattern
 	}
 	isFinal := func(d *karasuv1.Doubt) bool {
-		isAboutFailures := d.GetKind() == "one-size" // the job may only need more memory, so their pattern decides
+		isAboutFailures := d.GetKind() == "one-size" || d.GetKind() == "unfinished" // a larger size may complete, so their pattern decides
 		mayStillPass := d.GetProvisional() && r.Spent().Trials < maxFutileTrials
 		awaitsRepeat := d.GetKind() == "superlinear" && r.state.GetNext().GetRepeat() // the first trial may have been slow
 		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !d.GetConcernsOnlyPeers()
@@ -77,7 +77,7 @@ func (r *Runner) unitHint() string {
 func (r *Runner) failurePattern() string {
 	completed := map[model.Configuration]bool{}
 	for _, step := range r.state.GetSteps() {
-		if run := step.GetRun(); run.GetOutcome() != karasuv1.Outcome_OUTCOME_FAILED {
+		if run := step.GetRun(); run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
 			completed[configuration(run.GetConfiguration())] = true
 		}
 	}

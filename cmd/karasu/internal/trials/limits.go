@@ -1,7 +1,6 @@
 package trials
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -288,11 +287,6 @@ func CostOf(step *karasuv1.SearchStep, priced bool) float64 {
 		return step.GetCostUsd()
 	}
 	return step.GetCoreHours()
-}
-
-// costAfter estimates what a trial cost that has no run with a runtime.
-func (t *trial) costAfter() float64 {
-	return t.Estimate.CostPerSecond * cmp.Or(t.ending.StatedSeconds, t.ending.WallSeconds)
 }
 
 func (r *Runner) noteRefusal(c model.Configuration) {

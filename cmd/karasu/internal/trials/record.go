@@ -33,7 +33,7 @@ func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Executio
 	step := state.GetSteps()[index]
 	run, ranOn := step.GetRun(), configuration(step.GetRun().GetConfiguration())
 	r.refusals, r.disruptions = 0, 0
-	t.Outcome, t.Cost = wire.ToOutcome(run.GetOutcome()), cmp.Or(CostOf(step, Priced(state)), t.costAfter())
+	t.Outcome, t.Cost = wire.ToOutcome(run.GetOutcome()), r.charge(t, step)
 	if t.Outcome == model.OK {
 		t.OverheadSeconds = max(t.ending.WallSeconds-run.GetRuntimeSeconds(), 0)
 	}
@@ -49,6 +49,8 @@ func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Executio
 	switch {
 	case t.Outcome == model.Failed && t.OnSlurm():
 		r.Note("%s%s", t.ending.Note, seeOutput(t))
+	case t.Outcome == model.Timeout && r.mayTimeOut(asked):
+		r.Note("smaller sizes than %d may reach the time limit too, so they are skipped", r.productionSize(r.timeouts()))
 	case gotFewer:
 		r.Note("the job asked for %s but used only %s, so larger sizes are skipped", asked, ranOn)
 	case ranOn != asked:

@@ -30,6 +30,7 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 		return err
 	}
 	r.readTermination(t)
+	r.noteSubmitted(t)
 	logs, expected := t.Logs(ctx, t.ending)
 	switch kind, why := r.judge(t, logs, expected); {
 	case t.Phase == held && !r.confirms(t), kind == wrapper.NeverLaunched:
@@ -45,7 +46,7 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 		}
 		return r.record(ctx, t, logs)
 	default:
-		t.Cost = t.costAfter()
+		t.Cost = r.charge(t, nil)
 		if err := r.close(ctx, t); err != nil {
 			return err
 		}

@@ -78,6 +78,10 @@ type Result struct {
 	Futility string
 	// Changed is as in [Runner.Changed].
 	Changed *Measured
+	// RunsToLimit is true if the futility is that the job reaches its time limit.
+	RunsToLimit bool
+	// SubmittedJobs are the IDs of the Slurm jobs that came from the nodes of the trials.
+	SubmittedJobs []string
 }
 
 // Runner runs the trials of one search. It is not safe for concurrent use.
@@ -149,6 +153,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 			r.running = without(r.running, t)
 			r.fail(r.settle(ctx, t))
 			r.fail(r.reconsiderSkipped(ctx))
+			r.fail(r.reconsiderSlow(ctx, t))
 			r.fail(r.retryCrowded(ctx))
 			r.fail(r.tryOwnSize(ctx))
 			r.renewLimits()
@@ -165,6 +170,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 	}
 	result := Result{State: r.state, End: end, Signal: r.signal, Best: r.best(), Spent: r.Spent()}
 	result.Launcher, result.Futility, result.Changed = r.Launch.Launcher, r.futility(), r.Changed()
+	result.RunsToLimit, result.SubmittedJobs = r.timeLimitPattern() != "", r.submittedJobs()
 	if r.signal != nil {
 		result.End = Interrupted
 	}
@@ -309,7 +315,7 @@ func (r *Runner) obstacle() End {
 		return Refused
 	case r.begun() >= r.Limits.Runs:
 		return RunLimit
-	case r.available(suggested(next)) && !r.affordable(r.estimate(next)):
+	case r.isWorthATrial(suggested(next)) && !r.affordable(r.estimate(next)):
 		return CostLimit
 	}
 	return ""
@@ -335,7 +341,7 @@ func (r *Runner) startNext(ctx context.Context) error {
 		return err
 	}
 	r.noteRefusal(t.Configuration)
-	if !r.available(t.Configuration) || r.interrupted() {
+	if !r.isWorthATrial(t.Configuration) || r.interrupted() {
 		return nil
 	}
 	launch := r.Launch

@@ -1,0 +1,87 @@
+package trials
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+const (
+	secondsPerHour = 3600
+	// maxRunsPerSize is the first run on a size, and the repeat that a search may ask for.
+	maxRunsPerSize = 2
+)
+
+// charge returns what a trial that has ended cost, in the unit of [Spending]. step is its run, or nil.
+// A Slurm job costs the time for which it held its allocation, whatever runtime it states.
+func (r *Runner) charge(t *trial, step *karasuv1.SearchStep) float64 {
+	priced, held := Priced(r.state), t.ending.Slurm
+	ofRun := CostOf(step, priced)
+	switch {
+	case held == nil:
+		return cmp.Or(ofRun, t.Estimate.CostPerSecond*cmp.Or(t.ending.StatedSeconds, t.ending.WallSeconds))
+	case !priced && held.CPUs > 0:
+		return float64(held.CPUs) * t.ending.HeldSeconds() / secondsPerHour
+	case ofRun > 0:
+		return ofRun / step.GetRun().GetRuntimeSeconds() * t.ending.HeldSeconds()
+	}
+	return t.Estimate.CostPerSecond * t.ending.HeldSeconds()
+}
+
+// DescribeWorstCost says what the remaining trials of a Slurm job cost if each runs to its time limit.
+func (r *Runner) DescribeWorstCost() string {
+	seconds := r.Launch.Launcher.TimeLimitSeconds()
+	if seconds == 0 {
+		return "the job states no time limit, so only that of its partition bounds the cost of a trial"
+	}
+	var cores []float64
+	for _, c := range candidates(r.state.GetSettings()) {
+		if r.available(c) {
+			runsLeft := max(maxRunsPerSize-len(stepsOn(r.state, c)), 0)
+			cores = append(cores, slices.Repeat([]float64{r.coresOf(c)}, runsLeft)...)
+		}
+	}
+	slices.Sort(cores)
+	slices.Reverse(cores)
+	cores = cores[:min(len(cores), r.Limits.Runs-r.begun())]
+	total := 0.0
+	for _, n := range cores {
+		total += n
+	}
+	text := "a trial can take " + report.Seconds(seconds)
+	next := suggested(r.state.GetNext())
+	if total == 0 || r.coresOf(next) == 0 {
+		return text
+	}
+	coreHours := func(cores float64) string { return Amount(cores*seconds/secondsPerHour, false) }
+	return fmt.Sprintf("%s, which is %s on %s; at worst, %s on the largest sizes would cost %s",
+		text, coreHours(r.coresOf(next)), next, report.Counted(len(cores), "trial"), coreHours(total))
+}
+
+// coresOf returns the CPUs of a configuration, or 0 if they are unknown.
+func (r *Runner) coresOf(c model.Configuration) float64 {
+	site := r.Launch.Launcher.Site()
+	if site.Catalog != nil {
+		if machine, known := site.Catalog.ResourcesOf(site.Infrastructure, c.MachineType); known {
+			return machine.VCPUs * float64(c.ScaleOut)
+		}
+	}
+	return 0
+}
+
+// candidates returns the configurations that a search's settings list.
+func candidates(s *karasuv1.SearchSettings) (all []model.Configuration) {
+	for _, c := range s.GetConfigurations() {
+		all = append(all, configuration(c))
+	}
+	for _, name := range s.GetMachineTypes() {
+		for _, n := range s.GetScaleOuts() {
+			all = append(all, model.Configuration{MachineType: name, ScaleOut: int(n)})
+		}
+	}
+	return all
+}
