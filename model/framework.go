@@ -58,6 +58,13 @@ var frameworkTable = []struct {
 	{Framework: Framework{Name: "sge", Style: ComputeBound, Scheduler: true}},
 }
 
+// progressTable has the programs whose output shows their steps. See [ProgressOf].
+var progressTable = map[string]struct{ line, after string }{
+	"gromacs":  {line: `^ +Step +Time\n +(\d+) |step (\d+), (?:will finish|remaining wall)`}, // the second is from mdrun -v
+	"lammps":   {line: `^ *(\d+)(?: +-?\d[\d.e+-]*)+ *\n|^-+ Step +(\d+) -+ CPU`, after: `^(?: *|-+ )Step `},
+	"openfoam": {line: `^ExecutionTime = `},
+}
+
 var frameworksByName, frameworksByProgram = indexFrameworks()
 
 func indexFrameworks() (byName, byProgram map[string]Framework) {
@@ -87,13 +94,27 @@ func FrameworkOf(label string) Framework {
 			return row.Framework
 		}
 	}
+	name := builtinNameIn(label)
+	return cmp.Or(FrameworkNamed(name), FrameworkOfProgram(name))
+}
+
+// ProgressOf returns a regular expression for a line that a program prints as it takes steps, or "". The first group
+// that matches is the step; without one, each line is a step. Such lines count only from the first match of after.
+// The label is as in [FrameworkOf].
+func ProgressOf(label string) (line, after string) {
+	row := progressTable[builtinNameIn(label)]
+	return row.line, row.after
+}
+
+// builtinNameIn returns the framework or program that a label names before any version, or "".
+func builtinNameIn(label string) string {
 	joined := strings.ReplaceAll(label, "-", "")
 	for end := len(joined); end > 0; end-- {
 		name, rest := joined[:end], joined[end:]
 		restIsVersion := rest == "" || rest[0] >= '0' && rest[0] <= '9'
 		if f := cmp.Or(FrameworkNamed(name), FrameworkOfProgram(name)); f.Known() && restIsVersion {
-			return f
+			return name
 		}
 	}
-	return Framework{}
+	return ""
 }

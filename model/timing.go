@@ -23,9 +23,11 @@ const (
 	TimingClockGap
 	// TimingUnstated is the runtime of a trial that could have stated one, and did not.
 	TimingUnstated
+	// TimingExtrapolated is a runtime that follows from the speed of a short trial. No run took that long.
+	TimingExtrapolated
 )
 
-var timingNames = []string{"measured", "stated", "restarted", "ambiguous", "clock-gap", "unstated"}
+var timingNames = []string{"measured", "stated", "restarted", "ambiguous", "clock-gap", "unstated", "extrapolated"}
 
 // Partial reports whether the runtime may not cover the whole run. Such a run is no measurement.
 func (t Timing) Partial() bool {
@@ -34,7 +36,7 @@ func (t Timing) Partial() bool {
 
 func (t Timing) known() bool { return t >= 0 && int(t) < len(timingNames) }
 
-// String returns measured, stated, restarted, ambiguous, clock-gap or unstated.
+// String returns measured, stated, restarted, ambiguous, clock-gap, unstated or extrapolated.
 func (t Timing) String() string {
 	if !t.known() {
 		return fmt.Sprintf("timing(%d)", int(t))

@@ -101,6 +101,25 @@ func (w Workload) PerUnit() Workload {
 // never published, and no other job's are derived from them.
 func (w Workload) IsPerUnit() bool { return strings.HasSuffix(w.Dataset, perUnitMark) }
 
+// perStepMark ends the dataset of short trials for which the work of a real run is unknown.
+const perStepMark = "short trials " + perUnitMark
+
+// PerStep returns the workload of short trials whose runtimes are for some number of steps. Such a workload
+// [Workload.IsPerUnit], but has the job of the real runs.
+func (w Workload) PerStep() Workload {
+	w.Dataset = strings.TrimSpace(w.WholeRun().Dataset + " " + perStepMark)
+	return w
+}
+
+// IsPerStep reports whether the workload is a result of [Workload.PerStep].
+func (w Workload) IsPerStep() bool { return strings.HasSuffix(w.Dataset, perStepMark) }
+
+// WholeRun reverses [Workload.PerStep], and returns any other workload as it is.
+func (w Workload) WholeRun() Workload {
+	w.Dataset = strings.TrimSpace(strings.TrimSuffix(w.Dataset, perStepMark))
+	return w
+}
+
 // NormalizeName trims spaces and applies Unicode normalisation form C.
 func NormalizeName(s string) string { return norm.NFC.String(strings.TrimSpace(s)) }
 

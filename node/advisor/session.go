@@ -51,6 +51,9 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 	if err != nil {
 		return nil, err
 	}
+	if err := checkLimits(stated, r.workload); err != nil {
+		return nil, err
+	}
 	w, t := r.workload, &session{stated: jobs.WithGoal(nil, stated)}
 	unlock, err := a.searches.Lock(ctx, w.Job)
 	if err != nil {

@@ -37,6 +37,9 @@ type charge struct {
 }
 
 func (s *Service) charge(r *model.Run) (c charge) {
+	if r.Timing == model.TimingExtrapolated { // nobody paid for that runtime
+		return charge{priced: true}
+	}
 	if !r.Start.IsZero() {
 		c.start, c.end = r.Start.UnixMilli(), r.Start.Add(r.Runtime()).UnixMilli()
 	}

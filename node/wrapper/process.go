@@ -102,7 +102,7 @@ type process struct {
 func (j *Job) start(ctx context.Context, argv, env []string, attributes *syscall.SysProcAttr) (*process, ending) {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // running the user's command is the purpose
 	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), j.Stdin, j.Stdout, j.Stderr
-	cmd.SysProcAttr = attributes
+	cmd.Dir, cmd.SysProcAttr = j.dir, attributes
 	p := &process{cmd: cmd, done: make(chan struct{})}
 	if _, program := splitPrefix(argv); j.Detached == nil && waitsForDatabricks(program) {
 		p.printed = new(databricksRun)

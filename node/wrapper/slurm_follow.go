@@ -332,10 +332,10 @@ func (f *follower) awaitAnswer(err error) (_ Ending, ended bool) {
 func (f *follower) awaitCancellation(ctx context.Context) (_ Ending, ended bool) {
 	c := f.cancellation
 	if !c.sent {
-		if err := f.job.Cancel(ctx); err != nil {
+		var err error
+		if c.sent, err = f.job.Cancel(ctx, f.status); err != nil {
 			return f.awaitAnswer(err)
 		}
-		c.sent = true
 	}
 	if f.isOverdue() {
 		return f.cancelled(), true

@@ -14,8 +14,9 @@ import (
 // result returns the ending of a job whose status is final.
 func (f *follower) result() Ending {
 	interruption, _ := units.ParseInterruption(string(f.status.State))
-	// srun and salloc pass signals on, so their job may then end in any state.
-	signalled := !f.job.Batch() && f.cancellation != nil && f.cancellation.kind == Interrupted
+	// srun, salloc and a stand-in handle signals, so their job may then end in any state.
+	handlesSignals := !f.job.Batch() || f.job.IsStandIn
+	signalled := handlesSignals && f.cancellation != nil && f.cancellation.kind == Interrupted
 	if signalled || f.cancellation != nil && interruption == units.Cancelled {
 		return f.cancelled()
 	}

@@ -52,7 +52,7 @@ func Supervise(ctx context.Context, dir string, note func(format string, args ..
 			return err
 		}
 	}
-	job := &Job{Detached: o.Detached, Stdin: fromBeginning(os.Stdin), Stdout: os.Stdout, Stderr: os.Stderr, Note: note}
+	job := &Job{Detached: o.Detached, Stdin: fromBeginning(os.Stdin), Stdout: os.Stdout, Stderr: os.Stderr, Note: note, dir: o.Dir}
 	run := s.run
 	if o.Slurm != nil {
 		run = s.runOnSlurm

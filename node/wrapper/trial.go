@@ -36,6 +36,8 @@ type Launch struct {
 	// Stdin is nil, or a regular file that each trial reads from its beginning.
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
+	// StandIn is nil unless the trial submits one. The launcher must then have a [Launcher.BatchScript].
+	StandIn *StandIn
 }
 
 // order is what a supervisor runs.
@@ -45,6 +47,8 @@ type order struct {
 	Detached *bool
 	// Waits is as in [Launcher].
 	Waits bool
+	// Dir is the folder in which the command runs, or "" for that of the supervisor.
+	Dir string `json:",omitempty"`
 }
 
 // instruction is a message to a running supervisor. It has a signal, or else a time limit.
@@ -123,6 +127,9 @@ func (t *Trial) order(l Launch) order {
 	o := order{Detached: l.Launcher.job.Detached, Waits: l.Launcher.Waits}
 	o.invocation = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
 	o.Env = append(environmentOf(l.Launcher.command, l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.id(), runtimeVariable+"="+t.path(runtimeFile))
+	if l.StandIn != nil {
+		o.submitting(l.StandIn, l.Launcher.job.Getenv)
+	}
 	return o
 }
 

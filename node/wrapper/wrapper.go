@@ -67,6 +67,8 @@ type Job struct {
 	// Note receives the wrapper's own messages.
 	Note func(format string, args ...any)
 
+	// dir is the folder in which the command runs, or "" for the present one.
+	dir string
 	// inSearch is true if the command runs trials.
 	inSearch bool
 	// neverCompleted is true if the job runs at its first answer.

@@ -96,8 +96,7 @@ func TestSlurmRunsGromacs(t *testing.T) {
 	writeFile(t, u.dir, "topol.top", "#include \"oplsaa.ff/forcefield.itp\"\n#include \"oplsaa.ff/spce.itp\"\n[ system ]\nWater\n[ molecules ]\n")
 	writeFile(t, u.dir, "md.mdp", "integrator = md\ndt = 0.001\nnsteps = 1500\ncoulombtype = reaction-field\nrcoulomb = 0.8\nrvdw = 0.8\n")
 	u.slurm.must("sh", "-ec", `cd "$0"; gmx -quiet solvate -cs spc216.gro -box 4 -o water.gro -p topol.top; gmx -quiet grompp -f md.mdp -c water.gro -o md.tpr`, u.dir)
-	u.script("#SBATCH --ntasks-per-node=1",
-		"export OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo OMPI_MCA_pml=ob1 OMPI_MCA_mpi_yield_when_idle=1 PMIX_MCA_gds=hash",
+	u.script("#SBATCH --ntasks-per-node=1", openMPI,
 		"srun --mpi=pmix gmx_mpi mdrun -s md.tpr -ntomp 1 -pin off -deffnm run-$SLURM_JOB_ID")
 	t.Log(u.begin("search run --job md --algorithm gromacs -- sbatch md.sh").ends(0, "Best: "))
 	u.begin("run --job md -- sbatch --nodes 2 md.sh").ends(0, "run succeeded") // the search may have stopped that size

@@ -26,6 +26,8 @@ type Job struct {
 	// Session is that of the process that submitted the job, once it is known. It tells the job from
 	// a later one with the same ID.
 	Session string
+	// IsStandIn is true if the job runs a [StandIn], which ends its steps by killing them.
+	IsStandIn bool `json:",omitempty"`
 }
 
 // Batch reports whether the job runs without the process that submitted it.
@@ -146,8 +148,11 @@ func printed(err error, text string) bool {
 	return errors.As(err, &failure) && strings.Contains(failure.printed, text)
 }
 
-// Cancel cancels the job. [Job.Status] must just have shown that it has not ended.
-func (j *Job) Cancel(ctx context.Context) error {
-	_, err := j.Client.run(ctx, "scancel", j.ID)
-	return err
+// Cancel cancels a job whose present status is not final. Unless isDone is true, it must be called again while the job runs.
+func (j *Job) Cancel(ctx context.Context, s Status) (isDone bool, err error) {
+	if j.IsStandIn {
+		return false, j.askToEnd(ctx, s)
+	}
+	_, err = j.Client.run(ctx, "scancel", j.ID)
+	return err == nil, err
 }

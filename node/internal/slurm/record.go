@@ -51,7 +51,11 @@ func (j *Job) Record(ctx context.Context, s Status) Record {
 	r.Requeued = j.wasRequeued(ctx, details)
 	groups, _ := j.Client.nodeGroups(ctx, "--partition="+s.Partition, "--nodes="+s.nodeList)
 	r.addNodes(groups)
-	r.addSteps(j.steps(ctx), s)
+	steps := j.steps(ctx)
+	if j.IsStandIn {
+		forgiveKills(steps)
+	}
+	r.addSteps(steps, s)
 	return r
 }
 

@@ -101,6 +101,15 @@ func (s step) wasServer(jobEnd time.Time) bool {
 	return outlastedJob || wasTerminatedWithJob
 }
 
+// forgiveKills makes the steps that a stand-in has killed count as completed, so that their tasks are counted.
+func forgiveKills(steps []step) {
+	for i := range steps {
+		if s := &steps[i]; s.exitCode == exitKilled && strings.HasPrefix(s.state, "CANCELLED") {
+			s.exitCode = 0
+		}
+	}
+}
+
 func (r *Record) addSteps(steps []step, job Status) {
 	var launched []step
 	var jobEnd time.Time

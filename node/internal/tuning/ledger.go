@@ -164,7 +164,7 @@ func (l *ledger) latest() (out *model.Run) {
 // workload returns the job's labels, and whether they need approval before publication.
 func (l *ledger) workload() (w model.Workload, inferred bool) {
 	given, latest := l.state.GetSettings(), cmp.Or(l.latest(), &model.Run{})
-	w = latest.Workload
+	w = latest.Workload.WholeRun()
 	w.Job, w.InputBytes = l.status.GetJob(), 0
 	w.Framework = cmp.Or(w.Framework, given.GetFramework(), jobs.UnknownFramework)
 	w.Algorithm = cmp.Or(w.Algorithm, given.GetAlgorithm(), model.ClassBatch)

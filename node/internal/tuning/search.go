@@ -137,6 +137,9 @@ func (l *ledger) inDoubt(ctx context.Context) (bool, error) {
 // targetForTrials returns how long a search's trial may have taken, if its size is to finish a run in
 // time; 0 is no limit. The runtime is assumed to grow in proportion to a larger input.
 func targetForTrials(r *karasuv1.BeginRunRequest, searched *karasuv1.SearchSettings) float64 {
+	if (model.Workload{Dataset: searched.GetWorkload().GetDataset()}).IsPerStep() {
+		return 0
+	}
 	seconds := r.GetTargetSeconds()
 	if inherits := !r.GetClearTarget() || r.GetSearchTarget(); inherits {
 		seconds = cmp.Or(seconds, searched.GetTargetSeconds())

@@ -68,7 +68,7 @@ func (l *ledger) viewOf(ctx context.Context, selected []model.Run) (*view, error
 func (l *ledger) comparableRuns() []model.Run {
 	w, _ := l.workload()
 	w, _ = history.Identify(model.Workload{Infrastructure: w.Infrastructure}, l.runs)
-	selected := history.Select(w, l.runs)
+	selected := history.Select(w.WholeRun(), l.runs) // times per step say nothing about a deadline or a saving
 	if len(selected) == len(l.runs) {
 		return selected
 	}

@@ -92,6 +92,8 @@ const (
 	Timing_TIMING_CLOCK_GAP Timing = 4
 	// A trial could have stated its runtime, and did not. It is ignored if most other trials stated theirs.
 	Timing_TIMING_UNSTATED Timing = 5
+	// The runtime follows from the speed of a short trial. No run took that long, so it is no spend.
+	Timing_TIMING_EXTRAPOLATED Timing = 6
 )
 
 // Enum value maps for Timing.
@@ -103,14 +105,16 @@ var (
 		3: "TIMING_AMBIGUOUS",
 		4: "TIMING_CLOCK_GAP",
 		5: "TIMING_UNSTATED",
+		6: "TIMING_EXTRAPOLATED",
 	}
 	Timing_value = map[string]int32{
-		"TIMING_UNSPECIFIED": 0,
-		"TIMING_STATED":      1,
-		"TIMING_RESTARTED":   2,
-		"TIMING_AMBIGUOUS":   3,
-		"TIMING_CLOCK_GAP":   4,
-		"TIMING_UNSTATED":    5,
+		"TIMING_UNSPECIFIED":  0,
+		"TIMING_STATED":       1,
+		"TIMING_RESTARTED":    2,
+		"TIMING_AMBIGUOUS":    3,
+		"TIMING_CLOCK_GAP":    4,
+		"TIMING_UNSTATED":     5,
+		"TIMING_EXTRAPOLATED": 6,
 	}
 )
 
@@ -5362,14 +5366,15 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"OUTCOME_OK\x10\x01\x12\x12\n" +
 	"\x0eOUTCOME_FAILED\x10\x02\x12\x13\n" +
-	"\x0fOUTCOME_TIMEOUT\x10\x03*\x8a\x01\n" +
+	"\x0fOUTCOME_TIMEOUT\x10\x03*\xa3\x01\n" +
 	"\x06Timing\x12\x16\n" +
 	"\x12TIMING_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rTIMING_STATED\x10\x01\x12\x14\n" +
 	"\x10TIMING_RESTARTED\x10\x02\x12\x14\n" +
 	"\x10TIMING_AMBIGUOUS\x10\x03\x12\x14\n" +
 	"\x10TIMING_CLOCK_GAP\x10\x04\x12\x13\n" +
-	"\x0fTIMING_UNSTATED\x10\x052\xf0\x1b\n" +
+	"\x0fTIMING_UNSTATED\x10\x05\x12\x17\n" +
+	"\x13TIMING_EXTRAPOLATED\x10\x062\xf0\x1b\n" +
 	"\rKarasuService\x12?\n" +
 	"\x06Status\x12\x18.karasu.v1.StatusRequest\x1a\x19.karasu.v1.StatusResponse\"\x00\x12K\n" +
 	"\n" +

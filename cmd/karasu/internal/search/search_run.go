@@ -44,6 +44,7 @@ type searchRunCmd struct {
 	Baseline  *cmdutil.ConfigFlag `help:"Configuration to compare the result with. Default: that of spark-submit or the Slurm job, or else of the job's first completed run." placeholder:"CONFIG"`
 	Unit      string              `help:"What the sizes of a Slurm job count: ${enum}. Default: inferred from its options; with --nodes, nodes." enum:"auto,node,task,core,gpu" default:"auto" placeholder:"UNIT"`
 	Restart   bool                `help:"Delete the job's search and the runs of its trials, and start again."`
+	shortFlags
 	cmdutil.WorkloadFlags
 	cmdutil.SettingsFlags
 	productionRunsFlag
@@ -53,6 +54,7 @@ type searchRunCmd struct {
 	words []string
 	// asked is what the flags state. Run reads them once, because one may name standard input.
 	asked *karasuv1.SearchSettings
+	short shortTrials
 }
 
 // Help implements kong's interface for examples.
@@ -68,7 +70,9 @@ Examples:
   karasu search run --job segments --algorithm kmeans --input 80GB --target 30m -- \
       spark-submit segments.py
   karasu search run --job md --algorithm gromacs -- sbatch md.sh
-  karasu search run --job md --algorithm gromacs --efficiency 70% -- sbatch md.sh`
+  karasu search run --job md --algorithm gromacs --efficiency 70% -- sbatch md.sh
+  karasu search run --job md --algorithm gromacs --efficiency 70% --trial-time 15m -- \
+      sbatch md.sh`
 }
 
 // Run runs the trials of a search, which it starts if necessary.
@@ -100,6 +104,9 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	}
 	c.asked.ProductionRuns = c.ProductionRuns
 	if err := noteQueueTimed(a, spool); err != nil {
+		return err
+	}
+	if c.short, err = c.planShortTrials(a, launcher, journal, []string{home.ConfigDir, home.DataDir, home.RuntimeDir}); err != nil {
 		return err
 	}
 	if launcher, err = c.locate(a, launcher); err != nil {
@@ -149,7 +156,7 @@ func (c searchRunCmd) check() error {
 	case c.Parallel < 1 || c.Parallel > maxParallel:
 		return cmdutil.Usagef("--parallel must be between 1 and %d: %d", maxParallel, c.Parallel)
 	}
-	return nil
+	return c.shortFlags.check()
 }
 
 func (c searchRunCmd) maxCostUSD() float64 { return cmp.Or(float64(c.MaxCost), defaultMaxCostUSD) }
@@ -174,7 +181,7 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 		launch.Stdout = a.Stderr
 	}
 	return trials.New(state, trials.Options{
-		Daemon: client, Journal: journal, Launch: launch, Excluded: c.Exclude,
+		Daemon: client, Journal: journal, Launch: launch, Short: c.short.study, Excluded: c.Exclude,
 		Limits:   trials.Limits{Runs: c.MaxRuns, MinRuns: c.MinRuns, Parallel: c.Parallel, USD: c.maxCostUSD()},
 		Note:     oneLineNotes(a),
 		Recorded: func(state *karasuv1.SearchState, step int) { noteStep(a, state, step) },

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
@@ -29,10 +30,14 @@ func (c searchRunCmd) keepLabels(a *cmdutil.App, w *karasuv1.Workload, existing 
 
 // deleteTrials deletes the job's search and the runs of its trials, once the daemon has accepted the new settings.
 func (c searchRunCmd) deleteTrials(a *cmdutil.App, settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) error {
-	if _, err := cmdutil.Call(a, cmdutil.Daemon.Recommend, &karasuv1.RecommendRequest{Settings: settings}); connect.CodeOf(err) == connect.CodeInvalidArgument {
+	probe := proto.CloneOf(settings)
+	if c.short.study != nil || (model.Workload{Dataset: existing.GetSettings().GetWorkload().GetDataset()}).IsPerStep() {
+		probe.TargetSeconds, probe.BudgetUsd, probe.Confidence = 0, 0, 0 // the daemon rejects them beside times per step
+	}
+	if _, err := cmdutil.Call(a, cmdutil.Daemon.Recommend, &karasuv1.RecommendRequest{Settings: probe}); connect.CodeOf(err) == connect.CodeInvalidArgument {
 		return err
 	}
-	ids, err := c.trialIDs(a, model.NormalizeName(settings.GetWorkload().GetDataset()))
+	ids, err := c.trialRuns(a, c.isSearchedDataset(existing))
 	if err != nil {
 		return err
 	}
@@ -46,11 +51,21 @@ func (c searchRunCmd) deleteTrials(a *cmdutil.App, settings *karasuv1.SearchSett
 			return err
 		}
 	}
-	a.Note("deleted the runs of %s; to resume the new search later, omit --restart", report.Counted(len(ids), "earlier trial"))
+	if c.Restart {
+		a.Note("deleted the runs of %s; to resume the new search later, omit --restart", report.Counted(len(ids), "earlier trial"))
+	}
 	return nil
 }
 
-func (c searchRunCmd) trialIDs(a *cmdutil.App, dataset string) (ids []string, _ error) {
+// isSearchedDataset returns a test for the workloads of the command's dataset, whether of short trials or of whole runs.
+func (c searchRunCmd) isSearchedDataset(existing *karasuv1.SearchState) func(model.Workload) bool {
+	dataset := cmp.Or(c.asked.GetWorkload().GetDataset(), existing.GetSettings().GetWorkload().GetDataset())
+	searched := model.Workload{Dataset: dataset}.Normalize().WholeRun()
+	return func(w model.Workload) bool { return w.WholeRun().Dataset == searched.Dataset }
+}
+
+// trialRuns returns the IDs of the job's trials on some datasets.
+func (c searchRunCmd) trialRuns(a *cmdutil.App, hasDataset func(model.Workload) bool) (ids []string, _ error) {
 	daemon, err := a.Client()
 	if err != nil {
 		return nil, err
@@ -60,7 +75,7 @@ func (c searchRunCmd) trialIDs(a *cmdutil.App, dataset string) (ids []string, _ 
 			return nil, err
 		}
 		for _, run := range page.GetRuns() {
-			if run.GetTrial() && run.GetWorkload().GetDataset() == dataset {
+			if run.GetTrial() && hasDataset(model.Workload{Dataset: run.GetWorkload().GetDataset()}) {
 				ids = append(ids, run.GetId())
 			}
 		}

@@ -35,11 +35,14 @@ func (r *Runner) charge(t *trial, step *karasuv1.SearchStep) float64 {
 // DescribeWorstCost says what the remaining trials of a Slurm job cost if each runs to its time limit.
 func (r *Runner) DescribeWorstCost() string {
 	seconds := r.Launch.Launcher.TimeLimitSeconds()
+	if r.Short != nil {
+		seconds = r.Short.Seconds
+	}
 	if seconds == 0 {
 		return "the job states no time limit, so only that of its partition bounds the cost of a trial"
 	}
 	var cores []float64
-	for _, c := range candidates(r.state.GetSettings()) {
+	for _, c := range r.candidates() {
 		if r.available(c) {
 			runsLeft := max(maxRunsPerSize-len(stepsOn(r.state, c)), 0)
 			cores = append(cores, slices.Repeat([]float64{r.coresOf(c)}, runsLeft)...)
@@ -73,14 +76,22 @@ func (r *Runner) coresOf(c model.Configuration) float64 {
 	return 0
 }
 
-// candidates returns the configurations that a search's settings list.
-func candidates(s *karasuv1.SearchSettings) (all []model.Configuration) {
+// candidates returns the configurations that the search lists, or else the default sizes of its machine types.
+func (r *Runner) candidates() (all []model.Configuration) {
+	s, site := r.state.GetSettings(), r.Launch.Launcher.Site()
+	var sizes []int
+	for _, n := range s.GetScaleOuts() {
+		sizes = append(sizes, int(n))
+	}
+	if len(sizes) == 0 && site.Catalog != nil {
+		sizes = site.Catalog.ScaleOutsOf(s.GetWorkload().GetInfrastructure(), s.GetMachineTypes())
+	}
 	for _, c := range s.GetConfigurations() {
 		all = append(all, configuration(c))
 	}
 	for _, name := range s.GetMachineTypes() {
-		for _, n := range s.GetScaleOuts() {
-			all = append(all, model.Configuration{MachineType: name, ScaleOut: int(n)})
+		for _, n := range sizes {
+			all = append(all, model.Configuration{MachineType: name, ScaleOut: n})
 		}
 	}
 	return all

@@ -28,13 +28,15 @@ func (r *Runner) doubtAbout(t *trial) string {
 	if t.ending.Kind != wrapper.Completed {
 		return doubt
 	}
+	var completed []*trial
 	var series []wrapper.SizedEnding
 	for _, other := range r.trials {
-		if completed := other == t || other.Outcome == model.OK; completed && other.Configuration.MachineType == t.Configuration.MachineType {
+		if hasCompleted := other == t || other.Outcome == model.OK; hasCompleted && other.Configuration.MachineType == t.Configuration.MachineType {
+			completed = append(completed, other)
 			series = append(series, wrapper.SizedEnding{Ending: other.ending, Size: other.Configuration.ScaleOut})
 		}
 	}
-	return cmp.Or(doubt, launcher.DoubtAmong(series))
+	return cmp.Or(doubt, r.doubtOfDrift(t, completed), launcher.DoubtAmong(series))
 }
 
 func (r *Runner) isStudy() bool { return r.state.GetSettings().GetMinEfficiency() > 0 }
@@ -51,7 +53,8 @@ func (r *Runner) futility() string {
 		isAboutFailures := d.GetKind() == "one-size" || d.GetKind() == "unfinished" // a larger size may complete, so their pattern decides
 		mayStillPass := d.GetProvisional() && r.Spent().Trials < maxFutileTrials
 		awaitsRepeat := d.GetKind() == "superlinear" && r.state.GetNext().GetRepeat() // the first trial may have been slow
-		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !d.GetConcernsOnlyPeers()
+		isRough := d.GetFinding() == driftDoubt                                       // the curve is still worth its few minutes
+		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !isRough && !d.GetConcernsOnlyPeers()
 	}
 	// The user was warned of a command whose time includes the queue, and has started it all the same.
 	if r.Spent().Trials > 0 && !r.Launch.Launcher.HidesSlurm && slices.ContainsFunc(r.state.GetDoubts(), isFinal) {
@@ -120,9 +123,20 @@ func (t *trial) crashed() bool {
 // seeOutput points to the output of the latest of some settled trials that has a file, or returns "".
 func seeOutput(trials ...*trial) string {
 	for _, t := range slices.Backward(trials) {
-		if t.Phase == settled && t.ending.OutputFile() != "" {
-			return "; see " + t.ending.OutputFile()
+		if t.Phase == settled && t.output() != "" {
+			return "; see " + t.output()
 		}
+	}
+	return ""
+}
+
+// output returns the file or folder with the output of a Slurm job that has ended, or "".
+func (t *trial) output() string {
+	switch {
+	case t.Short == nil:
+		return t.ending.OutputFile()
+	case t.Short.HasOutput():
+		return t.Short.Output
 	}
 	return ""
 }

@@ -97,6 +97,9 @@ func (r *Runner) estimate(s *karasuv1.Suggestion) (e estimate) {
 			e.Cost = p.GetCostUsd()
 		}
 	}
+	if r.Short != nil {
+		e.Seconds, e.Cost = r.Short.Seconds, e.CostPerSecond*r.Short.Seconds
+	}
 	return e
 }
 
@@ -197,7 +200,7 @@ func (r *Runner) affordable(e estimate) bool {
 
 // stopAfter returns the time in seconds after which a trial's command is ended; 0 is never.
 func (r *Runner) stopAfter(t *trial) float64 {
-	if !r.Launch.Launcher.Stoppable {
+	if !r.Launch.Launcher.Stoppable || r.Short != nil { // a short trial ends itself
 		return 0
 	}
 	lost := stopMargin*r.lostAfter(t) + r.overheadSeconds()

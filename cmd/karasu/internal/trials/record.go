@@ -19,7 +19,7 @@ var outcomes = map[wrapper.EndingKind]model.Outcome{wrapper.Completed: model.OK,
 
 // record adds a trial's run to the search, once, however often it is called.
 func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Execution) error {
-	if err := r.noteMeasured(t); err != nil {
+	if err := cmp.Or(r.noteMeasured(t), r.countEarlierRuns(t)); err != nil {
 		return err
 	}
 	index, err := r.importLog(ctx, t, logs)
@@ -50,7 +50,7 @@ func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Executio
 	case t.Outcome == model.Failed && t.OnSlurm():
 		r.Note("%s%s", t.ending.Note, seeOutput(t))
 	case t.Outcome == model.Timeout && r.mayTimeOut(asked):
-		r.Note("smaller sizes than %d may reach the time limit too, so they are skipped", r.productionSize(r.timeouts()))
+		r.Note("sizes below %d may reach the time limit too, so they are skipped for now", r.productionSize(r.timeouts()))
 	case gotFewer:
 		r.Note("the job asked for %s but used only %s, so larger sizes are skipped", asked, ranOn)
 	case ranOn != asked:

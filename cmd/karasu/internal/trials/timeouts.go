@@ -29,7 +29,7 @@ func (r *Runner) productionSize(timeouts []*trial) int {
 		size = timeouts[0].Configuration.ScaleOut + 1
 	}
 	largest := 0
-	for _, c := range candidates(r.state.GetSettings()) {
+	for _, c := range r.candidates() {
 		if r.available(c) || len(stepsOn(r.state, c)) > 0 {
 			largest = max(largest, c.ScaleOut)
 		}
@@ -75,6 +75,6 @@ func (r *Runner) timeLimitPattern() string {
 	if stated := r.Launch.Launcher.TimeLimitSeconds(); stated > 0 && stated <= largest.ending.WallSeconds {
 		limit = "its time limit of " + report.Seconds(stated)
 	}
-	return fmt.Sprintf("the job reached %s on %s and has never completed, so its runtime cannot be measured; --trial-time measures its speed instead",
+	return fmt.Sprintf("the job reached %s on %s and has never completed, so its runtime cannot be measured; with sbatch, --trial-time measures its speed instead",
 		limit, largest.Configuration)
 }

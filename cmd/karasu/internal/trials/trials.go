@@ -18,6 +18,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -37,6 +38,8 @@ type Options struct {
 	// Launch has the launcher, the supervisor and the streams. The runner adds the rest.
 	Launch wrapper.Launch
 	Limits Limits
+	// Short is nil unless the trials are short ones.
+	Short *short.Study
 	// Excluded are machine types on which no trial is started.
 	Excluded []string
 	// Note receives progress messages. Recorded is called with the index of each step that a trial adds.
@@ -125,6 +128,7 @@ func New(state *karasuv1.SearchState, o Options) (*Runner, error) {
 		}
 		if t.Phase == settled {
 			t.ending, _ = s.Wait() // it is only compared with later ones
+			r.applySpeed(t)
 		}
 		r.trials = append(r.trials, t)
 	}
@@ -177,6 +181,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 	atLimit, unavailable := result.Futility != "" || r.endedAtLimit(result.End), r.unavailable()
 	r.noteNeverSuggested(unavailable)
 	r.fail(r.releaseSkipped(ctx))
+	r.removeSnapshot()
 	if atLimit {
 		r.fail(r.reportLimit(ctx, unavailable))
 	}
@@ -351,6 +356,9 @@ func (r *Runner) startNext(ctx context.Context) error {
 		r.Note("%s", expected.GetReason())
 	}
 	r.announce(t, launch.StopAfterSeconds)
+	if launch.StandIn, err = r.prepareCopy(t); err != nil || r.interrupted() {
+		return err
+	}
 	if err := t.Start(ctx, launch); err != nil {
 		return fmt.Errorf("start a trial: %w", err)
 	}
@@ -474,7 +482,7 @@ func (r *Runner) refresh(ctx context.Context) error {
 
 func (r *Runner) forget(t *trial) error {
 	r.trials = without(r.trials, t)
-	return t.Remove()
+	return Discard(t.Trial)
 }
 
 func (r *Runner) job() string { return r.state.GetSettings().GetWorkload().GetJob() }

@@ -19,7 +19,7 @@ func Select(w model.Workload, runs []model.Run) []model.Run {
 		if r.AutoNamed { // the inferred class may differ between runs of one job
 			topic.Algorithm = w.Algorithm
 		}
-		interchangeable := w.Dataset == "" && (successes[dataset] <= 1 || sized(&r))
+		interchangeable := w.Dataset == "" && !r.Workload.IsPerStep() && (successes[dataset] <= 1 || sized(&r))
 		return topic == w.Topic() && (dataset == w.Dataset || interchangeable)
 	})
 }
@@ -37,7 +37,8 @@ func Identify(w model.Workload, runs []model.Run) (_ model.Workload, found bool)
 	sameDataset := seq.Filter(matching, func(r *Run) bool { return r.Workload.Dataset == latest.Workload.Dataset })
 	occursOnce := len(Completed(sameDataset)) <= 1
 	oneOfSeveralSized := sized(&latest.Run) && len(sameDataset) < len(matching)
-	if w.Dataset != "" || occursOnce || oneOfSeveralSized {
+	isInterchangeable := (occursOnce || oneOfSeveralSized) && !latest.Workload.IsPerStep()
+	if w.Dataset != "" || isInterchangeable {
 		latest.Workload.Dataset = w.Dataset
 	}
 	return latest.Workload, len(matching) > 0

@@ -1,0 +1,239 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// solver is a program that sleeps through its steps. Its argument is a step's seconds on the script's size n, which may depend
+// on the step. It gives its log the time at which each step was due, so that a busy machine does not change its speed.
+const solver = `import os, sys, time
+n, due = int(os.environ.get("N", os.environ["SLURM_JOB_NUM_NODES"])), time.time() + 1
+if os.environ.get("SLURM_PROCID", "0") != "0":
+    time.sleep(600)
+for step in range(1, 100000):
+    due += eval(sys.argv[1])
+    time.sleep(max(0, due - time.time()))
+    with open("md.log", "a") as log:
+        log.write(f"step {step}\n")
+    os.utime("md.log", (due, due))
+`
+
+const (
+	// amdahl has an efficiency of 93, 81, 71 and 64% on 2, 4, 6 and 8 nodes. On 4 nodes, a step takes 0.124 s.
+	amdahl     = "python3 solver.py '0.4 * (0.08 + 0.92 / n)'"
+	shortTrial = `--trial-time 10s --progress step.(\d+) `
+	shortStudy = shortTrial + "--efficiency 75% "
+	threeSizes = "--nodes 1,4,8 --min-runs 3 --parallel 3 "
+)
+
+// shortScript writes md.sh and the solver, and returns a check that the folder has not changed and that no copy is left.
+func (u *slurmUser) shortScript(lines ...string) (isUntouched func()) {
+	u.slurm.must("chmod", "a+r", writeFile(u.t, u.dir, "solver.py", solver))
+	u.slurm.must("chmod", "a+rwx", filepath.Dir(u.dir))
+	u.script(lines...)
+	content := func() string {
+		return u.slurm.must("sh", "-c", `cd "$0" && find . -printf '%p %y %m %l\n' | sort && find . -type f -exec sha256sum {} + | sort`, u.dir)
+	}
+	before := content()
+	return func() {
+		u.t.Helper()
+		if after := content(); after != before {
+			u.t.Errorf("the folder has changed from\n%s\nto\n%s", before, after)
+		}
+		copies, _ := filepath.Glob(u.dir + ".karasu-*")
+		snapshots, _ := filepath.Glob(u.dir + ".karasu/snapshot*")
+		if len(copies)+len(snapshots) > 0 {
+			u.t.Errorf("left behind: %s %s", copies, snapshots)
+		}
+	}
+}
+
+// TestSlurmShortTrials runs studies of jobs that would take days, as users without privileges.
+func TestSlurmShortTrials(t *testing.T) {
+	t.Parallel()
+	c := startSlurm(t, "short", 8, "MinJobAge=600", true)
+	c.unprivileged = true
+	c.user("life", testShortStudyIntoProduction)
+	c.user("day", testCostOfADayLongJob)
+	c.user("target", func(_ *testing.T, u *slurmUser) {
+		u.shortScript(wholeNodes, amdahl)
+		u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0)
+		u.search("--work 30000 --target 50m --nodes 1,4,8 -- sbatch md.sh").ends(0, "Best: 8xbatch, 39m", "in 3 trials")
+		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 8xbatch")
+	})
+	c.user("pattern", testCorrectedPattern)
+	c.user("interrupts", testInterruptedShortTrials)
+	c.user("drift", func(t *testing.T, u *slurmUser) {
+		isUntouched := u.shortScript(wholeNodes, "python3 solver.py '0.1 * step ** -0.15 / n'")
+		u.search(shortStudy+"--nodes 1,2,4 --min-runs 3 -- sbatch md.sh").ends(0, "on the same steps", "speed changes as it runs", "4xbatch, ok")
+		if records := u.status().OwnRecords; records > 0 {
+			t.Errorf("the study published %d records", records)
+		}
+		isUntouched()
+	})
+	c.user("cores", func(_ *testing.T, u *slurmUser) { // its own time limit ends only the smallest size
+		isUntouched := u.shortScript("#SBATCH -c2 --export=NONE", "export N=$SLURM_CPUS_PER_TASK", "timeout $((N > 1 ? 600 : 8)) "+amdahl, "echo done")
+		u.search(shortStudy+threeSizes+"--unit core -- sbatch md.sh").ends(0, "Best: 4xbatch-1cpu,", "efficiency of 81%")
+		isUntouched()
+	})
+	c.user("fixed", func(_ *testing.T, u *slurmUser) {
+		u.shortScript(wholeNodes, "N=1 srun -N1 -n2 "+amdahl)
+		u.search(shortStudy+"-- sbatch md.sh").ends(0, "longest step has 2 tasks on any size")
+	})
+	c.user("crash", func(_ *testing.T, u *slurmUser) {
+		isUntouched := u.shortScript(wholeNodes+" --nodes=1", "echo no such input >&2; exit 3")
+		u.search(shortStudy+"-- sbatch md.sh").ends(1, "exit code 3", "see "+u.dir+".karasu/size-1-")
+		u.slurm.must("grep", "-r", "no such input", "--include=*.err", u.dir+".karasu")
+		isUntouched()
+	})
+}
+
+func testShortStudyIntoProduction(t *testing.T, u *slurmUser) {
+	isUntouched := u.shortScript(wholeNodes+" --nodes=2 --time=24:00:00", `test "$1" = quick && exec sleep 3`, "srun "+amdahl)
+	u.search(shortTrial+"--target 1h -- sbatch md.sh").ends(2, "need --work")
+	u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "a trial can take 10s", "Best: 4xbatch,", "for 10,000 steps", "efficiency of 81%", "ready for peers")
+	isUntouched()
+	u.begin("search status --job md --svg "+u.dir+".svg").ends(0, "for a fixed number of steps")
+	u.begin("recommend --job md --target 1h").ends(2, "with --work")
+	if preview := u.must("share", "preview", "--json"); !strings.Contains(preview, `"log_runtime"`) || strings.Contains(preview, `"absolute": true`) {
+		t.Errorf("peers must get relative runtimes:\n%s", preview)
+	}
+
+	for range 4 {
+		u.begin("run --job md -- sbatch md.sh quick").ends(0, "md on 4xbatch")
+		u.begin("recommend --job md --format sbatch").ends(0, "--nodes=4 --partition=batch", "81%")
+	}
+	var list struct {
+		Runs []struct {
+			Trial    bool
+			Workload struct{ Dataset string }
+		}
+	}
+	u.query(&list, "runs", "list")
+	for _, r := range list.Runs {
+		if isPerStep := r.Workload.Dataset != ""; isPerStep != r.Trial {
+			t.Errorf("production and trials are mixed: %+v", list.Runs)
+		}
+	}
+
+	// The same trials give the runtime of a real run, and a command without the flags makes no whole trial.
+	u.search("--work 30000 -- sbatch md.sh").ends(0, "Best: 4xbatch, 1h2m", "in 3 trials")
+	u.search("-- sbatch md.sh").ends(0, "extrapolated to 30,000 steps")
+	if jobs := u.slurm.ended(u.name); len(jobs) != 3+4 {
+		t.Errorf("want three trials and four production runs: %+v", jobs)
+	}
+}
+
+// testCostOfADayLongJob has a clock that is 90 times as fast, so that 10 seconds stand for 15 minutes, and 7,742 steps for a day on 4 nodes.
+func testCostOfADayLongJob(t *testing.T, u *slurmUser) {
+	u.shortScript(wholeNodes+" --nodes=4", amdahl)
+	out := u.search("--json " + shortStudy + "--work 7742 -- sbatch md.sh").ends(0)
+	var result struct {
+		Best       string
+		Trials     int
+		BestCost   float64 `json:"best_cost"`
+		SearchCost float64 `json:"search_cost"`
+	}
+	if err := json.Unmarshal([]byte(out[strings.Index(out, "\n{"):]), &result); err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	charged := 0.0
+	for _, job := range u.slurm.ended(u.name) {
+		charged += 64 * float64(job.nodes) * job.seconds / 3600
+	}
+	if day := 4 * 64 * 960.0 / 3600; result.Best != "4xbatch" || math.Abs(result.BestCost/day-1) > 0.05 || math.Abs(result.SearchCost-charged) > 1e-6 {
+		t.Errorf("got %+v, want 4 nodes at %.1f core hours, and a cost of %.2f:\n%s", result, day, charged, out)
+	}
+	t.Logf("%d trials cost %.1f%% of one run on the best size", result.Trials, 100*result.SearchCost/result.BestCost)
+}
+
+func testCorrectedPattern(_ *testing.T, u *slurmUser) {
+	isUntouched := u.shortScript(wholeNodes, amdahl)
+	u.begin("search run --job md --algorithm vasp --trial-time 10s -- sbatch md.sh").ends(2, "--progress")
+	u.search("--trial-time 10s -- srun true").ends(2, "sbatch")
+	u.search("--trial-time 10s --nodes 4 -- sbatch md.sh").ends(1, "no progress was found", "--progress")
+	u.search(`--progress (step).\d+ -- sbatch md.sh`).ends(1, `matched "step", which is no number`)
+	u.hasJobs("COMPLETED")
+	u.search(`--progress step.(\d+) -- sbatch md.sh`).ends(0, "Best: 4xbatch,", "in 1 trial")
+	u.hasJobs("COMPLETED")
+	isUntouched()
+}
+
+func testInterruptedShortTrials(t *testing.T, u *slurmUser) {
+	isUntouched := u.shortScript(wholeNodes, fmt.Sprintf("trap 'echo x >%s/state' EXIT TERM", u.dir), "srun "+amdahl+" & wait")
+	search := func(flags string) *background { return u.search(shortStudy + "--yes --nodes 4 " + flags + " md.sh") }
+	running := search("--trial-time 100s -- sbatch").awaits("is running")
+	u.slurm.await("sh", "-c", `test -e "$0".karasu-*/md.log`, u.dir)
+	running.signal(syscall.SIGINT).ends(130)
+	search("-- sbatch --begin=now+600").awaits("is pending").signal(syscall.SIGINT).ends(130)
+	isUntouched()
+
+	// The job is measured while none of Karasu's processes is left.
+	queued := search("-- sbatch --begin=now+8").awaits("is pending")
+	queued.signalSupervisor(syscall.SIGTERM)
+	queued.signal(syscall.SIGTERM)
+	time.Sleep(200 * time.Millisecond) // so that the signals arrive in this order
+	queued.signal(syscall.SIGHUP).ends(129, "stays with Slurm")
+	if !slowPoll(func() bool { return len(u.slurm.ended(u.name)) == 3 }) {
+		t.Fatal("the job did not end")
+	}
+	search("-- sbatch").ends(0, "Best: 4xbatch,", "in 1 trial")
+	u.hasJobs("FAILED", "CANCELLED", "COMPLETED")
+	isUntouched()
+}
+
+// hazard is a way in which a script could change real files or continue its chain. @ stands for the job's folder.
+type hazard struct {
+	lines string
+	// isListed is true if Karasu asks first, and changes if the trial then changes the file.
+	isListed, changes bool
+}
+
+// TestSlurmShortTrialHazards has a real file, state, with a second name and two links.
+func TestSlurmShortTrialHazards(t *testing.T) {
+	t.Parallel()
+	c := startSlurm(t, "hazards", 2, "MinJobAge=600", false)
+	const next = "--hold --job-name=next-$SLURM_JOB_NAME --wrap=true"
+	for name, h := range map[string]hazard{
+		"copy":       {lines: "#SBATCH --chdir=@\n#SBATCH --output=@/state --error=@/state\nsrun sh -c 'echo x >>state'; cd $SLURM_SUBMIT_DIR; echo x >state"},
+		"links":      {lines: "echo x >>hard; echo x >inward; printf x 1<>state"},
+		"absolute":   {"cd @; echo x >state; cd -", true, true},
+		"parent":     {"echo x >../$(cat name)/state", true, true},
+		"outward":    {"echo x >outward/$(cat name)/state", true, true},
+		"input":      {lines: `echo x >"$(cat path)"`, changes: true},
+		"later-line": {lines: "srun " + amdahl + "; echo x >@/state", isListed: true},
+		"traps": {isListed: true, lines: "#SBATCH --time=24:00:00 --time-min=60 --signal=B:USR1@600\ntrap 'echo x >@/state' EXIT TERM USR1\n" +
+			`wait_for() { trap "echo x >@/state" EXIT TERM HUP; sleep 60 & wait; }; export -f wait_for` + "\nsrun bash -c wait_for & (wait_for &); timeout 60 bash -c wait_for &"},
+		"chain": {lines: "#SBATCH --requeue\nset -e; sbatch --parsable " + next + "\nPATH=/usr/bin:/bin; sbatch " + next + "\n/usr/bin/sbatch " + next + " || scontrol requeue $SLURM_JOB_ID || true"},
+	} {
+		c.user(name, func(t *testing.T, u *slurmUser) {
+			state := writeFile(t, u.dir, "state", "real\n")
+			writeFile(t, u.dir, "name", filepath.Base(u.dir))
+			writeFile(t, u.dir, "path", state)
+			u.slurm.must("sh", "-ec", `cd "$0"; ln state hard; ln -s "$0/state" inward; test "$1" != outward || ln -s .. outward`, u.dir, name)
+			u.shortScript(strings.NewReplacer("@/", u.dir+"/", "=@\n", "="+u.dir+"\n", " @;", " "+u.dir+";").Replace(h.lines), amdahl)
+			line := shortTrial + "--nodes 2 -- sbatch md.sh"
+			if h.isListed {
+				u.search(line).ends(1, "may lead out of the copy", "--yes")
+				u.hasJobs()
+				line = "--yes " + line
+			}
+			out := u.search(line).ends(0, "Best: 2xbatch")
+			if text, _ := os.ReadFile(state); (string(text) != "real\n") != h.changes {
+				t.Errorf("the real file has %q:\n%s", text, out)
+			}
+			if chain := u.slurm.must("squeue", "-h", "--name=next-"+name); chain != "" || strings.Contains(out, "called sbatch 2 times") != (name == "chain") {
+				t.Errorf("the queue has %q:\n%s", chain, out)
+			}
+			u.hasJobs("COMPLETED")
+		})
+	}
+}

@@ -1,0 +1,255 @@
+package search
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// maxListedExits bounds the lines and links that are shown before a question.
+const maxListedExits = 40
+
+// shortFlags are those of short trials.
+type shortFlags struct {
+	TrialTime *cmdutil.Duration `help:"End each trial of an sbatch script after this time, such as 15m, and measure its time per step. Trials then run in copies of the present folder." placeholder:"TIME"`
+	Progress  string            `help:"With --trial-time, a regular expression for a line of progress. Its group is the step; without one, lines are counted. Default: built in for gromacs, lammps and openfoam." placeholder:"REGEX"`
+	Work      *float64          `help:"With --trial-time, the number of steps in a real run. It is needed for --target and --budget." placeholder:"N"`
+	Yes       bool              `help:"Start short trials even if the script or a link leads out of its folder."`
+}
+
+func (f shortFlags) check() error {
+	switch {
+	case f.TrialTime != nil && f.TrialTime.Seconds() < short.MinSeconds:
+		return cmdutil.Usagef("--trial-time must be at least %d seconds; for minutes, write 15m", short.MinSeconds)
+	case f.Work != nil && (!(*f.Work > 0) || math.IsInf(*f.Work, 1)):
+		return cmdutil.Usagef("--work must be a number above 0: %g", *f.Work)
+	case f.Progress == "":
+		return nil
+	}
+	if err := (short.Pattern{Line: f.Progress}).Check(); err != nil {
+		return cmdutil.Usagef("--progress: %w", err)
+	}
+	return nil
+}
+
+func hasBatchScript(launcher *wrapper.Launcher) bool {
+	_, err := launcher.BatchScript()
+	return err == nil
+}
+
+// shortTrials is the part of a command that concerns them. The zero value is an ordinary search.
+type shortTrials struct {
+	study *short.Study
+	// rereads is true if the job's trials are read again, with another pattern or amount of work.
+	rereads bool
+}
+
+// planShortTrials combines the flags with the plan of the job's earlier short trials, and sets the search's
+// dataset. It refuses a folder that cannot be copied, and changes nothing.
+func (c searchRunCmd) planShortTrials(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, ownFolders []string) (s shortTrials, _ error) {
+	var stored *short.Plan
+	if err := journal.ReadPlan(&stored); err != nil {
+		return s, err
+	}
+	existing, err := c.existingSearch(a)
+	if err != nil {
+		return s, err
+	}
+	if c.Restart {
+		stored, existing = nil, nil
+	}
+	if resumesShortTrials := stored != nil && existing != nil; c.TrialTime == nil && !resumesShortTrials {
+		return s, c.checkOrdinary(a, launcher)
+	}
+	script, err := launcher.BatchScript()
+	if err != nil {
+		return s, cmdutil.Usagef("short trials need a command such as sbatch job.sh, but %w", err)
+	}
+	plan, err := c.completePlan(a, stored, existing)
+	if err != nil {
+		return s, err
+	}
+	s.rereads = stored != nil && !plan.ReadsLike(*stored) || stored == nil && existing != nil
+	s.study, err = short.NewStudy(plan, short.Setting{
+		Job: model.NormalizeName(c.Job), Script: short.Script(script), Journal: journal, Omitted: ownFolders,
+		Progress: func() func(done, total int) { return cmdutil.Progress(a, "copying the job's folder") },
+	})
+	if err != nil {
+		return s, cmdutil.Usagef("%w", err)
+	}
+	hasEnded := existing.GetNext().GetStop() && len(existing.GetClaims()) == 0 && len(existing.GetSteps()) >= c.MinRuns
+	if hasEnded && !s.rereads {
+		return s, nil
+	}
+	return s, c.admit(a, s.study)
+}
+
+// checkOrdinary keeps whole runs from being stored beside times per step.
+func (c searchRunCmd) checkOrdinary(a *cmdutil.App, launcher *wrapper.Launcher) error {
+	if c.Progress != "" || c.Work != nil {
+		return cmdutil.Usagef("--progress and --work need --trial-time")
+	}
+	if c.Restart || !launcher.Slurm {
+		return nil
+	}
+	runs, err := c.trialRuns(a, model.Workload.IsPerStep)
+	if err != nil || len(runs) == 0 {
+		return err
+	}
+	return cmdutil.Usagef("the job's earlier trials were short; add --trial-time, or to replace them by whole runs: %s", c.restartLine())
+}
+
+// completePlan returns the stored plan, if there is one, with what the flags state.
+func (c searchRunCmd) completePlan(a *cmdutil.App, stored *short.Plan, existing *karasuv1.SearchState) (plan short.Plan, err error) {
+	if stored != nil {
+		plan = *stored
+	} else if err := c.checkFirstPlan(a, existing); err != nil {
+		return plan, err
+	}
+	plan.Seconds = math.Ceil(cmp.Or(c.TrialTime.Seconds(), plan.Seconds))
+	if c.Work != nil {
+		plan.Work = *c.Work
+	}
+	if plan.Work == 0 && (c.asked.GetTargetSeconds() > 0 || c.asked.GetBudgetUsd() > 0) {
+		return plan, cmdutil.Usagef("short trials measure only the time per step, so --target and --budget need --work, the number of steps in a real run")
+	}
+	if c.Progress != "" {
+		plan.Pattern = short.Pattern{Line: c.Progress}
+	}
+	if plan.Pattern.Line == "" {
+		plan.Pattern, err = c.builtinPattern(a)
+	}
+	if stored != nil && !plan.ReadsLike(*stored) {
+		plan.Unit = 0
+	}
+	return plan, err
+}
+
+// checkFirstPlan keeps short trials from joining runs that were measured in another way, or with an unknown plan.
+func (c searchRunCmd) checkFirstPlan(a *cmdutil.App, existing *karasuv1.SearchState) error {
+	runs, err := c.trialRuns(a, c.isSearchedDataset(existing))
+	if err != nil || c.Restart || len(runs)+len(existing.GetClaims()) == 0 {
+		return err
+	}
+	return cmdutil.Usagef("the job has earlier trials, which cannot be compared with these short ones; to replace them: %s", c.restartLine())
+}
+
+func (c searchRunCmd) builtinPattern(a *cmdutil.App) (short.Pattern, error) {
+	existing, err := c.existingSearch(a)
+	if err != nil {
+		return short.Pattern{}, err
+	}
+	latest, err := newjob.LatestRun(a, c.Job)
+	algorithm := cmp.Or(c.Algorithm, existing.GetSettings().GetWorkload().GetAlgorithm(), latest.GetWorkload().GetAlgorithm())
+	pattern, isKnown := short.BuiltinPattern(algorithm)
+	if err == nil && !isKnown {
+		err = cmdutil.Usagef(`--trial-time needs --algorithm gromacs, lammps or openfoam, or a pattern for the program's progress, as in --progress 'step (\d+)'`)
+	}
+	return pattern, err
+}
+
+// admit says what short trials protect and what they do not, and asks if anything leads out of the job's folder.
+func (c searchRunCmd) admit(a *cmdutil.App, study *short.Study) error {
+	found, err := study.Survey(c.Parallel, a.Getenv)
+	if err != nil {
+		return err
+	}
+	note := oneLineNotes(a)
+	note("each trial runs for %s in a copy of %s, which has %s; up to %d copies exist at once, beside that folder",
+		report.Seconds(study.Seconds), found.Folder, report.BinarySize(found.Bytes), found.Copies)
+	note("only that folder is protected: other paths and services are real, and the script is killed without cleaning up")
+	if len(found.Special) > 0 {
+		note("the copies lack %s, such as %s", report.Plural(len(found.Special), "pipe, socket or device", "pipes, sockets or devices"), found.Special[0])
+	}
+	if study.NeedsConsent(found) {
+		listExits(a, found.Exits)
+		if !c.Yes && !a.Confirm("A trial can change real files through these. Start the trials?") {
+			return errors.New("no trial was started; if the job only reads those paths, repeat the command with --yes")
+		}
+	}
+	study.Admit(found)
+	return nil
+}
+
+func listExits(a *cmdutil.App, exits []string) {
+	text := "warning: these may lead out of the copy:"
+	for _, exit := range exits[:min(len(exits), maxListedExits)] {
+		text += "\n  " + report.Clean(exit)
+	}
+	if hidden := len(exits) - maxListedExits; hidden > 0 {
+		text += fmt.Sprintf("\n  and %d more", hidden)
+	}
+	a.Note("%s", text)
+}
+
+// label gives a workload the dataset of the command's runs.
+func (s shortTrials) label(w *karasuv1.Workload) {
+	labelled := model.Workload{Dataset: w.GetDataset()}.WholeRun()
+	if s.arePerStep() {
+		labelled = labelled.PerStep()
+	}
+	w.Dataset = labelled.Dataset
+}
+
+func (s shortTrials) arePerStep() bool { return s.study != nil && s.study.Work == 0 }
+
+// begin stores the plan of a search that has just been started, or that there is none.
+func (s shortTrials) begin(journal *wrapper.Journal) error {
+	if s.study == nil {
+		return journal.SavePlan(nil)
+	}
+	if s.rereads {
+		return s.study.Save()
+	}
+	return errors.Join(s.study.RemoveSnapshot(), s.study.Save())
+}
+
+// perWork names what a runtime or a cost of the search is for.
+func (s shortTrials) perWork() string {
+	if s.arePerStep() {
+		return "for " + s.study.Steps()
+	}
+	return "per run"
+}
+
+// shortConclusion describes the short trials behind a search's result.
+type shortConclusion struct {
+	TrialSeconds float64 `json:"trial_seconds"`
+	// Steps is the work that runtimes and costs are for. It is that of a real run if WholeRun is true.
+	Steps    float64 `json:"steps"`
+	WholeRun bool    `json:"whole_run"`
+	// Output is the folder with the logs of the trials.
+	Output string `json:"output"`
+}
+
+func (s shortTrials) conclusion() *shortConclusion {
+	if s.study == nil {
+		return nil
+	}
+	return &shortConclusion{s.study.Seconds, cmp.Or(s.study.Work, s.study.Unit), !s.arePerStep(), s.study.OutputDir()}
+}
+
+func (s shortTrials) printBasis(w *bytes.Buffer, state *karasuv1.SearchState) {
+	hasSpeed := slices.ContainsFunc(state.GetSteps(), func(step *karasuv1.SearchStep) bool {
+		return step.GetRun().GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED
+	})
+	if s.study == nil || !hasSpeed {
+		return
+	}
+	fmt.Fprintf(w, "Runtimes are extrapolated to %s from the speed in a trial's first %s.", s.study.Steps(), report.Seconds(s.study.Seconds))
+	if s.arePerStep() {
+		fmt.Fprint(w, " For those of a real run, repeat the command with --work and its number of steps.")
+	}
+	fmt.Fprintf(w, "\nThe output of the trials is in %s.\n", report.Clean(s.study.OutputDir()))
+}

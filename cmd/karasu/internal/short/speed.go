@@ -1,0 +1,158 @@
+package short
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/karasu-project/karasu/node/report"
+)
+
+const (
+	// warmUpShare of the time from the first reading to the end is not measured. Programs tune themselves then.
+	warmUpShare = 1.0 / 3
+	// minReadings must follow the warm-up.
+	minReadings = 5
+	// pauseShare of that time may pass without progress at the end, as for a checkpoint.
+	pauseShare = 0.1
+	// maxDrift is the change in speed beyond which a study is in doubt.
+	maxDrift = 0.1
+)
+
+// Reading is the work that a job had done at some time, in seconds.
+type Reading struct{ Seconds, Work float64 }
+
+// series has readings in the order of time.
+type series []Reading
+
+// readingsOf returns one for each sample at which a file had new progress. A buffer is written out while its last
+// line is produced, so only the last mark of each piece counts.
+func readingsOf(marks []mark, samples []sample) (s series) {
+	for _, at := range samples {
+		written := sort.Search(len(marks), func(i int) bool { return marks[i].end > at.Bytes })
+		if written == 0 {
+			continue
+		}
+		work := marks[written-1].work
+		if len(s) == 0 || work != s[len(s)-1].Work {
+			s = append(s, Reading{at.Seconds, work})
+		}
+	}
+	return s[min(len(s), 1):] // the first may be an old line of a log that the job continues
+}
+
+func (s series) last() Reading { return s[len(s)-1] }
+
+// secondsPerStep is the slope from the first reading to the last.
+func (s series) secondsPerStep() float64 {
+	return (s.last().Seconds - s[0].Seconds) / (s.last().Work - s[0].Work)
+}
+
+// secondsAt interpolates the time at which some work was done. The work must rise along the series, and lie within it.
+func (s series) secondsAt(work float64) float64 {
+	i := max(sort.Search(len(s), func(i int) bool { return s[i].Work >= work }), 1)
+	return s[i].Seconds - (s[i].Work-work)*s[i-1:i+1].secondsPerStep()
+}
+
+// sinceLastFall returns the readings after the counter last went back.
+func (s series) sinceLastFall() series {
+	for i := len(s) - 1; i > 0; i-- {
+		if s[i].Work < s[i-1].Work {
+			return s[i:]
+		}
+	}
+	return s
+}
+
+func (s series) longestGap() (longest float64) {
+	for i := 1; i < len(s); i++ {
+		longest = max(longest, s[i].Seconds-s[i-1].Seconds)
+	}
+	return longest
+}
+
+// Speed is the progress of a trial. It can be stored as JSON.
+type Speed struct {
+	// Readings rise in time and work. Those from the index WarmUp on are measured.
+	Readings []Reading
+	WarmUp   int
+}
+
+// estimate returns the speed of at least one reading, or else says why there is none and what to do. cutAt is
+// the time at which the trial was ended, or 0 if its script ended first. interval is the time between samples.
+func estimate(all series, cutAt, interval float64) (Speed, error) {
+	end := max(cutAt, all.last().Seconds)
+	warmUntil := all[0].Seconds + warmUpShare*(end-all[0].Seconds)
+	rising := all.sinceLastFall()
+	if len(rising) < len(all) && rising[0].Seconds > warmUntil {
+		return Speed{}, fmt.Errorf("its counter went back to %g, as with several stages or counters; "+
+			"study the longest stage alone, or give --progress a pattern for a counter that only rises", rising[0].Work)
+	}
+	silence := end - all.last().Seconds
+	longestPause := max(2*(all.longestGap()+interval)+1, pauseShare*(end-all[0].Seconds))
+	if showsUsualGap := len(all) > 2; showsUsualGap && silence > longestPause {
+		return Speed{}, fmt.Errorf("its progress stopped %s before the end; look for an error in its output, "+
+			"or give --progress a pattern that its later stages print too", report.Seconds(silence))
+	}
+	speed := Speed{Readings: rising, WarmUp: sort.Search(len(rising), func(i int) bool { return rising[i].Seconds >= warmUntil })}
+	if n := len(speed.measured()); n < minReadings || speed.SecondsPerStep() <= 0 {
+		remedy := "make the program report its progress more often, or raise --trial-time"
+		if cutAt == 0 {
+			remedy = "the script ended before --trial-time, so study it without that flag, or make it report its progress more often"
+		}
+		return Speed{}, fmt.Errorf("it had only %d of the %d readings that are needed after its start-up; %s", n, minReadings, remedy)
+	}
+	return speed, nil
+}
+
+func (s Speed) measured() series { return s.Readings[s.WarmUp:] }
+
+// SecondsPerStep returns the time for one unit of the counter, after the warm-up.
+func (s Speed) SecondsPerStep() float64 { return s.measured().secondsPerStep() }
+
+// changeWithin returns how the time per step changed from the first half of the measured readings to the second.
+func (s Speed) changeWithin() float64 {
+	measured := s.measured()
+	middle := len(measured) / 2
+	return measured[middle:].secondsPerStep()/measured[:middle+1].secondsPerStep() - 1
+}
+
+// speedUpOnSameSteps times a larger size on the steps that a smaller one was measured on. If they have none in
+// common, it compares their measured speeds.
+func speedUpOnSameSteps(smaller, larger Speed) float64 {
+	a, b := smaller.measured(), series(larger.Readings)
+	first, last := max(a[0].Work, b[0].Work), min(a.last().Work, b.last().Work)
+	if last <= first {
+		return smaller.SecondsPerStep() / larger.SecondsPerStep()
+	}
+	return (a.secondsAt(last) - a.secondsAt(first)) / (b.secondsAt(last) - b.secondsAt(first))
+}
+
+// SizedSpeed is a speed on some number of one machine type.
+type SizedSpeed struct {
+	Speed
+	Size int
+}
+
+// Drift describes how the latest trial, by itself or beside the others, shows that the job's steps do not all
+// take equally long. It returns "" if there is no such sign.
+//
+// A larger size gets further, where steps may be cheaper. Each size is therefore also compared with the next
+// smaller one on the same steps. On those of the smallest, a large size would still be warming up.
+func Drift(latest SizedSpeed, others []SizedSpeed) string {
+	if change := latest.changeWithin(); math.Abs(change) > maxDrift {
+		return fmt.Sprintf("the time per step changed by %+.0f%% during the trial", 100*change)
+	}
+	all := append(slices.Clone(others), latest)
+	slices.SortStableFunc(all, func(a, b SizedSpeed) int { return a.Size - b.Size })
+	onSameSteps := 1.0
+	for i := 1; i < len(all); i++ {
+		onSameSteps *= speedUpOnSameSteps(all[i-1].Speed, all[i].Speed)
+		measured := all[0].SecondsPerStep() / all[i].SecondsPerStep()
+		if all[i].Size >= latest.Size && math.Abs(measured/onSameSteps-1) > maxDrift {
+			return fmt.Sprintf("the speed-up from size %d to %d is %.2f, but %.2f on the same steps", all[0].Size, all[i].Size, measured, onSameSteps)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,191 @@
+package short
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	// A trial keeps up to maxKeptFiles text files that it has written: those that kept growing, and those below smallFileBytes.
+	maxKeptFiles, smallFileBytes = 100, 1 << 20
+	// maxLogBytes bounds a file that is searched for progress.
+	maxLogBytes = 512 << 20
+)
+
+// Trial is where a short trial runs, and what it has measured. It can be stored as JSON.
+type Trial struct {
+	// Copy is the folder in which it runs. Output has its logs afterwards.
+	Copy, Output string
+	// Seconds is the time after which it is ended.
+	Seconds float64
+	// Speed is nil unless it has been measured.
+	Speed *Speed `json:",omitempty"`
+}
+
+// Finish keeps the trial's output, and removes its copy. The job must have ended. It can be repeated.
+func (t *Trial) Finish() error {
+	if err := t.keepOutput(); err != nil {
+		return fmt.Errorf("keep the output of the trial in %s: %w", t.Copy, err)
+	}
+	if err := removeCopy(t.Copy); err != nil {
+		return fmt.Errorf("remove the trial's copy: %w", err)
+	}
+	return nil
+}
+
+// HasOutput reports whether [Trial.Finish] has kept anything.
+func (t *Trial) HasOutput() bool { return exists(t.Output) }
+
+// keepOutput moves the logs, and then the watcher's notes.
+func (t *Trial) keepOutput() error {
+	notes, err := os.ReadFile(filepath.Join(t.Copy, notesDir, sizesFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	ofSlurm, _ := fs.Glob(os.DirFS(t.Copy), outputPrefix+"*") // the pattern is valid
+	for _, path := range slices.Concat(ofSlurm, t.logsAmong(parseSamples(notes))) {
+		if err := t.keep(path); err != nil {
+			return err
+		}
+	}
+	if hasRun := len(notes) > 0 || t.HasOutput(); !hasRun {
+		return nil
+	}
+	return t.keep(notesDir)
+}
+
+// logsAmong returns the files that are worth keeping, those that grew most often first.
+func (t *Trial) logsAmong(growth map[string][]sample) (logs []string) {
+	for _, path := range byGrowth(growth) {
+		samples := growth[path]
+		isLog := len(samples) > 2 || samples[len(samples)-1].Bytes < smallFileBytes
+		if len(logs) < maxKeptFiles && isLog && isText(t.Copy, path) {
+			logs = append(logs, path)
+		}
+	}
+	return logs
+}
+
+func byGrowth(growth map[string][]sample) []string {
+	return slices.SortedFunc(maps.Keys(growth), func(a, b string) int { return cmp.Or(len(growth[b])-len(growth[a]), cmp.Compare(a, b)) })
+}
+
+// isText reports whether a file within a folder begins without a zero byte. A link out of the folder is none.
+func isText(folder, path string) bool {
+	f, err := os.OpenInRoot(folder, path)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // it is only read
+	beginning, err := io.ReadAll(io.LimitReader(f, 4096))
+	return err == nil && bytes.IndexByte(beginning, 0) < 0
+}
+
+func (t *Trial) keep(path string) error {
+	from, to := filepath.Join(t.Copy, path), filepath.Join(t.Output, path)
+	if !exists(from) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+	return os.Rename(from, to)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// WasCut reports whether the trial's script was still running when its time was over.
+func (t *Trial) WasCut() bool { return t.cutAt() > 0 }
+
+// cutAt returns that time in Unix seconds, or 0.
+func (t *Trial) cutAt() float64 {
+	info, err := os.Stat(filepath.Join(t.Output, notesDir, cutFile))
+	if err != nil {
+		return 0
+	}
+	return float64(info.ModTime().UnixMicro()) / 1e6
+}
+
+// BlockedSubmissions returns the number of times that the trial's script called the substitute for sbatch.
+func (t *Trial) BlockedSubmissions() int {
+	calls, _ := os.ReadFile(filepath.Join(t.Output, notesDir, chainFile)) // most trials have none
+	return bytes.Count(calls, []byte("\n"))
+}
+
+// measure returns the speed in the file with the most readings that has one. Its error names a remedy.
+func (t *Trial) measure(p Pattern) (Speed, error) {
+	m, err := p.compile()
+	if err != nil {
+		return Speed{}, err
+	}
+	notes, err := os.ReadFile(filepath.Join(t.Output, notesDir, sizesFile))
+	if err != nil {
+		return Speed{}, fmt.Errorf("its output cannot be read (%w); the compute nodes must share this file system", err)
+	}
+	logs, unread := t.readLogs(m, parseSamples(notes))
+	var firstProblem error
+	for _, log := range logs {
+		speed, err := estimate(log.readings, t.cutAt(), sampleInterval(t.Seconds))
+		if err == nil {
+			return speed, nil
+		}
+		firstProblem = cmp.Or(firstProblem, fmt.Errorf("in %s, %w", log.path, err))
+	}
+	return Speed{}, cmp.Or(firstProblem, unread, t.noProgress())
+}
+
+func (t *Trial) noProgress() error {
+	remedy := "give --progress a pattern for a line of its output, which needs no new trial; if there is too little output, make the program report its progress, or raise --trial-time"
+	if !t.WasCut() {
+		remedy = "the script ended before --trial-time, so look for an error in its output, or study it without that flag"
+	}
+	return errors.New("no progress was found in the files that it wrote in its folder; " + remedy)
+}
+
+// progressLog is a file with at least one reading.
+type progressLog struct {
+	path     string
+	readings series
+}
+
+// readLogs returns the kept files that show progress, those with the most readings first. unread is why one could not be searched.
+func (t *Trial) readLogs(m matcher, growth map[string][]sample) (logs []progressLog, unread error) {
+	for _, path := range byGrowth(growth) {
+		marks, err := marksIn(filepath.Join(t.Output, path), m)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // only text files are kept
+			unread = cmp.Or(unread, fmt.Errorf("in %s, %w", path, err))
+		}
+		if readings := readingsOf(marks, growth[path]); len(readings) > 0 {
+			logs = append(logs, progressLog{strings.ToValidUTF8(path, "?"), readings})
+		}
+	}
+	slices.SortStableFunc(logs, func(a, b progressLog) int { return len(b.readings) - len(a.readings) })
+	return logs, unread
+}
+
+func marksIn(path string, m matcher) ([]mark, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() > maxLogBytes {
+		return nil, errors.New("there is too much output to search; make the program write less, or lower --trial-time")
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return m.marks(text)
+}

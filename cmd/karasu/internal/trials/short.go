@@ -1,0 +1,146 @@
+package trials
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+)
+
+// A short trial is launched, followed and recorded like any other. It only runs a stand-in for the job's
+// script, and states the runtime that its speed implies.
+
+// driftDoubt is the [model.Run.Doubt] of a trial with a [short.Drift]. It is stored.
+const driftDoubt = "the job's speed changes as it runs, so its beginning may not show how it scales; start from a later checkpoint, or raise --trial-time"
+
+// uncounted is the number of earlier runs of a trial that [Reopen] has moved to a new search.
+const uncounted = -1
+
+// prepareCopy returns nil for an ordinary trial. The journal names the copy first, so that a crash cannot leave it behind.
+func (r *Runner) prepareCopy(t *trial) (*wrapper.StandIn, error) {
+	if r.Short == nil {
+		return nil, nil
+	}
+	t.Short = r.Short.NewTrial(t.Configuration.ScaleOut)
+	if err := t.SaveNotes(t.notes); err != nil {
+		return nil, err
+	}
+	return r.Short.Prepare(t.Short)
+}
+
+// finishCopy keeps a short trial's output. A failure is only reported, since the trial may have a result all the same.
+func (r *Runner) finishCopy(t *trial) {
+	if t.Short == nil {
+		return
+	}
+	if err := t.Short.Finish(); err != nil {
+		r.Note("warning: cannot %v", err)
+	}
+}
+
+// readSpeed replaces the ending of a short trial that did not fail by what its progress shows.
+func (r *Runner) readSpeed(t *trial) {
+	r.finishCopy(t)
+	if t.Short == nil || r.Short == nil {
+		return
+	}
+	if n := t.Short.BlockedSubmissions(); n > 0 {
+		r.Note("the script called sbatch %s, which does nothing in a short trial", report.Counted(n, "time"))
+	}
+	end := &t.ending
+	wasKilledByWatcher := end.FailedStep && t.Short.WasCut()
+	if end.Kind != wrapper.Completed && end.Kind != wrapper.Stopped && !wasKilledByWatcher {
+		return
+	}
+	if err := r.Short.Measure(t.Short); err != nil {
+		end.Kind, end.Note = wrapper.Unmeasured, err.Error()
+	}
+	r.applySpeed(t)
+}
+
+// applySpeed makes a short trial with a speed one that has completed.
+func (r *Runner) applySpeed(t *trial) {
+	if t.Short == nil || t.Short.Speed == nil || r.Short == nil {
+		return
+	}
+	end := &t.ending
+	end.Kind, end.FailedStep, end.Timing = wrapper.Completed, false, model.TimingExtrapolated
+	end.StatedSeconds = r.Short.RuntimeSeconds(*t.Short.Speed)
+}
+
+// doubtOfDrift compares a short trial with the other completed ones on its machine type, and returns a doubt or "".
+func (r *Runner) doubtOfDrift(t *trial, completed []*trial) string {
+	if t.Short == nil || t.Short.Speed == nil {
+		return ""
+	}
+	var others []short.SizedSpeed
+	for _, other := range completed {
+		if other != t && other.Short != nil && other.Short.Speed != nil {
+			others = append(others, short.SizedSpeed{Speed: *other.Short.Speed, Size: other.Configuration.ScaleOut})
+		}
+	}
+	drift := short.Drift(short.SizedSpeed{Speed: *t.Short.Speed, Size: t.Configuration.ScaleOut}, others)
+	if drift == "" {
+		return ""
+	}
+	r.Note("warning: on %s, %s", t.Configuration, drift)
+	return driftDoubt
+}
+
+// removeSnapshot leaves it to a later command if trials are still in the queue, so that the remaining ones get the same files.
+func (r *Runner) removeSnapshot() {
+	isQueued := func(t *trial) bool { return t.Short != nil && t.Phase != settled }
+	if r.Short == nil || slices.ContainsFunc(r.trials, isQueued) {
+		return
+	}
+	if err := r.Short.RemoveSnapshot(); err != nil {
+		r.Note("warning: cannot remove the snapshot of the job's folder: %v", err)
+	}
+}
+
+// Reopen makes the short trials in a journal count as unrecorded, so that a runner reads their output again.
+// The caller deletes their runs. Trials of another script or without output keep only their cost.
+func Reopen(journal *wrapper.Journal, launcher *wrapper.Launcher) error {
+	stored, err := journal.Trials()
+	if err != nil {
+		return err
+	}
+	for _, t := range stored {
+		var n notes
+		if err := t.ReadNotes(&n); err != nil {
+			return err
+		}
+		if n.Short == nil {
+			continue
+		}
+		if n.Short.HasOutput() && n.Fingerprint == launcher.Fingerprint() {
+			n.Phase = claimed
+		}
+		n.Outcome, n.Short.Speed, n.EarlierRuns = 0, nil, uncounted
+		if err := t.SaveNotes(n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// countEarlierRuns completes the notes of a reopened trial, just before it is recorded.
+func (r *Runner) countEarlierRuns(t *trial) error {
+	if t.EarlierRuns != uncounted {
+		return nil
+	}
+	t.EarlierRuns = len(stepsOn(r.state, t.Configuration))
+	return t.SaveNotes(t.notes)
+}
+
+// Discard removes a trial that has no supervisor from its journal, and the copy of a short one.
+func Discard(t *wrapper.Trial) error {
+	var n notes
+	if t.ReadNotes(&n) != nil || n.Short == nil { // a damaged trial must still be removed
+		return t.Remove()
+	}
+	return errors.Join(n.Short.Finish(), t.Remove())
+}
