@@ -34,7 +34,7 @@ func (s *supervisor) runOnSlurm(ctx context.Context, job *Job) Ending {
 		s.addStatedRuntime(&end)
 	}
 	if end.Slurm != nil {
-		end.Slurm.Submitted = s.trial.withoutOtherTrials(f.job.Submitted(ctx, f.status))
+		end.Slurm.Submitted = strings.Join(s.trial.withoutOtherTrials(f.job.Submitted(ctx, f.status)), " ")
 	}
 	return end
 }

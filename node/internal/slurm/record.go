@@ -33,8 +33,8 @@ type Record struct {
 	BusyGPUs float64
 	// ElapsedSeconds is the time for which the job's last attempt held its allocation.
 	ElapsedSeconds float64 `json:",omitempty"`
-	// Submitted is the result of [Job.Submitted], if the caller has asked for it.
-	Submitted []string `json:",omitempty"`
+	// Submitted has the IDs of [Job.Submitted], separated by spaces, if the caller has asked for them.
+	Submitted string `json:",omitempty"`
 }
 
 // Record reads that of a job whose status is final.

@@ -25,7 +25,7 @@ func (r *Runner) noteSubmitted(t *trial) {
 		return
 	}
 	known := r.submittedJobs()
-	added := slices.DeleteFunc(slices.Clone(t.ending.Slurm.Submitted), func(id string) bool { return slices.Contains(known, id) })
+	added := slices.DeleteFunc(strings.Fields(t.ending.Slurm.Submitted), func(id string) bool { return slices.Contains(known, id) })
 	if len(added) == 0 {
 		return
 	}
