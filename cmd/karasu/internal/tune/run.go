@@ -34,10 +34,10 @@ type RunCmd struct {
 	BudgetRuns      *float64            `help:"Limit the net extra cost of trials to this many baseline runs. Default: 1.5." placeholder:"N" xor:"budget"`
 	BudgetUSD       *float64            `name:"budget-usd" help:"Limit it to this amount instead." placeholder:"USD" xor:"budget"`
 	VaryMachineType bool                `help:"Also tune the machine type. Implied by {machine_type}."`
-	TuneMemory      *bool               `help:"Also tune the executor memory of spark-submit. Default: the last choice; on, unless release 0.2.0 began tuning the job." negatable:""`
+	TuneMemory      *bool               `help:"Also tune the executor memory of spark-submit. Default: the last choice; on for a new job." negatable:""`
 	Rerun           bool                `help:"Repeat a run that fails on a tuned configuration, once, on your own settings."`
 	Detached        *bool               `help:"State whether the command returns before the job ends. Default: detected." negatable:""`
-	Manage          bool                `help:"From now on, size and await a Slurm job that release 0.5.0 or earlier only observed, and fill in {trial}."`
+	Manage          bool                `help:"From now on, size and await a Slurm job that an earlier release only observed, and fill in {trial}."`
 	Infrastructure  string              `help:"Where the job runs, such as aws-emr. Default: inferred." placeholder:"SLUG"`
 	Framework       string              `help:"Framework of a new job, such as flink. Default: inferred." placeholder:"SLUG"`
 	Algorithm       string              `help:"Algorithm of a new job, such as join. Default: inferred." placeholder:"SLUG"`

@@ -18,6 +18,3 @@ workload=$(karasu topics show kmeans | awk '$1 == "university" && $3 == "m5.xlar
 karasu() { command karasu "${@/3f2a17c8/$workload}"; }
 block karasu peers ignore
 block karasu peers dns
-
-# This needs a name server whose records change.
-skip karasu doctor

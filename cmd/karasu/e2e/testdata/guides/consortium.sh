@@ -1,4 +1,3 @@
 # These need a host that is reachable under a name.
 skip karasu invite
 skip karasu join
-skip karasu members list

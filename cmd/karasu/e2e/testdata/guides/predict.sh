@@ -5,5 +5,4 @@ block karasu predict sweep
 
 # These need C3O's measurements, which the repository does not have.
 skip karasu predict --framework spark
-skip karasu predict --method bellamy
 skip cat own.csv

@@ -1,2 +1,0 @@
-# This needs a hub and NAT.
-skip karasu doctor
