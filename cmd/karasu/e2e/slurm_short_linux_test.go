@@ -84,6 +84,10 @@ func TestSlurmShortTrials(t *testing.T) {
 		u.search(shortStudy+threeSizes+"--unit core -- sbatch md.sh").ends(0, "Best: 4xbatch-1cpu,", "efficiency of 81%")
 		isUntouched()
 	})
+	c.user("gpus", func(_ *testing.T, u *slurmUser) {
+		u.shortScript("#SBATCH -p gpu --gres=gpu:1 --ntasks=1", "export N=$SLURM_GPUS_ON_NODE", amdahl)
+		u.search(shortStudy+"-- sbatch md.sh").ends(0, "Best: 2xgpu-1cpu-1gpu,", "efficiency of 93%")
+	})
 	c.user("fixed", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, "N=1 srun -N1 -n2 "+amdahl)
 		u.search(shortStudy+"-- sbatch md.sh").ends(0, "longest step has 2 tasks on any size")

@@ -59,9 +59,12 @@ func TestSlurmSite(t *testing.T) {
 	// A part of a node needs no entry in the catalog.
 	users[1].script("#SBATCH -c2", statesRuntime("SLURM_CPUS_PER_TASK"))
 	restarted := users[1].search("--restart --unit core " + allAtOnce)
+	users[2].shortScript(wholeNodes, amdahl)
+	shortened := users[2].search("--restart " + shortTrial + allAtOnce)
 	users[0].begin("recommend --job md --format sbatch").ends(0, "--nodes=4 --partition=batch")
 	users[0].begin("run --job md -- sbatch md.sh").ends(0, "4xbatch")
 	restarted.ends(0, "deleted the runs of 3 earlier trials", "Best: 4xbatch-1cpu,")
+	shortened.ends(0, "Best: 4xbatch,", "efficiency of 81%", "is published")
 	site.stop()
 	users[0].begin("run --job md -- sbatch md.sh").ends(0)
 	if jobs := c.ended(users[0].name); len(jobs) != 5 || jobs[3].nodes != 4 || jobs[4].nodes != 4 {

@@ -44,13 +44,18 @@ func (r *Runner) mayTimeOut(c model.Configuration) bool {
 	if len(timeouts) == 0 || c.ScaleOut >= r.productionSize(timeouts) {
 		return false
 	}
-	limitSeconds := timeouts[0].ending.WallSeconds
+	limitSeconds := r.withinTimeLimit(timeouts[0].ending.WallSeconds) // Slurm ends a job up to half a minute late
 	showsFit := func(t *trial) bool {
 		nodeSeconds := t.ending.WallSeconds * float64(t.Configuration.ScaleOut)
 		isLarger := t.Configuration.ScaleOut > c.ScaleOut
 		return t.Outcome == model.OK && isLarger && nodeSeconds <= limitSeconds*float64(c.ScaleOut)
 	}
 	return !slices.ContainsFunc(r.trials, showsFit)
+}
+
+// withinTimeLimit cuts a runtime to the time limit that the job states, if any.
+func (r *Runner) withinTimeLimit(seconds float64) float64 {
+	return min(seconds, cmp.Or(r.Launch.Launcher.TimeLimitSeconds(), seconds))
 }
 
 // reconsiderSlow releases the sizes that were skipped after a timeout, once a trial shows how long they take.
