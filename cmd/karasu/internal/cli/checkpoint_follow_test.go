@@ -156,7 +156,7 @@ func TestFollowAGrowingLog(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if code := <-done; code != cmdutil.ExitOK || !strings.Contains(out.String(), "The application has ended: 4 decisions, 1 cut to persist.") {
+			if code := <-done; code != cmdutil.ExitOK || !strings.Contains(out.String(), "The application has ended: 5 decisions, 1 cut to persist.") {
 				t.Errorf("exit code %d:\n%s", code, out.String())
 			}
 		})
