@@ -23,6 +23,9 @@ import (
 // notes describes the job's last change and the assumptions made for an assessed job.
 func (t *evidence) notes() []string {
 	out := slices.Concat(t.remarks, t.labelNotes, t.peerNotes(), t.job.Doubts(), t.effect.notes)
+	if t.workload.IsPerStep() {
+		out = append(out, advice.AsClause(report.Finding(report.FindingPerStep).GetText()))
+	}
 	if changes := t.job.Changes(); len(changes) > 0 {
 		out = append(out, fmt.Sprintf("runtime changed: %s; earlier runs are adjusted by this factor", changes[len(changes)-1]))
 	}

@@ -34,11 +34,13 @@ type charge struct {
 	start, end     int64
 	usd            float64
 	failed, priced bool
+	// extrapolated is true for a runtime that nobody paid for.
+	extrapolated bool
 }
 
 func (s *Service) charge(r *model.Run) (c charge) {
-	if r.Timing == model.TimingExtrapolated { // nobody paid for that runtime
-		return charge{priced: true}
+	if r.Timing == model.TimingExtrapolated {
+		return charge{extrapolated: true}
 	}
 	if !r.Start.IsZero() {
 		c.start, c.end = r.Start.UnixMilli(), r.Start.Add(r.Runtime()).UnixMilli()
@@ -129,6 +131,9 @@ func (p period) share(c charge) float64 {
 func (p period) sum(charges ...charge) *karasuv1.Spend {
 	sum := &karasuv1.Spend{}
 	for _, c := range charges {
+		if c.extrapolated {
+			continue
+		}
 		if share := p.share(c); c.start == 0 {
 			sum.UndatedRuns++
 		} else if share > 0 {

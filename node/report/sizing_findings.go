@@ -98,7 +98,8 @@ const (
 	FindingOtherRuns         FindingKind = "other-runs" // runs
 	FindingInactive          FindingKind = "inactive"   // days
 	FindingIncomplete        FindingKind = "incomplete" // runs, start of the latest in Unix seconds
-	FindingJobless           FindingKind = "jobless"    // applications
+	FindingPerStep           FindingKind = "per-step"
+	FindingJobless           FindingKind = "jobless" // applications
 	FindingSizedPerRun       FindingKind = "sized-per-run"
 	FindingNoPrice           FindingKind = "no-price"
 	FindingUnknownSize       FindingKind = "unknown-size"
@@ -181,6 +182,7 @@ var findingTexts = map[FindingKind]string{
 	FindingOtherRuns:         "Predictions ignore {runs} on other infrastructure or data.",
 	FindingInactive:          "The job has not run for {count} days, so monthly totals exclude it.",
 	FindingIncomplete:        "Predictions ignore {runs} that ended without doing the job's usual work, the latest on {date}.",
+	FindingPerStep:           "Runtimes and costs are for a fixed number of steps, so no target applies; for those of a real run, repeat karasu search run with --work.",
 	FindingJobless:           "Since the latest run, {applications} ran no Spark job. If there was work to do, see the driver's log before changing the size.",
 	FindingSizedPerRun:       "karasu run gives light runs a smaller size than peaks. This advice is for one size that covers both.",
 	FindingNoPrice:           "The catalog has no price for this machine type, so sizes are compared by node-hours.",

@@ -65,9 +65,12 @@ func TestSlurmShortTrials(t *testing.T) {
 	c.user("day", testCostOfADayLongJob)
 	c.user("target", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, amdahl)
-		u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0)
+		u.search(shortStudy + threeSizes + "-- sbatch md.sh").ends(0)
 		u.search("--work 30000 --target 50m --nodes 1,4,8 -- sbatch md.sh").ends(0, "Best: 8xbatch, 39m", "in 3 trials")
 		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 8xbatch")
+		if fleet := u.must("analyze"); strings.Contains(fleet, "Spend") {
+			u.t.Errorf("extrapolated runtimes count as spend:\n%s", fleet)
+		}
 	})
 	c.user("pattern", testCorrectedPattern)
 	c.user("interrupts", testInterruptedShortTrials)
@@ -107,6 +110,8 @@ func testShortStudyIntoProduction(t *testing.T, u *slurmUser) {
 	isUntouched()
 	u.begin("search status --job md --svg "+u.dir+".svg").ends(0, "for a fixed number of steps")
 	u.begin("recommend --job md --target 1h").ends(2, "with --work")
+	u.begin("predict --job md").ends(0, "for a fixed number of steps")
+	u.begin("analyze --job md --target 10h").ends(0, "Keep as is", "no target applies")
 	if preview := u.must("share", "preview", "--json"); !strings.Contains(preview, `"log_runtime"`) || strings.Contains(preview, `"absolute": true`) {
 		t.Errorf("peers must get relative runtimes:\n%s", preview)
 	}

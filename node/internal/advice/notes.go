@@ -13,9 +13,6 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// PerStepCaveat accompanies every answer that is based on short trials without the work of a real run.
-const PerStepCaveat = "runtimes and costs are for a fixed number of steps, and not for a real run; for those, repeat karasu search run with --work"
-
 // StudyCaveats says if production has had to leave the result of a study, whose curve shows only its trials.
 func StudyCaveats(g goal.Goal, tuned *karasuv1.TuningStatus) []string {
 	isEnlarged := tuned.GetNext().GetScaleOut() > tuned.GetBaseline().GetScaleOut()

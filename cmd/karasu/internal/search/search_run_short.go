@@ -43,11 +43,6 @@ func (f shortFlags) check() error {
 	return nil
 }
 
-func hasBatchScript(launcher *wrapper.Launcher) bool {
-	_, err := launcher.BatchScript()
-	return err == nil
-}
-
 // shortTrials is the part of a command that concerns them. The zero value is an ordinary search.
 type shortTrials struct {
 	study *short.Study

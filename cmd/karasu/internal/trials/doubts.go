@@ -58,7 +58,7 @@ func (r *Runner) futility() string {
 	}
 	// The user was warned of a command whose time includes the queue, and has started it all the same.
 	if r.Spent().Trials > 0 && !r.Launch.Launcher.HidesSlurm && slices.ContainsFunc(r.state.GetDoubts(), isFinal) {
-		return "the trials may not show how the program scales" + r.unitHint() + seeOutput(r.trials...)
+		return "the trials may not show how the program scales" + r.unitHint() + r.timeBoxHint() + seeOutput(r.trials...)
 	}
 	return ""
 }
@@ -74,6 +74,15 @@ func (r *Runner) unitHint() string {
 		return "; if it runs within one node, add --unit task, core or gpu"
 	}
 	return ""
+}
+
+// timeBoxHint is for a batch script that takes equally long on every size, as it would with -maxh or timeout.
+func (r *Runner) timeBoxHint() string {
+	isFlat := slices.ContainsFunc(r.state.GetDoubts(), func(d *karasuv1.Doubt) bool { return d.GetKind() == "flat" })
+	if !isFlat || r.Short != nil || !r.canBeShort() {
+		return ""
+	}
+	return "; if it stops after a fixed time, add --trial-time"
 }
 
 // failurePattern describes a job that fails on all sizes, or on all but one, for no reason that its scheduler knows.

@@ -19,6 +19,12 @@ const driftDoubt = "the job's speed changes as it runs, so its beginning may not
 // uncounted is the number of earlier runs of a trial that [Reopen] has moved to a new search.
 const uncounted = -1
 
+// canBeShort reports whether the search's command could have short trials.
+func (r *Runner) canBeShort() bool {
+	_, err := r.Launch.Launcher.BatchScript()
+	return err == nil
+}
+
 // prepareCopy returns nil for an ordinary trial. The journal names the copy first, so that a crash cannot leave it behind.
 func (r *Runner) prepareCopy(t *trial) (*wrapper.StandIn, error) {
 	if r.Short == nil {

@@ -81,8 +81,8 @@ type Result struct {
 	Futility string
 	// Changed is as in [Runner.Changed].
 	Changed *Measured
-	// RunsToLimit is true if the futility is that the job reaches its time limit.
-	RunsToLimit bool
+	// NeedsShortTrials is true if the futility is that a batch script reaches its time limit.
+	NeedsShortTrials bool
 	// SubmittedJobs are the IDs of the Slurm jobs that came from the nodes of the trials.
 	SubmittedJobs []string
 }
@@ -174,7 +174,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 	}
 	result := Result{State: r.state, End: end, Signal: r.signal, Best: r.best(), Spent: r.Spent()}
 	result.Launcher, result.Futility, result.Changed = r.Launch.Launcher, r.futility(), r.Changed()
-	result.RunsToLimit, result.SubmittedJobs = r.timeLimitPattern() != "", r.submittedJobs()
+	result.NeedsShortTrials, result.SubmittedJobs = r.timeLimitPattern() != "" && r.canBeShort(), r.submittedJobs()
 	if r.signal != nil {
 		result.End = Interrupted
 	}
