@@ -151,7 +151,8 @@ func testCostOfADayLongJob(t *testing.T, u *slurmUser) {
 		BestCost   float64 `json:"best_cost"`
 		SearchCost float64 `json:"search_cost"`
 	}
-	if err := json.Unmarshal([]byte(out[strings.Index(out, "\n{"):]), &result); err != nil {
+	_, object, _ := strings.Cut(out, "\n{")
+	if err := json.Unmarshal([]byte("{"+object), &result); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
 	charged := 0.0
