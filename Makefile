@@ -75,18 +75,21 @@ TEST_TIMEOUT ?= 2h
 # go test, followed by a list of the skipped tests and their reasons.
 GOTESTSUM = $(call TOOL,test) gotestsum --jsonfile bin/$@.json -- -timeout $(TEST_TIMEOUT) -parallel $(PARALLEL)
 
-# The statistical replays, as names and as a pattern. Linking a test binary takes seconds, so
-# make test-long visits only the packages that have one.
-LONG_TESTS = $(shell grep '^Test' scripts/long-tests.txt)
-LONG = ^($(shell echo $(LONG_TESTS) | tr ' ' '|'))$$
-LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(addprefix -e,$(LONG_TESTS)) .)))
+# The tests of scripts/long-tests.txt, and the statistical replays among them.
+LONG_TESTS = $(shell awk '/^(Test|Fuzz)/ { print $$1 }' scripts/long-tests.txt)
+REPLAYS = $(shell awk '/^(Test|Fuzz)/ && $$2 == "replay" { print $$1 }' scripts/long-tests.txt)
+# Turns names such as TestA and TestB/case into a pattern for -run and -skip.
+PATTERN = $(shell echo $(1) | sed 's|/|$$/^|g; s/ /$$|^/g; s/.*/^&$$/')
+# Linking a test binary takes seconds, so make test-long visits only the packages that have such a test.
+LONG_FUNCTIONS = $(sort $(foreach name,$(LONG_TESTS),$(firstword $(subst /, ,$(name)))))
+LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(addprefix -e,$(LONG_FUNCTIONS)) .)))
 
+# Tests allocate much and keep little, so fewer garbage collections cost little memory.
 test:
-	$(GOTESTSUM) -skip '$(LONG)' ./...
+	@GOGC=400 $(GOTESTSUM) -skip '$(call PATTERN,$(LONG_TESTS))' ./...
 
-# Replays allocate much and keep little, so fewer garbage collections cost little memory.
 test-long:
-	GOGC=400 $(GOTESTSUM) -run '$(LONG)' $(LONG_PACKAGES)
+	@GOGC=400 $(GOTESTSUM) -run '$(call PATTERN,$(LONG_TESTS))' $(LONG_PACKAGES)
 
 # Fails if the latest make test or make test-long skipped a test for a reason that is not listed.
 .PHONY: skips
@@ -126,7 +129,7 @@ life:
 # Everything once more under the race detector, but for long replays of one goroutine each.
 # The detector would keep each process for a second at its end.
 RACE ?= ./...
-GORACE_TEST = GORACE=atexit_sleep_ms=10 go test -race -short -skip '$(LONG)' -timeout $(TEST_TIMEOUT) -parallel $(PARALLEL)
+GORACE_TEST = GORACE=atexit_sleep_ms=10 go test -race -short -skip '$(call PATTERN,$(REPLAYS))' -timeout $(TEST_TIMEOUT) -parallel $(PARALLEL)
 race:
 	$(GORACE_TEST) $(RACE)
 
