@@ -241,7 +241,7 @@ func (j *jobGraph) describe(cuts []optimizer.Cut) []*karasuv1.CheckpointStage {
 		if p, ok := j.forecast[id]; ok {
 			m.BytesLow, m.BytesHigh = intervalOf(p)
 		}
-		if persist[id] {
+		if persist[j.twins.first(id)] {
 			m.Kind = kindOf(j.execution.Framework, s)
 			m.Columns, _ = j.columns(s)
 		}

@@ -78,13 +78,18 @@ func (t twins) of(first int) []int {
 
 // restored returns a cut whose stages include their twins.
 func (t twins) restored(c optimizer.Cut) optimizer.Cut {
-	c.Before = slices.Clone(c.Before)
+	c.Before, c.Persist = t.withTwins(c.Before), t.withTwins(c.Persist)
+	return c
+}
+
+func (t twins) withTwins(firsts []int) []int {
+	all := slices.Clone(firsts)
 	for twin, first := range t {
-		if slices.Contains(c.Before, first) {
-			c.Before = append(c.Before, twin)
+		if slices.Contains(firsts, first) {
+			all = append(all, twin)
 		}
 	}
-	return c
+	return all
 }
 
 // merged replaces each set of twins by one stage, with the time and shuffle storage of all and the

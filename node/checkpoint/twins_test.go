@@ -44,8 +44,8 @@ func TestASelfJoinGetsOneStep(t *testing.T) {
 			if len(steps) != 1 || !strings.Contains(steps[0].GetHow(), "Stage 2 shuffles the same data") {
 				t.Errorf("%s of %v: steps %v, want one for stages 1 and 2", objective, target, steps)
 			}
-			if before := m.GetCuts()[0].GetBefore(); !slices.Equal(before, []uint32{0, 1, 2}) || len(m.GetStages()) != 5 {
-				t.Errorf("%s of %v: %v of %d stages are before the cut", objective, target, before, len(m.GetStages()))
+			if cut := m.GetCuts()[0]; !slices.Equal(cut.GetBefore(), []uint32{0, 1, 2}) || !slices.Equal(cut.GetPersist(), []uint32{1, 2}) {
+				t.Errorf("%s of %v: cut %v, want both outputs to cross it", objective, target, cut)
 			}
 			const bytes = 0.57 * 2e9
 			w := m.GetWorth()
