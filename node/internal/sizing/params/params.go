@@ -366,6 +366,8 @@ const (
 	MinOnsetSlowdown = 1.2
 	// MaxExtrapolation is how many times the difference between two measured sizes is extended to a third.
 	MaxExtrapolation = 1.5
+	// RescueChance is the probability of being in time from which a late, enlarged job may try a size beyond its budget.
+	RescueChance = 2.0 / 3
 	// A probe for a memory cliff has ProbeMemory times the memory, and is expected to save CliffGain of the
 	// cost of later runs. It is not needed once ProbedMemory times the memory has been tried.
 	ProbeMemory  = 2

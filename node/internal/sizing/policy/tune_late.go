@@ -57,18 +57,20 @@ func (t tuner) isOpen(c model.Configuration) bool {
 	return !t.holds(d.Incumbent) || cluster.Smaller(c, d.Incumbent) || returnsToType
 }
 
-// mayPayFor applies the trial budget to a new size, until the job has left its baseline. Unless the user has stated
-// that budget, it applies to each trial alone, and not at all to a job that is clearly late.
+// mayPayFor applies the trial budget to a new size. An enlarged job may always step back, or leave a late size for one
+// that is probably in time. Unless the user has stated a budget, it limits only single trials of a baseline that is nearly in time.
 func (t tuner) mayPayFor(c model.Configuration) bool {
-	j, d := t.job, t.decision
+	j, d, from := t.job, t.decision, t.decision.Incumbent
+	stepsBack := t.isEnlarged() && !cluster.Smaller(from, c) && t.forecasts.Cost(c) <= t.forecasts.Cost(from)
+	isRescue := j.Grows(from) && t.usuallyLate(from) && t.rules.InTime(c) >= params.RescueChance
 	switch {
-	case c == d.Incumbent || j.Tried(c) > 0 || t.isEnlarged():
+	case c == from || j.Tried(c) > 0 || stepsBack || isRescue:
 		return true
 	case t.guard.Budget+t.guard.BudgetUSD > 0:
-		return t.affordable(c, d.Incumbent, d.Budget-d.Spent)
+		return d.Spent < d.Budget && t.affordable(c, from, d.Budget-d.Spent)
 	}
-	isClearlyLate := t.forecasts.Of(d.Incumbent).Seconds > params.ClearlySlower*j.ApplicationSeconds()
-	return isClearlyLate || t.affordable(c, d.Incumbent, d.Budget)
+	isClearlyLate := t.forecasts.Of(from).Seconds > params.ClearlySlower*j.ApplicationSeconds()
+	return t.isEnlarged() || isClearlyLate || t.affordable(c, from, d.Budget)
 }
 
 // whyItStays is the reason to keep the incumbent if no trial is better.
