@@ -83,3 +83,46 @@ func TestForecastsCoverAChangeOfParallelWorkOnOtherSizes(t *testing.T) {
 		}
 	}
 }
+
+func countOf(nodes []uint32, size uint32) int {
+	return len(nodes) - len(slices.DeleteFunc(slices.Clone(nodes), func(n uint32) bool { return n == size }))
+}
+
+// The job takes 2,500 s on its 8 nodes and 1,750 s on 16, but its first run there takes 3,000 s.
+func TestALateJobRepeatsOneSlowRunOfALargerSize(t *testing.T) {
+	usual := amdahl(1000, 12000)
+	slow := usual.except(16, 3000)
+	for name, searched := range map[string][]uint32{"in its search": {8, 16}, "in production": {8}} {
+		for _, wasChance := range []bool{true, false} {
+			s := smoothSearch(0)
+			s.ScaleOuts = []uint32{8, 16}
+			f := searchedOn(t, s, slow, searched...)
+			nodes := nodesOfRuns(f.produce(t, runOn(8, 1, 2100), 4, slow))
+			job, want := slow, uint32(8)
+			if wasChance {
+				job, want = usual, 16
+			}
+			nodes = append(nodes, nodesOfRuns(f.produce(t, runOn(8, 1, 2100), 24, job))...)
+			if countOf(nodes[14:], want) < 13 || !wasChance && countOf(nodes, 16) > 2 {
+				t.Errorf("after a slow run %s (by chance: %t), the job runs on %v", name, wasChance, nodes)
+			}
+		}
+	}
+}
+
+// The job takes 4,000 s on its 4 nodes, 2,500 s on 8 and 1,750 s on 16, which it has not measured.
+func TestAStatedBudgetHoldsAnEnlargedJobUnlessItIsLate(t *testing.T) {
+	job := amdahl(1000, 12000)
+	for _, c := range []struct {
+		budgetRuns, target float64
+		want               uint32
+	}{{0, 2530, 16}, {0.1, 2530, 8}, {0.1, 2200, 16}} {
+		s := smoothSearch(0)
+		s.ScaleOuts = []uint32{4, 8, 16}
+		request := runOn(4, 1, c.target)
+		request.BudgetRuns = c.budgetRuns
+		if nodes := nodesOfRuns(searchedOn(t, s, job, 4, 8).produce(t, request, 8, job)); slices.Max(nodes) != c.want {
+			t.Errorf("with a budget of %g runs and a target of %g s, the job runs on %v", c.budgetRuns, c.target, nodes)
+		}
+	}
+}

@@ -103,6 +103,7 @@ var lives = map[history.Verdict]func(*life){
 		l.runs(on(8, 8, 8), good)
 		l.runs(on(4), times(1.6), tuned("late"), surprising, disregarded)
 		l.runs(slices.Repeat(on(8), 40), good)
+		l.runs(on(4), good)
 	},
 	history.Outdated: func(l *life) {
 		l.runs(on(8, 8, 8, 8, 8, 8), good)

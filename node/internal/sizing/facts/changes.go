@@ -141,16 +141,19 @@ func (j *Job) MayHaveBecomeFaster() bool {
 	return slices.ContainsFunc(latest, wasFast) && seq.All(latest, sameWork)
 }
 
-// MayHaveSlowedSince reports whether, after the last run on a size, another measured size was late and far slower
-// than its forecast. Too few runs may have followed on measured sizes to confirm a change.
+// MayHaveSlowedSince reports whether a size last ran before another one was late and slower than ever, and has not
+// shown that slowdown itself. Too few runs may have followed on measured sizes to confirm a change.
 func (j *Job) MayHaveSlowedSince(c model.Configuration) bool {
-	for _, r := range slices.Backward(j.Counted) {
+	last := history.Latest(j.On(c))
+	if len(j.On(c)) == 0 || unexpectedlyLate(last) {
+		return false
+	}
+	for i, r := range slices.Backward(j.Counted) {
 		if r.Configuration == c {
 			break
 		}
-		wasMeasured := j.On(r.Configuration)[0] != r
-		if wasMeasured && r.Late && r.Surprise() > params.MinOnsetSlowdown {
-			return len(j.On(c)) > 0 && j.ChangeSince(history.Latest(j.On(c))) == j.ChangeSince(r)
+		if unexpectedlyLate(r) && lateAndSlowerThanEver(r, j.Counted[:i]) {
+			return j.ChangeSince(last) == j.ChangeSince(r)
 		}
 	}
 	return false

@@ -95,8 +95,7 @@ func (k *Checker) findRejections() (out []*history.Run) {
 }
 
 // wasLateByChance reports whether a size's only bad run was a late one that is no reason to rule it out: it no longer
-// counts towards the bound on harm, or it was slow by chance on work that the size has done in time. Such a
-// run remains part of the size's forecast and backtest.
+// counts towards the bound on harm, or it was slow by chance. Such a run remains part of the size's forecast and backtest.
 func (k *Checker) wasLateByChance(bad []*history.Run) bool {
 	r := bad[0]
 	if len(bad) > 1 || r.Outcome != model.OK {
@@ -105,13 +104,7 @@ func (k *Checker) wasLateByChance(bad []*history.Run) bool {
 	if !slices.Contains(seq.Last(k.job.Counted, params.HarmWindow), r) {
 		return !k.metCliff(r)
 	}
-	if !k.slowByChance(r) {
-		return false
-	}
-	witnesses := seq.Count(k.job.On(r.Configuration), func(other *history.Run) bool {
-		return other.Completed() && !other.Late && other.Input() >= r.Input()
-	})
-	return witnesses >= params.ConfirmingRuns || witnesses > 0 && r.Input() > 0
+	return k.slowByChance(r)
 }
 
 // speaksAgainstSize reports whether a run is bad for the present goal.
