@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"runtime"
@@ -84,21 +82,28 @@ func readResults(path string) (map[string]lives.Result, error) {
 	if path == "" {
 		return nil, nil
 	}
+	results, err := readLines[lives.Result](path)
+	out := map[string]lives.Result{}
+	for _, r := range results {
+		out[r.Name] = r
+	}
+	return out, err
+}
+
+// readLines decodes a file with one JSON object on each line.
+func readLines[T any](path string) (out []T, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	out, decoder := map[string]lives.Result{}, json.NewDecoder(strings.NewReader(string(text)))
-	for {
-		var r lives.Result
-		switch err := decoder.Decode(&r); {
-		case errors.Is(err, io.EOF):
-			return out, nil
-		case err != nil:
-			return nil, fmt.Errorf("%s: %w", path, err)
+	for line := range strings.Lines(string(text)) {
+		var value T
+		if err := json.Unmarshal([]byte(line), &value); err != nil {
+			return nil, fmt.Errorf("%s, line %d: %w", path, len(out)+1, err)
 		}
-		out[r.Name] = r
+		out = append(out, value)
 	}
+	return out, nil
 }
 
 func traceLife(r *lives.Record) string {

@@ -2,6 +2,7 @@
 //
 //	go run ./node/internal/years/simulate -first 8001 -years 200
 //	go run ./node/internal/years/simulate -first 3007 -years 1 -trace
+//	go run ./node/internal/years/simulate -summarise years.jsonl
 //
 // It exits with status 1 if a year breaks a guarantee. With -lives, it runs those of package lives instead,
 // and prints their summary to standard error. To judge a change, pair its results with earlier ones:
@@ -38,6 +39,7 @@ type options struct {
 	first       uint64
 	count       int
 	trace, json bool
+	summarise   string
 	// lives is the number of seeds, and the rest applies only to lives.
 	lives                     int
 	data, half, kind, against string
@@ -49,6 +51,7 @@ func main() {
 	flag.IntVar(&o.count, "years", 20, "number of years")
 	flag.BoolVar(&o.trace, "trace", false, "print every run")
 	flag.BoolVar(&o.json, "json", false, "print one JSON object for each year")
+	flag.StringVar(&o.summarise, "summarise", "", "run nothing, and print the summary of the years in this file, from -json")
 	flag.IntVar(&o.lives, "lives", 0, "run this many lives of each kind in place of the years")
 	flag.StringVar(&o.data, "data", cmp.Or(os.Getenv("KARASU_DATA"), "measurements"), "folder of the measurements for lives")
 	flag.StringVar(&o.half, "half", string(lives.Development), "half of the measurements: development or held-out")
@@ -64,6 +67,13 @@ func main() {
 func run(o options) error {
 	if o.count < 1 {
 		return fmt.Errorf("-years must be 1 or more: %d", o.count)
+	}
+	if o.summarise != "" {
+		results, err := readLines[comparison](o.summarise)
+		if err == nil {
+			fmt.Print(summary(results))
+		}
+		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()

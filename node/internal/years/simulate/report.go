@@ -94,6 +94,7 @@ func measures() []measure {
 		{"Runs that were lost or late because of their size", total(func(r years.Result) int { return r.HarmedRuns })},
 		{"Of those, known peaks", total(func(r years.Result) int { return r.HarmedPeaks })},
 		{"Of those, on the light size", total(func(r years.Result) int { return r.LatePeaks })},
+		{"Years with such a peak on the light size", count(func(r years.Result) bool { return r.LatePeaks > 0 })},
 		{"Mean saving, %", percent(mean, func(r years.Result) float64 { return r.Saved / r.Untuned })},
 		{"Share of the possible saving, median, %", percent(quantile(0.5), years.Result.Share)},
 		{"The same, 10th percentile, %", percent(quantile(0.1), years.Result.Share)},
