@@ -26,6 +26,9 @@ func (t *evidence) notes() []string {
 	if t.workload.IsPerStep() {
 		out = append(out, advice.AsClause(report.Finding(report.FindingPerStep).GetText()))
 	}
+	if slices.ContainsFunc(t.runs, func(r model.Run) bool { return r.Timing == model.TimingExtrapolated }) {
+		out = append(out, "the runtimes of short trials are extrapolated from the beginning of the job")
+	}
 	if changes := t.job.Changes(); len(changes) > 0 {
 		out = append(out, fmt.Sprintf("runtime changed: %s; earlier runs are adjusted by this factor", changes[len(changes)-1]))
 	}

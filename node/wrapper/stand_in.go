@@ -12,6 +12,8 @@ type BatchScript struct {
 	// Name is that of its file, without the folder.
 	Name, Text string
 	Arguments  []string
+	// Variables are those that the command line or a directive sets for the job, as NAME=VALUE.
+	Variables []string
 	// WorkDir is the job's --chdir, or "".
 	WorkDir string
 }
@@ -23,6 +25,7 @@ func (l *Launcher) BatchScript() (script BatchScript, err error) {
 		return script, errors.New("the command is not sbatch")
 	}
 	script.WorkDir = c.own.WorkDir()
+	script.Variables = slices.DeleteFunc(slices.Concat(c.prefix, c.own.Exported()), func(word string) bool { return !prefixWords["env"].MatchString(word) })
 	script.Name, script.Text, script.Arguments, err = c.own.Script()
 	return script, err
 }

@@ -82,8 +82,8 @@ func TestSlurmShortTrials(t *testing.T) {
 		}
 		isUntouched()
 	})
-	c.user("cores", func(_ *testing.T, u *slurmUser) { // its own time limit ends only the smallest size
-		isUntouched := u.shortScript("#SBATCH -c2 --export=NONE", "export N=$SLURM_CPUS_PER_TASK", "timeout $((N > 1 ? 600 : 8)) "+amdahl, "echo done")
+	c.user("cores", func(_ *testing.T, u *slurmUser) { // it has a time limit of its own
+		isUntouched := u.shortScript("#SBATCH -c2 --export=NONE", "export N=$SLURM_CPUS_PER_TASK", "timeout 8 "+amdahl, "echo done")
 		u.search(shortStudy+threeSizes+"--unit core -- sbatch md.sh").ends(0, "Best: 4xbatch-1cpu,", "efficiency of 81%")
 		isUntouched()
 	})
@@ -94,6 +94,15 @@ func TestSlurmShortTrials(t *testing.T) {
 	c.user("fixed", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, "N=1 srun -N1 -n2 "+amdahl)
 		u.search(shortStudy+"-- sbatch md.sh").ends(0, "longest step has 2 tasks on any size")
+	})
+	c.user("stages", func(_ *testing.T, u *slurmUser) {
+		u.shortScript(wholeNodes, "test $SLURM_NNODES = 1 || { mkdir run; cp solver.py run; cd run; }", amdahl)
+		u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "measured different stages", "but it is in doubt")
+	})
+	c.user("hang", func(_ *testing.T, u *slurmUser) {
+		u.shortScript(wholeNodes, "python3 solver.py '600 if n == 4 and step > 30 else 0.4 * (0.08 + 0.92 / n)'")
+		u.search(shortStudy+"--nodes 1,2,4 --min-runs 3 --parallel 3 -- sbatch md.sh").ends(0, "its progress stopped", "Best: 2xbatch,")
+		u.begin("recommend --job md --format sbatch").ends(0, "--nodes=2 ")
 	})
 	c.user("crash", func(_ *testing.T, u *slurmUser) {
 		isUntouched := u.shortScript(wholeNodes+" --nodes=1", "echo no such input >&2; exit 3")
@@ -136,6 +145,8 @@ func testShortStudyIntoProduction(t *testing.T, u *slurmUser) {
 	// The same trials give the runtime of a real run, and a command without the flags makes no whole trial.
 	u.search("--work 30000 -- sbatch md.sh").ends(0, "Best: 4xbatch, 1h2m", "in 3 trials")
 	u.search("-- sbatch md.sh").ends(0, "extrapolated to 30,000 steps")
+	u.search("--trial-time 20s -- sbatch md.sh").ends(2, "trials took 10s")
+	u.search("--restart -- sbatch md.sh").ends(1, "in the real folder")
 	if jobs := u.slurm.ended(u.name); len(jobs) != 3+4 {
 		t.Errorf("want three trials and four production runs: %+v", jobs)
 	}
@@ -168,6 +179,7 @@ func testCostOfADayLongJob(t *testing.T, u *slurmUser) {
 func testCorrectedPattern(_ *testing.T, u *slurmUser) {
 	isUntouched := u.shortScript(wholeNodes, amdahl)
 	u.begin("search run --job md --algorithm vasp --trial-time 10s -- sbatch md.sh").ends(2, "--progress")
+	u.search("--trial-time 10s -- sbatch --export=ALL,CASE="+u.dir+" md.sh").ends(1, "variable: CASE=")
 	u.search("--trial-time 10s -- srun true").ends(2, "sbatch")
 	u.search("--trial-time 10s --nodes 4 -- sbatch md.sh").ends(1, "no progress was found", "--progress")
 	u.search(`--progress (step).\d+ -- sbatch md.sh`).ends(1, `matched "step", which is no number`)

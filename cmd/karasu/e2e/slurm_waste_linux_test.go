@@ -13,7 +13,7 @@ func TestSlurmProductionScripts(t *testing.T) {
 	c := startSlurm(t, "production", 8, "MinJobAge=600", false)
 	c.user("never-ends", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --nodes=4 --time=5", "timeout 12 sleep 100")
-		u.search(plainStudy).ends(1, "a trial can take 5m0s, which is 5.33 core hours on 1xbatch", "reached a time limit after", "--trial-time 15m --restart --")
+		u.search(plainStudy).ends(1, "a trial can take 5m0s, which is 5.33 core hours on 1xbatch", "reached a time limit after", "--trial-time 5m --restart --")
 		u.hasSizes(1, 4)
 		u.search(shortStudy+"-- sbatch md.sh").ends(2, "--restart")
 	})

@@ -238,7 +238,7 @@ func (c *Command) InPartition(name string) *Command { return c.with("partition",
 // Exporting returns the command with those of some variables that its script mentions, and that --export would hide.
 func (c *Command) Exporting(variables []string) *Command {
 	mentioned := slices.DeleteFunc(slices.Clone(variables), func(name string) bool { return !strings.Contains(c.script, name) })
-	exported := strings.Split(c.value("export"), ",")
+	exported := c.Exported()
 	has := func(word string) bool {
 		return slices.ContainsFunc(exported, func(name string) bool { return strings.EqualFold(name, word) })
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Script returns the name and the text of the job's batch script, and its arguments.
@@ -32,6 +33,9 @@ func (c *Command) WorkDir() string {
 	}
 	return ""
 }
+
+// Exported returns the items of the job's --export, such as ALL and NAME=VALUE.
+func (c *Command) Exported() []string { return strings.Split(c.value("export"), ",") }
 
 // StandIn is a batch script that runs in place of a job's own, with other files and another time limit.
 type StandIn struct {

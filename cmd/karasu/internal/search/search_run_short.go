@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
@@ -25,7 +26,7 @@ type shortFlags struct {
 	TrialTime *cmdutil.Duration `help:"End each trial of an sbatch script after this time, such as 15m, and measure its time per step. Trials then run in copies of the present folder." placeholder:"TIME"`
 	Progress  string            `help:"With --trial-time, a regular expression for a line of progress. Its group is the step; without one, lines are counted. Default: built in for gromacs, lammps and openfoam." placeholder:"REGEX"`
 	Work      *float64          `help:"With --trial-time, the number of steps in a real run. It is needed for --target and --budget." placeholder:"N"`
-	Yes       bool              `help:"Start short trials even if the script or a link leads out of its folder."`
+	Yes       bool              `help:"Do not ask if short trials may leave their folder, or if whole trials follow short ones."`
 }
 
 func (f shortFlags) check() error {
@@ -61,11 +62,15 @@ func (c searchRunCmd) planShortTrials(a *cmdutil.App, launcher *wrapper.Launcher
 	if err != nil {
 		return s, err
 	}
+	wereShort := stored != nil
 	if c.Restart {
 		stored, existing = nil, nil
 	}
 	if resumesShortTrials := stored != nil && existing != nil; c.TrialTime == nil && !resumesShortTrials {
-		return s, c.checkOrdinary(a, launcher)
+		if err := c.checkOrdinary(a, launcher); err != nil || !wereShort {
+			return s, err
+		}
+		return s, c.confirmWholeTrials(a)
 	}
 	script, err := launcher.BatchScript()
 	if err != nil {
@@ -105,6 +110,14 @@ func (c searchRunCmd) checkOrdinary(a *cmdutil.App, launcher *wrapper.Launcher) 
 	return cmdutil.Usagef("the job's earlier trials were short; add --trial-time, or to replace them by whole runs: %s", c.restartLine())
 }
 
+// confirmWholeTrials keeps a forgotten flag from running a production script on its real files.
+func (c searchRunCmd) confirmWholeTrials(a *cmdutil.App) error {
+	if c.Yes || a.Confirm("The job's earlier trials were short, and ran in copies. Run whole trials in the real folder now?") {
+		return nil
+	}
+	return errors.New("no trial was started; add --trial-time, or --yes for whole trials")
+}
+
 // completePlan returns the stored plan, if there is one, with what the flags state.
 func (c searchRunCmd) completePlan(a *cmdutil.App, stored *short.Plan, existing *karasuv1.SearchState) (plan short.Plan, err error) {
 	if stored != nil {
@@ -113,6 +126,9 @@ func (c searchRunCmd) completePlan(a *cmdutil.App, stored *short.Plan, existing 
 		return plan, err
 	}
 	plan.Seconds = math.Ceil(cmp.Or(c.TrialTime.Seconds(), plan.Seconds))
+	if stored != nil && plan.Seconds != stored.Seconds && hasSpeed(existing) {
+		return plan, cmdutil.Usagef("the job's trials took %s; to replace them by others: %s", report.Seconds(stored.Seconds), c.restartLine())
+	}
 	if c.Work != nil {
 		plan.Work = *c.Work
 	}
@@ -188,6 +204,25 @@ func listExits(a *cmdutil.App, exits []string) {
 	a.Note("%s", text)
 }
 
+func rereadTrials(a *cmdutil.App, journal *wrapper.Journal, launcher *wrapper.Launcher) error {
+	reopened, err := trials.Reopen(journal, launcher)
+	a.Note("the new --progress or --work replaces the earlier results; the output of %s is read again", report.Counted(reopened, "trial"))
+	return err
+}
+
+// suggestShortTrials prints the command for a job that always reaches its time limit.
+func (c searchRunCmd) suggestShortTrials(w *bytes.Buffer, r trials.Result) {
+	const usualSeconds = 15 * 60
+	seconds := min(usualSeconds, cmp.Or(r.Launcher.TimeLimitSeconds(), usualSeconds))
+	flags := []string{"--trial-time", fmt.Sprintf("%.0fm", seconds/60)}
+	fmt.Fprint(w, "To measure the beginning of each size, in copies of this folder")
+	if _, isKnown := short.BuiltinPattern(r.State.GetSettings().GetWorkload().GetAlgorithm()); !isKnown {
+		flags = append(flags, "--progress", `step (\d+)`)
+		fmt.Fprint(w, ", adapt the pattern to the program's progress and run")
+	}
+	fmt.Fprintf(w, ":\n  %s\n", c.restartLine(flags...))
+}
+
 // label gives a workload the dataset of the command's runs.
 func (s shortTrials) label(w *karasuv1.Workload) {
 	labelled := model.Workload{Dataset: w.GetDataset()}.WholeRun()
@@ -235,11 +270,14 @@ func (s shortTrials) conclusion() *shortConclusion {
 	return &shortConclusion{s.study.Seconds, cmp.Or(s.study.Work, s.study.Unit), !s.arePerStep(), s.study.OutputDir()}
 }
 
-func (s shortTrials) printBasis(w *bytes.Buffer, state *karasuv1.SearchState) {
-	hasSpeed := slices.ContainsFunc(state.GetSteps(), func(step *karasuv1.SearchStep) bool {
+func hasSpeed(state *karasuv1.SearchState) bool {
+	return slices.ContainsFunc(state.GetSteps(), func(step *karasuv1.SearchStep) bool {
 		return step.GetRun().GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED
 	})
-	if s.study == nil || !hasSpeed {
+}
+
+func (s shortTrials) printBasis(w *bytes.Buffer, state *karasuv1.SearchState) {
+	if s.study == nil || !hasSpeed(state) {
 		return
 	}
 	fmt.Fprintf(w, "Runtimes are extrapolated to %s from the speed in a trial's first %s.", s.study.Steps(), report.Seconds(s.study.Seconds))

@@ -55,8 +55,8 @@ var (
 	loadsSoftware = regexp.MustCompile(`^(#|(module|ml|source|\.|spack load|conda activate) [^;&|>]*$|(export +)?\w*(_PATH|PYTHONPATH|\bPATH)=[^;&|>]*$)`)
 	// absolutePath matches one at the beginning of a word or a value.
 	absolutePath = regexp.MustCompile(`(?:^|[\s=<>"':,(]|\s-\w)(/[\w.][^\s"';|&)]*)`)
-	// relativeExit matches the parent folder, a home folder, and a cd without an argument.
-	relativeExit = regexp.MustCompile(`(^|[\s=<>"':/])\.\.($|[\s/"';])|(^|[\s=<>:])~|(^|[;&]\s*)cd\s*($|[;&])`)
+	// relativeExit matches the parent folder, a home folder, a cd without an argument, and a temporary folder.
+	relativeExit = regexp.MustCompile(`(^|[\s=<>"':/])\.\.($|[\s/"';])|(^|[\s=<>:])~|(^|[;&]\s*)cd\s*($|[;&])|\.home\(\)|\b(mktemp|mkdtemp)\b`)
 	variable     = regexp.MustCompile(`\$\{?([A-Za-z_]\w*)`)
 	// placeVariable matches the names that sites give to their file systems, which may be set only within a job.
 	placeVariable = regexp.MustCompile(`^(\w*_)?(HOME|P?SCRATCH|WORK(DIR)?|PROJECT|STORE|DATA)(_\w*)?$`)
@@ -67,7 +67,7 @@ var (
 	trialVariables = []string{"PWD", "SLURM_SUBMIT_DIR", "KARASU_RUNTIME_FILE", "PATH", "SHELL", "LD_LIBRARY_PATH", "PYTHONPATH"}
 )
 
-// exits lists the lines and arguments that may lead out of the job's folder. It proves nothing, since a path
+// exits lists the lines, arguments and variables that may lead out of the job's folder. It proves nothing, since a path
 // can also be computed, or stand in another file.
 func (s Script) exits(getenv func(string) string) (found []string) {
 	for i, line := range strings.Split(s.Text, "\n") {
@@ -78,6 +78,11 @@ func (s Script) exits(getenv func(string) string) (found []string) {
 	for _, argument := range s.Arguments {
 		if s.leadsOutside(argument, getenv) {
 			found = append(found, "argument: "+clip(argument))
+		}
+	}
+	for _, assignment := range s.Variables {
+		if s.leadsOutside(assignment, getenv) {
+			found = append(found, "variable: "+clip(assignment))
 		}
 	}
 	return found

@@ -2,8 +2,7 @@ package short
 
 import (
 	"fmt"
-	"math"
-	"slices"
+	"regexp"
 	"sort"
 
 	"github.com/karasu-project/karasu/node/report"
@@ -16,8 +15,6 @@ const (
 	minReadings = 5
 	// pauseShare of that time may pass without progress at the end, as for a checkpoint.
 	pauseShare = 0.1
-	// maxDrift is the change in speed beyond which a study is in doubt.
-	maxDrift = 0.1
 )
 
 // Reading is the work that a job had done at some time, in seconds.
@@ -44,9 +41,11 @@ func readingsOf(marks []mark, samples []sample) (s series) {
 
 func (s series) last() Reading { return s[len(s)-1] }
 
+func (s series) seconds() float64 { return s.last().Seconds - s[0].Seconds }
+
 // secondsPerStep is the slope from the first reading to the last.
 func (s series) secondsPerStep() float64 {
-	return (s.last().Seconds - s[0].Seconds) / (s.last().Work - s[0].Work)
+	return s.seconds() / (s.last().Work - s[0].Work)
 }
 
 // secondsAt interpolates the time at which some work was done. The work must rise along the series, and lie within it.
@@ -77,6 +76,38 @@ type Speed struct {
 	// Readings rise in time and work. Those from the index WarmUp on are measured.
 	Readings []Reading
 	WarmUp   int
+	// File has the readings, and Stage tells them from those of the job's other programs or loops.
+	File  string
+	Stage Stage
+	// WasCut is false if the script ended by itself.
+	WasCut bool
+}
+
+// Stage is a part of a job's progress.
+type Stage struct {
+	// Log is the name of its file without numbers, which may be a job's ID or size.
+	Log string
+	// Resets is how often the counter had gone back in that file.
+	Resets int
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+func stageOf(path string, marks []mark) Stage {
+	s := Stage{Log: digits.ReplaceAllString(path, "N")}
+	for i := 1; i < len(marks); i++ {
+		if marks[i].work < marks[i-1].work {
+			s.Resets++
+		}
+	}
+	return s
+}
+
+func (s Stage) String() string {
+	if s.Resets == 0 {
+		return s.Log
+	}
+	return fmt.Sprintf("%s after %s of its counter", s.Log, report.Counted(s.Resets, "reset"))
 }
 
 // estimate returns the speed of at least one reading, or else says why there is none and what to do. cutAt is
@@ -95,7 +126,7 @@ func estimate(all series, cutAt, interval float64) (Speed, error) {
 		return Speed{}, fmt.Errorf("its progress stopped %s before the end; look for an error in its output, "+
 			"or give --progress a pattern that its later stages print too", report.Seconds(silence))
 	}
-	speed := Speed{Readings: rising, WarmUp: sort.Search(len(rising), func(i int) bool { return rising[i].Seconds >= warmUntil })}
+	speed := Speed{Readings: rising, WasCut: cutAt > 0, WarmUp: sort.Search(len(rising), func(i int) bool { return rising[i].Seconds >= warmUntil })}
 	if n := len(speed.measured()); n < minReadings || speed.SecondsPerStep() <= 0 {
 		remedy := "make the program report its progress more often, or raise --trial-time"
 		if cutAt == 0 {
@@ -111,48 +142,11 @@ func (s Speed) measured() series { return s.Readings[s.WarmUp:] }
 // SecondsPerStep returns the time for one unit of the counter, after the warm-up.
 func (s Speed) SecondsPerStep() float64 { return s.measured().secondsPerStep() }
 
-// changeWithin returns how the time per step changed from the first half of the measured readings to the second.
-func (s Speed) changeWithin() float64 {
-	measured := s.measured()
-	middle := len(measured) / 2
-	return measured[middle:].secondsPerStep()/measured[:middle+1].secondsPerStep() - 1
-}
-
-// speedUpOnSameSteps times a larger size on the steps that a smaller one was measured on. If they have none in
-// common, it compares their measured speeds.
-func speedUpOnSameSteps(smaller, larger Speed) float64 {
-	a, b := smaller.measured(), series(larger.Readings)
-	first, last := max(a[0].Work, b[0].Work), min(a.last().Work, b.last().Work)
-	if last <= first {
-		return smaller.SecondsPerStep() / larger.SecondsPerStep()
+// String says what was measured.
+func (s Speed) String() string {
+	text := fmt.Sprintf("%.3g seconds per step, from %d readings in %s", s.SecondsPerStep(), len(s.measured()), s.File)
+	if !s.WasCut {
+		text += "; the script ended by itself"
 	}
-	return (a.secondsAt(last) - a.secondsAt(first)) / (b.secondsAt(last) - b.secondsAt(first))
-}
-
-// SizedSpeed is a speed on some number of one machine type.
-type SizedSpeed struct {
-	Speed
-	Size int
-}
-
-// Drift describes how the latest trial, by itself or beside the others, shows that the job's steps do not all
-// take equally long. It returns "" if there is no such sign.
-//
-// A larger size gets further, where steps may be cheaper. Each size is therefore also compared with the next
-// smaller one on the same steps. On those of the smallest, a large size would still be warming up.
-func Drift(latest SizedSpeed, others []SizedSpeed) string {
-	if change := latest.changeWithin(); math.Abs(change) > maxDrift {
-		return fmt.Sprintf("the time per step changed by %+.0f%% during the trial", 100*change)
-	}
-	all := append(slices.Clone(others), latest)
-	slices.SortStableFunc(all, func(a, b SizedSpeed) int { return a.Size - b.Size })
-	onSameSteps := 1.0
-	for i := 1; i < len(all); i++ {
-		onSameSteps *= speedUpOnSameSteps(all[i-1].Speed, all[i].Speed)
-		measured := all[0].SecondsPerStep() / all[i].SecondsPerStep()
-		if all[i].Size >= latest.Size && math.Abs(measured/onSameSteps-1) > maxDrift {
-			return fmt.Sprintf("the speed-up from size %d to %d is %.2f, but %.2f on the same steps", all[0].Size, all[i].Size, measured, onSameSteps)
-		}
-	}
-	return ""
+	return text
 }

@@ -73,7 +73,7 @@ func TestTheSpeedIgnoresStartUpBuffersAndOldLogs(t *testing.T) {
 		}
 		for _, pattern := range []Pattern{stepPattern, {Line: "^step"}} {
 			speed, err := p.speed(t, pattern, 900)
-			if err != nil || math.Abs(speed.SecondsPerStep()/want-1) > 0.01 || Drift(SizedSpeed{speed, 1}, nil) != "" {
+			if err != nil || math.Abs(speed.SecondsPerStep()/want-1) > 0.01 || drift(SizedSpeed{speed, 1}, nil) != "" {
 				t.Fatalf("case %d with %q: got %+v and %v, want %g seconds per step", i, pattern.Line, speed, err, want)
 			}
 		}
@@ -115,11 +115,36 @@ func TestDriftIsFoundOnlyWhereStepsDiffer(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got = Drift(SizedSpeed{speed, size}, speeds)
+			_, got = Compare(SizedSpeed{speed, size}, speeds)
 			speeds = append(speeds, SizedSpeed{speed, size})
 		}
 		if (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("with the exponent %g: got %q, want %q", exponent, got, want)
+		}
+	}
+}
+
+func TestOnlyATimeLimitOrTheEndOfItsWorkMayEndATrial(t *testing.T) {
+	ran := func(size int, seconds float64, wasCut bool) SizedSpeed {
+		speed := Speed{WasCut: wasCut}
+		for i := range 11 {
+			at := seconds * float64(i) / 10
+			speed.Readings = append(speed.Readings, Reading{at, at * float64(size)})
+		}
+		return SizedSpeed{speed, size}
+	}
+	for name, c := range map[string]struct {
+		a, b SizedSpeed
+		want Doubt
+	}{
+		"a time limit":    {ran(1, 500, false), ran(4, 510, false), ""},
+		"all of its work": {ran(1, 900, true), ran(4, 300, false), ""},
+		"a crash":         {ran(2, 900, true), ran(4, 300, false), EndsEarly},
+	} {
+		forward, _ := Compare(c.a, []SizedSpeed{c.b})
+		backward, _ := Compare(c.b, []SizedSpeed{c.a})
+		if forward != c.want || backward != c.want {
+			t.Errorf("%s: got %q and %q, want %q", name, forward, backward, c.want)
 		}
 	}
 }

@@ -223,9 +223,14 @@ func (s *Study) RemoveSnapshot() error {
 }
 
 // Measure sets the speed of a finished trial. Its error says why there is none, and what to do.
-func (s *Study) Measure(t *Trial) error {
+// If several logs show progress, it reads the one that earlier trials were read from.
+func (s *Study) Measure(t *Trial, earlier []SizedSpeed) error {
 	t.Speed = nil
-	speed, err := t.measure(s.Pattern)
+	preferred := ""
+	if len(earlier) > 0 {
+		preferred = earlier[0].Stage.Log
+	}
+	speed, err := t.measure(s.Pattern, preferred)
 	if err != nil {
 		return err
 	}

@@ -124,8 +124,8 @@ func (t *Trial) BlockedSubmissions() int {
 	return bytes.Count(calls, []byte("\n"))
 }
 
-// measure returns the speed in the file with the most readings that has one. Its error names a remedy.
-func (t *Trial) measure(p Pattern) (Speed, error) {
+// measure returns the speed in a preferred log, or else in the file with the most readings that has one. Its error names a remedy.
+func (t *Trial) measure(p Pattern, preferred string) (Speed, error) {
 	m, err := p.compile()
 	if err != nil {
 		return Speed{}, err
@@ -135,10 +135,14 @@ func (t *Trial) measure(p Pattern) (Speed, error) {
 		return Speed{}, fmt.Errorf("its output cannot be read (%w); the compute nodes must share this file system", err)
 	}
 	logs, unread := t.readLogs(m, parseSamples(notes))
+	if at := slices.IndexFunc(logs, func(log progressLog) bool { return log.stage.Log == preferred }); at > 0 {
+		logs[0], logs[at] = logs[at], logs[0]
+	}
 	var firstProblem error
 	for _, log := range logs {
 		speed, err := estimate(log.readings, t.cutAt(), sampleInterval(t.Seconds))
 		if err == nil {
+			speed.File, speed.Stage = log.path, log.stage
 			return speed, nil
 		}
 		firstProblem = cmp.Or(firstProblem, fmt.Errorf("in %s, %w", log.path, err))
@@ -147,16 +151,18 @@ func (t *Trial) measure(p Pattern) (Speed, error) {
 }
 
 func (t *Trial) noProgress() error {
-	remedy := "give --progress a pattern for a line of its output, which needs no new trial; if there is too little output, make the program report its progress, or raise --trial-time"
+	remedy := "if the kept output shows progress, give --progress a pattern for it, which needs no new trial; " +
+		"otherwise make the program report it often, in its folder or on standard output, and not through a pipe that holds it back"
 	if !t.WasCut() {
 		remedy = "the script ended before --trial-time, so look for an error in its output, or study it without that flag"
 	}
-	return errors.New("no progress was found in the files that it wrote in its folder; " + remedy)
+	return errors.New("no progress was found in its output; " + remedy)
 }
 
 // progressLog is a file with at least one reading.
 type progressLog struct {
 	path     string
+	stage    Stage
 	readings series
 }
 
@@ -168,7 +174,8 @@ func (t *Trial) readLogs(m matcher, growth map[string][]sample) (logs []progress
 			unread = cmp.Or(unread, fmt.Errorf("in %s, %w", path, err))
 		}
 		if readings := readingsOf(marks, growth[path]); len(readings) > 0 {
-			logs = append(logs, progressLog{strings.ToValidUTF8(path, "?"), readings})
+			name := strings.ToValidUTF8(path, "?")
+			logs = append(logs, progressLog{name, stageOf(name, marks), readings})
 		}
 	}
 	slices.SortStableFunc(logs, func(a, b progressLog) int { return len(b.readings) - len(a.readings) })

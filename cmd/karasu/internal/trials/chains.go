@@ -30,6 +30,7 @@ func (r *Runner) noteSubmitted(t *trial) {
 		return
 	}
 	t.Submitted = append(t.Submitted, added...)
-	r.Note("warning: %s came from the nodes of the trial on %s, and further trials may submit more; if the script continues a chain, press Ctrl-C and run: scancel %s",
+	r.Note("warning: %s came from the nodes of the trial on %s, and further trials may submit more, unless --trial-time blocks that; "+
+		"if the script continues a chain, press Ctrl-C and run: scancel %s",
 		report.Counted(len(added), "Slurm job"), t.Configuration, strings.Join(added, " "))
 }

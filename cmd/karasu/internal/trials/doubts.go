@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -28,15 +29,13 @@ func (r *Runner) doubtAbout(t *trial) string {
 	if t.ending.Kind != wrapper.Completed {
 		return doubt
 	}
-	var completed []*trial
 	var series []wrapper.SizedEnding
 	for _, other := range r.trials {
-		if hasCompleted := other == t || other.Outcome == model.OK; hasCompleted && other.Configuration.MachineType == t.Configuration.MachineType {
-			completed = append(completed, other)
+		if completed := other == t || other.Outcome == model.OK; completed && other.Configuration.MachineType == t.Configuration.MachineType {
 			series = append(series, wrapper.SizedEnding{Ending: other.ending, Size: other.Configuration.ScaleOut})
 		}
 	}
-	return cmp.Or(doubt, r.doubtOfDrift(t, completed), launcher.DoubtAmong(series))
+	return cmp.Or(doubt, r.doubtOfSpeed(t), launcher.DoubtAmong(series))
 }
 
 func (r *Runner) isStudy() bool { return r.state.GetSettings().GetMinEfficiency() > 0 }
@@ -53,7 +52,7 @@ func (r *Runner) futility() string {
 		isAboutFailures := d.GetKind() == "one-size" || d.GetKind() == "unfinished" // a larger size may complete, so their pattern decides
 		mayStillPass := d.GetProvisional() && r.Spent().Trials < maxFutileTrials
 		awaitsRepeat := d.GetKind() == "superlinear" && r.state.GetNext().GetRepeat() // the first trial may have been slow
-		isRough := d.GetFinding() == driftDoubt                                       // the curve is still worth its few minutes
+		isRough := d.GetFinding() == string(short.Drifts)                             // the curve is still worth its few minutes
 		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !isRough && !d.GetConcernsOnlyPeers()
 	}
 	// The user was warned of a command whose time includes the queue, and has started it all the same.

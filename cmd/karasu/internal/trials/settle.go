@@ -138,6 +138,8 @@ func (r *Runner) excuse(t *trial, kind wrapper.EndingKind, why string) error {
 		return nil
 	case wrapper.NotStarted:
 		return r.refuse(t, why)
+	case speedless:
+		return r.skipSpeedless(t, why)
 	case wrapper.Disrupted:
 		r.Note("the trial on %s does not count, because %s", c, why)
 		r.disruptions++

@@ -1,7 +1,9 @@
 package trials
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
@@ -13,8 +15,8 @@ import (
 // A short trial is launched, followed and recorded like any other. It only runs a stand-in for the job's
 // script, and states the runtime that its speed implies.
 
-// driftDoubt is the [model.Run.Doubt] of a trial with a [short.Drift]. It is stored.
-const driftDoubt = "the job's speed changes as it runs, so its beginning may not show how it scales; start from a later checkpoint, or raise --trial-time"
+// speedless is the kind of a short trial whose progress gives no speed.
+const speedless wrapper.EndingKind = "no speed"
 
 // uncounted is the number of earlier runs of a trial that [Reopen] has moved to a new search.
 const uncounted = -1
@@ -61,9 +63,11 @@ func (r *Runner) readSpeed(t *trial) {
 	if end.Kind != wrapper.Completed && end.Kind != wrapper.Stopped && !wasKilledByWatcher {
 		return
 	}
-	if err := r.Short.Measure(t.Short); err != nil {
-		end.Kind, end.Note = wrapper.Unmeasured, err.Error()
+	if err := r.Short.Measure(t.Short, r.speedsBeside(t)); err != nil {
+		end.Kind, end.Note = speedless, err.Error()
+		return
 	}
+	r.Note("%s: %s", t.Configuration, t.Short.Speed)
 	r.applySpeed(t)
 }
 
@@ -77,23 +81,45 @@ func (r *Runner) applySpeed(t *trial) {
 	end.StatedSeconds = r.Short.RuntimeSeconds(*t.Short.Speed)
 }
 
-// doubtOfDrift compares a short trial with the other completed ones on its machine type, and returns a doubt or "".
-func (r *Runner) doubtOfDrift(t *trial, completed []*trial) string {
+// speedsBeside returns those of the other short trials on a trial's machine type.
+func (r *Runner) speedsBeside(t *trial) (speeds []short.SizedSpeed) {
+	for _, other := range r.trials {
+		hasSpeed := other.Outcome == model.OK && other.Short != nil && other.Short.Speed != nil
+		if hasSpeed && other != t && other.Configuration.MachineType == t.Configuration.MachineType {
+			speeds = append(speeds, short.SizedSpeed{Speed: *other.Short.Speed, Size: other.Configuration.ScaleOut})
+		}
+	}
+	return speeds
+}
+
+// doubtOfSpeed compares a short trial with the others, and returns a doubt or "".
+func (r *Runner) doubtOfSpeed(t *trial) string {
 	if t.Short == nil || t.Short.Speed == nil {
 		return ""
 	}
-	var others []short.SizedSpeed
-	for _, other := range completed {
-		if other != t && other.Short != nil && other.Short.Speed != nil {
-			others = append(others, short.SizedSpeed{Speed: *other.Short.Speed, Size: other.Configuration.ScaleOut})
-		}
+	doubt, detail := short.Compare(short.SizedSpeed{Speed: *t.Short.Speed, Size: t.Configuration.ScaleOut}, r.speedsBeside(t))
+	if doubt != "" {
+		r.Note("warning: %s", detail)
 	}
-	drift := short.Drift(short.SizedSpeed{Speed: *t.Short.Speed, Size: t.Configuration.ScaleOut}, others)
-	if drift == "" {
-		return ""
+	return string(doubt)
+}
+
+// skipSpeedless rules out a size without a speed if another has one. Otherwise the fault is the script's or
+// the pattern's, and the search ends, unless a running trial still shows the opposite.
+func (r *Runner) skipSpeedless(t *trial, why string) error {
+	t.refused = true
+	problem := fmt.Errorf("the trial on %s has no speed: %s", t.Configuration, why)
+	hasWorked := r.commandHasWorked()
+	if !hasWorked {
+		r.refusals++
+		r.neverStarted = cmp.Or(r.neverStarted, problem)
 	}
-	r.Note("warning: on %s, %s", t.Configuration, drift)
-	return driftDoubt
+	isUnsettled := func(other *trial) bool { return other.Short != nil && other.Phase != settled }
+	if !hasWorked && !slices.ContainsFunc(r.trials, isUnsettled) {
+		return r.neverStarted
+	}
+	r.Note("%s; skipping that size", problem)
+	return nil
 }
 
 // removeSnapshot leaves it to a later command if trials are still in the queue, so that the remaining ones get the same files.
@@ -108,29 +134,30 @@ func (r *Runner) removeSnapshot() {
 }
 
 // Reopen makes the short trials in a journal count as unrecorded, so that a runner reads their output again.
-// The caller deletes their runs. Trials of another script or without output keep only their cost.
-func Reopen(journal *wrapper.Journal, launcher *wrapper.Launcher) error {
+// The caller deletes their runs. Trials of another script or without output keep only their cost, and are not counted.
+func Reopen(journal *wrapper.Journal, launcher *wrapper.Launcher) (reopened int, _ error) {
 	stored, err := journal.Trials()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	for _, t := range stored {
 		var n notes
 		if err := t.ReadNotes(&n); err != nil {
-			return err
+			return 0, err
 		}
 		if n.Short == nil {
 			continue
 		}
 		if n.Short.HasOutput() && n.Fingerprint == launcher.Fingerprint() {
 			n.Phase = claimed
+			reopened++
 		}
 		n.Outcome, n.Short.Speed, n.EarlierRuns = 0, nil, uncounted
 		if err := t.SaveNotes(n); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	return nil
+	return reopened, nil
 }
 
 // countEarlierRuns completes the notes of a reopened trial, just before it is recorded.

@@ -1,0 +1,99 @@
+package short
+
+import (
+	"fmt"
+	"math"
+	"slices"
+)
+
+const (
+	// maxDrift is the change in speed beyond which a study is in doubt.
+	maxDrift = 0.1
+	// clearlyLonger is the factor by which a trial must outlast another to show that no time limit ended that one.
+	clearlyLonger = 1.2
+)
+
+// Doubt is a reason not to trust the speeds of a study. Its values are stored with runs.
+type Doubt string
+
+// The doubts. Only with the first are further trials worth making.
+const (
+	Drifts      Doubt = "the job's speed changes as it runs, so its beginning may not show how it scales; start from a later checkpoint, or raise --trial-time"
+	OtherStages Doubt = "the short trials measured different stages of the job; study its longest stage alone, or give --progress a pattern that only that stage prints"
+	EndsEarly   Doubt = "the job ended early on some size, as it would after a crash without an exit code; see the output of the trials"
+)
+
+// SizedSpeed is a speed on some number of one machine type.
+type SizedSpeed struct {
+	Speed
+	Size int
+}
+
+// Compare checks the latest trial of a study, by itself and beside the others. It returns a doubt with the figures
+// behind it, or two empty strings.
+func Compare(latest SizedSpeed, others []SizedSpeed) (_ Doubt, detail string) {
+	for _, other := range others {
+		switch {
+		case other.Stage != latest.Stage:
+			return OtherStages, fmt.Sprintf("size %d was measured in %s, but size %d in %s", latest.Size, latest.Stage, other.Size, other.Stage)
+		case latest.endsBefore(other.Speed):
+			return EndsEarly, describeEarlyEnd(latest, other)
+		case other.endsBefore(latest.Speed):
+			return EndsEarly, describeEarlyEnd(other, latest)
+		}
+	}
+	if detail := drift(latest, others); detail != "" {
+		return Drifts, detail
+	}
+	return "", ""
+}
+
+// endsBefore reports whether a script ended by itself, although another trial shows that neither its work nor its time was over.
+func (s Speed) endsBefore(other Speed) bool {
+	own, others := series(s.Readings), series(other.Readings)
+	return !s.WasCut && others.last().Work > own.last().Work && others.seconds() > clearlyLonger*own.seconds()
+}
+
+func describeEarlyEnd(early, other SizedSpeed) string {
+	return fmt.Sprintf("size %d ended at step %.10g, but size %d ran longer and reached %.10g",
+		early.Size, series(early.Readings).last().Work, other.Size, series(other.Readings).last().Work)
+}
+
+// drift describes a sign that the job's steps do not all take equally long, or returns "".
+//
+// A larger size gets further, where steps may be cheaper. Each size is therefore also compared with the next
+// smaller one on the same steps. On those of the smallest, a large size would still be warming up.
+func drift(latest SizedSpeed, others []SizedSpeed) string {
+	if change := latest.changeWithin(); math.Abs(change) > maxDrift {
+		return fmt.Sprintf("the time per step changed by %+.0f%% during the trial", 100*change)
+	}
+	all := append(slices.Clone(others), latest)
+	slices.SortStableFunc(all, func(a, b SizedSpeed) int { return a.Size - b.Size })
+	onSameSteps := 1.0
+	for i := 1; i < len(all); i++ {
+		onSameSteps *= speedUpOnSameSteps(all[i-1].Speed, all[i].Speed)
+		measured := all[0].SecondsPerStep() / all[i].SecondsPerStep()
+		if all[i].Size >= latest.Size && math.Abs(measured/onSameSteps-1) > maxDrift {
+			return fmt.Sprintf("the speed-up from size %d to %d is %.2f, but %.2f on the same steps", all[0].Size, all[i].Size, measured, onSameSteps)
+		}
+	}
+	return ""
+}
+
+// changeWithin returns how the time per step changed from the first half of the measured readings to the second.
+func (s Speed) changeWithin() float64 {
+	measured := s.measured()
+	middle := len(measured) / 2
+	return measured[middle:].secondsPerStep()/measured[:middle+1].secondsPerStep() - 1
+}
+
+// speedUpOnSameSteps times a larger size on the steps that a smaller one was measured on. If they have none in
+// common, it compares their measured speeds.
+func speedUpOnSameSteps(smaller, larger Speed) float64 {
+	a, b := smaller.measured(), series(larger.Readings)
+	first, last := max(a[0].Work, b[0].Work), min(a.last().Work, b.last().Work)
+	if last <= first {
+		return smaller.SecondsPerStep() / larger.SecondsPerStep()
+	}
+	return (a.secondsAt(last) - a.secondsAt(first)) / (b.secondsAt(last) - b.secondsAt(first))
+}
