@@ -112,6 +112,7 @@ func TestTimingKeepsItsMeaningAndTheID(t *testing.T) {
 		model.TimingMeasured: karasuv1.Timing_TIMING_UNSPECIFIED, model.TimingStated: karasuv1.Timing_TIMING_STATED,
 		model.TimingRestarted: karasuv1.Timing_TIMING_RESTARTED, model.TimingAmbiguous: karasuv1.Timing_TIMING_AMBIGUOUS,
 		model.TimingClockGap: karasuv1.Timing_TIMING_CLOCK_GAP, model.TimingUnstated: karasuv1.Timing_TIMING_UNSTATED,
+		model.TimingExtrapolated: karasuv1.Timing_TIMING_EXTRAPOLATED,
 	}
 	if len(want) != len(karasuv1.Timing_name) {
 		t.Errorf("the schema has %d timings, and the model %d", len(karasuv1.Timing_name), len(want))
