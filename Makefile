@@ -175,7 +175,7 @@ years:
 # Lives on the held-out half of the measured curves, which need make data.
 .PHONY: lives
 lives:
-	go run ./node/internal/years/simulate -half held-out -first 101 -lives 14
+	go run ./node/internal/years/simulate -half held-out -first 201 -lives 14
 
 # Every decoder of bytes from outside, FUZZTIME each.
 FUZZTIME ?= 30s
