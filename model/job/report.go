@@ -42,6 +42,9 @@ func SameRun(reported, imported *model.Run) bool {
 		a.ScaleOut != b.ScaleOut || !strings.EqualFold(a.MachineType, b.MachineType) {
 		return false
 	}
+	if reported.Timing == model.TimingExtrapolated && imported.Timing != model.TimingExtrapolated { // no real run took that time
+		return false
+	}
 	difference := math.Abs(reported.RuntimeSeconds - imported.RuntimeSeconds)
 	unknown := reported.RuntimeSeconds == 0 || imported.RuntimeSeconds == 0
 	if imported.Start.IsZero() {

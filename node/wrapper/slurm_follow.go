@@ -33,6 +33,8 @@ type slurmJob struct {
 	Partitions []string
 	// Retention is as in [Site].
 	Retention time.Duration
+	// DoneFile is as in [StandIn], or "".
+	DoneFile string `json:",omitempty"`
 	// Progress is the latest news of the job, for the user.
 	Progress string
 }

@@ -3,6 +3,7 @@ package wrapper
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"syscall"
 
@@ -13,6 +14,9 @@ import (
 
 // result returns the ending of a job whose status is final.
 func (f *follower) result() Ending {
+	if _, missing := os.Stat(f.job.DoneFile); f.job.IsStandIn && missing == nil {
+		return f.measured(Ending{Kind: Completed, Confirmed: true})
+	}
 	interruption, _ := units.ParseInterruption(string(f.status.State))
 	// srun, salloc and a stand-in handle signals, so their job may then end in any state.
 	handlesSignals := !f.job.Batch() || f.job.IsStandIn

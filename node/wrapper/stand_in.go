@@ -39,6 +39,8 @@ type StandIn struct {
 	// Output and Error name the files for the job's streams, as sbatch reads them.
 	Output, Error string
 	LimitSeconds  float64
+	// DoneFile is created by the stand-in before it cancels its own job, which then counts as completed.
+	DoneFile string
 }
 
 // submitting changes the order of a job of sbatch to that of its stand-in.
@@ -48,5 +50,5 @@ func (o *order) submitting(s *StandIn, getenv func(string) string) {
 	o.Argv = slices.Concat(prefix, slurm.Parse(program, getenv).Submitting(standIn).Words())
 	// The option --chdir does not change $SLURM_SUBMIT_DIR.
 	o.Dir, o.Env = s.SubmitDir, append(o.Env, "PWD="+s.SubmitDir)
-	o.Slurm.IsStandIn = true
+	o.Slurm.IsStandIn, o.Slurm.DoneFile = true, s.DoneFile
 }

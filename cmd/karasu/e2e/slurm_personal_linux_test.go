@@ -18,4 +18,11 @@ func TestSlurmFirstCommand(t *testing.T) {
 	p.exitSoon()
 	p.types("status", "", 0, "3 of 1 workload", "0 own")
 	p.awaitNoProcess()
+
+	// Another user begins with a question about the cluster.
+	p = c.person("ben")
+	p.inside = append(c.enter(p.home), "env", "-i", "HOME="+p.home, "PATH="+os.Getenv("PATH"), "SLURM_CONF="+c.dir+"/slurm.conf")
+	p.types("catalog slurm", "", 0, "is the infrastructure slurm")
+	p.types("recommend --infrastructure slurm --framework mpi --algorithm gromacs --machine-types batch --efficiency 70%", "", 0, createdHome, "xbatch")
+	p.exitSoon()
 }

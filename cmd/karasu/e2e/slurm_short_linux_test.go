@@ -66,7 +66,11 @@ func TestSlurmShortTrials(t *testing.T) {
 	c.user("target", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, amdahl)
 		u.search(shortStudy + threeSizes + "-- sbatch md.sh").ends(0)
-		u.search("--work 30000 --target 50m --nodes 1,4,8 -- sbatch md.sh").ends(0, "Best: 8xbatch, 39m", "in 3 trials")
+		u.search("--work 30000 --target 50m -- sbatch md.sh").ends(0, "over 3 configurations", "Best: 8xbatch, 39m", "in 3 trials")
+		rows := u.slurm.must("sacct", "-aXP", "--name="+u.name, "--format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,DerivedExitCode")
+		if strings.Count(rows, "|CANCELLED") != 3 {
+			u.t.Errorf("an import would take the trials for whole runs:\n%s", rows)
+		}
 		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 8xbatch")
 		if fleet := u.must("analyze"); strings.Contains(fleet, "Spend") {
 			u.t.Errorf("extrapolated runtimes count as spend:\n%s", fleet)
@@ -183,9 +187,9 @@ func testCorrectedPattern(_ *testing.T, u *slurmUser) {
 	u.search("--trial-time 10s -- srun true").ends(2, "sbatch")
 	u.search("--trial-time 10s --nodes 4 -- sbatch md.sh").ends(1, "no progress was found", "--progress")
 	u.search(`--progress (step).\d+ -- sbatch md.sh`).ends(1, `matched "step", which is no number`)
-	u.hasJobs("COMPLETED")
+	u.hasJobs("CANCELLED")
 	u.search(`--progress step.(\d+) -- sbatch md.sh`).ends(0, "Best: 4xbatch,", "in 1 trial")
-	u.hasJobs("COMPLETED")
+	u.hasJobs("CANCELLED")
 	isUntouched()
 }
 
@@ -208,7 +212,7 @@ func testInterruptedShortTrials(t *testing.T, u *slurmUser) {
 		t.Fatal("the job did not end")
 	}
 	search("-- sbatch").ends(0, "Best: 4xbatch,", "in 1 trial")
-	u.hasJobs("FAILED", "CANCELLED", "COMPLETED")
+	u.hasJobs("CANCELLED", "CANCELLED", "CANCELLED")
 	isUntouched()
 }
 
@@ -255,7 +259,7 @@ func TestSlurmShortTrialHazards(t *testing.T) {
 			if chain := u.slurm.must("squeue", "-h", "--name=next-"+name); chain != "" || strings.Contains(out, "called sbatch 2 times") != (name == "chain") {
 				t.Errorf("the queue has %q:\n%s", chain, out)
 			}
-			u.hasJobs("COMPLETED")
+			u.hasJobs("CANCELLED")
 		})
 	}
 }

@@ -33,6 +33,9 @@ func (c catalogSlurmCmd) Run(a *cmdutil.App) error {
 	if a.API != "" {
 		return cmdutil.Usagef("a remote daemon has its own catalog; run this command on its host, or describe the partitions in its catalog file")
 	}
+	if err := a.MakeConfigDir(); err != nil {
+		return err
+	}
 	probe := []string{"salloc", "--clusters=" + c.Cluster} // it only selects the cluster, and is not run
 	site, err := newjob.Siting{Command: probe, Infrastructure: c.Infrastructure}.Locate(a)
 	if err != nil {

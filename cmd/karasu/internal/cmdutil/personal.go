@@ -32,6 +32,15 @@ func (a *App) checkHasHome(h config.Home) error {
 	return fmt.Errorf("there is no home in %s; name yours with --home, or create one with: karasu init --personal", h.ConfigDir)
 }
 
+// MakeConfigDir lets a user who has no home yet store a setting for the personal one that a later command creates.
+func (a *App) MakeConfigDir() error {
+	h, err := a.LocateHome()
+	if err != nil || a.namesHome() {
+		return err
+	}
+	return os.MkdirAll(h.ConfigDir, 0o700)
+}
+
 // createHome creates a personal home, if the command may and the user has no other.
 func (a *App) createHome() error {
 	if !a.CreatesHome || a.namesHome() {

@@ -101,7 +101,7 @@ func (c searchRunCmd) move(a *cmdutil.App, launcher *wrapper.Launcher, journal *
 // startOnOwnType replaces a search without runs by one that has the same goal, and the launcher's machine type.
 func (c searchRunCmd) startOnOwnType(a *cmdutil.App, launcher *wrapper.Launcher, begun *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
 	settings := proto.CloneOf(begun)
-	settings.MachineTypes, settings.Configurations, settings.ScaleOuts = nil, nil, c.asked.GetScaleOuts()
+	settings.MachineTypes, settings.Configurations, settings.ScaleOuts = nil, nil, c.listedSizes(begun)
 	if err := newjob.Complete(a, settings, launcher); err != nil {
 		return nil, err
 	}
@@ -110,6 +110,14 @@ func (c searchRunCmd) startOnOwnType(a *cmdutil.App, launcher *wrapper.Launcher,
 	}
 	started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings})
 	return started.GetState(), err
+}
+
+// listedSizes returns those of the command, or else those that the user listed for an earlier search.
+func (c searchRunCmd) listedSizes(earlier *karasuv1.SearchSettings) []uint32 {
+	if len(c.asked.GetScaleOuts()) > 0 || earlier.GetScaleOutsAssumed() {
+		return c.asked.GetScaleOuts()
+	}
+	return earlier.GetScaleOuts()
 }
 
 // noteUnit says what the sizes count, with the command of the next one.

@@ -11,6 +11,8 @@ const (
 	maxDrift = 0.1
 	// clearlyLonger is the factor by which a trial must outlast another to show that no time limit ended that one.
 	clearlyLonger = 1.2
+	// nearlyAll of the work allows for steps after the last line of progress.
+	nearlyAll = 0.9
 )
 
 // Doubt is a reason not to trust the speeds of a study. Its values are stored with runs.
@@ -20,7 +22,7 @@ type Doubt string
 const (
 	Drifts      Doubt = "the job's speed changes as it runs, so its beginning may not show how it scales; start from a later checkpoint, or raise --trial-time"
 	OtherStages Doubt = "the short trials measured different stages of the job; study its longest stage alone, or give --progress a pattern that only that stage prints"
-	EndsEarly   Doubt = "the job ended early on some size, as it would after a crash without an exit code; see the output of the trials"
+	EndsEarly   Doubt = "the job ended early on some size, as it would after a crash without an exit code; see the output of the trials, and if its work was done, state that with --work"
 )
 
 // SizedSpeed is a speed on some number of one machine type.
@@ -30,15 +32,15 @@ type SizedSpeed struct {
 }
 
 // Compare checks the latest trial of a study, by itself and beside the others. It returns a doubt with the figures
-// behind it, or two empty strings.
-func Compare(latest SizedSpeed, others []SizedSpeed) (_ Doubt, detail string) {
+// behind it, or two empty strings. work is as in [Plan].
+func Compare(latest SizedSpeed, others []SizedSpeed, work float64) (_ Doubt, detail string) {
 	for _, other := range others {
 		switch {
 		case other.Stage != latest.Stage:
 			return OtherStages, fmt.Sprintf("size %d was measured in %s, but size %d in %s", latest.Size, latest.Stage, other.Size, other.Stage)
-		case latest.endsBefore(other.Speed):
+		case latest.endsBefore(other.Speed, work):
 			return EndsEarly, describeEarlyEnd(latest, other)
-		case other.endsBefore(latest.Speed):
+		case other.endsBefore(latest.Speed, work):
 			return EndsEarly, describeEarlyEnd(other, latest)
 		}
 	}
@@ -48,15 +50,15 @@ func Compare(latest SizedSpeed, others []SizedSpeed) (_ Doubt, detail string) {
 	return "", ""
 }
 
-// endsBefore reports whether a script ended by itself, although another trial shows that neither its work nor its time was over.
-func (s Speed) endsBefore(other Speed) bool {
-	own, others := series(s.Readings), series(other.Readings)
-	return !s.WasCut && others.last().Work > own.last().Work && others.seconds() > clearlyLonger*own.seconds()
+// endsBefore reports whether a script ended by itself before its work was done, and another trial shows that no time limit ended it.
+func (s Speed) endsBefore(other Speed, work float64) bool {
+	own := series(s.Readings)
+	isDone := work > 0 && own.last().Work >= nearlyAll*work
+	return !s.WasCut && !isDone && series(other.Readings).seconds() > clearlyLonger*own.seconds()
 }
 
 func describeEarlyEnd(early, other SizedSpeed) string {
-	return fmt.Sprintf("size %d ended at step %.10g, but size %d ran longer and reached %.10g",
-		early.Size, series(early.Readings).last().Work, other.Size, series(other.Readings).last().Work)
+	return fmt.Sprintf("size %d ended at step %.10g, although size %d ran longer", early.Size, series(early.Readings).last().Work, other.Size)
 }
 
 // drift describes a sign that the job's steps do not all take equally long, or returns "".

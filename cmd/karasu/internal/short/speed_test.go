@@ -115,7 +115,7 @@ func TestDriftIsFoundOnlyWhereStepsDiffer(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, got = Compare(SizedSpeed{speed, size}, speeds)
+			_, got = Compare(SizedSpeed{speed, size}, speeds, 0)
 			speeds = append(speeds, SizedSpeed{speed, size})
 		}
 		if (got == "") != (want == "") || !strings.Contains(got, want) {
@@ -139,10 +139,10 @@ func TestOnlyATimeLimitOrTheEndOfItsWorkMayEndATrial(t *testing.T) {
 	}{
 		"a time limit":    {ran(1, 500, false), ran(4, 510, false), ""},
 		"all of its work": {ran(1, 900, true), ran(4, 300, false), ""},
-		"a crash":         {ran(2, 900, true), ran(4, 300, false), EndsEarly},
+		"a crash":         {ran(1, 900, true), ran(4, 250, false), EndsEarly},
 	} {
-		forward, _ := Compare(c.a, []SizedSpeed{c.b})
-		backward, _ := Compare(c.b, []SizedSpeed{c.a})
+		forward, _ := Compare(c.a, []SizedSpeed{c.b}, 1200)
+		backward, _ := Compare(c.b, []SizedSpeed{c.a}, 1200)
 		if forward != c.want || backward != c.want {
 			t.Errorf("%s: got %q and %q, want %q", name, forward, backward, c.want)
 		}

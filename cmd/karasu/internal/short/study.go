@@ -185,6 +185,7 @@ func (s *Study) Prepare(t *Trial) (*wrapper.StandIn, error) {
 	return &wrapper.StandIn{
 		Script: script, SubmitDir: t.Copy, WorkDir: filepath.Join(t.Copy, s.workDir), LimitSeconds: t.Seconds + limitMargin,
 		Output: filepath.Join(toCopy, outputPrefix+"out"), Error: filepath.Join(toCopy, outputPrefix+"err"),
+		DoneFile: filepath.Join(t.Copy, notesDir, cutFile),
 	}, err
 }
 

@@ -42,6 +42,8 @@ end_script() {
 		[ -z "$(steps)" ] && break
 		sleep 1
 	done
+	# In Slurm's accounting, the job must pass neither for a whole run nor for a failure.
+	scancel "$SLURM_JOB_ID"
 } 2>/dev/null
 
 touch "$notes/last"

@@ -59,8 +59,9 @@ func (r *Runner) readSpeed(t *trial) {
 		r.Note("the script called sbatch %s, which does nothing in a short trial", report.Counted(n, "time"))
 	}
 	end := &t.ending
-	wasKilledByWatcher := end.FailedStep && t.Short.WasCut()
-	if end.Kind != wrapper.Completed && end.Kind != wrapper.Stopped && !wasKilledByWatcher {
+	// A shared file system may show the supervisor too late that the watcher has cancelled the job.
+	seemsCancelled := end.Kind == wrapper.Interrupted && t.Short.WasCut()
+	if end.Kind != wrapper.Completed && end.Kind != wrapper.Stopped && !seemsCancelled {
 		return
 	}
 	if err := r.Short.Measure(t.Short, r.speedsBeside(t)); err != nil {
@@ -77,7 +78,7 @@ func (r *Runner) applySpeed(t *trial) {
 		return
 	}
 	end := &t.ending
-	end.Kind, end.FailedStep, end.Timing = wrapper.Completed, false, model.TimingExtrapolated
+	end.Kind, end.Timing, end.WallSeconds = wrapper.Completed, model.TimingExtrapolated, end.HeldSeconds()
 	end.StatedSeconds = r.Short.RuntimeSeconds(*t.Short.Speed)
 }
 
@@ -97,7 +98,7 @@ func (r *Runner) doubtOfSpeed(t *trial) string {
 	if t.Short == nil || t.Short.Speed == nil {
 		return ""
 	}
-	doubt, detail := short.Compare(short.SizedSpeed{Speed: *t.Short.Speed, Size: t.Configuration.ScaleOut}, r.speedsBeside(t))
+	doubt, detail := short.Compare(short.SizedSpeed{Speed: *t.Short.Speed, Size: t.Configuration.ScaleOut}, r.speedsBeside(t), r.Short.Work)
 	if doubt != "" {
 		r.Note("warning: %s", detail)
 	}
