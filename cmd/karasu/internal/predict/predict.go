@@ -172,8 +172,11 @@ func printBasis(w *bytes.Buffer, b *karasuv1.PredictionBasis, explain bool) {
 func printSources(w *bytes.Buffer, b *karasuv1.PredictionBasis) {
 	t := report.NewTable(">WEIGHT", "FROM", "ORGANISATION", "PEER", ">CONTEXTS", ">RUNS")
 	for _, s := range b.GetSources() {
-		author := s.GetAuthor()
-		t.Add(report.Percent(s.GetShare()), s.GetOrigin(), report.Dash(s.GetOrganisation()), report.Dash(author[max(0, len(author)-8):]), report.Number(s.GetContexts()), report.Number(s.GetRuns()))
+		author, runs := s.GetAuthor(), report.Unknown // a summary's runs are not counted
+		if s.GetRuns() > 0 {
+			runs = report.Number(s.GetRuns())
+		}
+		t.Add(report.Percent(s.GetShare()), s.GetOrigin(), report.Dash(s.GetOrganisation()), report.Dash(author[max(0, len(author)-8):]), report.Number(s.GetContexts()), runs)
 	}
 	fmt.Fprintln(w, "\nWeights of the ensemble that makes this forecast:")
 	t.HideUnknown("PEER").Print(w, "")
