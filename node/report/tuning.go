@@ -48,6 +48,9 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 			text += " (" + Clean(reason) + ")"
 		}
 	}
+	if mayHideSaving(s) {
+		text += ". The amount leaves out those runs, which may have saved more"
+	}
 	// The range is that of the stated amount, whether that is a saving or an extra cost.
 	if usd, margin := math.Abs(s.GetSavedUsd()), s.GetMarginUsd(); margin > 0 {
 		if text += fmt.Sprintf(". The 90%% range is %s to %s", savedDollars(usd-margin), savedDollars(usd+margin)); usd < margin {
@@ -58,6 +61,11 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 		text += fmt.Sprintf(". Wall time was priced for %s, which may include a wait in a queue", Counted(n, "run"))
 	}
 	return text + "."
+}
+
+// mayHideSaving reports whether an extra cost is that of only a few runs. It is stated at once, whereas a saving must be confirmed.
+func mayHideSaving(s *karasuv1.RealisedSavings) bool {
+	return s.GetSavedUsd() < 0 && 2*s.GetUnpricedRuns() > s.GetRuns()
 }
 
 func noneIsPriced(s *karasuv1.RealisedSavings) bool {
@@ -130,6 +138,9 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 	for _, t := range list.GetTunings() {
 		if t.GetState() == string(policy.Suspended) {
 			fmt.Fprintf(w, "\n%s: %s.\n", Clean(t.GetJob()), Clean(t.GetReason()))
+		}
+		if s := t.GetSavings(); mayHideSaving(s) {
+			fmt.Fprintf(w, "\n%s: the extra cost leaves out %s of unknown cost, which may have saved more.\n", Clean(t.GetJob()), Counted(s.GetUnpricedRuns(), "run"))
 		}
 	}
 }
