@@ -109,6 +109,8 @@ const (
 	FindingInputExtrapolated FindingKind = "input-extrapolated" // requested bytes, typical bytes
 )
 
+const findingInputFall = FindingKind(finding.InputFall) // latest bytes, bytes planned for
+
 // findingTexts have one {unit} per figure.
 var findingTexts = map[FindingKind]string{
 	FindingDriverTime: "The busiest run spent {share} of its time ({time}) outside stages: start-up, planning or driver code.",
@@ -176,6 +178,7 @@ var findingTexts = map[FindingKind]string{
 	FindingGPUUnpriced:       "The costs exclude the job's GPUs. To include them, give its --machine-type.",
 	FindingGrantedLess:       "In {runs}, the cluster granted fewer executors than requested. A request for {executors} got only {count}. Sizes are those granted.",
 	FindingInputGrowth:       "The input has grown from {size} to {size} in {days}. Analyze again as it grows.",
+	findingInputFall:         "The input has fallen to {size}, but the target must hold for the largest recent one, {size}. To plan for less, state it with --input.",
 	FindingShuffleDisk:       "Each worker would hold up to {size} of shuffle files. Check that its disk has the capacity.",
 	FindingMustShrink:        "This saves money only if the cluster scales down too, or other jobs use the capacity.",
 	FindingAssumedSize:       "The runs have no start times, so the current size is assumed: the most frequent one, or the smallest of those.",

@@ -54,6 +54,8 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool) history.History {
 	h := history.History{Deadline: state.GetSettings().GetTargetSeconds(), Timeout: state.GetSettings().GetLimitSeconds()}
 	h.Possible = possibleSizes(state.GetSettings().GetPossibleSizes())
+	bounds := state.GetStatus().GetBounds()
+	h.MinNodes, h.MaxNodes = int(bounds.GetMinNodes()), int(bounds.GetMaxNodes())
 	h.Refused = refusedSizes(state.GetStatus().GetHistory())
 	entries, byID := state.GetStatus().GetHistory(), map[string]*history.Run{}
 	for _, original := range runs {

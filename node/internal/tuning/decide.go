@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -11,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
+	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
@@ -88,6 +90,9 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 		d.Reason += "; the job keeps its own settings until " + resume
 	case d.State == policy.Suspended:
 		d.Reason += fmt.Sprintf("; the job keeps its own settings for %s, or until %s", report.Counted(g.SuspendedRuns, "more run"), resume)
+		if l.awaitsBaselineVerdict() {
+			d.Reason += "; the suspension may end sooner if those settings miss the target too"
+		}
 	case d.AwaitsResume:
 		d.Reason += "; to try that again, use " + resume
 	case d.State == search.TuningSettled && d.Misses >= search.DefaultMaxMisses:
@@ -98,10 +103,26 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 			d.Reason = "tuning is paused; on " + jobs.Start(e).UTC().Format(time.DateOnly) + " " + cause
 		}
 	}
+	if j.PlansForFormerInput() {
+		d.Reason += "; without --input, a run is sized for the largest recent input, " + report.Size(j.PeakInput)
+	}
 	for _, clause := range goalClauses(j, d.Configuration) {
 		d.Reason += "; " + clause
 	}
 	return d
+}
+
+// awaitsBaselineVerdict reports whether a run has missed its target since the baseline last ran, which can still excuse it.
+func (l *ledger) awaitsBaselineVerdict() bool {
+	for _, e := range slices.Backward(l.status.GetHistory()) {
+		switch {
+		case e.GetOnBaseline() && e.GetResult() == succeeded:
+			return false
+		case e.GetVerdict() == string(harm.Late) && e.GetTargetSeconds() > 0 && !e.GetForgiven():
+			return true
+		}
+	}
+	return false
 }
 
 // decideFor decides for the runs that an assessment describes.

@@ -17,8 +17,15 @@ func (j *Job) excludeSlowTrials() {
 	for i, r := range runs {
 		earlier, later := runs[:i], runs[i+1:]
 		isOnSize := func(other *history.Run) bool { return other.Configuration == r.Configuration }
-		isSuspect := isMiss(r) && j.mayBeSlowDay(r) && !slices.ContainsFunc(earlier, isOnSize) || keepsJobLate(r, runs)
-		if isSuspect && (isRefuted(r, later) || j.Stance == Experimental && mayRetry(earlier, later)) {
+		isSlowTrial := isMiss(r) && j.mayBeSlowDay(r) && !slices.ContainsFunc(earlier, isOnSize)
+		blocksGrowth := isSlowTrial && j.Grows(r.Configuration) && (r.Forgiven || staysLate(later))
+		mayBeCliff := r.Surprise() >= params.CliffSlowdown
+		isSuspect := isSlowTrial && !mayBeCliff || blocksGrowth || keepsJobLate(r, runs)
+		if !isSuspect {
+			continue
+		}
+		isDue := mayRetry(earlier, later, isMiss) || blocksGrowth && (r.Forgiven || mayRetry(earlier, later, j.isMissOnLargerSize))
+		if isRefuted(r, later) || j.Stance == Experimental && isDue {
 			history.Exclude(history.SlowDay, r)
 		}
 	}
@@ -36,12 +43,20 @@ func isRefuted(r *history.Run, later []*history.Run) bool {
 
 // mayRetry reports whether a slow day between some runs has passed, and the job can afford another miss.
 // A second one leaves it one short of a suspension, which is worth it only once.
-func mayRetry(earlier, later []*history.Run) bool {
+func mayRetry(earlier, later []*history.Run, isMiss func(*history.Run) bool) bool {
 	hasPassed := len(later) >= params.RetryAfter && !unexpectedlyLate(later[0])
 	return hasPassed && !slices.ContainsFunc(seq.Last(earlier, params.HarmWindow), isMiss) && !slices.ContainsFunc(later, isMiss)
 }
 
 func isMiss(r *history.Run) bool { return r.Chosen && (!r.Completed() || r.Late && !r.Tolerated) }
+
+// isMissOnLargerSize omits the misses that say nothing about growth.
+func (j *Job) isMissOnLargerSize(r *history.Run) bool { return isMiss(r) && j.Grows(r.Configuration) }
+
+// staysLate reports whether at least half of the first of some runs missed their target.
+func staysLate(runs []*history.Run) bool {
+	return seq.Count(seq.First(runs, 2*params.RetryAfter), missedTarget) >= params.RetryAfter
+}
 
 // keepsJobLate reports whether a run is a search's only trial on a size, and was slower than many late runs on fewer nodes.
 // It has no forecast to be compared with. Other slow trials do not confirm it, since one slow spell can cover a whole search.
@@ -61,10 +76,10 @@ func keepsJobLate(r *history.Run, runs []*history.Run) bool {
 	return slowdown > params.ClearlySlower && slowdown < params.CliffSlowdown
 }
 
-// mayBeSlowDay reports whether a run took far longer than its forecast, but shows no sign of a memory cliff or a peak.
+// mayBeSlowDay reports whether a run took far longer than its forecast, but shows no sign of a spill or a peak.
 func (j *Job) mayBeSlowDay(r *history.Run) bool {
 	spilled := r.Logged() && r.Log.SpillBytes > 0
-	isSurprising := r.Surprise() > params.OrdinarySlowdown && r.Surprise() < params.CliffSlowdown
+	isSurprising := r.Surprise() > params.OrdinarySlowdown
 	mayBePeak := j.History.Class.AtPeak() || r.Input() == 0 && j.mayRecur(r)
 	return r.Completed() && isSurprising && !spilled && !mayBePeak
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -86,7 +87,7 @@ func (j *Job) Warnings() []finding.Finding {
 	if v := j.Latest.Log; v != nil && v.GPUs && !j.OnNodes() {
 		out = append(out, finding.New(finding.GPUUnpriced))
 	}
-	return slices.Concat(out, j.doubtFindings(), j.InputMemoryWarnings(), j.grantedLess(), j.inputGrowth())
+	return slices.Concat(out, j.doubtFindings(), j.InputMemoryWarnings(), j.grantedLess(), j.inputGrowth(), j.inputFall())
 }
 
 func (j *Job) failing() []finding.Finding {
@@ -130,4 +131,22 @@ func (j *Job) inputGrowth() []finding.Finding {
 		return nil
 	}
 	return []finding.Finding{finding.New(finding.InputGrowth, from, to, float64(days))}
+}
+
+// PlansForFormerInput reports whether a target must hold for an input far above all in the later half of the job's runs.
+func (j *Job) PlansForFormerInput() bool {
+	if len(j.Cases) < params.TrendRuns || j.InputBytes > 0 || j.Deadline == 0 {
+		return false
+	}
+	inputs := seq.Map(j.Cases, (*history.Run).Input)
+	earlier, later := inputs[:len(inputs)/2], inputs[len(inputs)/2:]
+	hasFallen := stats.Median(earlier) > params.NotableGrowth*stats.Median(later)
+	return hasFallen && j.Latest.Input() > 0 && j.PeakInput > params.MaxInputGrowth*slices.Max(later)
+}
+
+func (j *Job) inputFall() []finding.Finding {
+	if !j.PlansForFormerInput() {
+		return nil
+	}
+	return []finding.Finding{finding.New(finding.InputFall, j.Latest.Input(), j.PeakInput)}
 }

@@ -54,4 +54,5 @@ const (
 	GPUUnpriced        Kind = "gpu-unpriced"
 	GrantedLess        Kind = "granted-less" // runs, executors requested, minimum granted
 	InputGrowth        Kind = "input-growth" // earlier bytes, latest bytes, days
+	InputFall          Kind = "input-fall"   // latest bytes, bytes planned for
 )

@@ -103,7 +103,8 @@ func (p *Planner) Expect(c model.Configuration) history.Expectation {
 		return history.Expectation{}
 	}
 	baseline := p.forecasts.Of(j.Own()).Seconds
-	if measured := j.RecentBaselineSeconds(); len(measured) >= params.MinBaselineRuns && j.StoppedAfter(j.Own()) == 0 {
+	isLeftBehind := j.Grows(c) && p.missesTarget() // the baseline gets no control runs, so its last ones may be outdated
+	if measured := j.RecentBaselineSeconds(); len(measured) >= params.MinBaselineRuns && j.StoppedAfter(j.Own()) == 0 && !isLeftBehind {
 		baseline = min(baseline, slices.Max(measured))
 	}
 	return history.Expectation{Seconds: p.forecasts.Of(c).Seconds, BaselineSeconds: baseline, LateFactor: j.LateFactor(c), InputBytes: j.Input()}
@@ -159,7 +160,7 @@ func (t tuner) applicable(c model.Configuration) bool {
 	return c.MachineType == own.MachineType || variesType || t.tunesMemory() && memory.Lowered(t.job, c)
 }
 
-// withinBounds applies the bounds, which only restrict. The baseline is always allowed.
+// withinBounds applies the bounds. The baseline is always allowed.
 func (t tuner) withinBounds(candidates []model.Configuration) []model.Configuration {
 	return seq.Filter(candidates, func(c model.Configuration) bool { return c == t.job.Own() || t.permits(c) })
 }

@@ -25,15 +25,16 @@ func (t tuner) weighSizes() {
 	d := t.decision
 	candidates := t.worthTheirPrice(t.trialCandidates(d.Incumbent))
 	b := t.weigh(candidates, t.guard.Harmed+t.guard.Excused)
-	ranked := b.rank(seq.Filter(candidates, t.isOpen), d.Incumbent, t.lastingRuns())
+	open := seq.Filter(candidates, t.isOpen)
+	ranked := b.rank(seq.Filter(open, t.mayPayFor), d.Incumbent, t.lastingRuns())
 	moves := append(seq.Filter(ranked, func(c model.Configuration) bool { return c == d.Incumbent || !t.job.Proven(c) }), d.Incumbent)
 	smaller, mayBeFaster := t.formerlyFaster(candidates)
-	switch next := moves[slices.IndexFunc(moves, t.mayPayFor)]; {
+	switch next := moves[0]; {
 	case next != d.Incumbent:
 		t.run(next, search.TuningTrial, t.whyTrial(next))
 	case mayBeFaster:
 		t.run(smaller, search.TuningFallback, fmt.Sprintf("checking whether the job has slowed down only on %s", next))
-	case moves[0] != d.Incumbent:
+	case !seq.All(open, t.mayPayFor) && !seq.All(seq.First(b.rank(open, next, t.lastingRuns()), 1), t.mayPayFor):
 		t.run(next, search.TuningSettled, "this size risks being late, but "+overTrialBudget)
 	default:
 		t.run(next, search.TuningSettled, t.whyItStays())
@@ -57,11 +58,11 @@ func (t tuner) isOpen(c model.Configuration) bool {
 	return !t.holds(d.Incumbent) || cluster.Smaller(c, d.Incumbent) || returnsToType
 }
 
-// mayPayFor applies the trial budget to a new size. An enlarged job may always step back, or leave a late size for one
-// that is probably in time. Unless the user has stated a budget, it limits only single trials of a baseline that is nearly in time.
+// mayPayFor applies the trial budget to a new size. A late or enlarged job may always step back, and an enlarged one may leave a late
+// size for one that is probably in time. Unless the user has stated a budget, it limits only single trials of a baseline that is nearly in time.
 func (t tuner) mayPayFor(c model.Configuration) bool {
 	j, d, from := t.job, t.decision, t.decision.Incumbent
-	stepsBack := t.isEnlarged() && !cluster.Smaller(from, c) && t.forecasts.Cost(c) <= t.forecasts.Cost(from)
+	stepsBack := (t.isEnlarged() || t.usuallyLate(from)) && !cluster.Smaller(from, c) && t.forecasts.Cost(c) <= t.forecasts.Cost(from)
 	isRescue := j.Grows(from) && t.usuallyLate(from) && t.rules.InTime(c) >= params.RescueChance
 	switch {
 	case c == from || j.Tried(c) > 0 || stepsBack || isRescue:
@@ -158,6 +159,8 @@ func (t tuner) whyNoSizeIsSafe() string {
 	reason := fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
 	if now := j.Current(); now != t.decision.Incumbent && j.Latest.Late {
 		reason = fmt.Sprintf("%s was late, and this size may be better, but %s", now, reason)
+	} else if j.Latest.RuntimeSeconds <= j.ApplicationSeconds() && !j.Latest.Late {
+		reason = "the last run was in time, but the forecasts allow for slower ones, so " + reason
 	}
-	return strings.Join(append([]string{reason}, j.Refusals()...), "; ")
+	return strings.Join(slices.Concat([]string{reason}, j.Refusals(), t.rules.GrowthLimits()), "; ")
 }

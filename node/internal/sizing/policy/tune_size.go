@@ -19,7 +19,7 @@ import (
 // The reasons for making no trial.
 const (
 	noTrialPays     = "no further trial is expected to pay for itself"
-	overTrialBudget = "further trials could exceed the trial budget"
+	overTrialBudget = "further trials could exceed the trial budget, which --budget-runs or --budget-usd raises and karasu tune resume resets"
 )
 
 // sizeTrial completes the decision for a job that is punctual on its baseline: it makes the most valuable trial, or settles.
@@ -68,10 +68,9 @@ func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration
 	return seq.Filter(t.withinBounds(cluster.Distinct(d.Candidates, t.otherMachines(leader))), func(c model.Configuration) bool {
 		// Another CPU architecture needs the user's consent: bounds that name the type.
 		needsConsent := !j.Proven(c) && cluster.OtherArchitecture(c, j.Own()) && !slices.Contains(t.guard.MachineTypes, c.MachineType)
-		grows := c != d.Incumbent && j.Grows(c)
 		risksSuspension := t.lastMissLeft() && !j.Proven(c) && t.addsRisk(c)
 		changesTwoThings := isNewInput && j.Tried(c) == 0
-		growsOnNoise := grows && !mayGrow
+		growsOnNoise := c != d.Incumbent && j.Grows(c) && !mayGrow
 		return !needsConsent && !risksSuspension && !changesTwoThings && !growsOnNoise
 	})
 }
@@ -189,12 +188,10 @@ func (t tuner) lastingRuns() float64 {
 func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, found bool) {
 	j, from := t.job, t.decision.Incumbent
 	alreadyProbed := slices.Max(seq.Map(j.TriedSizes, j.MemoryGiB)) > params.ProbedMemory*j.MemoryGiB(from)
+	searchHasWeighedIt := j.OnSearchResult() || t.guard.BaselineEnlarged
+	fewerOnlySeemedRisky := t.rules.NearTimeout(from) || j.Deadline > 0 && j.Tried(from) < params.MinBaselineRuns
 	switch {
-	case j.Logged(), j.Latest.Unconfirmed, alreadyProbed, t.decision.Misses > 0, cluster.Smaller(from, j.Own()):
-		return model.Configuration{}, false
-	case j.OnSearchResult(), t.guard.BaselineEnlarged: // the search has weighed more memory
-		return model.Configuration{}, false
-	case t.rules.NearTimeout(from), j.Deadline > 0 && j.Tried(from) < params.MinBaselineRuns: // fewer workers may only have seemed too risky
+	case j.Logged(), j.Latest.Unconfirmed, alreadyProbed, t.decision.Misses > 0, cluster.Smaller(from, j.Own()), searchHasWeighedIt, fewerOnlySeemedRisky:
 		return model.Configuration{}, false
 	}
 	worthwhile := seq.Filter(candidates, func(c model.Configuration) bool {

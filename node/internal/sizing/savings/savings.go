@@ -183,7 +183,7 @@ func Spent(j *facts.Job, forecasts *forecast.Forecaster) (runs float64) {
 	reopened := j.Reopened()
 	for i := range j.All {
 		r := &j.All[i]
-		if !r.Chosen || r.Forgiven || r.Start.Before(reopened) {
+		if !r.Chosen || r.Forgiven || r.Start.Before(reopened) || servedOldTarget(j, forecasts, r) {
 			continue
 		}
 		typical := forecasts.Cost(r.Configuration) / forecasts.Cost(j.Own())
@@ -195,4 +195,15 @@ func Spent(j *facts.Job, forecasts *forecast.Forecaster) (runs float64) {
 		}
 	}
 	return runs
+}
+
+// servedOldTarget reports whether a run was enlarged for a target that has since been removed, or relaxed until
+// the baseline meets it. Its extra cost was the price of that target, and not of a trial.
+func servedOldTarget(j *facts.Job, forecasts *forecast.Forecaster, r *history.Run) bool {
+	isRelaxed := j.Deadline == 0 || j.Deadline > r.Deadline
+	if !isRelaxed || !enlargedForTarget(j, r) || !r.Completed() {
+		return false
+	}
+	baseline := forecasts.Of(j.Own())
+	return r.Deadline-j.History.Overhead < baseline.High && baseline.Seconds <= j.ApplicationSeconds()
 }
