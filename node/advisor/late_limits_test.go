@@ -93,6 +93,23 @@ func TestSteadyGrowthDoesNotSuspendAnEnlargedJob(t *testing.T) {
 	}
 }
 
+func TestASuspensionSaysWhetherTheBaselineMayStillEndIt(t *testing.T) {
+	f, job := newSlowFixture(t), amdahl(2000, 2000)
+	var reasons []string
+	for run := 0; run < 60 && len(reasons) < 2; run++ {
+		today := job
+		if run%8 == 7 {
+			today = amdahl(5100, 0).except(16, job(16))
+		}
+		if answer := f.produce(t, unsearched(16, 5000), 1, today)[0]; answer.GetState() == "suspended" {
+			reasons = append(reasons, answer.GetReason())
+		}
+	}
+	if len(reasons) < 2 || !strings.Contains(reasons[0], "may end sooner") || strings.Contains(reasons[1], "may end sooner") {
+		t.Errorf("the reasons are %q", reasons)
+	}
+}
+
 func TestASpentBudgetLetsALateJobTryACheaperSize(t *testing.T) {
 	request := unsearched(32, 1800)
 	request.BudgetRuns = 2
@@ -145,7 +162,7 @@ func TestTheStatusNamesAnOldInputThatItPlansFor(t *testing.T) {
 func TestATimelyRunIsNamedWhileNoSizeIsSafe(t *testing.T) {
 	f := newSlowFixture(t)
 	f.produce(t, unsearched(8, 2400), 1, amdahl(200, 24000))
-	if reason := f.produce(t, unsearched(8, 2400), 6, amdahl(2380, 0))[5].GetReason(); !strings.HasPrefix(reason, "the last run was in time") {
+	if reason := f.produce(t, unsearched(8, 2400), 6, amdahl(2380, 0))[5].GetReason(); !strings.HasPrefix(reason, "the last run was in time") || strings.Contains(reason, "--max-nodes") {
 		t.Errorf("the reason is %q", reason)
 	}
 }

@@ -60,7 +60,7 @@ func (k *Checker) GrowthLimits() []string {
 	isExcluded := h.MaxNodes > 0 || k.growsTooFar(beyond) != ""
 	isPossible := j.Listed.Admits(beyond) && k.CanStart(beyond) && k.passesUpturn(beyond) == ""
 	wouldHelp := params.ClearlySlower*k.forecasts.Of(beyond).Seconds < k.forecasts.Of(j.Current()).Seconds
-	if !isExcluded || !isPossible || !k.isNear(j.Current(), limit) || !wouldHelp {
+	if !j.Latest.Late || !isExcluded || !isPossible || !k.isNear(j.Current(), limit) || !wouldHelp {
 		return nil
 	}
 	return []string{clause + "; raise that limit with karasu tune bounds --max-nodes"}
