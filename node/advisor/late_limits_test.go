@@ -32,18 +32,18 @@ func (f fixture) waitAWeek() {
 }
 
 // The job needs 29 nodes for a target of 1,500 s, and 11 for one of 4,000 s.
-func TestBoundsLiftTheLimitOnGrowthOnlyForALateJob(t *testing.T) {
+func TestBoundsOnlyNarrowGrowthAndALateJobNamesItsLimit(t *testing.T) {
+	const fourfold = "at most 4 times its own size; choose a larger size in the job's command, or with karasu tune pin"
 	job := amdahl(100, 40000)
 	for _, c := range []struct {
 		target                          float64
 		minNodes, maxNodes, least, most uint32
 		says                            string
 	}{
-		{1500, 0, 0, 16, 16, "at most 4 times its own size; raise that limit with karasu tune bounds --max-nodes"},
-		{1500, 0, 20, 20, 20, "at most 20; raise that limit"},
-		{1500, 0, 64, 29, 64, ""},
-		{1500, 32, 64, 32, 64, ""},
-		{1500, 90, 0, 90, 90, ""},
+		{1500, 0, 0, 16, 16, fourfold},
+		{1500, 0, 12, 12, 12, "at most 12; raise that limit with karasu tune bounds --max-nodes"},
+		{1500, 0, 64, 16, 16, fourfold},
+		{1500, 32, 64, 4, 4, fourfold},
 		{4000, 0, 64, 11, 16, ""},
 		{2700, 0, 64, 16, 16, ""}, // in time, but with little to spare
 	} {

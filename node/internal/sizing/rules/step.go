@@ -99,10 +99,10 @@ func (k *Checker) shrinksTooFar(c model.Configuration) string {
 }
 
 // growsTooFar limits growth, unless the user asks about a given input or a target that the job misses.
-// Tuning acts unattended, so it goes further only up to a size that the job's search has measured, or that the user listed or set as a bound.
+// Tuning acts unattended, so it goes further only up to a size that the job's search has measured, or that the user listed.
 func (k *Checker) growsTooFar(c model.Configuration) string {
 	j := k.job
-	if j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Own()) || k.searchReached(c) || k.ListedForLateJob(c) || k.boundsReach(c) {
+	if j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Own()) || k.searchReached(c) || k.ListedForLateJob(c) {
 		return ""
 	}
 	if k.HasOutgrownBaseline() && j.Cores(c) <= scaling.MaxFactor*j.Cores(j.Current()) {
