@@ -115,18 +115,21 @@ func (r *Runner) skipSpeedless(t *trial, why string) error {
 		r.refusals++
 		r.neverStarted = cmp.Or(r.neverStarted, problem)
 	}
-	isUnsettled := func(other *trial) bool { return other.Short != nil && other.Phase != settled }
-	if !hasWorked && !slices.ContainsFunc(r.trials, isUnsettled) {
+	if !hasWorked && !r.awaitsShortTrial() {
 		return r.neverStarted
 	}
 	r.Note("%s; skipping that size", problem)
 	return nil
 }
 
+// awaitsShortTrial reports whether one has been prepared, and is not settled yet.
+func (r *Runner) awaitsShortTrial() bool {
+	return slices.ContainsFunc(r.trials, func(t *trial) bool { return t.Short != nil && t.Phase != settled })
+}
+
 // removeSnapshot leaves it to a later command if trials are still in the queue, so that the remaining ones get the same files.
 func (r *Runner) removeSnapshot() {
-	isQueued := func(t *trial) bool { return t.Short != nil && t.Phase != settled }
-	if r.Short == nil || slices.ContainsFunc(r.trials, isQueued) {
+	if r.Short == nil || r.awaitsShortTrial() {
 		return
 	}
 	if err := r.Short.RemoveSnapshot(); err != nil {
