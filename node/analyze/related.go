@@ -32,7 +32,7 @@ type relatedTopic struct {
 }
 
 func (s *Service) related(unfinished []*unfinishedRun) *related {
-	return &related{peers: s.peers, killed: jobs.Killed(unfinished), jobless: joblessOf(unfinished), topics: map[model.Topic]relatedTopic{}}
+	return &related{peers: s.peers, killed: jobs.Killed(unfinished), jobless: jobs.Jobless(unfinished), topics: map[model.Topic]relatedTopic{}}
 }
 
 func (r *related) topic(ctx context.Context, topic model.Topic) (t relatedTopic, err error) {

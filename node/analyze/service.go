@@ -55,13 +55,19 @@ type Service struct {
 	cache map[string]*cached
 }
 
+// cacheKey identifies what an analysis is computed from, apart from the records of related jobs.
+type cacheKey struct {
+	runs, prices    uint64
+	deadline        float64
+	killed, jobless int
+	tuning          *karasuv1.StoredTuning
+}
+
 // cached is a job's analysis and the revisions that it was computed from.
 type cached struct {
-	analysis            *karasuv1.JobAnalysis
-	runs, prices, peers uint64
-	deadline            float64
-	killed, jobless     int
-	tuning              *karasuv1.StoredTuning
+	analysis *karasuv1.JobAnalysis
+	key      cacheKey
+	peers    uint64
 	// seriesRule is set if the job may be a single run of a recurring one.
 	seriesRule string
 	activity   activity
@@ -229,14 +235,17 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	var began time.Time
 	for _, j := range jobs {
-		c, deadline, tuning := old[j.Name], s.Deadline(j.Name), s.source.Summary(j.Name)
+		c := old[j.Name]
 		if c == nil {
 			c = &cached{}
 		}
 		s.cache[j.Name] = c
-		killed, jobless := len(others.killed[j.Name]), len(others.jobless[j.Name])
+		key := cacheKey{
+			runs: j.Revision, prices: priced, deadline: s.Deadline(j.Name), tuning: s.source.Summary(j.Name),
+			killed: len(others.killed[j.Name]), jobless: len(others.jobless[j.Name]),
+		}
 		switch {
-		case c.analysis != nil && c.runs == j.Revision && c.killed == killed && c.jobless == jobless && c.prices == priced && c.deadline == deadline && c.tuning == tuning && c.peers == others.revision(ctx, c.analysis):
+		case c.analysis != nil && c.key == key && c.peers == others.revision(ctx, c.analysis):
 			continue
 		case began.IsZero():
 			began = time.Now()
@@ -254,7 +263,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 				return nil
 			}
 			*c = cached{
-				analysis: a.JobAnalysis, runs: j.Revision, killed: killed, jobless: jobless, prices: priced, peers: others.revision(ctx, a.JobAnalysis), deadline: deadline, tuning: tuning,
+				analysis: a.JobAnalysis, key: key, peers: others.revision(ctx, a.JobAnalysis),
 				seriesRule: a.seriesRule(), activity: a.activity, charges: make([]charge, len(a.runs), len(a.runs)+len(a.reports)), reports: len(a.reports),
 			}
 			for i := range a.runs {

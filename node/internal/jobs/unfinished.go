@@ -38,9 +38,18 @@ func UnfinishedOf(e model.Execution, h naming.Hints, name Namer) *Unfinished {
 
 // Killed returns the batch applications without an end, by job.
 func Killed(all []*Unfinished) map[string][]model.Run {
+	return batchesByJob(all, func(u *Unfinished) bool { return !u.ended })
+}
+
+// Jobless returns the batch applications that ended without running a Spark job, by job.
+func Jobless(all []*Unfinished) map[string][]model.Run {
+	return batchesByJob(all, func(u *Unfinished) bool { return u.ended })
+}
+
+func batchesByJob(all []*Unfinished, isWanted func(*Unfinished) bool) map[string][]model.Run {
 	out := map[string][]model.Run{}
 	for _, u := range all {
-		if name := u.Run.Workload.Job; !u.ended && u.Kind == sparklog.KindBatch {
+		if name := u.Run.Workload.Job; isWanted(u) && u.Kind == sparklog.KindBatch {
 			out[name] = append(out[name], u.Run)
 		}
 	}
