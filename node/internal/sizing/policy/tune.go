@@ -160,7 +160,7 @@ func (t tuner) applicable(c model.Configuration) bool {
 	return c.MachineType == own.MachineType || variesType || t.tunesMemory() && memory.Lowered(t.job, c)
 }
 
-// withinBounds applies the bounds. The baseline is always allowed.
+// withinBounds applies the bounds, which only restrict. The baseline is always allowed.
 func (t tuner) withinBounds(candidates []model.Configuration) []model.Configuration {
 	return seq.Filter(candidates, func(c model.Configuration) bool { return c == t.job.Own() || t.permits(c) })
 }
