@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -9,7 +10,10 @@ import (
 )
 
 // tableName matches the name of a run table, and captures its extension.
-var tableName = regexp.MustCompile(`\.(csv|tsv|xlsx|parquet)(\.(gz|bz2|zst))?$`)
+var tableName = regexp.MustCompile(`\.(csv|tsv|xlsx|parquet|jsonl?)(\.(gz|bz2|zst))?$`)
+
+// importCommands names the command for each extension that is not a command itself.
+var importCommands = map[string]string{"tsv": "csv", "json": "jsonl"}
 
 // withImportHint adds the command that reads a table to an error, if all paths name tables.
 func withImportHint(err error, paths []string) error {
@@ -22,7 +26,7 @@ func withImportHint(err error, paths []string) error {
 		if match == nil {
 			return err
 		}
-		format, words[i] = strings.Replace(match[1], "tsv", "csv", 1), terminal.ShellWord(path)
+		format, words[i] = cmp.Or(importCommands[match[1]], match[1]), terminal.ShellWord(path)
 	}
 	return fmt.Errorf("%w; for a table of runs, use: karasu import %s %s", err, format, strings.Join(words, " "))
 }
