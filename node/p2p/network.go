@@ -1,17 +1,14 @@
 package p2p
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
 	dht "github.com/libp2p/go-libp2p-kad-dht"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -21,24 +18,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/p2p/discovery/mdns"
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
-	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
-	"github.com/libp2p/go-libp2p/p2p/net/connmgr"
-	"github.com/libp2p/go-libp2p/p2p/security/noise"
-	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
-	libp2pquic "github.com/libp2p/go-libp2p/p2p/transport/quic"
-	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	ma "github.com/multiformats/go-multiaddr"
 
 	"github.com/karasu-project/karasu/node/internal/boundary"
-)
-
-const (
-	protocolVersion = "karasu/1"
-	// dialTimeout bounds one attempt to connect, handshakes included.
-	dialTimeout = 10 * time.Second
-	// trimGrace is how long a new connection is safe from being trimmed, so that the node has time to
-	// start using it.
-	trimGrace = time.Minute
 )
 
 // Network is a node's libp2p host and the services that keep it connected.
@@ -102,32 +84,6 @@ type Network struct {
 	reach   event.Subscription
 }
 
-// PeerInfo is what is known about a peer.
-type PeerInfo struct {
-	ID        peer.ID
-	Addrs     []ma.Multiaddr
-	Connected bool
-	// Latency is a moving average of the round-trip time; 0 means unknown.
-	Latency time.Duration
-	// Bootstrap reports whether the peer is in [Config.Bootstrap], either directly or through a DNS name.
-	Bootstrap bool
-	// LastError is the last dial error of a bootstrap peer or relay. It is empty
-	// before the first attempt and while the peer is connected.
-	LastError string
-	// Inbound reports whether the peer dialled this node.
-	Inbound bool
-	// Relayed reports whether the peer is connected through relays only.
-	Relayed bool
-	// Score is the peer's gossip score; 0 is neutral.
-	Score float64
-	// ScoreReason gives the causes and the effect of a negative score. It is empty otherwise.
-	ScoreReason string
-	// Scored reports whether Score is known.
-	Scored bool
-	// Hub reports whether the peer is among [Network.Hubs].
-	Hub bool
-}
-
 // New validates the configuration and builds the host, which does not listen until Start is called. The
 // network inherits the values of ctx but not its cancellation, so it runs until Close. Configuration
 // errors wrap [ErrConfig].
@@ -189,72 +145,6 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 		return nil, errors.Join(err, n.host.Close())
 	}
 	return n, nil
-}
-
-// newHost builds the libp2p host. It sets the options explicitly instead of relying on defaults, so that a
-// new go-libp2p release does not change the node's behaviour.
-func newHost(priv crypto.PrivKey, s settings, g *gater, circuits func() []ma.Multiaddr) (host.Host, error) {
-	var extend []limitExtension
-	if s.Role == Hub {
-		extend = append(extend, withRelay)
-	}
-	resources, err := newResourceManager(s.Limits, s.exempt, extend...)
-	if err != nil {
-		return nil, err
-	}
-	conns, err := connmgr.NewConnManager(s.Limits.ConnectionsLow, s.Limits.ConnectionsHigh, connmgr.WithGracePeriod(trimGrace))
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("connection manager: %w", err), resources.Close())
-	}
-	opts := []libp2p.Option{
-		libp2p.Identity(priv),
-		libp2p.NoListenAddrs,
-		// Disable port reuse. Otherwise a second daemon could listen on the same port without an error.
-		libp2p.Transport(tcp.NewTCPTransport, tcp.DisableReuseport()),
-		webSocketOption(s.TLS),
-		libp2p.Security(noise.ID, noise.New),
-		libp2p.Security(libp2ptls.ID, libp2ptls.New),
-		libp2p.Muxer(yamux.ID, yamux.DefaultTransport),
-		libp2p.ResourceManager(guestLimits{resources, g}),
-		libp2p.ConnectionManager(conns),
-		libp2p.ConnectionGater(g),
-		libp2p.UserAgent("karasu/" + s.Version),
-		libp2p.ProtocolVersion(protocolVersion),
-		libp2p.WithDialTimeout(dialTimeout),
-		// Every node can dial peers behind a relay and try hole punching to connect
-		// directly.
-		libp2p.EnableRelay(),
-		libp2p.EnableHolePunching(),
-		libp2p.DisableMetrics(),
-		libp2p.Ping(true),
-		libp2p.AddrsFactory(func(found []ma.Multiaddr) []ma.Multiaddr {
-			if len(s.announce) > 0 {
-				found = slices.Clone(s.announce)
-			}
-			return append(found, circuits()...)
-		}),
-	}
-	if len(s.PSK) > 0 {
-		opts = append(opts, libp2p.PrivateNetwork(s.PSK))
-	} else {
-		opts = append(opts, libp2p.Transport(libp2pquic.NewTransport))
-	}
-	switch {
-	case s.Role == Hub:
-		// Assume that a hub is publicly reachable, since its operator chose that role. A hub runs the
-		// relay and AutoNAT services for other nodes.
-		opts = append(opts, libp2p.ForceReachabilityPublic(), libp2p.EnableRelayService(relayService(s.Limits, g)...), libp2p.EnableNATService())
-	case len(s.relays) > 0:
-		opts = append(opts, libp2p.ForceReachabilityPrivate())
-	}
-	if s.Bandwidth != nil {
-		opts = append(opts, libp2p.BandwidthReporter(s.Bandwidth))
-	}
-	h, err := libp2p.New(opts...)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("libp2p host: %w", err), conns.Close(), resources.Close())
-	}
-	return h, nil
 }
 
 // Start listens and starts peer discovery. It returns once the node is
@@ -399,77 +289,6 @@ func (n *Network) Connect(ctx context.Context, addr string) error {
 		return fmt.Errorf("connect to %s: %w", info.ID, err)
 	}
 	return n.awaitDecision(ctx, info.ID)
-}
-
-// Peers lists the connected peers, then the unconnected ones that the node
-// tries to reach. Each group is sorted by id.
-func (n *Network) Peers() []PeerInfo {
-	net := n.host.Network()
-	ids, hubs := slices.DeleteFunc(net.Peers(), n.Outside), n.Hubs()
-	for _, t := range n.targets() {
-		ids = append(ids, t.ID)
-	}
-	bootstrap := make(map[peer.ID][]ma.Multiaddr)
-	for _, b := range n.bootstrapPeers() {
-		bootstrap[b.ID] = append(bootstrap[b.ID], b.Addrs...)
-		ids = append(ids, b.ID)
-	}
-	slices.Sort(ids)
-	ids = slices.Compact(ids)
-	out := make([]PeerInfo, 0, len(ids))
-	for _, id := range ids {
-		if id == n.host.ID() || n.gater.guest(id) {
-			continue
-		}
-		named, isBootstrap := bootstrap[id]
-		p := PeerInfo{
-			ID:        id,
-			Addrs:     n.host.Peerstore().Addrs(id),
-			Connected: net.Connectedness(id) == network.Connected && !n.Outside(id),
-			Hub:       slices.Contains(hubs, id),
-			Latency:   n.host.Peerstore().LatencyEWMA(id),
-			Bootstrap: isBootstrap,
-		}
-		if len(p.Addrs) == 0 {
-			p.Addrs = named
-		}
-		score, scored := n.scores.of(id)
-		p.Score, p.ScoreReason, p.Scored = score.value, score.reason, scored
-		conns := net.ConnsToPeer(id)
-		p.Addrs = connectionFirst(p.Addrs, conns)
-		p.Inbound = slices.ContainsFunc(conns, func(c network.Conn) bool {
-			return c.Stat().Direction == network.DirInbound && !isCircuit(c.RemoteMultiaddr())
-		})
-		p.Relayed = len(conns) > 0 && !slices.ContainsFunc(conns, func(c network.Conn) bool { return !isCircuit(c.RemoteMultiaddr()) })
-		if (isBootstrap || n.isRelay(id)) && !p.Connected {
-			p.LastError = n.failures.of(id)
-			if !n.gater.allowed(id) {
-				p.LastError = ErrNotAllowed.Error()
-			}
-		}
-		out = append(out, p)
-	}
-	slices.SortStableFunc(out, func(a, b PeerInfo) int {
-		if a.Connected != b.Connected {
-			if a.Connected {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Compare(a.ID, b.ID)
-	})
-	return out
-}
-
-// connectionFirst returns addrs with the address of a current connection at the front. It prefers a direct
-// connection to a relayed one.
-func connectionFirst(addrs []ma.Multiaddr, conns []network.Conn) []ma.Multiaddr {
-	if len(conns) == 0 {
-		return addrs
-	}
-	direct := slices.IndexFunc(conns, func(c network.Conn) bool { return !isCircuit(c.RemoteMultiaddr()) })
-	first := conns[max(direct, 0)].RemoteMultiaddr()
-	return append([]ma.Multiaddr{first}, slices.DeleteFunc(slices.Clone(addrs), first.Equal)...)
 }
 
 func (n *Network) onConnected(net network.Network, c network.Conn) {
