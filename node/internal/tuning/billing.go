@@ -39,9 +39,10 @@ type biller struct {
 
 func (l *ledger) biller(j *sizing.Assessment) biller {
 	w, _ := l.workload()
+	controls := l.recentControls()
 	return biller{
 		job: j, machines: jobs.Machines(l.advisor.Catalog, w.Infrastructure),
-		controls: l.recentControls(), baselineBilled: l.baselineBilled(), baselineEnlarged: l.hasEnlargedBaseline(),
+		controls: controls, baselineBilled: baselineBilled(controls), baselineEnlarged: l.hasEnlargedBaseline(),
 	}
 }
 
@@ -56,8 +57,7 @@ func (l *ledger) recentControls() (controls []*karasuv1.TunedRun) {
 
 // baselineBilled reports whether at least half of the baseline's recent runs have a billed time.
 // Savings are based on their lower median, which is then one of those.
-func (l *ledger) baselineBilled() bool {
-	recent := l.recentControls()
+func baselineBilled(recent []*karasuv1.TunedRun) bool {
 	billed := 0
 	for _, e := range recent {
 		if jobs.ExcludesOverhead(e) {

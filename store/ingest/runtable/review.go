@@ -12,7 +12,9 @@ import (
 // reviewValues checks a reading that comes from names or flags against the values of a study. It returns
 // the plan to use. A longer table is a history, for which [Table.checkEqualWork] is enough.
 func (t *Table) reviewValues(p *plan, s *sample, in *partitioned) *plan {
-	if len(p.ignored) == 0 || !s.isComplete() || t.opts.OnContradiction == nil || slices.Contains(t.opts.Reading.Series, NoSeries) {
+	isWanted := t.opts.OnContradiction != nil && !slices.Contains(t.opts.Reading.Series, NoSeries)
+	isPossible := len(p.ignored) > 0 && s.isComplete()
+	if !isWanted || !isPossible {
 		return p
 	}
 	rows := p.completedRows(s, append([]string{"machine_type", "input_bytes"}, workloadColumns...)...)
@@ -59,7 +61,8 @@ func (t *Table) resize(p *plan, s *sample, in *partitioned, rows completedRows, 
 	opts := t.planOptions()
 	opts.Reading = opts.Reading.withSize(size)
 	resized, err := newPlan(in.header(), opts, t.presets)
-	countsParts := err == nil && resized.counted != nil && t.opts.NodeSize != nil && t.opts.StoredOn != nil
+	knowsMachines := t.opts.NodeSize != nil && t.opts.StoredOn != nil
+	countsParts := err == nil && resized.counted != nil && knowsMachines
 	if countsParts {
 		resized.locale, resized.formatted, resized.units, resized.rate = p.locale, p.formatted, p.units, p.rate
 		t.chooseParts(resized, s)

@@ -223,7 +223,8 @@ func (t *Table) applyPandasDays(p *plan, in rows) {
 	book, isBook := in.(*xlsxRows)
 	i, has := p.at["runtime_s"]
 	lacksUnit := p.units["runtime_s"] == "" || p.units["runtime_s"] == unitRequired || t.account.AssumesSeconds
-	if isBook && has && book.shownAsZero[i] && lacksUnit {
+	isTimedelta := isBook && has && book.shownAsZero[i]
+	if isTimedelta && lacksUnit {
 		p.units["runtime_s"] = "d"
 		t.note("reading %q as days, which is how pandas writes durations to Excel", model.Clip(book.names[i]))
 	}

@@ -189,7 +189,9 @@ func (c importTable) print(a *cmdutil.App, r importResult, files []importResult)
 		r.print(w)
 		r.Reading.print(w)
 		isPrivate := r.isUnconfirmed() || slices.ContainsFunc(files, importResult.isUnconfirmed)
-		if r.Imported > 0 && !r.DryRun && !isPrivate && len(r.Doubts) == 0 && !a.Unnamed() {
+		storedRuns := r.Imported > 0 && !r.DryRun
+		isHeld := isPrivate || len(r.Doubts) > 0
+		if storedRuns && !isHeld && !a.Unnamed() {
 			fmt.Fprintln(w, "Summaries of these runs need no approval; karasu share preview shows what is published.")
 		}
 	})
