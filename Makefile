@@ -4,6 +4,11 @@ TOOL = go tool -modfile=scripts/tools/$(1)/go.mod
 # make vet runs all analyzers, so go test need not run some of them again.
 export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -vet=off
 
+# The compiler, the analyzers and the tests allocate much and keep little, so fewer garbage collections
+# save time and cost little memory. Benchmarks keep Go's default.
+build vet lint test test-long race race-daemon compat kubernetes: export GOGC ?= 400
+lint: export GOMEMLIMIT ?= 6GiB
+
 .PHONY: ci tidy fmt vet lint lint-web generate generated test test-long race demo fuzz bench build kubernetes compat reference
 
 # The steps of make ci and .ci/run. Two of them need the right to create network namespaces.
@@ -93,12 +98,11 @@ PATTERN = $(shell echo $(1) | sed 's|/|$$/^|g; s/ /$$|^/g; s/.*/^&$$/')
 LONG_FUNCTIONS = $(sort $(foreach name,$(LONG_TESTS),$(firstword $(subst /, ,$(name)))))
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(addprefix -e,$(LONG_FUNCTIONS)) .)))
 
-# Tests allocate much and keep little, so fewer garbage collections cost little memory.
 test:
-	@GOGC=400 $(GOTESTSUM) -skip '$(call PATTERN,$(LONG_TESTS))' ./...
+	@$(GOTESTSUM) -skip '$(call PATTERN,$(LONG_TESTS))' ./...
 
 test-long:
-	@GOGC=400 $(GOTESTSUM) -run '$(call PATTERN,$(LONG_TESTS))' $(LONG_PACKAGES)
+	@$(GOTESTSUM) -run '$(call PATTERN,$(LONG_TESTS))' $(LONG_PACKAGES)
 
 # Fails if the latest make test or make test-long skipped a test for a reason that is not listed.
 .PHONY: skips

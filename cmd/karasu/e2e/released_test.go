@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/karasu-project/karasu/model/modeltest"
@@ -93,7 +94,7 @@ func testCommandsAndFlags(t *testing.T, r release, old *organisation) {
 	renamed := strings.NewReplacer("workloads", "jobs")
 	for _, c := range commands {
 		args := append(strings.Fields(c), "--help")
-		help := current.must(args...)
+		help := current.currentHelp(c)
 		if !strings.HasPrefix(help, "Usage: karasu "+renamed.Replace(c)) {
 			t.Errorf("command %q is gone", c)
 		}
@@ -104,6 +105,18 @@ func testCommandsAndFlags(t *testing.T, r release, old *organisation) {
 			}
 		}
 	}
+}
+
+// currentHelps maps a command to its help in the working tree, with which every release is compared.
+var currentHelps sync.Map
+
+func (o *organisation) currentHelp(command string) string {
+	if help, known := currentHelps.Load(command); known {
+		return help.(string)
+	}
+	help := o.must(append(strings.Fields(command), "--help")...)
+	currentHelps.Store(command, help)
+	return help
 }
 
 // listedFlags returns the flags that a help page lists. Those with a value end in "=".
