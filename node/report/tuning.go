@@ -197,7 +197,7 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 func describeTrialBudget(t *karasuv1.TuningStatus) string {
 	spent, budget := max(t.GetSpentRuns(), 0), t.GetBudgetRuns()
 	if spent > budget {
-		return fmt.Sprintf("%.2f baseline runs, used up; all tuned sizes together have cost %.2f extra", budget, spent)
+		return fmt.Sprintf("%.2f baseline runs, used up; tuned sizes were charged %.2f, with each lost run at its full length", budget, spent)
 	}
 	return fmt.Sprintf("%.2f of %.2f baseline runs used", spent, budget)
 }

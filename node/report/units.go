@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/node/internal/money"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -35,22 +36,7 @@ func Seconds(s float64) string {
 
 // Dollars prints an amount in cents from a dollar on, in tenths of a cent from a cent on,
 // and below with two digits that mean something, down to a millionth.
-func Dollars(v float64) string {
-	switch a := math.Abs(v); {
-	case a >= 1000:
-		return "$" + humanize.CommafWithDigits(math.Round(v), 0)
-	case a >= 0.9995:
-		return fmt.Sprintf("$%.2f", v)
-	case a >= 0.00995:
-		return fmt.Sprintf("$%.3f", v)
-	case a == 0:
-		return "$0"
-	case a < 1e-6:
-		return "<$0.000001"
-	}
-	digits := 1 - int(math.Floor(math.Log10(math.Abs(v)))) // two that are not zero
-	return "$" + strconv.FormatFloat(v, 'f', digits, 64)
-}
+func Dollars(v float64) string { return money.Dollars(v) }
 
 // Energy prints watt-hours.
 func Energy(wh float64) string {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/money"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -153,7 +154,7 @@ func (b balance) rank(sizes []model.Configuration, incumbent model.Configuration
 func (b balance) compare(best, second model.Configuration) string {
 	cost := func(c model.Configuration) string {
 		if usd := b.forecasts.CostUSD(c); usd != nil {
-			return fmt.Sprintf("$%.2f", *usd)
+			return money.Dollars(*usd)
 		}
 		return fmt.Sprintf("%.1f core hours", b.job.Cores(c)*b.forecasts.Of(c).Seconds/3600)
 	}
