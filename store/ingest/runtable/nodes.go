@@ -185,7 +185,7 @@ func (c *countColumn) note() string {
 	const override = "; if a node ran another number, give it with --per-node"
 	start := fmt.Sprintf("computing nodes as %q divided by ", c.name)
 	if len(c.inParts) > 0 {
-		start = fmt.Sprintf("the sizes of a job with runs on less than a node count %s, as a machine type such as NAME-1cpu; otherwise %s", c.unit, start)
+		start = fmt.Sprintf("a job that ran on less than a whole node is sized in %s; for other jobs, %s", c.unit, start)
 	}
 	switch {
 	case c.perNode > 0:

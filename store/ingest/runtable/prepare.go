@@ -48,6 +48,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		} else {
 			p = t.reviewValues(p, s, in)
 		}
+		t.noteHardwareSeries(p, s)
 	}
 	t.chooseParts(p, s)
 	t.reviewOutcomes(p, s)

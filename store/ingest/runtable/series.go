@@ -158,6 +158,31 @@ func (t *Table) noteWeakSeries(p *plan, record []string, job string) {
 	}
 }
 
+// noteHardwareSeries warns if the series seem to differ in their hardware, but share one machine type. Peers
+// would take them all for measurements of that type.
+func (t *Table) noteHardwareSeries(p *plan, s *sample) {
+	if len(p.series) == 0 {
+		return
+	}
+	records := s.runRecords(p)
+	hasOtherType := func(record []string) bool { return p.get(record, "machine_type") != p.get(records[0], "machine_type") }
+	if slices.ContainsFunc(records, hasOtherType) {
+		return
+	}
+	for _, c := range p.series {
+		kind := heading.KindOf(c.name)
+		describesHardware := kind == heading.Resource || kind == heading.Allocation
+		hasOtherName := func(record []string) bool {
+			cell := folded(value(record, c.at))
+			return isWord(cell) && cell != folded(value(records[0], c.at))
+		}
+		if describesHardware && slices.ContainsFunc(records, hasOtherName) {
+			t.note("%q seems to name different hardware, but --machine-type applies to all rows; "+
+				"to publish each series with its own type, add a column machine_type to the table", model.Clip(c.name))
+		}
+	}
+}
+
 // holdMixedSeries holds the jobs whose rows are clearly several series. It does not split them, since the
 // user has chosen their names.
 func (t *Table) holdMixedSeries(p *plan, rows completedRows, unused []guess.Column) {
