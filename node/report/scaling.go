@@ -104,12 +104,14 @@ func StudyAdvice(s *karasuv1.Scaling) string {
 	largerMayReach := slices.ContainsFunc(s.GetPoints(), func(p *karasuv1.ScalingSize) bool {
 		return p.GetNodes() > chosen.GetNodes() && p.GetEfficiency() >= s.GetMinEfficiency()
 	})
+	points := s.GetPoints()
+	endsMeasuredCurve := len(points) > 1 && chosen == points[len(points)-1] && chosen.GetRuns() > 0
 	switch {
 	case largerMayReach && chosen.GetRuns() == 0:
 		return fmt.Sprintf("Use %s (trial), which is expected to have %s.", size, goal)
-	case largerMayReach:
+	case largerMayReach, endsMeasuredCurve:
 		return fmt.Sprintf("Use %s, the largest measured size with %s.", size, goal)
-	case chosen == s.GetPoints()[0]:
+	case chosen == points[0]:
 		return fmt.Sprintf("Use %s, the smallest size. No larger one is known or expected to have %s.", size, goal)
 	case chosen.GetRuns() == 0:
 		return fmt.Sprintf("Use %s (trial), the largest size that is expected to have %s.", size, goal)

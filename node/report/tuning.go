@@ -162,7 +162,7 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 	line(t.GetExpectedSaving() > 0.005, "Last good", "%s, %s cheaper per run", TunedConfiguration(t.GetLastGood()), Percent(t.GetExpectedSaving()))
 	line(t.GetTargetSeconds() > 0, "Deadline", "%s", Seconds(t.GetTargetSeconds()))
 	line(t.GetBudgetRuns() > 0, "Trial budget", "%s", describeTrialBudget(t))
-	line(t.GetHarmedRuns()+t.GetExcusedRuns() > 0, "Lost or late", "%d of the latest %d runs, and %d excused; tuning is suspended at %d, or %d in all",
+	line(t.GetHarmedRuns()+t.GetExcusedRuns() > 0, "Lost or late", "%d of the latest %d runs, and %d excused, not counting any that tune resume cleared; tuning is suspended at %d, or %d in all",
 		t.GetHarmedRuns(), params.HarmWindow, t.GetExcusedRuns(), params.MaxHarmed, params.MaxWithExcused)
 	line(t.GetState() == "trial" && t.GetBacktest() != nil, "Backtest", "%s", Clean(t.GetBacktest().GetText()))
 	line(b.GetMinNodes() > 0, "Minimum size", "%d", b.GetMinNodes())

@@ -60,8 +60,10 @@ func (t *targetFlag) UnmarshalText(text []byte) error {
 func (RunCmd) Help() string {
 	return `The first run uses your own settings, or with --first-size the recommended size.
 Later runs try cheaper sizes, or larger ones if the deadline is at risk. After a lost
-or late run the job returns to your settings; after 3 in 60 runs, tuning is suspended
-for a while. spark-submit gets executor options. sbatch, srun and salloc get a number
+or late run on such a size, the job returns to your settings, unless those are late too.
+After 3 such runs in 60, tuning is suspended for a while.
+
+spark-submit gets executor options. sbatch, srun and salloc get a number
 of nodes, and their job is followed to its end. Any other command must apply {nodes} or
 {ranks}, and {machine_type}, in its arguments, or KARASU_NODES and KARASU_MACHINE_TYPE in
 its environment. Streams, signals and the exit code pass through. The job also runs
