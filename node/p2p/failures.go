@@ -13,6 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
+	"github.com/quic-go/quic-go"
 )
 
 // closeDelay is how long dialNamed waits to see whether the peer has closed a new connection. The identify
@@ -21,6 +22,10 @@ const closeDelay = 100 * time.Millisecond
 
 // errSelf means that a node was about to dial itself.
 var errSelf = errors.New("is this node's own address")
+
+// errGatedByPeer matches the error with which a peer's gater closes a QUIC connection. The close can arrive
+// before the dial returns, and this node's gater then never sees the handshake.
+var errGatedByPeer = &quic.ApplicationError{Remote: true, ErrorCode: quic.ApplicationErrorCode(network.ConnGated)}
 
 // dialFailures remembers the last dial error of each peer.
 type dialFailures struct {
@@ -72,6 +77,9 @@ func (n *Network) dialNamed(info peer.AddrInfo) error {
 	err := n.dial(info)
 	completed := n.gater.handshakes.CompareAndDelete(info.ID, true)
 	n.gater.handshakes.Delete(info.ID)
+	if errors.Is(err, errGatedByPeer) {
+		return ErrRejected
+	}
 	if !completed || errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
