@@ -29,6 +29,8 @@ type Calendar struct {
 	// peakLoad is the load from which a run is a peak, and confirmingLoad that for a run that was
 	// expected to be one. Up to quietLoad, a run is quiet.
 	peakLoad, confirmingLoad, quietLoad float64
+	// confirmingBaselineLoad replaces confirmingLoad for the runs of [onlyTimedOnBaseline].
+	confirmingBaselineLoad float64
 }
 
 // Of returns the calendar of a history. Without a pattern, all runs are ordinary.
@@ -58,14 +60,27 @@ func (c *Calendar) findThresholds() {
 	c.peakLoad = min(max(math.Exp(params.PeakSDs*sd), params.OrdinarySlowdown), params.PeakLoad)
 	c.quietLoad = 1 / min(max(math.Exp(params.QuietSDs*sd), params.MinLoadContrast), params.OrdinarySlowdown)
 
-	// On the large size that a peak gets, it may take little longer than usual, and must not be
-	// forgotten for that. Halfway to the known peaks is enough.
-	c.confirmingLoad = params.OrdinarySlowdown
-	if expected := c.expected(history.Peak); len(expected) > 0 {
-		heaviest := stats.Quantile(seq.Map(expected, func(r *history.Run) float64 { return c.loads[r] }), params.PeakLoadQuantile)
-		c.confirmingLoad = min(max(math.Sqrt(heaviest), params.MinLoadContrast), params.PeakLoad)
-	}
+	expected := c.expected(history.Peak)
+	c.confirmingLoad = c.halfwayTo(expected)
+
+	// A peak that triples the runtime on a tuned size may add only half on an oversized baseline. Such runs are
+	// compared with each other, but must stand out from the noise, since there may be no real peak among them.
+	onBaseline := max(c.halfwayTo(seq.Filter(expected, onlyTimedOnBaseline)), c.peakLoad)
+	c.confirmingBaselineLoad = min(c.confirmingLoad, onBaseline)
 }
+
+// halfwayTo returns the load that confirms a peak, given the runs that were expected to be one. On the large
+// size that a peak gets, it may take little longer than usual, and must not be forgotten for that.
+func (c *Calendar) halfwayTo(expected []*history.Run) float64 {
+	if len(expected) == 0 {
+		return params.OrdinarySlowdown
+	}
+	heaviest := stats.Quantile(seq.Map(expected, func(r *history.Run) float64 { return c.loads[r] }), params.PeakLoadQuantile)
+	return min(max(math.Sqrt(heaviest), params.MinLoadContrast), params.PeakLoad)
+}
+
+// onlyTimedOnBaseline reports whether a run had the baseline or a pin, and only its runtime shows its load.
+func onlyTimedOnBaseline(r *history.Run) bool { return !r.Chosen && r.OnlyRuntimeKnown() }
 
 // noise returns the standard deviation of log load between runs at the same hour of consecutive
 // weeks, which no daily or weekly pattern inflates. Without such runs, it is that around the usual load.
@@ -97,6 +112,8 @@ func (c *Calendar) heavy(r *history.Run, expected bool) bool {
 	switch {
 	case !known:
 		return r.Lost && (r.Class.AtPeak() || c.lostAgain(r))
+	case expected && onlyTimedOnBaseline(r):
+		return load >= c.confirmingBaselineLoad
 	case expected:
 		return load >= c.confirmingLoad
 	}

@@ -214,3 +214,34 @@ func TestArchivedRunsVouchForNoSize(t *testing.T) {
 		}
 	}
 }
+
+// A larger size hides more of a peak's work behind the job's fixed time. A job returns to its baseline for
+// weeks when it is suspended or its settings are edited.
+func TestPeaksOutlastAReturnToTheBaseline(t *testing.T) {
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		weekday := time.Weekday(random.IntN(7))
+		onBaseline, onTunedSize := 1.6+random.Float64()/2, 3+2*random.Float64()
+		returned := firstDay.AddDate(0, 0, 21+random.IntN(42))
+		h := schedule(91, []int{3}, func(r *history.Run) {
+			load := onBaseline
+			if r.Start.Before(returned) {
+				load = onTunedSize
+				r.Configuration.ScaleOut = 2
+				r.Chosen, r.Expected.Slowdown = true, 1.5
+				r.RuntimeSeconds *= r.Expected.Slowdown
+			}
+			if r.Start.Weekday() == weekday {
+				r.Class = history.Peak
+				r.RuntimeSeconds *= load
+			}
+		})
+		c := calendar.Of(h)
+		if got, want := c.Peaks(), "on "+weekday.String()+"s"; got != want {
+			t.Errorf("seed %d: peaks are %q, want %q", seed, got, want)
+		}
+		if i := slices.IndexFunc(h.Runs, func(r *history.Run) bool { return c.ClassOf(r) != r.Class }); i >= 0 {
+			t.Errorf("seed %d: run %d has class %d, want %d", seed, i, c.ClassOf(h.Runs[i]), h.Runs[i].Class)
+		}
+	}
+}
