@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/node/internal/pricing"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/calendar"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
@@ -167,11 +166,28 @@ func (v *view) slowdown(ordinary history.Expectation, c model.Configuration) flo
 		return 0
 	}
 	factor := ordinary.Seconds / ordinary.BaselineSeconds
-	// More workers only seem slower if a peak on them was taken for an ordinary run. Believing that would hide the next peak too.
-	if cluster.Smaller(v.all.Baseline, c) {
-		return min(1, factor)
+	if c.MachineType != v.all.Baseline.MachineType { // its cores may be slower
+		return factor
 	}
-	return factor
+	return min(factor, v.maxSlowdown(c, ordinary.BaselineSeconds))
+}
+
+// maxSlowdown bounds a size by Amdahl's law through the baseline and each smaller size. A size seems slower
+// than that if a peak on it was taken for an ordinary run, and would then hide the next peak too.
+func (v *view) maxSlowdown(c model.Configuration, baselineSeconds float64) float64 {
+	j := v.class(history.Ordinary)
+	// addedWork is how much more of the parallel work each worker has than on the baseline.
+	addedWork := func(size model.Configuration) float64 {
+		return max(0, float64(v.all.Baseline.ScaleOut)/float64(max(size.ScaleOut, 1))-1)
+	}
+	parallelShare := 1.0
+	for _, tried := range j.TriedSizes {
+		if tried.MachineType == c.MachineType && addedWork(tried) > addedWork(c) {
+			addedTime := max(0, j.Expect(tried).Seconds/baselineSeconds-1)
+			parallelShare = min(parallelShare, addedTime/addedWork(tried))
+		}
+	}
+	return 1 + parallelShare*addedWork(c)
 }
 
 // comparisons returns how the history's completed runs compare with baseline runs of their class.

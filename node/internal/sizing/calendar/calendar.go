@@ -26,11 +26,8 @@ type Calendar struct {
 	peaks, quiet []slot
 	// quietOnPeakDays is true if the quiet hours are as light on the days of peaks as on others.
 	quietOnPeakDays bool
-	// peakLoad is the load from which a run is a peak, and confirmingLoad that for a run that was
-	// expected to be one. Up to quietLoad, a run is quiet.
-	peakLoad, confirmingLoad, quietLoad float64
-	// confirmingBaselineLoad replaces confirmingLoad for the runs of [onlyTimedOnBaseline].
-	confirmingBaselineLoad float64
+	// peakLoad is the load from which a run is a peak. Up to quietLoad, a run is quiet.
+	peakLoad, quietLoad float64
 }
 
 // Of returns the calendar of a history. Without a pattern, all runs are ordinary.
@@ -59,28 +56,7 @@ func (c *Calendar) findThresholds() {
 	sd := c.noise()
 	c.peakLoad = min(max(math.Exp(params.PeakSDs*sd), params.OrdinarySlowdown), params.PeakLoad)
 	c.quietLoad = 1 / min(max(math.Exp(params.QuietSDs*sd), params.MinLoadContrast), params.OrdinarySlowdown)
-
-	expected := c.expected(history.Peak)
-	c.confirmingLoad = c.halfwayTo(expected)
-
-	// A peak that triples the runtime on a tuned size may add only half on an oversized baseline. Such runs are
-	// compared with each other, but must stand out from the noise, since there may be no real peak among them.
-	onBaseline := max(c.halfwayTo(seq.Filter(expected, onlyTimedOnBaseline)), c.peakLoad)
-	c.confirmingBaselineLoad = min(c.confirmingLoad, onBaseline)
 }
-
-// halfwayTo returns the load that confirms a peak, given the runs that were expected to be one. On the large
-// size that a peak gets, it may take little longer than usual, and must not be forgotten for that.
-func (c *Calendar) halfwayTo(expected []*history.Run) float64 {
-	if len(expected) == 0 {
-		return params.OrdinarySlowdown
-	}
-	heaviest := stats.Quantile(seq.Map(expected, func(r *history.Run) float64 { return c.loads[r] }), params.PeakLoadQuantile)
-	return min(max(math.Sqrt(heaviest), params.MinLoadContrast), params.PeakLoad)
-}
-
-// onlyTimedOnBaseline reports whether a run had the baseline or a pin, and only its runtime shows its load.
-func onlyTimedOnBaseline(r *history.Run) bool { return !r.Chosen && r.OnlyRuntimeKnown() }
 
 // noise returns the standard deviation of log load between runs at the same hour of consecutive
 // weeks, which no daily or weekly pattern inflates. Without such runs, it is that around the usual load.
@@ -101,21 +77,15 @@ func (c *Calendar) noise() float64 {
 	return sdPerDeviation * seq.Median(c.recent, func(r *history.Run) float64 { return calc.LogDistance(c.loads[r], 1) })
 }
 
-// expected returns the recent runs that had a class when they began.
-func (c *Calendar) expected(class history.Class) []*history.Run {
-	return seq.Filter(c.recent, func(r *history.Run) bool { return r.Class == class })
-}
-
-// heavy reports whether a run was a peak. One that was lost may show no load.
+// heavy reports whether a run was a peak. An expected one needs only half the contrast, since it
+// may take little longer than usual on the large size that it gets. One that was lost may show no load.
 func (c *Calendar) heavy(r *history.Run, expected bool) bool {
 	load, known := c.loads[r]
 	switch {
 	case !known:
 		return r.Lost && (r.Class.AtPeak() || c.lostAgain(r))
-	case expected && onlyTimedOnBaseline(r):
-		return load >= c.confirmingBaselineLoad
 	case expected:
-		return load >= c.confirmingLoad
+		return c.raised(r)
 	}
 	return load >= c.peakLoad
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -242,6 +243,22 @@ func TestPeaksOutlastAReturnToTheBaseline(t *testing.T) {
 		}
 		if i := slices.IndexFunc(h.Runs, func(r *history.Run) bool { return c.ClassOf(r) != r.Class }); i >= 0 {
 			t.Errorf("seed %d: run %d has class %d, want %d", seed, i, c.ClassOf(h.Runs[i]), h.Runs[i].Class)
+		}
+	}
+}
+
+func TestAHeavyPeakDoesNotHideALighterOne(t *testing.T) {
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		loads := map[time.Weekday]float64{time.Monday: 3 + 3*random.Float64(), time.Thursday: 1.4 + random.Float64()/2}
+		h := schedule(91, []int{3}, func(r *history.Run) {
+			if load, isPeak := loads[r.Start.Weekday()]; isPeak {
+				r.Class = history.Peak
+				r.RuntimeSeconds *= load
+			}
+		})
+		if peaks := calendar.Of(h).Peaks(); !strings.Contains(peaks, "Mondays") || !strings.Contains(peaks, "Thursdays") {
+			t.Errorf("with the loads %v, the peaks are %q", loads, peaks)
 		}
 	}
 }

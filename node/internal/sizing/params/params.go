@@ -71,8 +71,6 @@ const (
 	MinLoadRuns = 5
 	// MinLoadContrast is the minimum factor between the usual load and that of a peak or a quiet run.
 	MinLoadContrast = 1.15
-	// PeakLoadQuantile finds the real peak among a month end's seven runs.
-	PeakLoadQuantile = 0.9
 	// A slot is recognised once it had a peak on MinPeakRepeats of its RecentOccasions, or was quiet
 	// on all of its last QuietOccasions.
 	MinPeakRepeats  = 2

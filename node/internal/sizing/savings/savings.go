@@ -153,6 +153,9 @@ func maxOnLargerSize(r *history.Run) float64 {
 	if r.Class == history.Quiet || r.Input() > 0 {
 		return r.RuntimeSeconds
 	}
+	if r.Class.AtPeak() { // its added work gains at least as much from workers
+		return r.RuntimeSeconds / max(1, r.Expected.Slowdown)
+	}
 	return r.RuntimeSeconds / max(1, r.Expected.Slowdown/params.OrdinarySlowdown)
 }
 
