@@ -286,3 +286,16 @@ func TestAnotherAcceleratorHasAnUnknownSpeed(t *testing.T) {
 		}
 	}
 }
+
+func TestFasterAcceleratorsPromiseNoSuperlinearSpeedUp(t *testing.T) {
+	for _, slowdown := range []float64{1.5, 2.4, 4} {
+		f, w, fast := newFixture(t), labelled("pytorch", "vit", "train", 0), serialShare(0.05).seconds
+		f.add(t, amdahlRuns(w, "g5.xlarge", fast, 1, 4))
+		f.add(t, amdahlRuns(w, "p3.2xlarge", fast, 1, 4))
+		f.add(t, amdahlRuns(w, "g4dn.xlarge", func(nodes float64) float64 { return slowdown * fast(nodes) }, 1))
+		p := succeeded(f.Predict(t.Context(), &karasuv1.PredictRequest{Target: &karasuv1.PredictionTarget{Job: "train"}, MachineType: "g4dn.xlarge", Nodes: 4})).GetPrediction()
+		if speedUp := slowdown * fast(1) / p.GetRuntimeSeconds(); speedUp > 4 {
+			t.Errorf("four GPUs that are %g times slower than the others get a speed-up of %.1f", slowdown, speedUp)
+		}
+	}
+}

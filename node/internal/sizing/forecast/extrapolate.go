@@ -95,7 +95,7 @@ func (f *Forecaster) replay(a *anchor, c model.Configuration, cliff ensemble.Mem
 }
 
 // withCliffs widens one side of an estimate if a configuration has less or more memory per vCPU
-// than all that the job has completed on, or nodes of another size. Other accelerators widen both sides.
+// than all that the job has completed on, or nodes of another size.
 func (f *Forecaster) withCliffs(a *anchor, c model.Configuration, e scaling.Estimate) scaling.Estimate {
 	j := f.job
 	tried, load := seq.Map(j.TriedSizes, j.CoresPerGiB), j.CoresPerGiB(c)
@@ -108,13 +108,10 @@ func (f *Forecaster) withCliffs(a *anchor, c model.Configuration, e scaling.Esti
 	if far := slices.Min(seq.Map(j.TriedSizes, nodeDistance)); far > 0 {
 		e.High = calc.Widen(e, calc.Z90*params.ResizedSD*far*far).High
 	}
-	unknown := func() float64 { return 1 - f.ensemble.TypeEffect(f.cluster(a.on), f.cluster(c)).Known }
 	mayBeShort := !f.HasStages() || f.memory.Bound()
 	if more := slices.Min(tried) - load; more > calc.Epsilon && mayBeShort {
-		e.Low = calc.Widen(e, calc.Z90*params.RelievedSD*more*unknown()).Low
-	}
-	if f.HasOtherAccelerators(c) {
-		e = calc.Widen(e, calc.Z90*params.OtherAcceleratorSD*unknown())
+		unknown := 1 - f.ensemble.TypeEffect(f.cluster(a.on), f.cluster(c)).Known
+		e.Low = calc.Widen(e, calc.Z90*params.RelievedSD*more*unknown).Low
 	}
 	return e
 }

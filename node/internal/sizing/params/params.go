@@ -120,8 +120,6 @@ const (
 	RelievedSD = 0.7
 	// ResizedSD is that of a slowdown, per squared log distance from the node sizes that were tried.
 	ResizedSD = 0.05
-	// OtherAcceleratorSD is that of the log runtime on another model of GPU: a factor of two. It is assumed, not fitted.
-	OtherAcceleratorSD = 0.7
 	// ProfilingFailureRisk is the probability that a job fails with as little memory as a profiling run
 	// that failed. It falls to 0 at the minimum memory that has worked.
 	ProfilingFailureRisk = 0.85
