@@ -15,6 +15,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 const untimedWarning = "warning: a smaller size than the script's may exceed its --time; to have that adjusted, repeat karasu search run, which reuses its trials"
@@ -104,6 +105,15 @@ func (c *slurmCommand) timed(command *slurm.Command, size *karasuv1.Configuratio
 		return command.WithTimeLimit(seconds)
 	}
 	return command
+}
+
+// TimeLimitOn returns the time limit with which a Slurm job is submitted on a size, or 0 if it states none.
+func (l *Launcher) TimeLimitOn(size model.Configuration) float64 {
+	c, onSlurm := l.command.(*slurmCommand)
+	if !onSlurm {
+		return 0
+	}
+	return c.timed(c.own, wire.FromConfiguration(size)).TimeLimitSeconds()
 }
 
 // noteLimit explains what the time limit of a Slurm job has changed about a run.

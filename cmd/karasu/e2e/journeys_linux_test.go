@@ -49,6 +49,8 @@ type journey struct {
 	seeksCheapest bool
 	// isPrivate is true if the job has runs that its user has not confirmed.
 	isPrivate bool
+	// omitsLabels is true if the search continues such runs without naming the job's program.
+	omitsLabels bool
 }
 
 // TestGeneratedJourneys checks these laws, from a job's first command to its production and publication:
@@ -59,30 +61,44 @@ type journey struct {
 //  4. Runs that nobody has confirmed are not published.
 func TestGeneratedJourneys(t *testing.T) {
 	for i := range *journeyCount {
-		seed := *journeySeed + i
-		start := journeyStarts[seed%uint64(len(journeyStarts))]
-		t.Run(fmt.Sprint(seed, "-", start.name), func(t *testing.T) {
-			t.Parallel()
-			j := drawJourney(t, seed)
-			start.take(j)
-			result := j.types(j.search()+j.shortFlags+submitMD, "", 0)
-			best := j.sizeIn(result, `Best: (\d+)x`)
-			if !j.seeksCheapest {
-				j.checkAnswer(best, result)
-			}
-			steps := []func(){
-				func() { j.submit(j.find(result, `To run the job on it:\n  (.*)`), best) },
-				func() { j.submitFormatted(best) },
-				func() { j.find(j.line("recommend --job md"), fmt.Sprintf(`(Use|Keep) %dx`, best)) },
-				func() { j.types("run --job md"+submitMD, "", 0, fmt.Sprintf("md on %dx", best)) },
-				func() { j.types(resumeMD+submitMD, "", 0, fmt.Sprintf("Best: %dx", best)) },
-				j.publish,
-			}
-			for _, at := range j.random.Perm(len(steps)) {
-				steps[at]()
-			}
-		})
+		runJourney(t, *journeySeed+i)
 	}
+}
+
+func TestJourneysAtTheirLimits(t *testing.T) {
+	const (
+		repeatUnderQuota      = 2009
+		importBeyondTimeLimit = 3062
+		historyAtQuota        = 3231
+	)
+	for _, seed := range []uint64{repeatUnderQuota, importBeyondTimeLimit, historyAtQuota} {
+		runJourney(t, seed)
+	}
+}
+
+func runJourney(t *testing.T, seed uint64) {
+	start := journeyStarts[seed%uint64(len(journeyStarts))]
+	t.Run(fmt.Sprint(seed, "-", start.name), func(t *testing.T) {
+		t.Parallel()
+		j := drawJourney(t, seed)
+		start.take(j)
+		result := j.types(j.search()+j.shortFlags+submitMD, "", 0)
+		best := j.sizeIn(result, `Best: (\d+)x`)
+		if !j.seeksCheapest {
+			j.checkAnswer(best, result)
+		}
+		steps := []func(){
+			func() { j.submit(j.find(result, `To run the job on it:\n  (.*)`), best) },
+			func() { j.submitFormatted(best) },
+			func() { j.find(j.line("recommend --job md"), fmt.Sprintf(`(Use|Keep) %dx`, best)) },
+			func() { j.types("run --job md"+submitMD, "", 0, fmt.Sprintf("md on %dx", best)) },
+			func() { j.types(resumeMD+submitMD, "", 0, fmt.Sprintf("Best: %dx", best)) },
+			j.publish,
+		}
+		for _, at := range j.random.Perm(len(steps)) {
+			steps[at]()
+		}
+	})
 }
 
 func TestOneTrialTellsAQuotaFromAWrongCommand(t *testing.T) {
@@ -157,6 +173,7 @@ func (j *journey) importRows(table, labels string) {
 	if !j.isPrivate {
 		j.line("catalog slurm")
 	}
+	j.omitsLabels = j.isPrivate && j.random.IntN(2) == 0
 	writeFile(j.t, j.folder, "md.csv", table)
 	for line := range strings.Lines(j.line("import csv md.csv" + labels)) {
 		if next, isHint := strings.CutPrefix(line, "Next: karasu "); isHint {
@@ -184,6 +201,9 @@ func (j *journey) search() string {
 	if j.seeksCheapest {
 		j.t.Log("the goal is the cheapest size")
 		return "search run --job md --algorithm gromacs "
+	}
+	if j.omitsLabels {
+		return "search run --job md --efficiency 70% "
 	}
 	return studyOfMD
 }

@@ -51,8 +51,8 @@ func (l *Loader) Tuning(ctx context.Context, job string) (*karasuv1.StoredTuning
 	return state, err
 }
 
-// WithSearch adds the job's stored goal to a history and, if that has trials, the result of its search.
-// tuned may be nil.
+// WithSearch adds the job's stored goal and the sizes that its search could not start to a history. If the history
+// has trials, it also adds the search's result. tuned may be nil.
 func (l *Loader) WithSearch(ctx context.Context, h history.History, tuned *karasuv1.StoredTuning) (history.History, error) {
 	var w model.Workload
 	if n := len(h.Runs); n > 0 {
@@ -63,13 +63,17 @@ func (l *Loader) WithSearch(ctx context.Context, h history.History, tuned *karas
 		return h, err
 	}
 	h.Goal, err = StoredGoal(stored, tuned)
-	if err != nil || stored == nil || !slices.ContainsFunc(h.Runs, func(r *history.Run) bool { return r.Trial }) {
+	if err != nil || stored == nil {
 		return h, err
 	}
 	result := stored.GetResult()
 	var unavailable []model.Configuration
 	for _, c := range result.GetUnavailable() {
 		unavailable = append(unavailable, Configuration(c))
+	}
+	if hasTrials := slices.ContainsFunc(h.Runs, func(r *history.Run) bool { return r.Trial }); !hasTrials {
+		h.Search.Unavailable = unavailable
+		return h, nil
 	}
 	return h.WithSearch(history.Search{
 		Size: Configuration(result.GetConfiguration()), Stopped: result.GetStopped(), AtLimit: result.GetAtLimit(),

@@ -127,6 +127,9 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if err != nil {
 		return err
 	}
+	if launcher, err = timeTrials(a, launcher, state); err != nil {
+		return err
+	}
 	runner, err := c.newRunner(a, launcher, journal, state)
 	if err != nil {
 		return err

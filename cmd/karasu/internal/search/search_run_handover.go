@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
@@ -12,11 +13,24 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// hasImportedRuns reports whether a study rests on runs that were not its trials, and so may have had another time limit.
+func hasImportedRuns(state *karasuv1.SearchState) bool {
+	isImported := func(step *karasuv1.SearchStep) bool { return !step.GetRun().GetTrial() }
+	return isStudy(state.GetSettings()) && slices.ContainsFunc(state.GetSteps(), isImported)
+}
+
+// timeTrials gives a study's trials the time limits that its imported runs imply for production.
+func timeTrials(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState) (*wrapper.Launcher, error) {
+	if !hasImportedRuns(state) {
+		return launcher, nil
+	}
+	return launcher.WithRuntimes(a.Ctx, state)
+}
+
 // saveRuntimes stores what short trials or imported runs imply for the job's time limit, and gives that to the result's launcher.
 // Unlike whole trials, they have not run under that limit.
 func (c searchRunCmd) saveRuntimes(a *cmdutil.App, r *trials.Result) error {
-	isImported := isStudy(r.State.GetSettings()) && r.Best != nil && !r.Best.GetRun().GetTrial()
-	if !hasSpeed(r.State) && !isImported {
+	if !hasSpeed(r.State) && !hasImportedRuns(r.State) {
 		return nil
 	}
 	ctx := context.WithoutCancel(a.Ctx) // production may also follow an interrupted search

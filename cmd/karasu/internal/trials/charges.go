@@ -72,35 +72,42 @@ func (r *Runner) charge(t *trial, step *karasuv1.SearchStep) float64 {
 
 // DescribeWorstCost says what the remaining trials of a Slurm job cost if each runs to its time limit.
 func (r *Runner) DescribeWorstCost() string {
-	seconds := r.Launch.Launcher.TimeLimitSeconds()
-	if r.Short != nil {
-		seconds = r.Short.Seconds
-	}
-	if seconds == 0 {
+	if r.Short == nil && r.Launch.Launcher.TimeLimitSeconds() == 0 {
 		return "the job states no time limit, so only that of its partition bounds the cost of a trial"
 	}
-	var cores []float64
+	var costs []float64
 	for _, c := range r.candidates() {
 		if r.available(c) && !r.excluded(c) {
 			runsLeft := max(maxRunsPerSize-len(stepsOn(r.state, c)), 0)
-			cores = append(cores, slices.Repeat([]float64{r.coresOf(c)}, runsLeft)...)
+			costs = append(costs, slices.Repeat([]float64{r.worstCoreHours(c)}, runsLeft)...)
 		}
 	}
-	slices.Sort(cores)
-	slices.Reverse(cores)
-	cores = cores[:min(len(cores), r.Limits.Runs-r.begun())]
+	slices.Sort(costs)
+	slices.Reverse(costs)
+	costs = costs[:min(len(costs), r.Limits.Runs-r.begun())]
 	total := 0.0
-	for _, n := range cores {
-		total += n
+	for _, cost := range costs {
+		total += cost
 	}
-	text := "a trial can take " + report.Seconds(seconds)
 	next := suggested(r.state.GetNext())
+	text := "a trial can take " + report.Seconds(r.longestSeconds(next))
 	if total == 0 || r.coresOf(next) == 0 {
 		return text
 	}
-	coreHours := func(cores float64) string { return Amount(cores*seconds/secondsPerHour, false) }
 	return fmt.Sprintf("%s, which is %s on %s; at worst, %s on the largest sizes would cost %s",
-		text, coreHours(r.coresOf(next)), next, report.Counted(len(cores), "trial"), coreHours(total))
+		text, Amount(r.worstCoreHours(next), false), next, report.Counted(len(costs), "trial"), Amount(total, false))
+}
+
+// longestSeconds returns the time after which a Slurm trial on a configuration ends at the latest.
+func (r *Runner) longestSeconds(c model.Configuration) float64 {
+	if r.Short != nil {
+		return r.Short.Seconds
+	}
+	return r.Launch.Launcher.TimeLimitOn(c)
+}
+
+func (r *Runner) worstCoreHours(c model.Configuration) float64 {
+	return r.coresOf(c) * r.longestSeconds(c) / secondsPerHour
 }
 
 // coresOf returns the CPUs of a configuration, or 0 if they are unknown.

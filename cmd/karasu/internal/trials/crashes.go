@@ -37,11 +37,9 @@ func (r *Runner) mayBeException(t *trial) bool {
 func (r *Runner) repeatCrashes(ctx context.Context, end karasuv1.TrialsEnd) karasuv1.TrialsEnd {
 	result := configuration(r.state.GetIncumbent().GetConfiguration())
 	crashes := slices.DeleteFunc(r.quickCrashes(), func(t *trial) bool { return t.Configuration.ScaleOut < result.ScaleOut })
-	hasNoTrialLeft := ends[end] == Concluded || ends[end] == Blocked
-	wouldEnd := hasNoTrialLeft && r.isIdle()
 	mayRepeat := r.commandHasWorked() && !r.hasRepeatedCrash && r.begun() < r.Limits.Runs
 	mayBeChance := len(crashes) == 1 || len(crashes) > 1 && r.Limits.Parallel > 1
-	if !wouldEnd || !mayRepeat || !mayBeChance {
+	if !r.hasNoTrialLeft(end) || !mayRepeat || !mayBeChance {
 		return end
 	}
 	r.hasRepeatedCrash, r.Limits.Parallel = true, 1

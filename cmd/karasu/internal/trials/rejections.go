@@ -53,3 +53,20 @@ func (r *Runner) approachRejections() bool {
 	r.approaches++
 	return true
 }
+
+// doubtsCommand reports whether a trial that does not start may be the fault of the command, and not of its size.
+func (r *Runner) doubtsCommand() bool {
+	presumesQuota := r.cannotProveCommand && r.isExplainedByQuota()
+	return !r.commandHasWorked() && !presumesQuota
+}
+
+// isExplainedByQuota reports whether earlier runs give the search a result, and Slurm has only rejected sizes above
+// the script's own.
+func (r *Runner) isExplainedByQuota() bool {
+	own := r.Launch.Launcher.Own.ScaleOut
+	hasOtherCause := func(t *trial) bool {
+		isAboveQuota := t.wasRejected() && t.Configuration.ScaleOut > own
+		return t.refused && !isAboveQuota
+	}
+	return own > 0 && r.review.GetBest() != nil && !slices.ContainsFunc(r.trials, hasOtherCause)
+}

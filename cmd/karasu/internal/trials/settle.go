@@ -186,7 +186,7 @@ func (r *Runner) refuse(t *trial, why string) error {
 		r.refusals++
 	}
 	problem := fmt.Sprintf("the job did not start on %s (%s), which does not count against that size", t.Configuration, why)
-	if r.commandHasWorked() {
+	if !r.doubtsCommand() {
 		r.Note("%s; skipping it", problem)
 		return nil
 	}

@@ -19,11 +19,20 @@ const longestShownSeconds = 24 * 3600
 // fill starts trials until all slots are taken, or else returns why the daemon assigns no more.
 func (r *Runner) fill(ctx context.Context) karasuv1.TrialsEnd {
 	end := r.fillSlots(ctx)
+	if r.hasNoTrialLeft(end) && r.neverStarted != nil && !r.cannotProveCommand {
+		r.cannotProveCommand = true
+		end = r.fillSlots(ctx)
+	}
 	// A search does not end for the lack of sizes that were only put off.
 	for end != noEnd && r.isIdle() && r.approachRejections() {
 		end = r.fillSlots(ctx)
 	}
 	return end
+}
+
+// hasNoTrialLeft reports whether the search is about to end because no size is worth a trial or open to one.
+func (r *Runner) hasNoTrialLeft(end karasuv1.TrialsEnd) bool {
+	return (ends[end] == Concluded || ends[end] == Blocked) && r.isIdle()
 }
 
 func (r *Runner) fillSlots(ctx context.Context) karasuv1.TrialsEnd {
@@ -102,6 +111,10 @@ func (r *Runner) announce(t *trial, stopAfter float64) {
 	text := fmt.Sprintf("trial %d of at most %d: %s", r.begun()+1, r.Limits.Runs, t.Configuration)
 	if e := t.Estimate; e.Seconds > 0 {
 		text += fmt.Sprintf(", expected to take %s and %s", report.Seconds(e.Seconds), Amount(e.Cost, Priced(r.state)))
+	}
+	launcher := r.Launch.Launcher
+	if limit := launcher.TimeLimitOn(t.Configuration); r.Short == nil && limit > launcher.TimeLimitSeconds() {
+		text += "; on this size, its time limit is raised to " + report.Seconds(limit)
 	}
 	if stopAfter > 0 && stopAfter < longestShownSeconds {
 		text += "; it is stopped after " + report.Seconds(stopAfter)

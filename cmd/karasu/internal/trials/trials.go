@@ -124,6 +124,8 @@ type Runner struct {
 	failure error
 	// neverStarted is the first trial that did not start before the command had worked, or nil.
 	neverStarted error
+	// cannotProveCommand is true once no smaller size is left on which the command could show that it works.
+	cannotProveCommand bool
 	// refusals counts the latest trials that did not start.
 	refusals int
 	// approaches counts the calls of [Runner.approachRejections] since the latest run or rejection.
@@ -188,7 +190,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 
 // finish tells the daemon that no further trial starts, and returns the result.
 func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, error) {
-	if hasNeverRun := r.Spent().Trials == 0; hasNeverRun && r.signal == nil {
+	if hasNeverRun := r.Spent().Trials == 0; hasNeverRun && r.signal == nil && r.doubtsCommand() {
 		r.fail(r.neverStarted)
 	}
 	r.removeSnapshot()
@@ -204,7 +206,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	if end != noEnd {
 		r.noteOtherClaims()
 	}
-	request := &karasuv1.EndTrialsRequest{Job: r.job(), End: end, Futility: strings.ToValidUTF8(futile.reason, "?"), CommandUnproven: !r.commandHasWorked()}
+	request := &karasuv1.EndTrialsRequest{Job: r.job(), End: end, Futility: strings.ToValidUTF8(futile.reason, "?"), CommandUnproven: r.doubtsCommand()}
 	res, err := r.Logbook.Director.EndTrials(ctx, connect.NewRequest(request))
 	if err == nil {
 		r.state.StopReason = res.Msg.GetStopReason() + futile.pointer
