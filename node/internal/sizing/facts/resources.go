@@ -50,6 +50,9 @@ func (j *Job) MemoryGiB(c model.Configuration) float64 {
 	return float64(c.ScaleOut) * cmp.Or(j.Machine(c).MemoryGiB, 1)
 }
 
+// LeastTriedMemoryGiB returns the smallest total memory with which the job has completed. It needs such a run.
+func (j *Job) LeastTriedMemoryGiB() float64 { return slices.Min(seq.Map(j.TriedSizes, j.MemoryGiB)) }
+
 // CoresPerGiB rises as a configuration has less memory per vCPU.
 func (j *Job) CoresPerGiB(c model.Configuration) float64 { return j.Cores(c) / j.MemoryGiB(c) }
 

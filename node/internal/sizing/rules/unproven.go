@@ -3,10 +3,8 @@ package rules
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
@@ -23,7 +21,7 @@ func (k *Checker) whyUnproven(c model.Configuration) string {
 	switch {
 	case k.mayFixRanks() && !k.hasCompletedWithRanksOf(c):
 		return "the job has never completed with that number of ranks, which its program may reject"
-	case j.MemoryGiB(c) < slices.Min(seq.Map(j.TriedSizes, j.MemoryGiB)):
+	case j.MemoryGiB(c) < j.LeastTriedMemoryGiB():
 		return "the job has never completed with so little memory, and may meet a memory cliff"
 	}
 	return ""
