@@ -17,3 +17,15 @@ func TestNoImportedRunIsTheRunOfAShortTrial(t *testing.T) {
 		t.Error("an extrapolated runtime matches a real run")
 	}
 }
+
+func TestAnUndatedRunMatchesOnlyItsOwnRoundedRuntime(t *testing.T) {
+	for _, c := range []struct {
+		reported, imported float64
+		want               bool
+	}{{40.4, 40, true}, {40.7, 40, true}, {40.2, 41, true}, {40, 41, false}, {17, 16, false}} {
+		reported, imported := model.Run{Outcome: model.OK, RuntimeSeconds: c.reported}, model.Run{Outcome: model.OK, RuntimeSeconds: c.imported}
+		if got := SameRun(&reported, &imported); got != c.want {
+			t.Errorf("a report of %g s and a row of %g s: got %t", c.reported, c.imported, got)
+		}
+	}
+}
