@@ -34,6 +34,18 @@ func OwnError(paths ...string) string {
 	return lastLine
 }
 
+// crashLine matches errors that a program which has done its work is unlikely to print.
+var crashLine = regexp.MustCompile(`(?i)out ?of ?memory|segmentation fault|^[\w.]+(Error|Exception): |\bfatal error\b|command not found$`)
+
+// HiddenCrash returns the line that suggests a crash near the end of a successful job's output, or "".
+func HiddenCrash(path string) string {
+	lines := lastLines(path)
+	if at := slices.IndexFunc(lines, crashLine.MatchString); at >= 0 {
+		return Clip(lines[at])
+	}
+	return ""
+}
+
 // lastLines returns the program's own lines at the end of a file. One that cannot be read has none.
 func lastLines(path string) (lines []string) {
 	const tailBytes = 32 << 10

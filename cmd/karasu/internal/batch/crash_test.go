@@ -1,6 +1,10 @@
 package batch
 
-import "testing"
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
 
 func TestOwnError(t *testing.T) {
 	for _, c := range []struct{ stderr, log, want string }{
@@ -12,6 +16,25 @@ func TestOwnError(t *testing.T) {
 		s := newSite(t, map[string]string{"err": c.stderr, "log": c.log})
 		if got := OwnError(s.fill("@/err"), s.fill("@/missing"), s.fill("@/log")); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestOnlyASureSignOfACrashIsQuotedFromASuccessfulJob(t *testing.T) {
+	for line, isCrash := range map[string]bool{
+		"torch.OutOfMemoryError: CUDA out of memory.": true,
+		"ValueError: batch size must be positive":     true,
+		"job.sh: line 4: gmx: command not found":      true,
+		"Error: 0.0031":                               false,
+		"mean squared error: 0.2":                     false,
+		"Estimated error (kJ/mol): 4":                 false,
+	} {
+		path := filepath.Join(t.TempDir(), "job.out")
+		if err := os.WriteFile(path, []byte("step 1\n"+line+"\ndone\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := HiddenCrash(path); (got == line) != isCrash {
+			t.Errorf("%q is quoted as %q", line, got)
 		}
 	}
 }

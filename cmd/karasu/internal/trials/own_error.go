@@ -11,6 +11,7 @@ import (
 // A short trial that ran out of space says nothing about its size, and further copies would endanger production.
 func (r *Runner) showOwnError(t *trial) {
 	if t.ending.Kind != wrapper.Failed && !t.mayHideCrash() {
+		r.warnOfHiddenCrash(t)
 		return
 	}
 	logs := []string{t.ending.OutputFile()}
@@ -25,6 +26,17 @@ func (r *Runner) showOwnError(t *trial) {
 	lacksSpace := strings.Contains(message, "quota exceeded") || strings.Contains(message, "No space left")
 	if t.Short != nil && lacksSpace {
 		t.ending.Kind, t.ending.Note = wrapper.Unmeasured, "the disk or your quota is full; free some space, or use --copy-dir"
+	}
+}
+
+// warnOfHiddenCrash quotes an error in the output of a whole trial that has succeeded. The trial still counts, because
+// the program may have recovered.
+func (r *Runner) warnOfHiddenCrash(t *trial) {
+	if t.Short != nil || t.ending.Kind != wrapper.Completed {
+		return
+	}
+	if line := batch.HiddenCrash(t.ending.OutputFile()); line != "" {
+		r.Note("warning: %s: the job succeeded, but printed: %s; if it crashed, begin its script with set -eo pipefail, and repeat this command with --restart", t.Configuration, line)
 	}
 }
 
