@@ -72,3 +72,11 @@ func (out *conclusion) printCommand(w *bytes.Buffer) {
 		fmt.Fprintf(w, "karasu run and recommend --format keep the script's own size, %s, because %s.\n", out.Applied, out.handed.Objection)
 	}
 }
+
+// printMove shows how a job that karasu run has begun on another size gets a study's result.
+func (out *conclusion) printMove(w *bytes.Buffer) {
+	flags := out.production[:slices.Index(out.production, "--")]
+	if isApplicable := out.Applied == out.Best; isApplicable && slices.Contains(flags, "--baseline") {
+		fmt.Fprintf(w, "karasu run keeps the job's own size. To move it to this result:\n  %s\n", shellLine(out.production))
+	}
+}

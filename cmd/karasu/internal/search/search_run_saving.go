@@ -33,7 +33,7 @@ func minSaving(r trials.Result, b *baseline) float64 {
 	return 1 - cost/b.Cost*math.Exp(margin)
 }
 
-// measurementSD returns the standard error of the log of a mean cost over some runs.
+// measurementSD returns the standard error of the log of a typical cost over some runs.
 func measurementSD(r trials.Result, runs int) float64 {
 	return r.State.GetJobModel().GetNoise() / math.Sqrt(float64(runs))
 }
