@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/searches"
+	"github.com/karasu-project/karasu/node/internal/unlabelled"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -232,7 +233,22 @@ func (a *Advisor) open(ctx context.Context, job string) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := a.followRuns(ctx, s); err != nil {
+		return nil, err
+	}
 	return a.resume(ctx, s)
+}
+
+// followRuns gives a search without labels those that its job's runs have taken since.
+func (a *Advisor) followRuns(ctx context.Context, s *karasuv1.Search) error {
+	if !unlabelled.Lacks(s) {
+		return nil
+	}
+	runs, err := a.jobs.Runs(ctx, s.GetSettings().GetWorkload().GetJob())
+	if err != nil || !unlabelled.FollowRuns(s, runs) {
+		return err
+	}
+	return a.Runs.PutSearch(ctx, s)
 }
 
 // Delete forgets a search. Its runs stay among the private runs.

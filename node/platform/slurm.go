@@ -32,7 +32,7 @@ func (p *Plan) sbatch() (string, error) {
 	}
 	if isPartition := err == nil && m.MaxNodes > 0; isPartition {
 		options += " --partition=" + slurm.PartitionOfKind(node)
-	} else {
+	} else if !catalog.IsStandIn(p.Infrastructure, node) {
 		p.Notes = append(p.Notes, "choose a partition whose nodes are "+node)
 	}
 	p.Notes = append(p.Notes, advice)

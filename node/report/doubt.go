@@ -32,7 +32,7 @@ func describeDoubtfulJob(doubts []*karasuv1.Doubt) string {
 	}
 	first := doubts[0]
 	if model.IsGuessedReading(first.GetFinding()) {
-		return Clean(fmt.Sprintf("The runs of %s are private, because %s. Importing the table again shows the reading and how to confirm it.",
+		return Clean(fmt.Sprintf("The imported runs of %s are private, because %s. Importing the table again shows the reading and how to confirm it.",
 			first.GetJob(), strings.Join(findings, "; and ")))
 	}
 	text := fmt.Sprintf("The runs of %s are in doubt, because %s.", first.GetJob(), strings.Join(findings, "; and "))

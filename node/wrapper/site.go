@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -122,4 +123,14 @@ func (s Site) checkRanks(words []string, c *karasuv1.Configuration) error {
 			ranksPlaceholder, c.GetMachineType(), nodesPlaceholder)
 	}
 	return nil
+}
+
+// noteRanksOnGPUs warns of a placeholder for ranks in a job that is sized in GPUs, whose user may expect one rank for each.
+func (j *Job) noteRanksOnGPUs(kind command, c *karasuv1.Configuration) {
+	part, _ := catalog.ParsePart(c.GetMachineType())
+	_, onSlurm := kind.(*slurmCommand) // its tasks say how many CPUs a rank has
+	if isSizedInGPUs := part.GPUs == 1 && part.CPUs > 1; isSizedInGPUs && !onSlurm && template(j.Command).has(ranksPlaceholder) {
+		j.Note("warning: %s counts vCPUs, so it is %d; for the job's %s, use %s",
+			ranksPlaceholder, j.Site.ranks(c), report.Counted(c.GetScaleOut(), "GPU"), nodesPlaceholder)
+	}
 }

@@ -179,6 +179,7 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	}
 	j.Note("%s on %s (%s): %s", r.GetJob(), report.TunedConfiguration(c), a.answer.GetState(), a.answer.GetReason())
 	j.noteLimit(a.command, c)
+	j.noteRanksOnGPUs(a.command, c)
 	if e := a.answer.GetPeers(); e != nil && obstacle == "" {
 		j.Note("%s", e.GetText())
 	}

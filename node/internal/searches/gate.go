@@ -24,8 +24,8 @@ type Gate struct {
 	logbook *karasuv1.Logbook
 	isStudy bool
 	runs    []model.Run
-	// unavailable are the sizes of the terms, and tried those with a run.
-	unavailable, tried map[model.Configuration]bool
+	// unavailable are the sizes of the terms, tried those with a run, and started those with a trial or a dated run.
+	unavailable, tried, started map[model.Configuration]bool
 	// longestSeconds is the longest runtime of a completed run, or 0.
 	longestSeconds float64
 	// listed are all of the search's sizes, and largestOpen is the largest scale-out of those that are not removed.
@@ -35,10 +35,14 @@ type Gate struct {
 
 // Gate returns the search's gate, given all runs of its job.
 func (s *Search) Gate(runs []model.Run) Gate {
-	g := Gate{logbook: s.logbook, isStudy: s.Settings.GetMinEfficiency() > 0, runs: runs, tried: map[model.Configuration]bool{}}
+	g := Gate{logbook: s.logbook, isStudy: s.Settings.GetMinEfficiency() > 0, runs: runs}
+	g.tried, g.started = map[model.Configuration]bool{}, map[model.Configuration]bool{}
 	g.unavailable = setOf(s.logbook.GetTerms().GetUnavailable())
 	for i := range runs {
 		g.tried[runs[i].Configuration] = true
+		if runs[i].Trial || !runs[i].Start.IsZero() {
+			g.started[runs[i].Configuration] = true
+		}
 		if runs[i].Outcome == model.OK {
 			g.longestSeconds = max(g.longestSeconds, runs[i].RuntimeSeconds)
 		}
@@ -57,9 +61,10 @@ func (g Gate) Among(listed []model.Configuration) Gate {
 	return g
 }
 
-// Removes reports whether a size is no candidate. An unavailable size with a run remains one, as it may be the best.
+// Removes reports whether a size is no candidate. An unavailable size on which the job has started remains one, as it may be
+// the best. A table of benchmarks does not show that, since its author may have had a larger quota.
 func (g Gate) Removes(c model.Configuration) bool {
-	return excludes(g.logbook.GetTerms(), c) || g.unavailable[c] && !g.tried[c]
+	return excludes(g.logbook.GetTerms(), c) || g.unavailable[c] && !g.started[c]
 }
 
 // Allows reports whether a trial may be made on a size with an expected runtime, which is 0 if it is unknown.

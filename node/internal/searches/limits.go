@@ -192,14 +192,19 @@ func (l limits) learnsFromLosers() bool {
 // best returns the latest step on the search's incumbent, or nil. An older daemon does not know the excluded
 // machine types, so its incumbent may have to give way to the best typical run on another.
 func (l limits) best() (best *karasuv1.SearchStep) {
+	isIncumbent := func(step *karasuv1.SearchStep) bool {
+		return sizeOfStep(step) == jobs.Configuration(l.state.GetIncumbent().GetConfiguration())
+	}
 	value := func(step *karasuv1.SearchStep) float64 {
-		if sizeOfStep(step) == jobs.Configuration(l.state.GetIncumbent().GetConfiguration()) {
+		if isIncumbent(step) {
 			return math.Inf(-1)
 		}
 		return step.GetTypicalObjective()
 	}
 	for _, step := range l.state.GetSteps() {
-		if step.TypicalObjective == nil || excludes(l.terms(), sizeOfStep(step)) {
+		// A study's result stands even if the job's history argues against it.
+		isStudysResult := isIncumbent(step) && l.state.GetSettings().GetMinEfficiency() > 0 && step.GetValid()
+		if isAnswer := step.TypicalObjective != nil || isStudysResult; !isAnswer || excludes(l.terms(), sizeOfStep(step)) {
 			continue
 		}
 		if best == nil || value(step) <= value(best) {

@@ -16,7 +16,7 @@ import (
 const (
 	reasonRetracted  = "you retracted the job"
 	reasonUnapproved = "not approved yet; see karasu share approve"
-	reasonUnlabelled = "it lacks labels or a machine type; karasu import with its table prints the command that adds them"
+	reasonUnlabelled = "it lacks labels or a machine type; a new search or an import of the job can add them"
 	reasonUpgraded   = "an upgrade changed what it would publish; see karasu share approve"
 	reasonOpenStudy  = "its study has not ended; resume it, or run karasu search stop"
 	reasonDoubtful   = "its runs are in doubt (%s); see karasu share approve"

@@ -4,59 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
-	"github.com/karasu-project/karasu/node/internal/unlabelled"
-	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
-
-// labelImported gives the job's unlabelled runs the labels and the machine type of its first tuned run.
-// The runs of a search keep the labels of that search.
-func (l *ledger) labelImported(ctx context.Context) error {
-	isUnlabelled := func(r model.Run) bool { return !r.Workload.Topic().IsLabelled() }
-	if len(l.status.GetHistory()) > 0 || !slices.ContainsFunc(l.runs, isUnlabelled) {
-		return nil
-	}
-	if searched, err := l.jobs.Search(ctx, model.Workload{Job: l.status.GetJob()}); searched != nil || err != nil {
-		return err
-	}
-	given := l.state.GetSettings()
-	baseline, err := l.spelled(given.GetBaseline())
-	if err != nil {
-		return err
-	}
-	w, _ := l.workload()
-	w.Framework, w.Algorithm = given.GetFramework(), given.GetAlgorithm()
-	leftBehind := 0
-	latest := l.runs[max(len(l.runs)-private.MaxBatch/2, 0):] // they must fit into one transaction
-	for i, run := range latest {
-		labelled, isChanged := unlabelled.Adopt(run, w.Normalize().Topic(), baseline.GetMachineType())
-		switch {
-		case isChanged:
-			l.replace(&latest[i], labelled)
-		case run.Workload.Infrastructure != w.Infrastructure && isUnlabelled(run):
-			leftBehind++
-		}
-	}
-	if leftBehind > 0 {
-		l.remark = fmt.Sprintf("tuning ignores %s in another unit; import them again with --machine-type", report.Counted(leftBehind, "unlabelled run"))
-	}
-	return nil
-}
-
-func (l *ledger) replace(old *model.Run, run model.Run) {
-	if old.ID() != run.ID() {
-		l.removed = append(l.removed, old.ID())
-	}
-	l.added = append(l.added, run)
-	*old = run
-}
 
 // importedBaseline returns the size of a job whose runs were imported. Undated ones show no latest size, so it is
 // the size of most of them. Without one, they are a benchmark, and the job starts on the recommended size.

@@ -43,10 +43,12 @@ type ledger struct {
 	*Service
 	state  *karasuv1.StoredTuning
 	status *karasuv1.TuningStatus // state.Status
-	// runs are the job's latest stored runs, oldest first, with added and removed applied.
+	// runs are the job's latest stored runs, oldest first, with added, removed and relabelled applied.
 	runs    []model.Run
 	added   []model.Run
 	removed []string
+	// relabelled have taken the labels of this request. Runs with an origin keep their IDs, so adding them would change nothing.
+	relabelled []private.Replacement
 	// remark is a clause on how this request has chosen the baseline, or "".
 	remark string
 }
@@ -64,6 +66,7 @@ func (s *Service) open(ctx context.Context, job string) (*ledger, error) {
 		return nil, err
 	}
 	l.upgrade()
+	l.followRuns()
 	l.followCorrectedInputs()
 	if err := l.dropDeleted(ctx); err != nil {
 		return nil, err
@@ -123,6 +126,12 @@ func (l *ledger) save(ctx context.Context) error {
 	if slices.ContainsFunc(l.status.GetHistory(), func(e *karasuv1.TunedRun) bool { return e.GetVerdict() == string(harm.Pending) }) {
 		l.state.ReviewUnixMillis = wire.FromTime(l.advisor.Now().Add(reportDelay))
 	}
+	if len(l.relabelled) > 0 {
+		if _, err := l.db.ReplaceRuns(ctx, l.relabelled); err != nil {
+			return err
+		}
+		l.relabelled = nil
+	}
 	if err := l.db.PutTuning(ctx, l.state, l.added, l.removed); err != nil {
 		return err
 	}
@@ -167,7 +176,8 @@ func (l *ledger) latest() (out *model.Run) {
 
 // workload returns the job's labels, and whether they need approval before publication.
 func (l *ledger) workload() (w model.Workload, inferred bool) {
-	given, latest := l.state.GetSettings(), cmp.Or(l.latest(), &model.Run{})
+	given, onStandIn := l.state.GetSettings(), l.latestOnStandIn()
+	latest := cmp.Or(onStandIn, l.latest(), &model.Run{})
 	w = latest.Workload.WholeRun()
 	w.Job, w.InputBytes = l.status.GetJob(), 0
 	w.Framework = cmp.Or(w.Framework, given.GetFramework(), jobs.UnknownFramework)
@@ -178,7 +188,9 @@ func (l *ledger) workload() (w model.Workload, inferred bool) {
 			w.Infrastructure = ""
 		}
 	}
-	w.Infrastructure = cmp.Or(given.GetInfrastructure(), w.Infrastructure, l.cloudOf(stated))
+	if onStandIn == nil { // no infrastructure has a stand-in among its machine types
+		w.Infrastructure = cmp.Or(given.GetInfrastructure(), w.Infrastructure, l.cloudOf(stated))
+	}
 	w = w.Normalize()
 	isUnconfirmed := latest.AutoNamed || doubt.AwaitsConfirmation(latest.Doubt)
 	return w, isUnconfirmed || w.Topic() != latest.Workload.Topic()
@@ -210,7 +222,7 @@ func (l *ledger) spelled(m *karasuv1.Configuration) (*karasuv1.Configuration, er
 		return nil, err
 	}
 	w, _ := l.workload()
-	machine, err := l.advisor.Catalog.Lookup(w.Infrastructure, c.MachineType)
+	machine, err := l.advisor.Catalog.Lookup(w.Infrastructure, cmp.Or(l.successorOf(c.MachineType), c.MachineType))
 	return &karasuv1.Configuration{MachineType: machine.Name, ScaleOut: m.GetScaleOut()}, err
 }
 
@@ -232,7 +244,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	if err := l.adoptLabels(ctx); err != nil {
 		return err
 	}
-	if err := l.labelImported(ctx); err != nil {
+	if err := l.labelEarlierRuns(ctx, r); err != nil {
 		return err
 	}
 	// These describe the client as it is now, so a request without them clears them.

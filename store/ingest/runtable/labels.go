@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -138,7 +139,20 @@ func (t *Table) completeMachines(named *plan, records [][]string) {
 	if name, inFile := named.nameOf("infrastructure"); inFile {
 		t.excluded = append(t.excluded, name)
 	}
-	t.opts.Defaults["infrastructure"], t.opts.Defaults["machine_type"] = model.Unlabelled, standIns[unit]
+	t.opts.Defaults["infrastructure"], t.opts.Defaults["machine_type"] = model.Unlabelled, t.standInFor(unit)
+}
+
+// standInFor continues a job that already counts CPUs under their other name.
+func (t *Table) standInFor(unit heading.Unit) string {
+	name := standIns[unit]
+	if t.opts.StoredOn == nil {
+		return name
+	}
+	cpus := []string{standIns[heading.Cores], standIns[heading.Ranks]}
+	if stored := t.opts.StoredOn(cmp.Or(t.opts.Defaults["job"], jobOfFile(t.path))); slices.Contains(cpus, name) && slices.Contains(cpus, stored) {
+		return stored
+	}
+	return name
 }
 
 // cloudOf returns the first name under which the machine types of all rows are known, or "".

@@ -128,7 +128,9 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	wasLabelled, isLabelled := stored.Workload.Topic().IsLabelled(), row.Workload.Topic().IsLabelled()
 	isSame := len(pair.Stored) == 1 && conflict.IsSameRun(stored, row)
 	e.isConfirmed = e.isConfirmed || !wasGuessed
-	dropsLabels := wasLabelled && !isLabelled
+	hasSameResult := stored.Configuration.ScaleOut == row.Configuration.ScaleOut && stored.RuntimeSeconds == row.RuntimeSeconds
+	hasAdoptedLabels := countLabels(stored) > countLabels(row)
+	dropsLabels := wasLabelled && !isLabelled || hasAdoptedLabels && hasSameResult
 	repeatsGuess := isSame && isGuessed && (wasLabelled || stored.Doubt == row.Doubt)
 	switch {
 	case isSame && !wasGuessed && !isGuessed:
@@ -141,6 +143,15 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 		e.conflicting = append(e.conflicting, pair)
 	}
 	return true
+}
+
+func countLabels(run model.Run) (n int) {
+	for _, label := range []string{run.Workload.Infrastructure, run.Workload.Framework, run.Workload.Algorithm} {
+		if label != model.Unlabelled {
+			n++
+		}
+	}
+	return n
 }
 
 // checkJobsAreFree keeps a table from joining a stored job by accident: many files are called results.csv, and

@@ -106,6 +106,10 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	case err != nil:
 		return err
 	}
+	labels, err := c.labelsForStoredJobs(staged)
+	if err != nil {
+		return err
+	}
 	r.skipUndecided(a, staged, compared.Undecided)
 	toKeep, toReplace := c.divide(compared.Conflicts)
 	toKeep, toReplace = append(toKeep, earlier.conflicting...), append(toReplace, earlier.superseded...)
@@ -137,7 +141,7 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	if err != nil {
 		return fmt.Errorf("the table's new rows were imported, but its conflicts were not all resolved; import it again: %w", err)
 	}
-	return nil
+	return labels.apply(a)
 }
 
 // divide separates the conflicts that are only reported from those whose runs are replaced.

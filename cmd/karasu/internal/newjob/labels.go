@@ -29,7 +29,20 @@ func errSeveralInfrastructures(names []string) error {
 
 // Label fills in the framework and the infrastructure of a new job, or names all labels that it cannot infer.
 // launcher is nil if there is no command.
-func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) (err error) {
+func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) error {
+	assumed, err := inferLabels(a, w, launcher)
+	noteAssumed(a, assumed)
+	return err
+}
+
+func noteAssumed(a *cmdutil.App, flags []string) {
+	for _, flag := range flags {
+		a.Note("assuming %s", flag)
+	}
+}
+
+// inferLabels is [Label], but returns the flags that it has assumed.
+func inferLabels(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) (assumed []string, err error) {
 	if launcher != nil && launcher.Spark && w.GetFramework() == "" {
 		w.Framework = spark
 	}
@@ -40,10 +53,9 @@ func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) (er
 	var topics []knownTopic
 	if w.GetFramework() == "" || w.GetInfrastructure() == "" {
 		if topics, err = knownTopics(a); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	var assumed []string
 	for _, label := range []struct {
 		flag  string
 		value *string
@@ -58,18 +70,15 @@ func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) (er
 		*label.value, err = label.infer()
 		clauses, isMissing := errors.AsType[missingFlagsError](err)
 		if err != nil && !isMissing {
-			return err
+			return nil, err
 		}
 		missing = append(missing, clauses...)
 		assumed = append(assumed, label.flag+" "+report.Clean(*label.value))
 	}
 	if len(missing) > 0 {
-		return &cmdutil.UsageError{Err: missing}
+		return nil, &cmdutil.UsageError{Err: missing}
 	}
-	for _, flag := range assumed {
-		a.Note("assuming %s", flag)
-	}
-	return nil
+	return assumed, nil
 }
 
 // knownTopic is a topic with the most common label of its program.
@@ -111,7 +120,7 @@ func topicsOfOwnRuns(a *cmdutil.App) (topics []knownTopic, err error) {
 	const latestRuns = 500
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Limit: latestRuns})
 	for _, r := range res.GetRuns() {
-		if isOnStandIn(r) {
+		if IsOnStandIn(r) {
 			continue
 		}
 		w := r.GetWorkload()

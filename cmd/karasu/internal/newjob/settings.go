@@ -28,8 +28,8 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	if err != nil {
 		return err
 	}
-	inheritProgram(w, latest)
-	if isOnStandIn(latest) && namesMachines(s, launcher) {
+	inheritProgram(w, latest, launcher)
+	if IsOnStandIn(latest) && namesMachines(s, launcher) {
 		latest = nil
 		if w.GetInfrastructure() == model.Unlabelled { // a restart has kept it
 			w.Infrastructure = ""
@@ -51,6 +51,9 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	default:
 		if ownType, err = onlyMachineType(a, w); err != nil {
 			return err
+		}
+		if ownType != "" {
+			a.Note("assuming --machine-types %s", report.Clean(ownType))
 		}
 	}
 	if ownType != "" {
@@ -107,6 +110,10 @@ func onlyMachineType(a *cmdutil.App, w *karasuv1.Workload) (string, error) {
 	if len(types) != 1 {
 		return "", nil
 	}
-	a.Note("assuming --machine-types %s", report.Clean(types[0].Name))
 	return types[0].Name, nil
+}
+
+func hasOnlyMachineType(a *cmdutil.App, w *karasuv1.Workload) bool {
+	name, _ := onlyMachineType(a, w) // an unknown cluster has none
+	return name != ""
 }

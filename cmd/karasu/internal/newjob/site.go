@@ -134,7 +134,7 @@ func InfrastructureOf(a *cmdutil.App, job, given string) (string, error) {
 		return given, nil
 	}
 	latest, err := LatestRun(a, job)
-	if isOnStandIn(latest) {
+	if IsOnStandIn(latest) {
 		return "", nil
 	}
 	return latest.GetWorkload().GetInfrastructure(), err

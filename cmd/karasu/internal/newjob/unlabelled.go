@@ -22,16 +22,23 @@ import (
 
 // Labels matter only for peers and prices. A study needs neither, and a job may get its labels later.
 
-func isOnStandIn(run *karasuv1.Run) bool {
+// IsOnStandIn reports whether a run, which may be nil, has only the unit of its size for a machine type.
+func IsOnStandIn(run *karasuv1.Run) bool {
 	return catalog.IsStandIn(run.GetWorkload().GetInfrastructure(), run.GetConfiguration().GetMachineType())
 }
 
-// inheritProgram keeps a job on a stand-in from needing further labels once it gets machines.
-func inheritProgram(w *karasuv1.Workload, latest *karasuv1.Run) {
-	if isOnStandIn(latest) {
-		w.Framework = cmp.Or(w.GetFramework(), latest.GetWorkload().GetFramework())
-		w.Algorithm = cmp.Or(w.GetAlgorithm(), latest.GetWorkload().GetAlgorithm())
+// inheritProgram keeps a job on a stand-in from needing further labels once it gets machines. The framework of a
+// Slurm job's named program is left to [Label], as it is for a job without runs.
+func inheritProgram(w *karasuv1.Workload, latest *karasuv1.Run, launcher *wrapper.Launcher) {
+	if !IsOnStandIn(latest) {
+		return
 	}
+	stored := latest.GetWorkload()
+	canInferFramework := launcher.Slurm && cmp.Or(w.GetAlgorithm(), model.Unlabelled) != model.Unlabelled
+	if stored.GetFramework() != model.Unlabelled || !canInferFramework {
+		w.Framework = cmp.Or(w.GetFramework(), stored.GetFramework())
+	}
+	w.Algorithm = cmp.Or(w.GetAlgorithm(), stored.GetAlgorithm())
 }
 
 func machineTypesOf(s *karasuv1.SearchSettings) []string {
@@ -57,17 +64,18 @@ func namesMachines(s *karasuv1.SearchSettings, launcher *wrapper.Launcher) bool 
 func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
 	w := s.GetWorkload()
 	needsNoLabels := s.GetMinEfficiency() > 0 && !namesMachines(s, launcher)
-	err := Label(a, w, launcher)
+	assumed, err := inferLabels(a, w, launcher)
 	_, lacksFlags := errors.AsType[missingFlagsError](err)
 	lacksLabels := lacksFlags || w.GetInfrastructure() == model.Unlabelled
 	lacksMachineType := len(machineTypesOf(s)) == 0 && !launcher.SetsMachineType
 	switch {
-	case lacksLabels && needsNoLabels:
+	case needsNoLabels && (lacksLabels || err == nil && lacksMachineType && !hasOnlyMachineType(a, w)):
 		studyWithoutLabels(a, s, launcher)
 		return nil
 	case lacksFlags && lacksMachineType:
 		return fmt.Errorf("%w; if the infrastructure has several machine types, also name the job's with --machine-types", err)
 	}
+	noteAssumed(a, assumed)
 	return err
 }
 
@@ -81,14 +89,34 @@ func studyWithoutLabels(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wr
 			s.MachineTypes = []string{"rank"}
 		}
 	}
-	a.Note("the study has no labels, so it stays private and uses no peer's runs; those need --infrastructure, --framework, --algorithm and --machine-types")
+	a.Note("the study lacks labels, so it stays private and uses no peer's runs; those need --infrastructure, --framework, --algorithm and --machine-types")
 }
 
 // LabelEarlierRuns gives a job's unlabelled runs the labels of its new search, whose settings must be complete.
 func LabelEarlierRuns(a *cmdutil.App, s *karasuv1.SearchSettings) error {
-	replacements, leftBehind, err := labelledVersions(a, s)
+	w := s.GetWorkload()
+	given := Labels{From: "search", Topic: model.Workload{Infrastructure: w.GetInfrastructure(), Framework: w.GetFramework(), Algorithm: w.GetAlgorithm()}.Normalize().Topic()}
+	if names := machineTypesOf(s); len(names) == 1 {
+		given.MachineType = names[0]
+	}
+	return given.GiveTo(a, w.GetJob())
+}
+
+// Labels are what a command says about a job that may have runs without them.
+type Labels struct {
+	// From is a noun for their source.
+	From  string
+	Topic model.Topic
+	// MachineType is "" unless the command names exactly one.
+	MachineType string
+}
+
+// GiveTo labels a job's unlabelled runs, which stay private.
+func (l Labels) GiveTo(a *cmdutil.App, job string) error {
+	replacements, leftBehind, err := l.labelledVersions(a, job)
 	if leftBehind > 0 {
-		a.Note("the search ignores %s in another unit; import them again with --machine-type", report.Counted(leftBehind, "unlabelled run"))
+		a.Note("%s of %s cannot take the %s's machine type, and will be ignored; to keep using them, name one type that counts the same unit",
+			report.Counted(leftBehind, "unlabelled run"), report.Clean(job), l.From)
 	}
 	if err != nil || len(replacements) == 0 {
 		return err
@@ -100,29 +128,24 @@ func LabelEarlierRuns(a *cmdutil.App, s *karasuv1.SearchSettings) error {
 	for batch := range slices.Chunk(replacements, private.MaxBatch) {
 		_, err := daemon.ReplaceRuns(a.Ctx, connect.NewRequest(&karasuv1.ReplaceRunsRequest{Replacements: batch}))
 		if connect.CodeOf(err) == connect.CodePermissionDenied {
-			a.Note("the search ignores the job's unlabelled runs, because your token may not change them")
+			a.Note("the job's earlier runs stay without the %s's labels, because your token may not change them", l.From)
 			return nil
 		}
 		if err != nil {
 			return fmt.Errorf("label the job's earlier runs: %w", err)
 		}
 	}
-	a.Note("gave the search's labels to %s, which does not publish anything", report.Counted(len(replacements), "earlier run"))
+	a.Note("gave the %s's labels to %s, which does not publish anything", l.From, report.Counted(len(replacements), "earlier run"))
 	return nil
 }
 
-func labelledVersions(a *cmdutil.App, s *karasuv1.SearchSettings) (replacements []*karasuv1.Replacement, leftBehind int, _ error) {
+func (l Labels) labelledVersions(a *cmdutil.App, job string) (replacements []*karasuv1.Replacement, leftBehind int, _ error) {
 	daemon, err := a.Client()
 	if err != nil {
 		return nil, 0, err
 	}
-	w, machineType := s.GetWorkload(), ""
-	given := model.Workload{Infrastructure: w.GetInfrastructure(), Framework: w.GetFramework(), Algorithm: w.GetAlgorithm()}.Normalize().Topic()
-	hasInfrastructure := cmp.Or(given.Infrastructure, model.Unlabelled) != model.Unlabelled
-	if names := machineTypesOf(s); len(names) == 1 {
-		machineType = names[0]
-	}
-	for page, err := range client.RunPages(a.Ctx, daemon, w.GetJob(), 0) {
+	hasInfrastructure := cmp.Or(l.Topic.Infrastructure, model.Unlabelled) != model.Unlabelled
+	for page, err := range client.RunPages(a.Ctx, daemon, job, 0) {
 		if err != nil {
 			return nil, 0, err
 		}
@@ -131,10 +154,10 @@ func labelledVersions(a *cmdutil.App, s *karasuv1.SearchSettings) (replacements 
 			if err != nil {
 				return nil, 0, err
 			}
-			switch labelled, isChanged := wrapper.AdoptLabels(run, given, machineType); {
+			switch labelled, isChanged := wrapper.AdoptLabels(run, l.Topic, l.MachineType); {
 			case isChanged:
 				replacements = append(replacements, &karasuv1.Replacement{Ids: []string{stored.GetId()}, Runs: []*karasuv1.Run{wire.FromRun(labelled)}})
-			case hasInfrastructure && isOnStandIn(stored):
+			case hasInfrastructure && IsOnStandIn(stored):
 				leftBehind++
 			}
 		}

@@ -90,6 +90,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	if c.Format != "text" {
 		return c.printFormat(a, settings, res.Msg)
 	}
+	c.noteOtherSize(a, res.Msg)
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
 		report.PrintRecommendation(w, settings, res.Msg)
 		printPlatformNotes(w, settings.GetWorkload(), res.Msg)

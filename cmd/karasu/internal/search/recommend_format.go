@@ -95,13 +95,7 @@ func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *kar
 	if !searched.IsKnown() {
 		return false
 	}
-	search, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job})
-	if err != nil && connect.CodeOf(err) != connect.CodeNotFound {
-		line, _ := cmdutil.Describe(err) // a script still needs its size
-		a.Note("warning: cannot check whether the job's search has finished: %s", line)
-	}
-	answer := cmp.Or(r.GetPredictions()...).GetConfiguration()
-	handed := searched.HandOver(answer, search.GetState(), r.GetDoubts())
+	answer, handed := c.handed(a, searched, r)
 	if handed.Objection != "" {
 		a.Note("warning: %s, so this is the size in its script; repeat karasu search run to see why", handed.Objection)
 	}
@@ -113,6 +107,30 @@ func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *kar
 	}
 	r.Predictions = []*karasuv1.Prediction{{Configuration: handed.Size}}
 	return true
+}
+
+// handed returns the recommended size, which may be nil, and what production gets of it.
+func (c RecommendCmd) handed(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse) (*karasuv1.Configuration, wrapper.Handover) {
+	search, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job})
+	if err != nil && connect.CodeOf(err) != connect.CodeNotFound {
+		line, _ := cmdutil.Describe(err) // a script still needs its size
+		a.Note("warning: cannot check whether the job's search has finished: %s", line)
+	}
+	answer := cmp.Or(r.GetPredictions()...).GetConfiguration()
+	return answer, searched.HandOver(answer, search.GetState(), r.GetDoubts())
+}
+
+// noteOtherSize says why a job that was searched on Slurm would not get the recommended size in production.
+func (c RecommendCmd) noteOtherSize(a *cmdutil.App, r *karasuv1.RecommendResponse) {
+	searched, err := a.Searched(c.Job)
+	if err != nil || !searched.IsKnown() { // the answer does not depend on it
+		return
+	}
+	answer, handed := c.handed(a, searched, r)
+	if answer != nil && !proto.Equal(handed.Size, answer) {
+		a.Note("recommend --format and the first karasu run use %s instead of %s, because %s",
+			report.Configuration(handed.Size), report.Configuration(answer), cmp.Or(handed.Objection, "the job may not finish within its time limit"))
+	}
 }
 
 // printFormat prints the settings for a platform. The recommendation itself, with its
@@ -167,8 +185,20 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	for _, note := range plan.Notes {
 		a.Note("%s", note)
 	}
+	if c.Format == "sbatch" && !searched.IsKnown() {
+		warnOfTimeLimit(a, r)
+	}
 	_, err = fmt.Fprintln(a.Stdout, text)
 	return err
+}
+
+// warnOfTimeLimit states the runtime of a job with runs, whose script and time limit only a search would have seen.
+func warnOfTimeLimit(a *cmdutil.App, r *karasuv1.RecommendResponse) {
+	first := cmp.Or(r.GetPredictions()...)
+	if seconds := first.GetRuntimeHighSeconds(); r.GetJobModel() != nil && seconds > 0 {
+		a.Note("warning: the job may take %s on %s; check that its --time allows for that, because Karasu has not seen its script",
+			report.Seconds(seconds), report.Configuration(first.GetConfiguration()))
+	}
 }
 
 // sizeAsTrials makes a plan use the options and variables with which a job's trials were sized on Slurm.

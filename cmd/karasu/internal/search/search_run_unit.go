@@ -76,7 +76,7 @@ func (c searchRunCmd) settledTypes(a *cmdutil.App, unsized, searched *wrapper.La
 		return machineTypes, nil
 	}
 	latest, err := newjob.LatestRun(a, c.Job)
-	if err != nil || latest == nil || c.unit() != "" {
+	if err != nil || latest == nil || newjob.IsOnStandIn(latest) || c.unit() != "" {
 		return nil, err
 	}
 	ranOn := []string{latest.GetConfiguration().GetMachineType()}

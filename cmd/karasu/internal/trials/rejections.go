@@ -68,5 +68,5 @@ func (r *Runner) isExplainedByQuota() bool {
 		isAboveQuota := t.wasRejected() && t.Configuration.ScaleOut > own
 		return t.refused && !isAboveQuota
 	}
-	return own > 0 && r.review.GetBest() != nil && !slices.ContainsFunc(r.trials, hasOtherCause)
+	return own > 0 && fastestSeconds(r.state) > 0 && !slices.ContainsFunc(r.trials, hasOtherCause)
 }

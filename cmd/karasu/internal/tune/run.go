@@ -16,6 +16,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -102,7 +103,7 @@ func (c RunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	}
 	code, err := job.Run(a.Ctx)
 	if err != nil {
-		return notStarted(err, parsed.Args)
+		return notStarted(a, job, err, parsed.Args)
 	}
 	a.NoteOtherHistory() // the exit skips what follows other commands
 	a.Parser.Exit(code)
@@ -110,16 +111,23 @@ func (c RunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 }
 
 // notStarted returns a usage error. For a missing baseline, it repeats the command line with one.
-func notStarted(err error, args []string) error {
+func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) error {
 	at := slices.IndexFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--job") })
 	if at < 0 || !errors.Is(err, wrapper.ErrNoBaseline) {
 		return cmdutil.Usagef("%w", err)
 	}
-	words := slices.Concat(args[:at], []string{"--baseline", "8xm5.xlarge"}, args[at:])
+	example, description := "8xm5.xlarge", "8 nodes of m5.xlarge"
+	if daemonHasAnswered := errors.Unwrap(err) == nil; daemonHasAnswered {
+		if latest, _ := newjob.LatestRun(a, job.Request.GetJob()); latest != nil { // without one, any example serves
+			example = report.Configuration(latest.GetConfiguration())
+			description = example + ", as in the job's latest run"
+		}
+	}
+	words := slices.Concat(args[:at], []string{"--baseline", example}, args[at:])
 	for i, word := range words {
 		words[i] = terminal.ShellWord(word)
 	}
-	return cmdutil.Usagef("%w. If it is 8 nodes of m5.xlarge: karasu %s", err, strings.Join(words, " "))
+	return cmdutil.Usagef("%w. If it is %s: karasu %s", err, description, strings.Join(words, " "))
 }
 
 func (c RunCmd) job(a *cmdutil.App) *wrapper.Job {
@@ -191,7 +199,7 @@ func (c RunCmd) locate(a *cmdutil.App, job *wrapper.Job) {
 func printCommand(a *cmdutil.App, job *wrapper.Job, args []string) error {
 	env, argv, err := job.DryRun(a.Ctx)
 	if err != nil {
-		return notStarted(err, args)
+		return notStarted(a, job, err, args)
 	}
 	var words []string
 	for _, variable := range env {

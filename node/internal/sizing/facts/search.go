@@ -44,7 +44,7 @@ func (j *Job) HasGrownSinceSearch() bool {
 	return hasMoreInput || latest.Late && latest.RuntimeSeconds > beyondNoise*slowest
 }
 
-// CannotStart reports whether the job has no run on a size, and its search found that or a smaller one unavailable.
+// CannotStart reports whether the job has no trial or dated run on a size, and its search found that or a smaller one unavailable.
 // The search has judged each listed size by itself. Resuming the job's tuning ends the restriction.
 func (j *Job) CannotStart(c model.Configuration) bool {
 	listed := j.History.Goal.Searched.Listed
@@ -52,7 +52,8 @@ func (j *Job) CannotStart(c model.Configuration) bool {
 	wasRefused := slices.ContainsFunc(j.History.Search.Unavailable, func(refused model.Configuration) bool {
 		return c == refused || !isListed && exceedsQuota(c, refused, j.AttemptedSizes()...)
 	})
-	return wasRefused && len(j.On(c)) == 0 && !j.resumedSinceSearch()
+	hasStarted := slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Trial || !r.Start.IsZero() })
+	return wasRefused && !hasStarted && !j.resumedSinceSearch()
 }
 
 func (j *Job) resumedSinceSearch() bool {

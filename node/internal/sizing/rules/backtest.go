@@ -15,7 +15,7 @@ import (
 // backtest rules out a size that makes a punctual run late, or a late run much later. Runs that were slow
 // by chance do so only if there are too many.
 func (k *Checker) backtest(c model.Configuration) string {
-	if k.OnlyBudgetLimits() {
+	if k.hasNoDefaultLimit() {
 		return ""
 	}
 	harmed := seq.Filter(k.tester.Replay(c), func(r backtest.Replayed) bool { return k.harms(c, r) })

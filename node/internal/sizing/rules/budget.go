@@ -54,3 +54,10 @@ func (k *Checker) MissesBudget(c model.Configuration) bool {
 func (k *Checker) OnlyBudgetLimits() bool {
 	return k.job.Deadline == 0 && k.MissesBudget(k.job.Own()) && !k.punctualSoFar()
 }
+
+// hasNoDefaultLimit reports whether a size may be any slower than the job's own. A study must measure slow sizes, and
+// its efficiency is the limit that its user has stated.
+func (k *Checker) hasNoDefaultLimit() bool {
+	isStudied := k.job.IsStudy() && k.job.Deadline == 0 && !k.job.Tuned()
+	return isStudied || k.OnlyBudgetLimits()
+}

@@ -81,7 +81,7 @@ func (k *Checker) InTime(c model.Configuration) float64 {
 	j, f := k.job, k.forecasts.Of(c)
 	chance := k.withinRequested(c)
 	switch {
-	case j.Deadline > 0 || c == j.Own() || k.OnlyBudgetLimits():
+	case j.Deadline > 0 || c == j.Own() || k.hasNoDefaultLimit():
 		return chance
 	case j.Tuned():
 		// The limit is a multiple of the baseline's runtime, which is known only from its own noisy runs.

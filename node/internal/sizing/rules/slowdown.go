@@ -16,7 +16,7 @@ import (
 // limit. It compares measurements alone, since forecasts lag behind a job that grows.
 func (k *Checker) slowdown(c model.Configuration) string {
 	j := k.job
-	if j.Deadline > 0 || k.OnlyBudgetLimits() || !cluster.Smaller(c, j.Own()) {
+	if j.Deadline > 0 || k.hasNoDefaultLimit() || !cluster.Smaller(c, j.Own()) {
 		return ""
 	}
 	for _, m := range k.slowSizes() {
