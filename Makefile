@@ -136,6 +136,14 @@ slurm:
 	KARASU_SLURM=1 KARASU_REQUIRE_NAMESPACES=1 $(call TOOL,test) gotestsum --format testname --packages ./cmd/karasu/e2e \
 		--rerun-fails=1 --rerun-fails-max-failures=3 -- -count=1 -timeout 20m -parallel 32 -run '^TestSlurm'
 
+# Short trials of real PyTorch Lightning on real Slurm. Needs micromamba too. CI omits it, because PyTorch takes 2 GB.
+.PHONY: lightning
+LIGHTNING ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/lightning-2.6.6
+lightning:
+	scripts/slurm-packages
+	test -x $(LIGHTNING)/bin/python || micromamba create -qy -p $(LIGHTNING) -c conda-forge python=3.12 pytorch-cpu pytorch-lightning=2.6.6 rich tqdm
+	KARASU_SLURM=1 KARASU_LIGHTNING=$(LIGHTNING) KARASU_REQUIRE_NAMESPACES=1 go test -count=1 -v -run '^TestLightning' ./cmd/karasu/e2e
+
 # Restarts, kills, NAT and a failing name server, with real daemons in network namespaces. Needs root,
 # iproute2, nftables and dnsmasq.
 .PHONY: life
