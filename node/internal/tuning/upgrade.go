@@ -88,7 +88,7 @@ func (l *ledger) upgradeSlowdowns(ctx context.Context) error {
 		ordinary := v.assess(v.atOrdinaryTimes(), 0)
 		for _, e := range entries {
 			c := jobs.Configuration(e.GetConfiguration())
-			e.Expected = &karasuv1.RunExpectation{Slowdown: v.slowdown(ordinary.Expect(c), c)}
+			e.Expected = &karasuv1.RunExpectation{Slowdown: v.slowdown(ordinary, c)}
 		}
 	}
 	return nil

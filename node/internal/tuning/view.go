@@ -155,13 +155,14 @@ func (v *view) expect(e *karasuv1.TunedRun, j *sizing.Assessment, due time.Time,
 	e.Expected = &karasuv1.RunExpectation{RuntimeSeconds: x.Seconds, BaselineSeconds: x.BaselineSeconds, LateFactor: x.LateFactor, InputBytes: x.InputBytes}
 	// The forecasts of another class would confirm that class for any run that is given it.
 	if j.InputBytes == 0 {
-		x = v.class(history.Ordinary).Expect(c)
+		j = v.class(history.Ordinary)
 	}
-	e.Expected.Slowdown = v.slowdown(x, c)
+	e.Expected.Slowdown = v.slowdown(j, c)
 }
 
-// slowdown returns [history.Expectation.Slowdown] from the forecast for an ordinary run; 0 is unknown.
-func (v *view) slowdown(ordinary history.Expectation, c model.Configuration) float64 {
+// slowdown returns [history.Expectation.Slowdown] from an assessment of ordinary runs, or of one input; 0 is unknown.
+func (v *view) slowdown(j *sizing.Assessment, c model.Configuration) float64 {
+	ordinary := j.Expect(c)
 	if ordinary.BaselineSeconds == 0 {
 		return 0
 	}
@@ -169,13 +170,12 @@ func (v *view) slowdown(ordinary history.Expectation, c model.Configuration) flo
 	if c.MachineType != v.all.Baseline.MachineType { // its cores may be slower
 		return factor
 	}
-	return min(factor, v.maxSlowdown(c, ordinary.BaselineSeconds))
+	return min(factor, v.maxSlowdown(j, c, ordinary.BaselineSeconds))
 }
 
 // maxSlowdown bounds a size by Amdahl's law through the baseline and each smaller size. A size seems slower
 // than that if a peak on it was taken for an ordinary run, and would then hide the next peak too.
-func (v *view) maxSlowdown(c model.Configuration, baselineSeconds float64) float64 {
-	j := v.class(history.Ordinary)
+func (v *view) maxSlowdown(j *sizing.Assessment, c model.Configuration, baselineSeconds float64) float64 {
 	// addedWork is how much more of the parallel work each worker has than on the baseline.
 	addedWork := func(size model.Configuration) float64 {
 		return max(0, float64(v.all.Baseline.ScaleOut)/float64(max(size.ScaleOut, 1))-1)
