@@ -133,6 +133,16 @@ func (l *ledger) decideFor(v *view, j *sizing.Assessment) *policy.Decision {
 	return l.decide(j, v.guard)
 }
 
+// decideAt decides for one run that is due at a time. Its input, if that is known, says more than its weekday.
+func (l *ledger) decideAt(v *view, j *sizing.Assessment, due time.Time) *policy.Decision {
+	if j.InputBytes > 0 || !v.calendar.SuspectsPeak(due) {
+		return l.decideFor(v, j)
+	}
+	guard := v.guard
+	guard.SuspectsPeak = true
+	return l.decide(j, guard)
+}
+
 func (l *ledger) publish(v *view) {
 	t, d, ordinary := l.status, v.decision, v.class(history.Ordinary)
 	t.State, t.Reason, t.TargetSeconds = string(d.State), d.Reason, d.Deadline

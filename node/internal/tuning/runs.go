@@ -109,7 +109,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	}
 	due := dueTime(r, s.advisor.Now())
 	j := v.assessRun(due, r.GetInputBytes())
-	d := l.decideFor(v, j)
+	d := l.decideAt(v, j, due)
 	out := answer(nil, string(d.State), d.Reason)
 	if out.RuntimeSeconds = d.Prediction.RuntimeSeconds; t.GetBaseline() != nil {
 		out.Configuration, out.Memory = wire.FromConfiguration(d.Configuration), advice.Memory(d)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
+	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -233,6 +234,17 @@ func (c *Calendar) SizeFor(t time.Time) history.Class {
 		return c.Heaviest()
 	}
 	return c.Expect(t)
+}
+
+// SuspectsPeak reports whether a run at a time may repeat a peak that has come only once. That peak was late a week
+// earlier, on a size that tuning had chosen for lighter runs.
+func (c *Calendar) SuspectsPeak(t time.Time) bool {
+	wasUnforeseenPeak := func(r *history.Run) bool {
+		isWeekEarlier := (t.Sub(r.When()) - week).Abs() <= params.UsualStartTolerance
+		wasHarmed := r.Chosen && r.Late && cluster.Smaller(r.Configuration, c.all.Baseline)
+		return isWeekEarlier && wasHarmed && c.loads[r] >= c.peakLoad
+	}
+	return !c.Expect(t).AtPeak() && slices.ContainsFunc(c.recent, wasUnforeseenPeak)
 }
 
 // Heaviest returns the class whose size is safe for any run.

@@ -38,6 +38,8 @@ type Guard struct {
 	BaselineEnlarged bool
 	// Rerun asks for a configuration that is known to work.
 	Rerun bool
+	// SuspectsPeak is true if the run may repeat a peak that was late a week ago.
+	SuspectsPeak bool
 	// Memory is true if executor memory is tuned. MaxMemoryBytes bounds an increase; 0 is the default.
 	Memory         bool
 	MaxMemoryBytes float64
@@ -189,6 +191,8 @@ func (t tuner) decide(obstacle string) {
 	case g.Fallback != harm.NoFallback:
 		d.Incumbent = t.safest()
 		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyMemoryStays(), t.whyBaselineFails(), g.Fallback.String()))
+	case g.SuspectsPeak && !t.rules.Inadequate(baseline):
+		t.run(baseline, search.TuningBaseline, "the run a week ago was unusually heavy and late, so this weekday may have a peak")
 	case g.Paused:
 		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
 	case t.holdsBaseline() && d.Incumbent == baseline:
