@@ -36,7 +36,7 @@ func IsProduction(origin string) bool {
 //   - the imported run's midpoint lies in the reported runtime just before the report;
 //   - it ended up to 20 hours before the report, and runtimes are within 3% or unknown;
 //   - it ended up to a week before, and runtimes are within a second;
-//   - it has no start time, and runtimes differ by less than a second, as after rounding.
+//   - it has no start time, a user made the report, and runtimes differ by less than a second, as after rounding.
 func SameRun(reported, imported *model.Run) bool {
 	a, b := reported.Configuration, imported.Configuration
 	if reported.Workload.Job != imported.Workload.Job || (reported.Outcome == model.OK) != (imported.Outcome == model.OK) ||
@@ -49,7 +49,8 @@ func SameRun(reported, imported *model.Run) bool {
 	difference := math.Abs(reported.RuntimeSeconds - imported.RuntimeSeconds)
 	unknown := reported.RuntimeSeconds == 0 || imported.RuntimeSeconds == 0
 	if imported.Start.IsZero() {
-		return difference < 1 || unknown && reported.Outcome == imported.Outcome
+		isReportedByHand := reported.Timing == model.TimingMeasured // nobody copies into a table what a search has timed
+		return isReportedByHand && (difference < 1 || unknown && reported.Outcome == imported.Outcome)
 	}
 	sinceStart := reported.Start.Sub(imported.Start)
 	// Production often follows a search at once, on the size and with the runtime of its best trial.

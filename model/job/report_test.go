@@ -29,3 +29,12 @@ func TestAnUndatedRunMatchesOnlyItsOwnRoundedRuntime(t *testing.T) {
 		}
 	}
 }
+
+func TestNoUndatedRunReplacesATrialThatASearchHasTimed(t *testing.T) {
+	imported := model.Run{Outcome: model.OK, RuntimeSeconds: 600}
+	reported := imported
+	reported.Timing = model.TimingUnstated
+	if SameRun(&reported, &imported) {
+		t.Error("a row with the trial's runtime is taken for that trial")
+	}
+}
