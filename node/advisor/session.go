@@ -233,22 +233,29 @@ func (a *Advisor) open(ctx context.Context, job string) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.followRuns(ctx, s); err != nil {
-		return nil, err
+	if unlabelled.Lacks(s) {
+		return a.resumeWithLabels(ctx, s)
 	}
 	return a.resume(ctx, s)
 }
 
-// followRuns gives a search without labels those that its job's runs have taken since.
-func (a *Advisor) followRuns(ctx context.Context, s *karasuv1.Search) error {
-	if !unlabelled.Lacks(s) {
-		return nil
-	}
+// resumeWithLabels is [Advisor.resume] for a search without labels. It takes those that its job's runs have got since.
+func (a *Advisor) resumeWithLabels(ctx context.Context, s *karasuv1.Search) (*session, error) {
 	runs, err := a.jobs.Runs(ctx, s.GetSettings().GetWorkload().GetJob())
-	if err != nil || !unlabelled.FollowRuns(s, runs) {
-		return err
+	if err != nil {
+		return nil, err
 	}
-	return a.Runs.PutSearch(ctx, s)
+	standIn := unlabelled.StandInOf(s)
+	isChanged := unlabelled.FollowRuns(s, runs)
+	t, err := a.resume(ctx, s)
+	if err != nil || !isChanged {
+		return t, err
+	}
+	// A stand-in has one vCPU and no price, so its trials were counted in hours of one unit.
+	if m, err := a.Catalog.Lookup(t.workload.Infrastructure, unlabelled.Successor(standIn, runs)); err == nil {
+		t.ScaleCosts(cmp.Or(m.USDPerHour, m.VCPUs))
+	}
+	return t, a.searches.Save(ctx, t.Search)
 }
 
 // Delete forgets a search. Its runs stay among the private runs.

@@ -26,13 +26,18 @@ func (p *Plan) sbatch() (string, error) {
 	advice := "the job must state its tasks per node, because a fixed --ntasks does not grow with --nodes"
 	m, err := p.machines.Lookup(p.Infrastructure, c.GetMachineType())
 	node := cmp.Or(m.Name, c.GetMachineType())
+	isStandIn := p.Infrastructure == "" && catalog.IsStandIn(model.Unlabelled, node)
+	if countsNodes := node == "node" || node == "worker"; isStandIn && !countsNodes {
+		return "", fmt.Errorf("the job's sizes count %ss, and only its script shows how to request those; "+
+			"give the script to karasu search run, or import the table with its --machine-type", node)
+	}
 	if part, isPart := catalog.ParsePart(node); isPart && m.PerNode > 0 {
 		node, options = part.Node, strings.Join(slurm.LayoutOfPart(part, m.PerNode).Options(int(c.GetScaleOut())), " ")
 		advice = "each " + m.Name + " is one task; give a program with threads all these CPUs in a single task instead"
 	}
 	if isPartition := err == nil && m.MaxNodes > 0; isPartition {
 		options += " --partition=" + slurm.PartitionOfKind(node)
-	} else if !catalog.IsStandIn(p.Infrastructure, node) {
+	} else if !isStandIn {
 		p.Notes = append(p.Notes, "choose a partition whose nodes are "+node)
 	}
 	p.Notes = append(p.Notes, advice)

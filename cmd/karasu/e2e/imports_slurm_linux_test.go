@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -51,12 +52,42 @@ func TestADatedHistorySetsAStudyNoDeadline(t *testing.T) {
 	w.types(studyOfMD+submitMD, "", 0, "Best: 3xmain, 1h40m", "sbatch --nodes 3 ")
 }
 
-func TestABareTableOfGPUsIsContinuedInGPUs(t *testing.T) {
-	t.Parallel()
-	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --partition=gpu --nodes=1 --gres=gpu:4 --cpus-per-task=8\necho $((3500 + 6500 / SLURM_GPUS)) >$ELAPSED")
+// afterGPUTable returns a job on the 4 GPUs of one node, in a partition that has the name of the table's unit.
+func afterGPUTable(t *testing.T) *workplace {
+	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --partition=gpu --nodes=1 --gres=gpu:4 --cpus-per-task=4\necho $((3500 + 6500 / SLURM_GPUS)) >$ELAPSED")
 	writeFile(t, w.folder, "md.csv", "gpus,seconds\n1,10000\n4,5125\n")
 	w.line("import csv md.csv")
+	return w
+}
+
+func TestABareTableOfGPUsIsContinuedInGPUs(t *testing.T) {
+	t.Parallel()
+	w := afterGPUTable(t)
+	w.types(optionsOfMD, "", 1, "the job's sizes count gpus")
 	w.types("search run --job md --framework pytorch --algorithm bert --efficiency 70%"+submitMD, "", 0, "a size counts GPUs", "labels to 2 earlier runs", "Best: 2xgpu-")
+	w.line("import csv md.csv --size gpus=gpus --time seconds=seconds --infrastructure slurm --framework pytorch --algorithm bert --machine-type gpu")
+	w.types(optionsOfMD, "", 0, "--gres=gpu:2")
+}
+
+func TestARunOnAWholeNodeIsNoRunOnOneGPU(t *testing.T) {
+	t.Parallel()
+	w := afterGPUTable(t)
+	w.line("run --job md" + submitMD)
+	if runs := w.line("export --job md"); !regexp.MustCompile(`(?m)^slurm,.*,1,5125,`).MatchString(runs) {
+		t.Errorf("the run is not stored on the cluster's node:\n%s", runs)
+	}
+}
+
+func TestATableKeepsTheTrialsOnItsSizes(t *testing.T) {
+	t.Parallel()
+	w := newWorkplace(t, newLocalHome(t, "uni", ""), fmt.Sprintf(journeyScript, 8, 600, 600, 20000))
+	w.line(studyOfMD + submitMD)
+	before := strings.Count(w.line("export --job md"), "\n")
+	writeFile(t, w.folder, "md.csv", "nodes,runtime_s\n1,20600\n8,3100\n")
+	w.line("import csv md.csv --job md --infrastructure slurm --framework mpi --algorithm gromacs --machine-type main")
+	if runs := w.line("export --job md"); strings.Count(runs, "\n") != before+2 {
+		t.Errorf("two rows were added to %d lines:\n%s", before, runs)
+	}
 }
 
 func TestRecommendSaysWhatItCannotHandToProduction(t *testing.T) {

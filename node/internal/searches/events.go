@@ -130,3 +130,10 @@ func remove[T comparable](from *[]T, value T) bool {
 	}
 	return i >= 0
 }
+
+// ScaleCosts converts what the search's trials have cost to another unit.
+func (s *Search) ScaleCosts(factor float64) {
+	for _, t := range s.logbook.GetTrials() {
+		t.Cost *= factor
+	}
+}

@@ -73,6 +73,10 @@ func (l *ledger) replace(old *model.Run, run model.Run) {
 func (l *ledger) latestOnStandIn() *model.Run {
 	latest := cmp.Or(l.latest(), &model.Run{})
 	unit := cmp.Or(l.state.GetSettings().GetBaseline().GetMachineType(), l.status.GetBaseline().GetMachineType(), latest.Configuration.MachineType)
+	infrastructure := cmp.Or(l.state.GetSettings().GetInfrastructure(), model.Unlabelled)
+	if _, isMachine := l.advisor.Catalog.ResourcesOf(infrastructure, unit); isMachine && infrastructure != model.Unlabelled {
+		return nil // a partition may be called gpu too
+	}
 	for i, r := range slices.Backward(l.runs) {
 		if r.Configuration.MachineType == unit && catalog.IsStandIn(r.Workload.Infrastructure, unit) {
 			return &l.runs[i]

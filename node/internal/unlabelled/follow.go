@@ -28,6 +28,16 @@ func Successor(name string, runs []model.Run) string {
 // Lacks reports whether a search was started without some label.
 func Lacks(s *karasuv1.Search) bool { return !topicOf(s.GetSettings().GetWorkload()).IsLabelled() }
 
+// StandInOf returns the stand-in in which a search counts its sizes, or "".
+func StandInOf(s *karasuv1.Search) string {
+	for _, name := range machineTypesIn(s.GetSettings()) {
+		if catalog.IsStandIn(s.GetSettings().GetWorkload().GetInfrastructure(), *name) {
+			return *name
+		}
+	}
+	return ""
+}
+
 // FollowRuns gives a search the labels and the machine type that its job's runs have taken.
 func FollowRuns(s *karasuv1.Search, runs []model.Run) (isChanged bool) {
 	searched := topicOf(s.GetSettings().GetWorkload())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
@@ -38,6 +39,8 @@ type countColumn struct {
 	besideNodes bool
 	// inParts has the jobs whose sizes count parts of a node.
 	inParts map[string]bool
+	// storedParts has the part of a node on which each job has its latest run, if any.
+	storedParts map[string]catalog.Part
 	// halfNodes has the jobs whose counts may be physical cores, with the count that then fills a node.
 	halfNodes map[string]float64
 }

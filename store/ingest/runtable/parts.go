@@ -37,7 +37,7 @@ func (t *Table) chooseParts(p *plan, s *sample) {
 	if c == nil || c.mappedToNodes || t.opts.StoredOn == nil {
 		return
 	}
-	c.inParts, c.halfNodes = map[string]bool{}, map[string]float64{}
+	c.inParts, c.halfNodes, c.storedParts = map[string]bool{}, map[string]float64{}, map[string]catalog.Part{}
 	sawAllRows := s.isComplete() && t.partition == nil
 	for job, shape := range p.countShapes(s) {
 		ambiguous := shape.halfNode > 0 && !shape.uneven && !c.besideNodes
@@ -46,6 +46,7 @@ func (t *Table) chooseParts(p *plan, s *sample) {
 		if stored := t.storedMachine(p.storedJob(job)); stored != "" {
 			correctsSize := inParts && t.opts.Reading.Size != ""
 			inParts = catalog.IsPart(stored) || correctsSize
+			c.storedParts[job], _ = catalog.ParsePart(stored) // a whole node gives the zero value
 		}
 		if inParts {
 			c.inParts[job] = true
@@ -151,6 +152,9 @@ func (p *plan) configuration(record []string, r model.Run) (size model.Configura
 		return size, err
 	}
 	part := catalog.Part{Node: size.MachineType, CPUs: max(int(node.Cores/perNode), 1), GPUs: int(node.GPUs / perNode)}
+	if stored := c.storedParts[r.Workload.Job]; part.GPUs > 0 && stored.GPUs == part.GPUs && strings.EqualFold(stored.Node, part.Node) {
+		part = stored // the job's script has shown how many CPUs a GPU gets, which a table does not
+	}
 	size.MachineType = part.MachineType()
 	size.ScaleOut, err = p.count(plainName(p.get(record, "nodes")))
 	return size, err

@@ -111,6 +111,7 @@ func (p *plan) continueFrom(earlier *plan) {
 	p.states = earlier.states
 	if p.counted != nil && earlier.counted != nil {
 		p.counted.inParts, p.counted.halfNodes = earlier.counted.inParts, earlier.counted.halfNodes
+		p.counted.storedParts = earlier.counted.storedParts
 	}
 }
 
