@@ -68,8 +68,9 @@ func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	_, lacksFlags := errors.AsType[missingFlagsError](err)
 	lacksLabels := lacksFlags || w.GetInfrastructure() == model.Unlabelled
 	lacksMachineType := len(machineTypesOf(s)) == 0 && !launcher.SetsMachineType
+	hasUnknownMachines := needsNoLabels && err == nil && lacksMachineType && !hasOnlyMachineType(a, w)
 	switch {
-	case needsNoLabels && (lacksLabels || err == nil && lacksMachineType && !hasOnlyMachineType(a, w)):
+	case needsNoLabels && lacksLabels, hasUnknownMachines:
 		studyWithoutLabels(a, s, launcher)
 		return nil
 	case lacksFlags && lacksMachineType:
