@@ -28,8 +28,9 @@ func (p *Plan) sbatch() (string, error) {
 	node := cmp.Or(m.Name, c.GetMachineType())
 	isStandIn := p.Infrastructure == "" && catalog.IsStandIn(model.Unlabelled, node)
 	if countsNodes := node == "node" || node == "worker"; isStandIn && !countsNodes {
-		return "", fmt.Errorf("the job's sizes count %ss, and only its script shows how to request those; "+
-			"give the script to karasu search run, or import the table with its --machine-type", node)
+		p.Notes = append(p.Notes, fmt.Sprintf("warning: no options are printed, so the job keeps its own size; the job's sizes count %ss, and only its script "+
+			"shows how to request those; give the script to karasu search run, or import the table with its --machine-type", node))
+		return "", nil
 	}
 	if part, isPart := catalog.ParsePart(node); isPart && m.PerNode > 0 {
 		node, options = part.Node, strings.Join(slurm.LayoutOfPart(part, m.PerNode).Options(int(c.GetScaleOut())), " ")

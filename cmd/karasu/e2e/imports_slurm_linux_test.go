@@ -63,7 +63,10 @@ func afterGPUTable(t *testing.T) *workplace {
 func TestABareTableOfGPUsIsContinuedInGPUs(t *testing.T) {
 	t.Parallel()
 	w := afterGPUTable(t)
-	w.types(optionsOfMD, "", 1, "the job's sizes count gpus")
+	w.types(optionsOfMD, "", 0, "the job's sizes count gpus")
+	if options := strings.TrimSpace(w.line(optionsOfMD)); options != "" {
+		t.Errorf("a number of GPUs became %s", options)
+	}
 	w.types("search run --job md --framework pytorch --algorithm bert --efficiency 70%"+submitMD, "", 0, "a size counts GPUs", "labels to 2 earlier runs", "Best: 2xgpu-")
 	w.line("import csv md.csv --size gpus=gpus --time seconds=seconds --infrastructure slurm --framework pytorch --algorithm bert --machine-type gpu")
 	w.types(optionsOfMD, "", 0, "--gres=gpu:2")
