@@ -129,7 +129,9 @@ func (s Site) checkRanks(words []string, c *karasuv1.Configuration) error {
 func (j *Job) noteRanksOnGPUs(kind command, c *karasuv1.Configuration) {
 	part, _ := catalog.ParsePart(c.GetMachineType())
 	_, onSlurm := kind.(*slurmCommand) // its tasks say how many CPUs a rank has
-	if isSizedInGPUs := part.GPUs == 1 && part.CPUs > 1; isSizedInGPUs && !onSlurm && template(j.Command).has(ranksPlaceholder) {
+	isSizedInGPUs := part.GPUs == 1 && part.CPUs > 1
+	getsRankPerCPU := !onSlurm && template(j.Command).has(ranksPlaceholder)
+	if isSizedInGPUs && getsRankPerCPU {
 		j.Note("warning: %s counts vCPUs, so it is %d; for the job's %s, use %s",
 			ranksPlaceholder, j.Site.ranks(c), report.Counted(c.GetScaleOut(), "GPU"), nodesPlaceholder)
 	}

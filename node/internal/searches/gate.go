@@ -11,6 +11,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -40,7 +41,7 @@ func (s *Search) Gate(runs []model.Run) Gate {
 	g.unavailable = setOf(s.logbook.GetTerms().GetUnavailable())
 	for i := range runs {
 		g.tried[runs[i].Configuration] = true
-		if runs[i].Trial || !runs[i].Start.IsZero() {
+		if history.ShowsThatSizeStarts(&runs[i]) {
 			g.started[runs[i].Configuration] = true
 		}
 		if runs[i].Outcome == model.OK {
@@ -61,8 +62,7 @@ func (g Gate) Among(listed []model.Configuration) Gate {
 	return g
 }
 
-// Removes reports whether a size is no candidate. An unavailable size on which the job has started remains one, as it may be
-// the best. A table of benchmarks does not show that, since its author may have had a larger quota.
+// Removes reports whether a size is no candidate. An unavailable size on which the job has started remains one, as it may be the best.
 func (g Gate) Removes(c model.Configuration) bool {
 	return excludes(g.logbook.GetTerms(), c) || g.unavailable[c] && !g.started[c]
 }

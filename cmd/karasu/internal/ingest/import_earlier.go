@@ -130,7 +130,8 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	e.isConfirmed = e.isConfirmed || !wasGuessed
 	hasSameResult := stored.Configuration.ScaleOut == row.Configuration.ScaleOut && stored.RuntimeSeconds == row.RuntimeSeconds
 	hasAdoptedLabels := countLabels(stored) > countLabels(row)
-	dropsLabels := wasLabelled && !isLabelled || hasAdoptedLabels && hasSameResult
+	undoesAdoption := hasAdoptedLabels && hasSameResult
+	dropsLabels := wasLabelled && !isLabelled || undoesAdoption
 	repeatsGuess := isSame && isGuessed && (wasLabelled || stored.Doubt == row.Doubt)
 	switch {
 	case isSame && !wasGuessed && !isGuessed:

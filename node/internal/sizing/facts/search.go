@@ -52,7 +52,7 @@ func (j *Job) CannotStart(c model.Configuration) bool {
 	wasRefused := slices.ContainsFunc(j.History.Search.Unavailable, func(refused model.Configuration) bool {
 		return c == refused || !isListed && exceedsQuota(c, refused, j.AttemptedSizes()...)
 	})
-	hasStarted := slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Trial || !r.Start.IsZero() })
+	hasStarted := slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return history.ShowsThatSizeStarts(&r.Run) })
 	return wasRefused && !hasStarted && !j.resumedSinceSearch()
 }
 

@@ -86,6 +86,10 @@ func (r *Run) StoredID() string {
 	return r.ID()
 }
 
+// ShowsThatSizeStarts reports whether a run is a trial or has a date. The author of a table of benchmarks may have
+// had a larger quota.
+func ShowsThatSizeStarts(r *model.Run) bool { return r.Trial || !r.Start.IsZero() }
+
 // Logged reports whether the run's log is at hand.
 func (r *Run) Logged() bool { return r.Log != nil }
 
