@@ -20,30 +20,6 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
-// binary is built once by TestMain, unless $KARASU_BINARY names another, such as a release.
-var binary = os.Getenv("KARASU_BINARY")
-
-func TestMain(m *testing.M) {
-	if binary != "" {
-		os.Exit(m.Run())
-	}
-	dir, err := os.MkdirTemp("", "karasu-e2e-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	binary = filepath.Join(dir, "karasu")
-	const ldflags = "-ldflags=-w -X github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil.PricesAsOf=" + clitest.PricesAsOf
-	build := exec.Command("go", "build", ldflags, "-o", binary, "github.com/karasu-project/karasu/cmd/karasu")
-	if out, err := build.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "go build: %v\n%s", err, out)
-		os.Exit(1)
-	}
-	code := m.Run()
-	_ = os.RemoveAll(dir)
-	os.Exit(code)
-}
-
 // waitLimit bounds every wait for something that is going to happen.
 const waitLimit = clitest.Patience
 
@@ -71,6 +47,7 @@ func newOrganisation(t *testing.T, name string, config string) *organisation {
 // newHome names a home that is to be initialised.
 func newHome(t *testing.T, name string) *organisation {
 	t.Helper()
+	dependOnProduct(t)
 	// Paths of unix sockets are short, so the homes are too.
 	dir, err := os.MkdirTemp("", "k-")
 	if err != nil {
