@@ -254,6 +254,9 @@ func Load(h Home) (Config, error) {
 	if c.Share.Declined, err = declinedKeys(raw); err != nil {
 		return Config{}, fmt.Errorf("%w: %s%s", ErrConfig, path, tomlProblem(err))
 	}
+	if err := h.applyDecisions(&c); err != nil {
+		return Config{}, fmt.Errorf("%w: %w", ErrConfig, err)
+	}
 	if err := c.Validate(); err != nil {
 		var entry *entryError
 		if errors.As(err, &entry) {

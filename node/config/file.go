@@ -46,7 +46,6 @@ func configFile(organisation string, o InitOptions) string {
 	}
 	if len(o.Bootstrap) > 0 {
 		bootstrap = "bootstrap = " + tomlList(o.Bootstrap)
-		bootstrap += "\nfollow_hubs = true       # ignore the records that these hubs exclude"
 	}
 	discovery := "# mdns = true            # find peers on the local network\n# dht = true             # find peers through other peers"
 	if o.Local || o.Personal {

@@ -54,7 +54,8 @@ func (j *communityJoin) run() error {
 	if err := j.collectHubs(); err != nil {
 		return err
 	}
-	j.follows = j.beginsToFollow()
+	// Only a first join decides, since the setting would also apply to the hubs of an earlier one.
+	j.follows = !j.settings.HasJoined() && j.settings.Network.FollowHubs == nil
 	if err := j.preview(); err != nil {
 		return err
 	}
@@ -202,23 +203,6 @@ func (j *communityJoin) printForwarding(w *bytes.Buffer, own *karasuv1.PreviewSh
 	}
 }
 
-// beginsToFollow reports whether joining should turn on network.follow_hubs. That would also apply to the hubs of
-// an earlier join, and a running daemon of an earlier release could not read the setting.
-func (j *communityJoin) beginsToFollow() bool {
-	if j.settings.HasJoined() || j.settings.Network.FollowHubs != nil {
-		return false
-	}
-	if j.newHome {
-		return true
-	}
-	service := client.Service(j.conn, karasuv1connect.NewEvidenceServiceClient)
-	res, err := service.ListIgnored(j.app.Ctx, connect.NewRequest(&karasuv1.ListIgnoredRequest{}))
-	if err != nil {
-		return errors.As(err, new(*client.UnreachableError))
-	}
-	return res.Msg.FollowsHubs != nil
-}
-
 // topicsOf lists the topics of all jobs in a preview, published or not.
 func topicsOf(m *karasuv1.PreviewShareResponse) (topics []string) {
 	for _, r := range m.GetRecords() {
@@ -269,9 +253,6 @@ func (j *communityJoin) save() error {
 	if j.settings.Unnamed() {
 		settings = append(settings, config.OrganisationSetting(j.Org))
 	}
-	if j.follows {
-		settings = append(settings, config.Setting{Table: "network", Key: "follow_hubs", Value: true})
-	}
 	if j.lasting {
 		settings = append(settings, config.LastingSetting(true))
 	}
@@ -289,6 +270,11 @@ func (j *communityJoin) save() error {
 	}
 	if j.community.Name != "" {
 		if err := j.home.Hubs().Accept(j.community.Name, j.hubs); err != nil {
+			return err
+		}
+	}
+	if j.follows {
+		if err := j.home.FollowHubsByDefault(); err != nil {
 			return err
 		}
 	}
