@@ -37,13 +37,13 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 		return nil, err
 	}
 	members, _, _ := a.circle.Members()
-	return append(doctor.Diagnose(ctx, doctor.Daemon{
+	return slices.Concat(doctor.Diagnose(ctx, doctor.Daemon{
 		Members: members, Records: a.commons.Held, Now: a.commons.Now(), WithCommands: withCommands,
 		UnfinishedDeparture: a.unfinishedDeparture(), RetractedTopics: retracted.Topics,
 		Config: a.config, ConfigChanged: changed, Network: a.network, Exchange: a.exchange, OverQuota: a.sharing.Publisher().OverQuota(),
 		Held: a.hold.Active(), HeldByUpgrade: heldByUpgrade, Doubts: doubts, Watched: a.importer.WatchStatus(), Credentials: a.credentials(), Appointments: a.circle.Appointments(),
 		Stored: a.commons.Topics(), PendingRetractions: len(a.pendingRetractions()), AcceleratorsUndecided: a.sharing.AcceleratorsUndecided(),
-	}), doctor.Tuning(a.tuning.Statuses())...), nil
+	}), doctor.Tuning(a.tuning.Statuses()), doctor.KeptSizes(a.keptSizes(ctx))), nil
 }
 
 // credentials lists the tokens and certificates that expire. Certificates are those being served,

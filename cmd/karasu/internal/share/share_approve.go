@@ -17,11 +17,12 @@ import (
 )
 
 type shareApproveCmd struct {
-	Job    []string `help:"Select this job; can be repeated. Default: all." placeholder:"NAME" sep:"none" xor:"scope"`
-	Future bool     `help:"Also approve jobs that are found later, unless their runs are in doubt." xor:"scope,future"`
-	Yes    bool     `help:"Do not ask for confirmation."`
-	DryRun bool     `help:"Show the preview and approve nothing." xor:"preview"`
-	Revoke bool     `help:"Withdraw the approval and retract the records." xor:"future,preview"`
+	Job     []string `help:"Select this job; can be repeated. Default: all." placeholder:"NAME" sep:"none" xor:"scope"`
+	Future  bool     `help:"Also approve jobs that are found later, unless their runs are in doubt." xor:"scope,future"`
+	Yes     bool     `help:"Do not ask for confirmation."`
+	DryRun  bool     `help:"Show the preview and approve nothing." xor:"preview"`
+	Revoke  bool     `help:"Withdraw the approval and retract the records." xor:"future,preview"`
+	Private bool     `help:"Confirm the doubtful runs of --job for your own use, and keep the job from being published." xor:"future"`
 	cmdutil.JSONFlag
 }
 
@@ -36,6 +37,7 @@ Examples:
 
   karasu share approve
   karasu share approve --job nightly-orders --yes
+  karasu share approve --job md --private
   karasu share approve --revoke`
 }
 
@@ -47,6 +49,9 @@ func (c shareApproveCmd) Run(a *cmdutil.App) error {
 	}
 	if c.Revoke {
 		return c.revoke(a, client)
+	}
+	if c.Private {
+		return c.confirmPrivately(a, client)
 	}
 	res, err := client.PreviewApproval(a.Ctx, connect.NewRequest(&karasuv1.PreviewApprovalRequest{Jobs: c.Job}))
 	if err != nil {

@@ -1,0 +1,56 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/internal/doctor"
+	"github.com/karasu-project/karasu/node/internal/handover"
+	"github.com/karasu-project/karasu/node/wrapper"
+)
+
+// keptSizes lists the Slurm jobs that keep the size in their script, although their study names another.
+// A study that cannot be read is an error, but does not hide the others.
+func (a *App) keptSizes(ctx context.Context) (kept []doctor.KeptSize, _ error) {
+	searches, err := a.private.ListSearches(ctx)
+	errs := []error{err}
+	for _, search := range searches {
+		if isStudy := search.GetSettings().GetMinEfficiency() > 0; !isStudy {
+			continue
+		}
+		job := search.GetSettings().GetWorkload().GetJob()
+		size, err := a.keptSize(ctx, job)
+		if err != nil && !errors.Is(err, advisor.ErrMachinesGone) { // karasu search status reports that
+			errs = append(errs, fmt.Errorf("job %q: %w", job, err))
+		}
+		if size != nil {
+			kept = append(kept, *size)
+		}
+	}
+	return kept, errors.Join(errs...)
+}
+
+// keptSize returns nil if production gets the result of a job's study, or if a trial is running.
+func (a *App) keptSize(ctx context.Context, job string) (*doctor.KeptSize, error) {
+	searched, err := wrapper.Spool{}.Searched(ctx, a.advisor.TrialService(), job)
+	if err != nil || !searched.IsKnown() {
+		return nil, err
+	}
+	state, err := a.advisor.Get(ctx, job)
+	if err != nil || state.GetIncumbent() == nil || len(state.GetClaims()) > 0 {
+		return nil, err
+	}
+	doubts, err := a.sharing.Doubts(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	result := state.GetIncumbent().GetConfiguration()
+	handed := searched.HandOver(result, state, doubts)
+	objection := handover.Objection(handed.Objection)
+	if objection == handover.None || handed.Size.GetScaleOut() == result.GetScaleOut() {
+		return nil, nil
+	}
+	return &doctor.KeptSize{Job: job, Own: handed.Size, Result: result, Objection: objection}, nil
+}
