@@ -2,22 +2,26 @@
 TOOL = go tool -modfile=scripts/tools/$(1)/go.mod
 
 # make lint runs all of go vet's analyzers, so neither go test nor CI runs them again.
-export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -vet=off
+# Without -trimpath, the keys of Go's build cache include the folder, and every clone compiles everything again.
+export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off
+
+# Property tests draw the same cases in every run. With RAPID_SEED=0, they draw new ones.
+export RAPID_SEED ?= 1
 
 # The compiler, the analyzers and the tests allocate much and keep little, so fewer garbage collections
 # save time and cost little memory. Benchmarks keep Go's default.
-build vet lint test test-long race race-daemon compat kubernetes: export GOGC ?= 400
+build vet lint lint-actions generate test test-all race race-daemon compat kubernetes: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 6GiB
 
-.PHONY: ci tidy fmt vet lint lint-web generate generated test test-long race demo fuzz bench build kubernetes compat reference
+.PHONY: ci tidy fmt vet lint lint-web generate generated test test-all race demo fuzz bench build kubernetes compat reference
 
 # The steps of make ci and .ci/run. Two of them need the right to create network namespaces.
 IF_NAMESPACES = $(shell unshare --net true 2>/dev/null && echo $(1))
 # After the checks, .ci/run runs the next two groups side by side, since each often waits or uses one core.
 # The Slurm tests run alone, because they measure their jobs' runtimes.
 CI_CHECKS = tidy fmt version generated lint lint-web lint-actions
-CI_SUITE = test test-long skips race-daemon kubernetes
-CI_SYSTEMS = data-test python airflow compat spark demo $(call IF_NAMESPACES,life)
+CI_SUITE = test-all skips race-daemon kubernetes
+CI_SYSTEMS = data-test python airflow compat spark $(call IF_NAMESPACES,life)
 CI_ALONE = $(call IF_NAMESPACES,slurm)
 CI_STEPS = $(CI_CHECKS) $(CI_SUITE) $(CI_SYSTEMS) $(CI_ALONE)
 
@@ -28,7 +32,6 @@ ci:
 ci-steps:
 	@echo $(CI_$(or $(GROUP),STEPS))
 
-# Without -trimpath, this shares the build cache with go install and the tests. Releases have the flag.
 build:
 	go build -o bin/karasu ./cmd/karasu
 
@@ -90,29 +93,35 @@ TEST_TIMEOUT ?= 2h
 # go test, followed by a list of the skipped tests and their reasons.
 GOTESTSUM = $(call TOOL,test) gotestsum --jsonfile bin/$@.json -- -timeout $(TEST_TIMEOUT) -parallel $(PARALLEL)
 
-# The tests of scripts/long-tests.txt, and the statistical replays among them.
+# The packages and tests of scripts/long-tests.txt, and the statistical replays among them.
+LONG_PACKAGES = $(shell grep '^\./' scripts/long-tests.txt)
 LONG_TESTS = $(shell awk '/^(Test|Fuzz)/ { print $$1 }' scripts/long-tests.txt)
 REPLAYS = $(shell awk '/^(Test|Fuzz)/ && $$2 == "replay" { print $$1 }' scripts/long-tests.txt)
 # Turns names such as TestA and TestB/case into a pattern for -run and -skip.
 PATTERN = $(shell echo $(1) | sed 's|/|$$/^|g; s/ /$$|^/g; s/.*/^&$$/')
-# Linking a test binary takes seconds, so make test-long visits only the packages that have such a test.
-LONG_FUNCTIONS = $(sort $(foreach name,$(LONG_TESTS),$(firstword $(subst /, ,$(name)))))
-LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(addprefix -e,$(LONG_FUNCTIONS)) .)))
 
+# The quick tests.
 test:
-	@$(GOTESTSUM) -skip '$(call PATTERN,$(LONG_TESTS))' ./...
+	@$(GOTESTSUM) -skip '$(call PATTERN,$(LONG_TESTS))' $(filter-out $(shell go list -e $(LONG_PACKAGES)),$(shell go list -e ./...))
 
-test-long:
-	@$(GOTESTSUM) -run '$(call PATTERN,$(LONG_TESTS))' $(LONG_PACKAGES)
+# The quick and the long tests in one run, which links each package once.
+test-all:
+	@$(GOTESTSUM) ./...
 
-# Fails if the latest make test or make test-long skipped a test for a reason that is not listed.
+# Fails if the latest make test-all skipped a test for a reason that is not listed.
 .PHONY: skips
 skips:
-	go run ./scripts/skips scripts/allowed-skips.txt bin/test.json bin/test-long.json
+	go run ./scripts/skips scripts/allowed-skips.txt bin/test-all.json
 
-# API, schema, flags, homes, backups and wire protocol against every release.
+# The home and backup of every release; the API, schema, flags and wire protocol of the oldest and the newest.
 compat:
 	scripts/compat/check
+
+# Every check against every release, and Lightning. Run it before a release and after adding a migration.
+.PHONY: compat-all
+compat-all:
+	KARASU_ALL_RELEASES=1 $(MAKE) compat
+	$(MAKE) lightning
 
 # The controller against a real API server and etcd, which are built once.
 kubernetes:
@@ -128,13 +137,12 @@ spark:
 		go test -p 1 -count=1 -timeout 30m -run 'OnSpark/job.py' ./cmd/karasu/e2e ./node/checkpoint
 
 # Searches and tuned runs on real Slurm, in network namespaces. Needs root, and installs Debian's packages.
-# The tests mostly wait for their jobs, so all run at once. They measure real seconds, which that load can distort.
-# Up to three failures are therefore repeated alone, and the summary still shows each.
+# The tests mostly wait for their jobs, so many run at once. They measure real seconds, which more load would distort.
 .PHONY: slurm
 slurm:
 	scripts/slurm-packages
 	KARASU_SLURM=1 KARASU_REQUIRE_NAMESPACES=1 $(call TOOL,test) gotestsum --format testname --packages ./cmd/karasu/e2e \
-		--rerun-fails=1 --rerun-fails-max-failures=3 -- -count=1 -timeout 20m -parallel 32 -run '^TestSlurm'
+		-- -count=1 -timeout 30m -parallel 16 -run '^TestSlurm'
 
 # Short trials of real PyTorch Lightning on real Slurm. Needs micromamba too. CI omits it, because PyTorch takes 2 GB.
 .PHONY: lightning

@@ -50,7 +50,7 @@ func readPage(t *testing.T, page string) string {
 
 func examplesOf(text string) (all []example) {
 	block := regexp.MustCompile("(?ms)^```(sh|console)\n(.*?)^```")
-	built := strings.NewReplacer("go run ./cmd/karasu", "karasu", "go install ./cmd/karasu", ":") // by TestMain
+	built := strings.NewReplacer("go run -trimpath ./cmd/karasu", "karasu", "go install -trimpath ./cmd/karasu", ":") // by TestMain
 	for _, b := range block.FindAllStringSubmatch(text, -1) {
 		e := example{isConsole: b[1] == "console"}
 		for line := range strings.Lines(b[2]) {

@@ -7,17 +7,21 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
-// Members of four releases exchange their studies and a retraction, whichever release the hub runs.
+// Members of several releases exchange their studies and a retraction, whichever release the hub runs.
 func TestReleasedMixedCommunity(t *testing.T) {
 	dir := os.Getenv("KARASU_RELEASED")
 	if dir == "" {
 		t.Skip("needs the released binaries: run make compat")
 	}
 	t.Parallel()
-	programs := map[string]string{"0.7.0": filepath.Join(dir, "0.7.0", "karasu"), "0.8.0": filepath.Join(dir, "0.8.0", "karasu"), "current": binary}
-	programs["0.9.0"] = filepath.Join(dir, "0.9.0", "karasu")
+	programs := map[string]string{"current": binary}
+	for _, r := range clitest.ChooseReleases(releases[indexOfRelease("0.7.0"):]) {
+		programs[r.version] = filepath.Join(dir, r.version, "karasu")
+	}
 	for version, program := range programs {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
@@ -42,11 +46,14 @@ func testMixedCommunity(t *testing.T, hubProgram string, programs map[string]str
 		o.publishStudy("own")
 	}
 	for _, o := range members {
-		o.awaitStudies(3)
+		o.awaitStudies(len(members) - 1)
 	}
 	members["current"].must("leave", "--yes")
-	for version, want := range map[string]int{"0.7.0": 2, "0.8.0": 2, "0.9.0": 2, "current": 0} {
-		o := members[version]
+	for version, o := range members {
+		want := len(members) - 2
+		if version == "current" {
+			want = 0
+		}
 		o.eventually("the departure takes effect at "+version, func() bool { return o.studiesReceived() == want })
 		if peers := o.must("peers") + hub.must("peers"); strings.Contains(peers, "Rejected records") || strings.Contains(peers, "Low score") {
 			t.Errorf("a sender is penalised:\n%s", peers)

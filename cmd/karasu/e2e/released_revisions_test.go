@@ -57,7 +57,7 @@ func (s shareSettings) toml(r release) string {
 		text += "minimum_runs = 4\nvalid_for = \"90d\"\nabsolute_runtimes = true\nexact_sizes = true\n"
 		text += "runtime_models = true\nstage_models = true\nthroughput = true\n"
 	}
-	if s.optIns && r.version >= "0.4.0" {
+	if s.optIns && !r.isBefore("0.4.0") {
 		text += "bellamy_weights = true\ntraining_speeds = true\n"
 	}
 	return text + topicPolicies + logRule
@@ -67,8 +67,8 @@ func (s shareSettings) toml(r release) string {
 func (s shareSettings) keys(r release) []string {
 	keys := []string{"/summary", "/model"}
 	for key, published := range map[string]bool{
-		"runtime/structured": true, "runtime/bellamy": r.version >= "0.4.0",
-		"stage/": s.epsilon == 0, "throughput/": s.epsilon == 0, "training-speeds": s.epsilon == 0 && r.version >= "0.4.0",
+		"runtime/structured": true, "runtime/bellamy": !r.isBefore("0.4.0"),
+		"stage/": s.epsilon == 0, "throughput/": s.epsilon == 0, "training-speeds": s.epsilon == 0 && !r.isBefore("0.4.0"),
 	} {
 		if s.optIns && published {
 			keys = append(keys, key)
@@ -180,7 +180,7 @@ func correction(r release, kind string) (tolerance float64, ok bool) {
 		return 0.08, true
 	case r.version == "0.1.0" && (kind == "RUNTIME_MODEL" || kind == "STAGE_MODEL"): // trained on values that were not rounded
 		return 0, true
-	case r.version < "0.4.0" && kind == "SUPPORT_MODEL": // the order of its points revealed the machine types
+	case r.isBefore("0.4.0") && kind == "SUPPORT_MODEL": // the order of its points revealed the machine types
 		return 0, true
 	}
 	return 0, false

@@ -22,7 +22,7 @@ func testClaimsAfterAStop(_ *testing.T, r release, o *organisation) {
 	for _, job := range []string{"released", "ignoring", "obeying"} {
 		o.startStoppedSearch(job)
 	}
-	if r.version < "0.5.0" {
+	if r.isBefore("0.5.0") {
 		o.claimIgnoringTheStop("released")
 	} else {
 		o.claimObeyingTheStop("released")

@@ -18,7 +18,7 @@ func testUnfinishedShortStudy(t *testing.T, _ release, o *organisation) {
 	w.upgrade()
 	covers(t, "runs", runs, w.answer("runs list"), true)
 	w.line("share publish") // this fails unless the home recognises its history
-	// The releases resized the job after its only trial. It now keeps its own size, in the same unit.
+	// Releases before 0.10.0 resized the job after its only trial. It now keeps its own size, in the same unit.
 	w.types(optionsOfMD, "", 0, "--nodes=1 --ntasks=2 --ntasks-per-node=2 --partition=main\n", "unfinished")
 	w.types(resumeMD+"--max-runs 2"+submitMD, "", 0, "resuming after 1 trial", "a size counts tasks", "in 2 trials")
 	w.restore()

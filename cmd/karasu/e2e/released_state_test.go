@@ -102,7 +102,7 @@ func testTuningState(t *testing.T, r release, o *organisation) {
 		facts[job], keys["tune status --job "+job] = o.tuningFacts(job), o.answer("tune status --job "+job)
 	}
 	keys["tune status"] = o.answer("tune status")
-	if storesForecasts := r.version >= "0.4.0"; storesForecasts && !strings.Contains(fmt.Sprint(facts["free"]), "baseline_seconds") {
+	if storesForecasts := !r.isBefore("0.4.0"); storesForecasts && !strings.Contains(fmt.Sprint(facts["free"]), "baseline_seconds") {
 		t.Errorf("the release stored no forecast with its runs: %v", facts["free"])
 	}
 	file := filepath.Join(t.TempDir(), "backup.tgz")

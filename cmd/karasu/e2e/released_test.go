@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 	"github.com/karasu-project/karasu/model/modeltest"
 )
 
@@ -21,13 +22,21 @@ type release struct {
 	commands int
 }
 
-var releases = []release{{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 113}, {"0.5.0", 116}, {"0.6.0", 119}, {"0.7.0", 120}, {"0.8.0", 120}, {"0.9.0", 121}}
+var releases = []release{
+	{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 113}, {"0.5.0", 116},
+	{"0.6.0", 119}, {"0.7.0", 120}, {"0.8.0", 120}, {"0.9.0", 121}, {"0.10.0", 123},
+}
 
-// sinceRelease runs a test for each release from a version on, with a home that the release's
-// binary has initialised and runs on.
+// isBefore reports whether a release is older than a version. As strings, 0.10.0 would be older than 0.4.0.
+func (r release) isBefore(version string) bool {
+	return clitest.CompareVersions(r.version, version) < 0
+}
+
+// sinceRelease runs a test for the releases from a version on that [clitest.ChooseReleases] keeps. Each gets
+// a home that the release's binary has initialised and runs on.
 func sinceRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
 	t.Helper()
-	withReleases(t, releases[indexOfRelease(version):], test)
+	withReleases(t, clitest.ChooseReleases(releases[indexOfRelease(version):]), test)
 }
 
 // withRelease is [sinceRelease] for what only one release did.
@@ -194,7 +203,7 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 	}
 }
 
-func TestReleasedHomeAndBackup(t *testing.T) { sinceRelease(t, "0.1.0", testHomeAndBackup) }
+func TestReleasedHomeAndBackup(t *testing.T) { withReleases(t, releases, testHomeAndBackup) }
 
 func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 	o.start()

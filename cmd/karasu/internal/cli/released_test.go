@@ -12,6 +12,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
 // exceptionsFile lists the commands that need another before them, each below the wrong result that this corrects.
@@ -58,9 +60,11 @@ func TestReleasedScripts(t *testing.T) {
 	if err != nil || len(sources) == 0 {
 		t.Fatalf("found the releases %q: %v", sources, err)
 	}
+	versionOf := func(source string) string { return filepath.Base(filepath.Dir(source)) }
+	slices.SortFunc(sources, func(a, b string) int { return clitest.CompareVersions(versionOf(a), versionOf(b)) })
 	covered := map[string]bool{}
 	uncoveredScripts(t, "../../../..", covered) // TestScripts runs these
-	for _, source := range slices.Backward(sources) {
+	for _, source := range slices.Backward(clitest.ChooseReleases(sources)) {
 		dir, scripts := t.TempDir(), uncoveredScripts(t, source, covered)
 		for name, script := range scripts {
 			commands := withExceptions(name, commandsOf(script), string(exceptions))
@@ -73,7 +77,7 @@ func TestReleasedScripts(t *testing.T) {
 		params.Cmds["try"] = func(ts *testscript.TestScript, _ bool, args []string) { _ = ts.Exec(args[0], args[1:]...) }
 		params.Cmds["until"] = untilOrLater
 		if len(scripts) > 0 {
-			t.Run(filepath.Base(filepath.Dir(source)), func(t *testing.T) { testscript.Run(t, params) })
+			t.Run(versionOf(source), func(t *testing.T) { testscript.Run(t, params) })
 		}
 	}
 }
