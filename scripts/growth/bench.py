@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measure how the cost of commands grows with the stored history. Linux only.
 
-Prints a Markdown table. The method is described in docs/benchmarks/growth.md.
+Prints a Markdown table. The method is described in docs/benchmarks/footprint.md.
 """
 
 import argparse

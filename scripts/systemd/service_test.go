@@ -53,7 +53,7 @@ func TestGuidesCreateTheUnitsHome(t *testing.T) {
 	}
 	unit := regexp.MustCompile(`KARASU_HOME=(.+)\nUser=(.+)`).FindStringSubmatch(read("karasu.service"))
 	command := "sudo -u " + unit[2] + " karasu --home " + unit[1]
-	for _, guide := range []string{"install.md", "site.md"} {
+	for _, guide := range []string{"operations.md", "site.md"} {
 		if !strings.Contains(read("../../docs/guides/"+guide), command) {
 			t.Errorf("%s does not run karasu as: %s", guide, command)
 		}

@@ -20,7 +20,7 @@ import (
 const generalPurposeGiBPerVCPU = 3.5
 
 // FirstAnswers measures what recommend answers for a job without runs.
-// docs/benchmarks/first-answer.md describes the protocol.
+// docs/benchmarks/joining.md describes the protocol.
 type FirstAnswers struct {
 	Table *Table
 	// Foreign is another table whose jobs peers publish; nil is none.

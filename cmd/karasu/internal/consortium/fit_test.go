@@ -134,7 +134,7 @@ func fitted(p *ensemble.FirstRunParams) []hyperparameter {
 	}
 }
 
-// TestFitFirstRun prints hyperparameters and held-out figures; see docs/benchmarks/first-answer.md.
+// TestFitFirstRun prints hyperparameters and held-out figures; see docs/benchmarks/data.md.
 // The choice is the geometric mean of the best tenth of the draws, which is steadier than the best one.
 func TestFitFirstRun(t *testing.T) {
 	if *fitDraws == 0 {

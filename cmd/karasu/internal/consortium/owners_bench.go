@@ -17,7 +17,7 @@ import (
 )
 
 // Owners leaves out each owner of a table in turn, and measures what the others' record files are worth to it.
-// docs/benchmarks/owners.md describes the protocol.
+// docs/benchmarks/joining.md describes the protocol.
 type Owners struct {
 	Table *OwnersTable
 	// Slack is how far a deadline lies above the runtime of the size that it is set by, as a fraction.

@@ -13,7 +13,7 @@ import (
 )
 
 // NetworkEffect measures first answers and searches against the number of peers' jobs.
-// docs/benchmarks/peers.md describes the protocol.
+// docs/benchmarks/joining.md describes the protocol.
 type NetworkEffect struct {
 	Table      *Table
 	Population Population

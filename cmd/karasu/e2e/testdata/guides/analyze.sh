@@ -1,3 +1,5 @@
 block karasu analyze
 block karasu analyze
 block karasu analyze
+
+block karasu analyze

@@ -17,4 +17,10 @@ block karasu topics show
 workload=$(karasu topics show kmeans | awk '$1 == "university" && $3 == "m5.xlarge" {print $2}')
 karasu() { command karasu "${@/3f2a17c8/$workload}"; }
 block karasu peers ignore
-block karasu peers dns
+unset -f karasu
+
+organisation north
+shoppers
+block karasu records export
+personal south
+block karasu records import

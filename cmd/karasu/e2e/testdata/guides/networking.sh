@@ -1,0 +1,2 @@
+organisation hub-a --hub
+block karasu peers dns

@@ -1,6 +1,0 @@
-personal acme
-shoppers
-karasu records export acme.karasu --org acme --yes
-personal globex
-karasu records import acme.karasu
-block karasu recommend

@@ -1,5 +1,0 @@
-organisation north
-shoppers
-block karasu records export
-personal south
-block karasu records import

@@ -1,1 +1,0 @@
-block karasu analyze
