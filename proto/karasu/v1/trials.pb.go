@@ -294,7 +294,11 @@ type TrialTerms struct {
 	// Absent unless the job is one of Slurm.
 	Script *ScriptRequest `protobuf:"bytes,9,opt,name=script,proto3" json:"script,omitempty"`
 	// The size that the user compares the result with, if any. A surprising trial there is repeated.
-	Baseline      *Configuration `protobuf:"bytes,10,opt,name=baseline,proto3" json:"baseline,omitempty"`
+	Baseline *Configuration `protobuf:"bytes,10,opt,name=baseline,proto3" json:"baseline,omitempty"`
+	// A study must try the script's own size before it concludes on a smaller one.
+	MeasuresOwnSize bool `protobuf:"varint,60,opt,name=measures_own_size,json=measuresOwnSize,proto3" json:"measures_own_size,omitempty"`
+	// An untried size that must be next, because it shows whether the job's errors depend on its size.
+	ControlSize   *Configuration `protobuf:"bytes,61,opt,name=control_size,json=controlSize,proto3" json:"control_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -395,6 +399,20 @@ func (x *TrialTerms) GetScript() *ScriptRequest {
 func (x *TrialTerms) GetBaseline() *Configuration {
 	if x != nil {
 		return x.Baseline
+	}
+	return nil
+}
+
+func (x *TrialTerms) GetMeasuresOwnSize() bool {
+	if x != nil {
+		return x.MeasuresOwnSize
+	}
+	return false
+}
+
+func (x *TrialTerms) GetControlSize() *Configuration {
+	if x != nil {
+		return x.ControlSize
 	}
 	return nil
 }
@@ -1421,7 +1439,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x06sizing\x18\x01 \x01(\fR\x06sizing\x12\x1d\n" +
 	"\n" +
 	"short_plan\x18\x02 \x01(\fR\tshortPlan\x12)\n" +
-	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\x9d\x03\n" +
+	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\x86\x04\n" +
 	"\n" +
 	"TrialTerms\x12\x19\n" +
 	"\bmax_runs\x18\x01 \x01(\rR\amaxRuns\x12\x19\n" +
@@ -1435,7 +1453,9 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\rshort_seconds\x18\b \x01(\x01R\fshortSeconds\x120\n" +
 	"\x06script\x18\t \x01(\v2\x18.karasu.v1.ScriptRequestR\x06script\x124\n" +
 	"\bbaseline\x18\n" +
-	" \x01(\v2\x18.karasu.v1.ConfigurationR\bbaseline\"}\n" +
+	" \x01(\v2\x18.karasu.v1.ConfigurationR\bbaseline\x12*\n" +
+	"\x11measures_own_size\x18< \x01(\bR\x0fmeasuresOwnSize\x12;\n" +
+	"\fcontrol_size\x18= \x01(\v2\x18.karasu.v1.ConfigurationR\vcontrolSize\"}\n" +
 	"\rScriptRequest\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +
@@ -1587,42 +1607,43 @@ var file_karasu_v1_trials_proto_depIdxs = []int32{
 	22, // 3: karasu.v1.TrialTerms.unavailable:type_name -> karasu.v1.Configuration
 	5,  // 4: karasu.v1.TrialTerms.script:type_name -> karasu.v1.ScriptRequest
 	22, // 5: karasu.v1.TrialTerms.baseline:type_name -> karasu.v1.Configuration
-	0,  // 6: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
-	22, // 7: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
-	7,  // 8: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
-	23, // 9: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
-	2,  // 10: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
-	20, // 11: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
-	3,  // 12: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
-	4,  // 13: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
-	24, // 14: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
-	22, // 15: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
-	25, // 16: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
-	21, // 17: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
-	6,  // 18: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
-	6,  // 19: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
-	4,  // 20: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
-	1,  // 21: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
-	6,  // 22: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
-	6,  // 23: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
-	1,  // 24: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
-	8,  // 25: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
-	10, // 26: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
-	12, // 27: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
-	14, // 28: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
-	16, // 29: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
-	18, // 30: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
-	9,  // 31: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
-	11, // 32: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
-	13, // 33: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
-	15, // 34: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
-	17, // 35: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
-	19, // 36: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
-	31, // [31:37] is the sub-list for method output_type
-	25, // [25:31] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	22, // 6: karasu.v1.TrialTerms.control_size:type_name -> karasu.v1.Configuration
+	0,  // 7: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
+	22, // 8: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
+	7,  // 9: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
+	23, // 10: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
+	2,  // 11: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
+	20, // 12: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
+	3,  // 13: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
+	4,  // 14: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
+	24, // 15: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
+	22, // 16: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
+	25, // 17: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
+	21, // 18: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
+	6,  // 19: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
+	6,  // 20: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
+	4,  // 21: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
+	1,  // 22: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
+	6,  // 23: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
+	6,  // 24: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
+	1,  // 25: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
+	8,  // 26: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
+	10, // 27: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
+	12, // 28: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
+	14, // 29: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
+	16, // 30: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
+	18, // 31: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
+	9,  // 32: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
+	11, // 33: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
+	13, // 34: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
+	15, // 35: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
+	17, // 36: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
+	19, // 37: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
+	32, // [32:38] is the sub-list for method output_type
+	26, // [26:32] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_trials_proto_init() }

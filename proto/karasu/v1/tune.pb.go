@@ -681,7 +681,11 @@ type FinishRunRequest struct {
 	TimedOut bool   `protobuf:"varint,17,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
 	Timing   Timing `protobuf:"varint,18,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	// DPUSeconds of a run on AWS Glue, whose ExecutionTime is billed_seconds; 0 is unknown.
-	DpuSeconds    float64 `protobuf:"fixed64,19,opt,name=dpu_seconds,json=dpuSeconds,proto3" json:"dpu_seconds,omitempty"`
+	DpuSeconds float64 `protobuf:"fixed64,19,opt,name=dpu_seconds,json=dpuSeconds,proto3" json:"dpu_seconds,omitempty"`
+	// A hash of the job's batch script, of at most 64 bytes. With another one, a search's result is on probation again.
+	ScriptDigest string `protobuf:"bytes,60,opt,name=script_digest,json=scriptDigest,proto3" json:"script_digest,omitempty"`
+	// A hash of the lines that suggest a crash at the end of a successful run's output, of at most 64 bytes; empty is none.
+	CrashDigest   string `protobuf:"bytes,61,opt,name=crash_digest,json=crashDigest,proto3" json:"crash_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -847,6 +851,20 @@ func (x *FinishRunRequest) GetDpuSeconds() float64 {
 		return x.DpuSeconds
 	}
 	return 0
+}
+
+func (x *FinishRunRequest) GetScriptDigest() string {
+	if x != nil {
+		return x.ScriptDigest
+	}
+	return ""
+}
+
+func (x *FinishRunRequest) GetCrashDigest() string {
+	if x != nil {
+		return x.CrashDigest
+	}
+	return ""
 }
 
 type FinishRunResponse struct {
@@ -1331,6 +1349,8 @@ type TuningStatus struct {
 	// Of the next run's configuration, and the cheaper ones that it cannot have. Only GetTuning sets them.
 	Backtest *Backtest   `protobuf:"bytes,23,opt,name=backtest,proto3" json:"backtest,omitempty"`
 	RuledOut []*RuledOut `protobuf:"bytes,24,rep,name=ruled_out,json=ruledOut,proto3" json:"ruled_out,omitempty"`
+	// The user has stated no size, so the job moves to the result of a later study by itself.
+	FollowsStudy bool `protobuf:"varint,60,opt,name=follows_study,json=followsStudy,proto3" json:"follows_study,omitempty"`
 	// As in BeginRunResponse, for the next run. Only GetTuning sets it.
 	Peers *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	// Over the history; absent if peers' records changed no run.
@@ -1537,6 +1557,13 @@ func (x *TuningStatus) GetRuledOut() []*RuledOut {
 	return nil
 }
 
+func (x *TuningStatus) GetFollowsStudy() bool {
+	if x != nil {
+		return x.FollowsStudy
+	}
+	return false
+}
+
 func (x *TuningStatus) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -1635,6 +1662,11 @@ type TunedRun struct {
 	TimedOut bool `protobuf:"varint,44,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
 	// As in FinishRunRequest, until a log gives the whole runtime.
 	Timing Timing `protobuf:"varint,45,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
+	// As in FinishRunRequest.
+	ScriptDigest string `protobuf:"bytes,60,opt,name=script_digest,json=scriptDigest,proto3" json:"script_digest,omitempty"`
+	CrashDigest  string `protobuf:"bytes,61,opt,name=crash_digest,json=crashDigest,proto3" json:"crash_digest,omitempty"`
+	// The run was lost on a search's result that had never completed in production, so the job returned to its own size.
+	FailedProbation bool `protobuf:"varint,62,opt,name=failed_probation,json=failedProbation,proto3" json:"failed_probation,omitempty"`
 	// As in BeginRunResponse.
 	Peers         *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1993,6 +2025,27 @@ func (x *TunedRun) GetTiming() Timing {
 	return Timing_TIMING_UNSPECIFIED
 }
 
+func (x *TunedRun) GetScriptDigest() string {
+	if x != nil {
+		return x.ScriptDigest
+	}
+	return ""
+}
+
+func (x *TunedRun) GetCrashDigest() string {
+	if x != nil {
+		return x.CrashDigest
+	}
+	return ""
+}
+
+func (x *TunedRun) GetFailedProbation() bool {
+	if x != nil {
+		return x.FailedProbation
+	}
+	return false
+}
+
 func (x *TunedRun) GetPeers() *PeerEffect {
 	if x != nil {
 		return x.Peers
@@ -2250,7 +2303,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8b\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x06\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2275,7 +2328,9 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\ttimed_out\x18\x11 \x01(\bR\btimedOut\x12)\n" +
 	"\x06timing\x18\x12 \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12\x1f\n" +
 	"\vdpu_seconds\x18\x13 \x01(\x01R\n" +
-	"dpuSeconds\"\x89\x01\n" +
+	"dpuSeconds\x12#\n" +
+	"\rscript_digest\x18< \x01(\tR\fscriptDigest\x12!\n" +
+	"\fcrash_digest\x18= \x01(\tR\vcrashDigest\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -2302,7 +2357,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\tmin_nodes\x18\x01 \x01(\rR\bminNodes\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12#\n" +
 	"\rmachine_types\x18\x03 \x03(\tR\fmachineTypes\x12(\n" +
-	"\x10max_memory_bytes\x18\x04 \x01(\x01R\x0emaxMemoryBytes\"\x92\b\n" +
+	"\x10max_memory_bytes\x18\x04 \x01(\x01R\x0emaxMemoryBytes\"\xb7\b\n" +
 	"\fTuningStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -2332,9 +2387,10 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x05peaks\x18\x15 \x01(\tR\x05peaks\x123\n" +
 	"\boff_peak\x18\x16 \x01(\v2\x18.karasu.v1.ConfigurationR\aoffPeak\x12/\n" +
 	"\bbacktest\x18\x17 \x01(\v2\x13.karasu.v1.BacktestR\bbacktest\x120\n" +
-	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12+\n" +
+	"\truled_out\x18\x18 \x03(\v2\x13.karasu.v1.RuledOutR\bruledOut\x12#\n" +
+	"\rfollows_study\x18< \x01(\bR\ffollowsStudy\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
-	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xbe\x0e\n" +
+	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\"\xb1\x0f\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -2391,7 +2447,10 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"notStarted\x12%\n" +
 	"\x0eexcludes_queue\x18+ \x01(\bR\rexcludesQueue\x12\x1b\n" +
 	"\ttimed_out\x18, \x01(\bR\btimedOut\x12)\n" +
-	"\x06timing\x18- \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12+\n" +
+	"\x06timing\x18- \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12#\n" +
+	"\rscript_digest\x18< \x01(\tR\fscriptDigest\x12!\n" +
+	"\fcrash_digest\x18= \x01(\tR\vcrashDigest\x12)\n" +
+	"\x10failed_probation\x18> \x01(\bR\x0ffailedProbation\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
