@@ -89,8 +89,11 @@ func (a *App) HasStalePrice(m catalog.MachineType) bool {
 // NotePrices says on standard error which of the shown prices are old, where they
 // matter: cost is the catalog's price times the predicted runtime.
 func (a *App) NotePrices(s *karasuv1.SearchSettings, shown ...*karasuv1.Prediction) {
+	if !strings.Contains(s.GetObjective(), "cost") {
+		return
+	}
 	machines, err := a.Catalog("")
-	if err != nil || !strings.Contains(s.GetObjective(), "cost") {
+	if err != nil {
 		return // the daemon has checked its catalog; this is only a note
 	}
 	said := map[string]bool{}

@@ -225,8 +225,11 @@ func frameworkOf(a *cmdutil.App, w *karasuv1.Workload) (string, error) {
 // printPlatformNotes says what the first answer for a new job means on its platform. No platform accepts
 // an executor shape by name, so that is translated into settings.
 func printPlatformNotes(w *bytes.Buffer, workload *karasuv1.Workload, r *karasuv1.RecommendResponse) {
+	if r.GetJobModel() != nil || !model.FrameworkOf(workload.GetFramework()).IsSpark() {
+		return
+	}
 	plan, err := platform.NewPlan(r, catalog.Builtin())
-	if err != nil || r.GetJobModel() != nil || !model.FrameworkOf(workload.GetFramework()).IsSpark() {
+	if err != nil {
 		return
 	}
 	plan.Infrastructure = workload.GetInfrastructure()
