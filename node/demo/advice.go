@@ -65,10 +65,7 @@ func askAboutOwnJobs(ctx context.Context, o Options, workloads []share.Group, me
 		return err
 	}
 	defer func() { err = errors.Join(err, m.stop(ctx)) }()
-	if err := connect(ctx, m, members[len(members)-1]); err != nil {
-		return err
-	}
-	if err := settle(ctx, append(slices.Clone(members), m)); err != nil {
+	if err := m.join(ctx, members); err != nil {
 		return err
 	}
 	if report.Advice, err = m.advise(ctx); err != nil {

@@ -5,11 +5,13 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -54,6 +56,19 @@ type Options struct {
 	Dir string
 	// Progress is told after each part of the work; it may be nil.
 	Progress func(done, total int, what string)
+}
+
+func (o Options) steps() int { return cmp.Or(o.Steps, DefaultSteps) }
+
+// progress returns a function to call after each of so many parts of the work.
+func (o Options) progress(total int) func(what string) {
+	done := 0
+	return func(what string) {
+		done++
+		if o.Progress != nil {
+			o.Progress(done, total, what)
+		}
+	}
 }
 
 // Report is what the demo found. Its JSON form is stable.
@@ -136,21 +151,11 @@ func (m *member) stop(ctx context.Context) error {
 // Run plays the demo. It closes every node that it opened.
 func Run(ctx context.Context, o Options) (report *Report, err error) {
 	start := time.Now()
-	if o.Steps == 0 {
-		o.Steps = DefaultSteps
-	}
 	plan, err := split(o)
 	if err != nil {
 		return nil, err
 	}
-	total := len(plan.shared) + 1 + 2*len(plan.searches)
-	done := 0
-	progress := func(what string) {
-		done++
-		if o.Progress != nil {
-			o.Progress(done, total, what)
-		}
-	}
+	progress := o.progress(len(plan.shared) + 1 + 2*len(plan.searches))
 	members, err := startHolders(ctx, o, plan, false, progress)
 	defer func() { err = errors.Join(err, stopAll(ctx, members)) }()
 	if err != nil {
@@ -293,6 +298,14 @@ func connect(ctx context.Context, m, other *member) error {
 		return fmt.Errorf("connect %s to %s: %w", m.name, other.name, err)
 	}
 	return nil
+}
+
+// join dials the last of some connected members, and waits until it has all of their records.
+func (m *member) join(ctx context.Context, members []*member) error {
+	if err := connect(ctx, m, members[len(members)-1]); err != nil {
+		return err
+	}
+	return settle(ctx, append(slices.Clone(members), m))
 }
 
 // settle waits until every member has published all that its runs allow and holds

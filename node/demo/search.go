@@ -65,6 +65,19 @@ func (o *oracle) valid(r model.Run) bool {
 	return r.Outcome == model.OK && r.RuntimeSeconds <= o.target
 }
 
+// settings describe a search for the workload, in the mode "network" or "solo".
+func (o *oracle) settings(mode string) *karasuv1.SearchSettings {
+	w := o.workload
+	w.Job = w.Job + " (" + mode + ")"
+	settings := &karasuv1.SearchSettings{
+		Workload: wire.FromWorkload(w), TargetSeconds: o.target, Objective: "cost", Solo: mode == "solo",
+	}
+	for _, c := range o.configurations {
+		settings.Configurations = append(settings.Configurations, wire.FromConfiguration(c))
+	}
+	return settings
+}
+
 // search lets a fresh newcomer search one workload, first with the network and then
 // alone. The newcomer knows nobody's runs but through its peers, shares nothing, and
 // is gone before the next search, so that no search can learn from another.
@@ -74,10 +87,7 @@ func search(ctx context.Context, opts Options, index int, g share.Group, members
 		return nil, nil, err
 	}
 	defer func() { err = errors.Join(err, m.stop(ctx)) }()
-	if err := connect(ctx, m, members[len(members)-1]); err != nil {
-		return nil, nil, err
-	}
-	if err := settle(ctx, append(slices.Clone(members), m)); err != nil {
+	if err := m.join(ctx, members); err != nil {
 		return nil, nil, err
 	}
 	truth, err := newOracle(g, m.price(g.Workload.Infrastructure))
@@ -85,7 +95,7 @@ func search(ctx context.Context, opts Options, index int, g share.Group, members
 		return nil, nil, err
 	}
 	for _, mode := range []string{"network", "solo"} {
-		trace, err := m.trace(ctx, truth, mode, opts.Steps)
+		trace, err := m.trace(ctx, truth, mode, opts.steps())
 		if err != nil {
 			return nil, nil, fmt.Errorf("search %s (%s): %w", g.Workload.Job, mode, err)
 		}
@@ -114,14 +124,7 @@ func (m *member) price(infrastructure string) func(model.Configuration) (float64
 
 // trace plays one search to its end.
 func (m *member) trace(ctx context.Context, truth *oracle, mode string, steps int) (*Search, error) {
-	w := truth.workload
-	w.Job = w.Job + " (" + mode + ")"
-	settings := &karasuv1.SearchSettings{
-		Workload: wire.FromWorkload(w), TargetSeconds: truth.target, Objective: "cost", Solo: mode == "solo",
-	}
-	for _, c := range truth.configurations {
-		settings.Configurations = append(settings.Configurations, wire.FromConfiguration(c))
-	}
+	settings := truth.settings(mode)
 	state, err := m.app.Advisor().Start(ctx, settings)
 	if err != nil {
 		return nil, err
@@ -139,9 +142,7 @@ func (m *member) trace(ctx context.Context, truth *oracle, mode string, steps in
 		}
 		out.SuggestMillis = append(out.SuggestMillis, next.GetMilliseconds())
 		r := truth.runs[c]
-		state, err = m.app.Advisor().Report(ctx, &karasuv1.ReportRunRequest{
-			Job: w.Job, Configuration: wire.FromConfiguration(c), RuntimeSeconds: r.RuntimeSeconds, Outcome: wire.FromOutcome(r.Outcome),
-		})
+		state, err = m.report(ctx, settings.GetWorkload().GetJob(), r)
 		if err != nil {
 			return nil, err
 		}
@@ -167,6 +168,13 @@ func (m *member) trace(ctx context.Context, truth *oracle, mode string, steps in
 		out.Weights = append(out.Weights, Weight{Organisation: name, Topic: w.GetTopic(), Share: w.GetShare()})
 	}
 	return out, nil
+}
+
+// report adds a row of the table to a search.
+func (m *member) report(ctx context.Context, job string, r model.Run) (*karasuv1.SearchState, error) {
+	return m.app.Advisor().Report(ctx, &karasuv1.ReportRunRequest{
+		Job: job, Configuration: wire.FromConfiguration(r.Configuration), RuntimeSeconds: r.RuntimeSeconds, Outcome: wire.FromOutcome(r.Outcome),
+	})
 }
 
 // addInfluence asks for a recommendation, if the search has made one of the numbers of runs that the demo shows.

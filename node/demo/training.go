@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -126,23 +125,25 @@ func (m *member) startTraining(ctx context.Context) error {
 }
 
 // training plays a newcomer's job with what its node heard from others, and without.
-func training(ctx context.Context, dir string, teachers []*member) (out *Training, err error) {
+func training(ctx context.Context, dir string, teachers []*member) (_ *Training, err error) {
 	m, err := open(ctx, dir, Newcomer+"-training", share.Off, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, m.stop(ctx)) }()
-	if err := connect(ctx, m, teachers[len(teachers)-1]); err != nil {
+	if err := m.join(ctx, teachers); err != nil {
 		return nil, err
 	}
-	if err := settle(ctx, append(slices.Clone(teachers), m)); err != nil {
-		return nil, err
-	}
+	return m.compareTraining(ctx, teachers)
+}
+
+// compareTraining is [training] for a newcomer that has already joined.
+func (m *member) compareTraining(ctx context.Context, teachers []*member) (*Training, error) {
 	known, err := m.app.TrainingKnowledge(ctx, trainingJob(Newcomer))
 	if err != nil {
 		return nil, err
 	}
-	out = &Training{Network: trainingNetwork}
+	out := &Training{Network: trainingNetwork}
 	for _, t := range teachers {
 		out.Peers = append(out.Peers, TrainedBy{Organisation: t.name, Jobs: jobsTrained})
 	}

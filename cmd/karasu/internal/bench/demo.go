@@ -36,7 +36,7 @@ type DemoCmd struct {
 	Runs string `help:"Use a real run table (CSV) instead of simulated runs, split by workload over the organisations." placeholder:"FILE" type:"path"`
 	cmdutil.TableFlags
 	Searches int  `help:"Maximum number of workloads to search; 0 for all." default:"0"`
-	Details  bool `help:"Also print every search, the advice for each job and a published record."`
+	Details  bool `help:"Search every job, and print tables, the advice for each job and a published record."`
 	UI       bool `name:"ui" help:"Keep the organisations running and show them in a browser."`
 	ui.Flags
 	cmdutil.JSONFlag
@@ -44,7 +44,7 @@ type DemoCmd struct {
 
 // Help implements kong's interface for examples.
 func (DemoCmd) Help() string {
-	return "Starts organisations as real nodes on loopback in this process, lets them gossip, and shows what a newcomer gains: a first size and a search, a prediction, a checkpoint and a training plan.\n\nExamples:\n\n  karasu demo\n  karasu demo --ui\n  karasu demo --runs scout.csv --json\n  karasu demo --runs history.csv --map node_count=nodes --infrastructure aws-ec2 --framework spark"
+	return "Starts organisations as real nodes on loopback in this process, lets them gossip, and follows a new job from a peer's summary to a recommended cluster. --details and --json measure all jobs and methods, which takes longer.\n\nExamples:\n\n  karasu demo\n  karasu demo --ui\n  karasu demo --runs scout.csv --json\n  karasu demo --runs history.csv --map node_count=nodes --infrastructure aws-ec2 --framework spark"
 }
 
 // Run plays the demo and prints what came of it.
@@ -70,6 +70,9 @@ func (c DemoCmd) Run(a *cmdutil.App) error {
 	if c.UI {
 		return c.serve(a, options)
 	}
+	if !c.JSON && !c.Details {
+		return tour(a, options)
+	}
 	report, err := play(a.Ctx, options)
 	if err != nil {
 		return err
@@ -78,7 +81,7 @@ func (c DemoCmd) Run(a *cmdutil.App) error {
 		return cmdutil.WriteJSON(a.Stdout, report)
 	}
 	var out bytes.Buffer
-	printDemo(&out, report, c.Details)
+	printDemo(&out, report)
 	_, err = a.Stdout.Write(out.Bytes())
 	return err
 }

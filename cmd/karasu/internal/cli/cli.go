@@ -87,7 +87,7 @@ type cli struct {
 	Backup     admin.BackupCmd  `cmd:"" help:"Back up the home while its daemon runs."`
 	Restore    admin.RestoreCmd `cmd:"" help:"Restore a home from a backup (daemon stopped)."`
 	Fsck       admin.FsckCmd    `cmd:"" help:"Check the databases of a home (daemon stopped)."`
-	Demo       bench.DemoCmd    `cmd:"" help:"Run several simulated organisations in one process."`
+	Demo       bench.DemoCmd    `cmd:"" help:"See how a peer helps to size a new job."`
 	Bench      bench.Cmd        `cmd:"" help:"Measure accuracy and performance."`
 	Completion completionCmd    `cmd:"" help:"Print a shell completion script."`
 	Version    admin.VersionCmd `cmd:"" help:"Print the version."`

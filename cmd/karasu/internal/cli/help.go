@@ -15,12 +15,13 @@ var firstPage = []struct {
 	commands []string
 }{
 	{"Start here; these need no set-up", []string{"recommend", "search", "analyze", "import", "demo"}},
-	{"Use a job's history", []string{"run", "predict", "checkpoint", "elastic"}},
+	{"Use a job's history", []string{"jobs", "ui", "run", "predict", "checkpoint", "elastic"}},
 	{"Learn from other organisations", []string{"join", "share"}},
 	{"Serve a team or a site", []string{"init", "daemon"}},
 }
 
 const firstPageFooter = `
+Example: karasu search run --job x --efficiency 70% -- ./job {ranks}
 "karasu help COMMAND" shows a command's flags and examples.
 "karasu help --all" lists every command, the global flags and the exit codes.
 `

@@ -21,7 +21,7 @@ var commonFlags = map[string]string{
 	"run":                 "job target baseline input dry-run",
 	"predict one":         "job framework algorithm machine-type nodes input json",
 	"predict sweep":       "job machine-types nodes input target all json",
-	"search run":          "job algorithm input target max-runs max-cost parallel exclude",
+	"search run":          "job algorithm input target efficiency max-runs max-cost parallel",
 	"search start":        "job infrastructure framework algorithm target machine-types nodes",
 	"search report":       "job config runtime failed timeout",
 	"checkpoint advise":   "job app input objective explain json",

@@ -78,8 +78,8 @@ func (n *nodeCount) UnmarshalText(text []byte) error {
 
 type predictOneCmd struct {
 	predictionFlags
-	MachineType string    `help:"Machine type or executor shape, such as m4.2xlarge or exec-4c-16g. Default: the job's latest." placeholder:"NAME"`
-	Nodes       nodeCount `help:"Number of nodes or executors. Default: the job's latest." placeholder:"N"`
+	MachineType string    `help:"Machine type or executor shape, such as m4.2xlarge or exec-4c-16g. Default: the job's latest, or after a search its result." placeholder:"NAME"`
+	Nodes       nodeCount `help:"Number of nodes or executors. Default: the job's latest, or after a search its result." placeholder:"N"`
 	cmdutil.JSONFlag
 }
 

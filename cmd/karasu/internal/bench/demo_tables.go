@@ -14,7 +14,7 @@ import (
 const notYet = 3.0
 
 // printDemo tells what the organisations publish, and then what the newcomer gains with each method.
-func printDemo(w *bytes.Buffer, r demoReport, details bool) {
+func printDemo(w *bytes.Buffer, r demoReport) {
 	if r.Simulated {
 		fmt.Fprintf(w, "%s\n\n", simulator.Notice)
 	}
@@ -37,14 +37,8 @@ func printDemo(w *bytes.Buffer, r demoReport, details bool) {
 	if r.Training != nil {
 		printTraining(w, r.Training)
 	}
-	if details {
-		printDetails(w, r.Report)
-	}
-	fmt.Fprintf(w, "\nTook %s.", report.Seconds(r.WallSeconds))
-	if !details {
-		fmt.Fprint(w, " --details shows each job, and --ui the nodes in a browser.")
-	}
-	fmt.Fprintln(w)
+	printDetails(w, r.Report)
+	fmt.Fprintf(w, "\nTook %s.\n", report.Seconds(r.WallSeconds))
 }
 
 func printOrganisations(w *bytes.Buffer, organisations []demo.Organisation) {
