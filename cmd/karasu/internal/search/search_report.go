@@ -82,8 +82,13 @@ func (c searchReportCmd) Run(a *cmdutil.App) error {
 }
 
 func printStep(w *bytes.Buffer, s *karasuv1.SearchState, index int) {
-	step := s.GetSteps()[index]
-	fmt.Fprintf(w, "Run %d: %s, %s", index+1, report.Configuration(step.GetRun().GetConfiguration()), report.StepOutcome(s.GetSettings(), step))
+	fmt.Fprintf(w, "Run %d: %s%s\n", index+1, describeStep(s, s.GetSteps()[index]), describeRank(s, index))
+}
+
+// describeStep says what a run has measured.
+func describeStep(s *karasuv1.SearchState, step *karasuv1.SearchStep) string {
+	w := new(strings.Builder)
+	fmt.Fprintf(w, "%s, %s", report.Configuration(step.GetRun().GetConfiguration()), report.StepOutcome(s.GetSettings(), step))
 	if t := step.GetRun().GetRuntimeSeconds(); t > 0 {
 		fmt.Fprintf(w, " after %s", report.Seconds(t))
 	}
@@ -95,18 +100,24 @@ func printStep(w *bytes.Buffer, s *karasuv1.SearchState, index int) {
 			fmt.Fprintf(w, ", %s", chart.FormatValue(name, v, step))
 		}
 	}
-	switch {
+	if isStudy(s.GetSettings()) {
+		w.WriteString(describeEfficiency(s.GetScaling(), step.GetRun()))
+	}
+	return w.String()
+}
+
+// describeRank returns how a run compares with the earlier ones, with a leading colon, or "" unless it is among the best.
+func describeRank(s *karasuv1.SearchState, index int) string {
+	switch step := s.GetSteps()[index]; {
 	case isStudy(s.GetSettings()):
-		fmt.Fprint(w, describeEfficiency(s.GetScaling(), step.GetRun()))
 	case report.Several(s.GetSettings().GetObjective()):
 		if chart.OnFront(s, step) {
-			fmt.Fprint(w, ": on the Pareto front")
+			return ": on the Pareto front"
 		}
-	case !step.GetValid() || !isBest(step):
-	default:
-		fmt.Fprint(w, ": "+describeBest(s.GetSteps()[:index+1]))
+	case step.GetValid() && isBest(step):
+		return ": " + describeBest(s.GetSteps()[:index+1])
 	}
-	fmt.Fprintln(w)
+	return ""
 }
 
 // isAdjusted reports whether input size or a change of the job moved a runtime noticeably.

@@ -1,14 +1,12 @@
 package search
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"syscall"
 
 	"github.com/alecthomas/kong"
@@ -198,12 +196,13 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 	if c.JSON {
 		launch.Stdout = a.Stderr
 	}
+	progress := &progress{app: a, isBrief: c.isBrief(a), mayQueue: launcher.Slurm}
 	return trials.New(a.Ctx, state, trials.Options{
 		Daemon: client, Journal: journal, Logbook: c.logbook, SharesDaemon: !a.StartsDaemon(),
 		Launch: launch, Short: c.short.study, Excluded: c.Exclude, Baseline: c.statedBaseline(launcher),
 		Limits:   trials.Limits{Runs: c.MaxRuns, MinRuns: c.MinRuns, Parallel: c.Parallel, USD: c.maxCostUSD()},
 		Note:     oneLineNotes(a),
-		Recorded: func(state *karasuv1.SearchState, step int) { noteStep(a, state, step) },
+		Starting: progress.starting, Recorded: progress.recorded,
 		Move: func(ctx context.Context, allocated *wrapper.Launcher) (*wrapper.Launcher, error) {
 			uninterrupted := *a
 			uninterrupted.Ctx = ctx
@@ -280,23 +279,6 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 	if !launcher.Stoppable && !launcher.Slurm {
 		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")
 	}
-}
-
-// noteStep shows a trial's result and the best configuration so far.
-func noteStep(a *cmdutil.App, state *karasuv1.SearchState, index int) {
-	var line bytes.Buffer
-	printStep(&line, state, index)
-	text := "r" + strings.TrimPrefix(strings.TrimSpace(line.String()), "R")
-	config, value := bestStep(state)
-	ranOn := report.Configuration(state.GetSteps()[index].GetRun().GetConfiguration())
-	hasOneBest := !report.Several(state.GetSettings().GetObjective()) && !isStudy(state.GetSettings())
-	if config != report.Unknown && config != ranOn && hasOneBest {
-		text += fmt.Sprintf("; the best so far is %s at %s", config, value)
-		if undercutsIncumbent(state, state.GetSteps()[index]) {
-			text += ", " + allowance(state.GetSettings())
-		}
-	}
-	a.Note("%s", text)
 }
 
 func oneLineNotes(a *cmdutil.App) func(format string, args ...any) {

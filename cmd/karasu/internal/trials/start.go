@@ -119,5 +119,5 @@ func (r *Runner) announce(t *trial, stopAfter float64) {
 	if stopAfter > 0 && stopAfter < longestShownSeconds {
 		text += "; it is stopped after " + report.Seconds(stopAfter)
 	}
-	r.Note("%s", text)
+	r.Starting(text)
 }

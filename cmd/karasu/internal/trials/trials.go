@@ -47,6 +47,8 @@ type Options struct {
 	// Note receives progress messages. Recorded is called with the index of each step that a trial adds.
 	Note     func(format string, args ...any)
 	Recorded func(state *karasuv1.SearchState, step int)
+	// Starting receives the description of each trial that is about to start.
+	Starting func(description string)
 	// Move is called when the first trial of a Slurm job has settled its machine type. It starts the
 	// search again if that has another, and returns the launcher to continue with.
 	Move func(context.Context, *wrapper.Launcher) (*wrapper.Launcher, error)

@@ -1,0 +1,55 @@
+package search
+
+import (
+	"time"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// quickTrial is the longest that a person is expected to wait without being told for what.
+const quickTrial = 10 * time.Second
+
+// isBrief reports whether a person sees both the progress and the result, which then does not repeat the trials.
+// Scripts may read a redirected result, so that keeps all its lines and tables.
+func (c searchRunCmd) isBrief(a *cmdutil.App) bool {
+	return !c.JSON && cmdutil.IsTerminal(a.Stdout) && cmdutil.IsTerminal(a.Stderr)
+}
+
+// progress reports the trials of a search on standard error.
+type progress struct {
+	app     *cmdutil.App
+	isBrief bool
+	// mayQueue is true if a quick trial says nothing about the wait for the next one.
+	mayQueue bool
+
+	started  time.Time
+	wasQuick bool
+}
+
+// starting announces a trial. A brief search omits that after a quick one, since the result will follow at once.
+func (p *progress) starting(description string) {
+	expectsWait := p.mayQueue || !p.wasQuick
+	if expectsWait || !p.isBrief {
+		p.app.Note("%s", cmdutil.OneLine(description))
+	}
+	p.started, p.wasQuick = p.app.Now(), false
+}
+
+// recorded shows a trial's result.
+func (p *progress) recorded(state *karasuv1.SearchState, index int) {
+	p.wasQuick = p.app.Now().Sub(p.started) < quickTrial
+	measured := describeStep(state, state.GetSteps()[index])
+	if !p.isBrief {
+		// The final table ranks the runs with hindsight, and could contradict a rank that is stated now.
+		p.app.Note("run %d: %s", index+1, measured)
+		return
+	}
+	number := 0
+	for _, step := range state.GetSteps()[:index+1] {
+		if step.GetRun().GetTrial() {
+			number++
+		}
+	}
+	p.app.Note("trial %d: %s%s", number, measured, describeRank(state, index))
+}
