@@ -103,5 +103,18 @@ func summary(res *karasuv1.FinishRunResponse) string {
 	if note := run.GetNote(); note != "" {
 		text += " (" + note + ")"
 	}
-	return text + ". " + report.SavingsHeadline(res.GetTuning().GetSavings())
+	return text + ". " + briefSavings(res.GetTuning().GetSavings())
+}
+
+// briefSavings states an amount only if it exceeds the noise. karasu tune status has its range and its caveats.
+func briefSavings(s *karasuv1.RealisedSavings) string {
+	const details = "See: karasu tune status"
+	usd, runs := s.GetSavedUsd(), report.Counted(s.GetRuns()-s.GetUnpricedRuns(), "run")
+	switch {
+	case usd > s.GetMarginUsd():
+		return fmt.Sprintf("Tuning has saved about %s in %s. %s", report.Dollars(usd), runs, details)
+	case -usd > s.GetMarginUsd():
+		return fmt.Sprintf("Tuning has cost about %s extra in %s. %s", report.Dollars(-usd), runs, details)
+	}
+	return details
 }

@@ -38,7 +38,8 @@ func testStatedSize(t *testing.T, u *slurmUser) {
 func testSeveralPartitions(t *testing.T, u *slurmUser) {
 	u.script("#SBATCH -N1 -n2 -p small", "sleep $((24 / SLURM_NTASKS))")
 	u.search("--target 8s --configs 1xsmall,4xwide --min-runs 2 -- sbatch md.sh").ends(0, "karasu run --job md --vary-machine-type -- ")
-	u.begin("run --job md --vary-machine-type -- sbatch md.sh").ends(0, "md on 4xwide", "0 missed deadlines")
+	u.begin("run --job md --vary-machine-type -- sbatch md.sh").ends(0, "md on 4xwide")
+	u.begin("tune status --job md").ends(0, "0 missed deadlines")
 	if options := u.must("recommend", "--job", "md", "--format", "sbatch"); !strings.Contains(options, "--nodes=4 --ntasks=8 --partition=wide") {
 		t.Errorf("recommend prints %s", options)
 	}
@@ -87,6 +88,7 @@ func testTimeLimit(_ *testing.T, u *slurmUser) {
 	u.script("#SBATCH --nodes=1 --time=1", "sleep $((${1:-20} / SLURM_JOB_NUM_NODES))")
 	u.search("--nodes 1,4 --input 1GB --max-runs 1 -- sbatch md.sh").ends(0, "Best: 1xbatch")
 	u.begin("run --job md --input 5GB --dry-run -- sbatch md.sh").ends(0, "md on 4xbatch", "time limit of 1m0s")
-	u.begin("run --job md --input 1GB -- sbatch md.sh 200").ends(143, "md on 1xbatch", "TIMEOUT", "1 failure")
+	u.begin("run --job md --input 1GB -- sbatch md.sh 200").ends(143, "md on 1xbatch", "TIMEOUT")
+	u.begin("tune status --job md").ends(0, "1 failure")
 	u.begin("run --job md --input 1GB --dry-run -- sbatch md.sh").ends(0, "md on 4xbatch", "ran out of time")
 }

@@ -214,7 +214,8 @@ func testProduction(t *testing.T, u *slurmUser) {
 	u.script("#SBATCH --nodes=2", "sleep $((32 / SLURM_JOB_NUM_NODES / SLURM_JOB_NUM_NODES + 2))")
 	u.search("--nodes 2,8,16 --min-runs 3 --no-stoppable --target 9s -- sbatch md.sh").ends(0, "Best: 8xbatch", "sbatch --nodes 8 md.sh")
 	u.begin("run --job md --dry-run -- sbatch --wait -N {nodes} md.sh").ends(0, "sbatch --wait --nodes 8 md.sh")
-	u.begin("run --job md -- sbatch --wait --begin=now+12 md.sh").ends(0, "is pending", "0 missed deadlines")
+	u.begin("run --job md -- sbatch --wait --begin=now+12 md.sh").ends(0, "is pending")
+	u.begin("tune status --job md").ends(0, "0 missed deadlines")
 	var list struct{ Runs []storedRun }
 	u.query(&list, "runs", "list")
 	if runs := u.hasRuns(strings.Fields(strings.Repeat("ok ", max(len(list.Runs), 4)))...); runs[len(runs)-1].Configuration.ScaleOut != 8 {
