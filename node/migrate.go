@@ -7,10 +7,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/atomicfile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -67,7 +67,7 @@ func (a *App) backUpBeforeRewrite(ctx context.Context, db *private.DB) error {
 	return atomicfile.Stream(file, func(w io.Writer) error { return a.writeBackup(ctx, w, nil, db.Backup) })
 }
 
-var notInFileName = regexp.MustCompile(`[^\w.+-]`)
+var notInFileName = lazyregexp.New(`[^\w.+-]`)
 
 // backUpUnmigrated writes a backup that the previous version can restore. The commons must be open.
 func (a *App) backUpUnmigrated(ctx context.Context, o private.Options) error {

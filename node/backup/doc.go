@@ -19,10 +19,11 @@ package backup
 import (
 	"errors"
 	"io/fs"
-	"regexp"
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // Format is the version of the format that is written, and the highest that is read.
@@ -71,7 +72,7 @@ const (
 )
 
 // fileName is what a file may be called: no folders, nothing hidden.
-var fileName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
+var fileName = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
 
 // ValidFileName reports whether name is a plain file name, as those of Karasu's own files are.
 func ValidFileName(name string) bool { return fileName.MatchString(name) }

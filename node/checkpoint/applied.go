@@ -1,10 +1,10 @@
 package checkpoint
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 )
@@ -15,7 +15,7 @@ const stepPrefix = "karasu step "
 
 // checkpointLocation matches the paths and tables that generated code writes, and captures the
 // stage's number. It identifies SQL, and the code of releases up to 0.4.0, which name no stages.
-var checkpointLocation = regexp.MustCompile(`_[0-9a-f]{6}/run-[\w-]+/stage-(\d+)$|(?:^|\.)karasu_\w+_[0-9a-f]{6}_(\d+)_\w+$`)
+var checkpointLocation = lazyregexp.New(`_[0-9a-f]{6}/run-[\w-]+/stage-(\d+)$|(?:^|\.)karasu_\w+_[0-9a-f]{6}_(\d+)_\w+$`)
 
 // applied is the generated code that a run already had.
 type applied struct {

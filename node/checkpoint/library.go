@@ -3,18 +3,18 @@ package checkpoint
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
 var (
 	// jvmSite matches a call site such as "flatMap at ALS.scala:1782", and captures its line.
-	jvmSite = regexp.MustCompile(`^\w+ at (\w+\.(?:scala|java):\d+)$`)
+	jvmSite = lazyregexp.New(`^\w+ at (\w+\.(?:scala|java):\d+)$`)
 	// libraryFrame matches a stack frame of a library that starts Spark jobs of its own.
-	libraryFrame = regexp.MustCompile(`(?m)^(?:org\.apache\.spark\.(?:ml|mllib|graphx)|org\.apache\.hudi|org\.graphframes|ml\.dmlc|com\.johnsnowlabs|com\.microsoft\.azure\.synapse)\.`)
+	libraryFrame = lazyregexp.New(`(?m)^(?:org\.apache\.spark\.(?:ml|mllib|graphx)|org\.apache\.hudi|org\.graphframes|ml\.dmlc|com\.johnsnowlabs|com\.microsoft\.azure\.synapse)\.`)
 )
 
 // siteOf is the call site of a stage or, if Spark started it on another thread, that of its query.

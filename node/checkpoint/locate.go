@@ -3,18 +3,18 @@ package checkpoint
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
 // internalSite matches call sites inside the JVM or Spark, which users cannot find in their code.
-var internalSite = regexp.MustCompile(` at (<unknown>|(\w*AccessorImpl|DirectMethodHandleAccessor|CompletableFuture|FutureTask|ThreadPoolExecutor|Thread)\.java|(PythonRDD|SparkHadoopWriter)\.scala)`)
+var internalSite = lazyregexp.New(` at (<unknown>|(\w*AccessorImpl|DirectMethodHandleAccessor|CompletableFuture|FutureTask|ThreadPoolExecutor|Thread)\.java|(PythonRDD|SparkHadoopWriter)\.scala)`)
 
 // findable returns a call site or query name, or "" if it does not point into the user's code.
 func findable(site string) string {
@@ -82,7 +82,7 @@ func (j *jobGraph) columns(s model.Stage) (columns, later []string) {
 }
 
 // plainColumn excludes names that need escaping, and Spark's own, such as _w0.
-var plainColumn = regexp.MustCompile(`^\pL[\pL\pN_ -]*$`)
+var plainColumn = lazyregexp.New(`^\pL[\pL\pN_ -]*$`)
 
 // selectable reports whether code can select the columns by name.
 func selectable(columns []string) bool {

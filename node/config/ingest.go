@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/BurntSushi/toml"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/formats"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 )
@@ -151,7 +151,7 @@ func entryLine(raw []byte, table string, index int, field string) int {
 	return header
 }
 
-var tomlHeader = regexp.MustCompile(`^\s*(\[\[?)\s*([^\]]*?)\s*(\]\]?)\s*(#.*)?$`)
+var tomlHeader = lazyregexp.New(`^\s*(\[\[?)\s*([^\]]*?)\s*(\]\]?)\s*(#.*)?$`)
 
 func headerName(line string) (string, bool) {
 	m := tomlHeader.FindStringSubmatch(strings.TrimRight(line, "\r"))

@@ -3,18 +3,19 @@ package config
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/BurntSushi/toml"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // The TOML library tells wrong types in Go's terms and has no error to ask for the
 // parts.
 var (
-	tomlType  = regexp.MustCompile(`^toml: line (\d+) \(last key "([^"]*)"\): incompatible types: TOML value has type (\S+); destination has type (\S+)$`)
-	tomlTable = regexp.MustCompile(`^toml: line (\d+) \(last key "([^"]*)"\): type mismatch for \S+: expected (table) but found (\S+)$`)
-	slogLevel = regexp.MustCompile(`^slog: level string (".*"): `)
+	tomlType  = lazyregexp.New(`^toml: line (\d+) \(last key "([^"]*)"\): incompatible types: TOML value has type (\S+); destination has type (\S+)$`)
+	tomlTable = lazyregexp.New(`^toml: line (\d+) \(last key "([^"]*)"\): type mismatch for \S+: expected (table) but found (\S+)$`)
+	slogLevel = lazyregexp.New(`^slog: level string (".*"): `)
 )
 
 // tomlProblem says what is wrong with a file, for after its name: ":3: share.policy

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // WebConfig enables the web page that a team shares through a reverse proxy.
@@ -17,7 +18,7 @@ type WebConfig struct {
 	URL string `toml:"url"`
 }
 
-var webURL = regexp.MustCompile(`^https?://[\w.:\[\]-]+(/[\w-][\w.-]*)*/?$`)
+var webURL = lazyregexp.New(`^https?://[\w.:\[\]-]+(/[\w-][\w.-]*)*/?$`)
 
 // PublicURL returns URL with its host as browsers send it, and a path that ends in a slash.
 func (c WebConfig) PublicURL() (*url.URL, error) {

@@ -1,14 +1,15 @@
 package p2p
 
 import (
-	"regexp"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // userAgent matches what a Karasu node calls itself, and captures its release.
-var userAgent = regexp.MustCompile(`^karasu/([ -~]{1,64})$`)
+var userAgent = lazyregexp.New(`^karasu/([ -~]{1,64})$`)
 
 // Contact is the last contact with a peer. It is the zero value if none is remembered.
 type Contact struct {

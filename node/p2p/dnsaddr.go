@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,8 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	madns "github.com/multiformats/go-multiaddr-dns"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // ErrNoHubs means that DNS answered the lookup of a community name, but listed no hub.
@@ -38,7 +39,7 @@ const (
 
 // hostName matches a DNS name of at least two labels whose last label begins with a letter. These rules
 // keep a mistyped word or an IP address from being treated as a name.
-var hostName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+var hostName = lazyregexp.New(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 // ParseName parses a community name, which is a DNS name that lists hubs. It accepts the forms
 // karasu.example.org and /dnsaddr/karasu.example.org, and returns the host name in lower case.

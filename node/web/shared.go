@@ -11,13 +11,13 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"connectrpc.com/connect"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/door"
 	"github.com/karasu-project/karasu/node/internal/onbehalf"
@@ -33,7 +33,7 @@ const (
 )
 
 // tokenText is what fits into a header and a cookie.
-var tokenText = regexp.MustCompile(`^[!-~]{1,1000}$`)
+var tokenText = lazyregexp.New(`^[!-~]{1,1000}$`)
 
 // shared serves one daemon's pages to a team. Every API request carries the visitor's token, so
 // the daemon enforces its scopes, expiry and revocation.

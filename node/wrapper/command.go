@@ -2,10 +2,10 @@ package wrapper
 
 import (
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -79,16 +79,16 @@ func isSubmit(program string) bool {
 
 // prefixWords matches the arguments of each program that runs another as the same user, in the
 // same folder. The options of env are missing because they change where Spark finds its settings.
-var prefixWords = map[string]*regexp.Regexp{
-	"env": regexp.MustCompile(`^\w+=`), "nohup": regexp.MustCompile(`^--$`), "timeout": regexp.MustCompile(`^(-.*|[\d.]+[smhd]?|[A-Z]+\d?)$`),
+var prefixWords = map[string]*lazyregexp.Regexp{
+	"env": lazyregexp.New(`^\w+=`), "nohup": lazyregexp.New(`^--$`), "timeout": lazyregexp.New(`^(-.*|[\d.]+[smhd]?|[A-Z]+\d?)$`),
 	"nice": optionOrNumber, "ionice": optionOrNumber, "time": optionOrNumber, "stdbuf": optionOrNumber,
 }
 
-var optionOrNumber = regexp.MustCompile(`^(-.*|\d+)$`)
+var optionOrNumber = lazyregexp.New(`^(-.*|\d+)$`)
 
 // splitPrefix separates programs such as timeout, with their arguments, from the one that they run.
 func splitPrefix(argv []string) (prefix, program []string) {
-	var own *regexp.Regexp
+	var own *lazyregexp.Regexp
 	for i, word := range argv {
 		if own != nil && own.MatchString(word) {
 			continue

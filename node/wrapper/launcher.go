@@ -7,10 +7,10 @@ import (
 	"maps"
 	"math"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/platform"
@@ -173,7 +173,7 @@ func (s *submit) shapeSettings(shape model.ExecutorShape) map[string]string {
 }
 
 // overheadKey matches the properties that set an executor's overhead, its factor or its minimum.
-var overheadKey = regexp.MustCompile(`^spark\.(executor|yarn\.executor|kubernetes|emr-serverless)\.(memoryOverhead(Factor)?|minMemoryOverhead)$`)
+var overheadKey = lazyregexp.New(`^spark\.(executor|yarn\.executor|kubernetes|emr-serverless)\.(memoryOverhead(Factor)?|minMemoryOverhead)$`)
 
 // statesOverhead reports whether the command or Spark's defaults file has chosen the overhead.
 func (s *submit) statesOverhead() bool {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model/spelling"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -61,7 +61,7 @@ func hasPlaceholders(argv []string) bool {
 	return template(argv).hasNodes() || template(argv).hasType()
 }
 
-var bracedWord = regexp.MustCompile(`\$?\{ *([\w-]+) *\}`)
+var bracedWord = lazyregexp.New(`\$?\{ *([\w-]+) *\}`)
 
 // placeholderNames maps likely names for a placeholder to the right one.
 var placeholderNames = map[string]string{

@@ -3,10 +3,10 @@ package wrapper
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -23,10 +23,10 @@ type plainCommand struct {
 }
 
 var (
-	mentionsSubmission = regexp.MustCompile(`(^|[\s;&|(/'"])(sbatch|salloc)\s`)
-	mentionsSrun       = regexp.MustCompile(`(^|[\s;&|(/'"])srun\s`)
+	mentionsSubmission = lazyregexp.New(`(^|[\s;&|(/'"])(sbatch|salloc)\s`)
+	mentionsSrun       = lazyregexp.New(`(^|[\s;&|(/'"])srun\s`)
 	// ceiling matches a size that is passed as the maximum of an autoscaler.
-	ceiling = regexp.MustCompile(`(?i)max(imum)?[-_]?(executors|workers|nodes)["':= ]+\{nodes\}`)
+	ceiling = lazyregexp.New(`(?i)max(imum)?[-_]?(executors|workers|nodes)["':= ]+\{nodes\}`)
 )
 
 func newPlainCommand(words []string, site Site, getenv func(string) string) plainCommand {

@@ -2,11 +2,11 @@ package wrapper
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -58,7 +58,7 @@ func (c *slurmCommand) readsNodes() bool {
 }
 
 // variableCount matches a launcher that takes its number of nodes or ranks from a variable, as in srun -N $N.
-var variableCount = regexp.MustCompile(`(\b(srun|mpirun|mpiexec)\b.* -(N|n|np)|--(n?nodes|ntasks|num[_-](nodes|machines)))[= ]*["']?\$`)
+var variableCount = lazyregexp.New(`(\b(srun|mpirun|mpiexec)\b.* -(N|n|np)|--(n?nodes|ntasks|num[_-](nodes|machines)))[= ]*["']?\$`)
 
 // isSingleProcess reports whether the job asks for one process, and shows no way to start more on other nodes.
 func (c *slurmCommand) isSingleProcess(unit slurm.Unit, node catalog.Partition) bool {

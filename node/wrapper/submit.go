@@ -5,11 +5,11 @@ import (
 	"maps"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -172,7 +172,7 @@ func (s *submit) resize(c *karasuv1.Configuration) []*karasuv1.SizingSetting {
 }
 
 // memorySetting matches all that the daemon may add to a command line.
-var memorySetting = regexp.MustCompile(`^spark\.(executor\.(memory|memoryOverhead|pyspark\.memory)|memory\.offHeap\.size)=\d{1,9}[mg]$`)
+var memorySetting = lazyregexp.New(`^spark\.(executor\.(memory|memoryOverhead|pyspark\.memory)|memory\.offHeap\.size)=\d{1,9}[mg]$`)
 
 // adopt takes the memory of an answer. Without any, as when the answer is a cached one, the
 // executors are the user's own.

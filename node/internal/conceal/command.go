@@ -5,9 +5,10 @@ package conceal
 import (
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 const hashPrefix = "sha256:"
@@ -33,9 +34,9 @@ func IsHash(words []string) bool { return len(words) == 1 && strings.HasPrefix(w
 const secretName = `(?i:secret|passw(?:or)?d|token|credentials?|(?:access|api|secret|account)[._-]?key)`
 
 var (
-	secretValue  = regexp.MustCompile(`(` + secretName + `=|-` + secretName + ` +)\S+`)
-	secretOption = regexp.MustCompile(`^-[\w.-]*` + secretName + `$`)
-	urlPassword  = regexp.MustCompile(`(://[^/:@\s]+:)[^/@\s]+@`)
+	secretValue  = lazyregexp.New(`(` + secretName + `=|-` + secretName + ` +)\S+`)
+	secretOption = lazyregexp.New(`^-[\w.-]*` + secretName + `$`)
+	urlPassword  = lazyregexp.New(`(://[^/:@\s]+:)[^/@\s]+@`)
 )
 
 // Masked returns a command line in which some values that look like credentials are masked. It protects little,

@@ -1,10 +1,10 @@
 package definition
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 )
@@ -17,7 +17,7 @@ func (l *layout) replication(root value) (n int) {
 	return n
 }
 
-var deployMode = regexp.MustCompile(`(?i)--deploy-mode|spark\.submit\.deployMode|--master|spark\.master`)
+var deployMode = lazyregexp.New(`(?i)--deploy-mode|spark\.submit\.deployMode|--master|spark\.master`)
 
 // inClusterMode reports whether a driver runs on one of the workers.
 func inClusterMode(root value) bool {
@@ -143,7 +143,7 @@ func (l *layout) dataproc(root value) {
 }
 
 // parameterName matches the names of template parameters. Any other text is not quoted, since it may be a secret.
-var parameterName = regexp.MustCompile(`^[A-Z_][A-Z0-9_]{0,39}$`)
+var parameterName = lazyregexp.New(`^[A-Z_][A-Z0-9_]{0,39}$`)
 
 // dataprocParameters finds a workflow template's parameter that replaces a number of workers.
 func (l *layout) dataprocParameters(template value) {

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/platform"
 )
 
@@ -108,7 +108,7 @@ func locate(source string, start int, text string) int {
 	return 0
 }
 
-var errorLine = regexp.MustCompile(`line \d+`)
+var errorLine = lazyregexp.New(`line \d+`)
 
 // parse reads the documents of a source, of which there is at least one. Its errors do not repeat
 // the parsers', which quote the source.

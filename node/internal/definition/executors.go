@@ -3,10 +3,10 @@ package definition
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/platform"
@@ -26,7 +26,7 @@ const (
 	anyExecutor = "exec-1c-1g"
 )
 
-var plainSize = regexp.MustCompile(`(?i)^\s*\d+(?:\.\d+)?(?:[kmgt]i?b?|b)?\s*$`)
+var plainSize = lazyregexp.New(`(?i)^\s*\d+(?:\.\d+)?(?:[kmgt]i?b?|b)?\s*$`)
 
 // properties holds the places that set each Spark property, in order of precedence.
 type properties map[string][]value
@@ -149,7 +149,7 @@ func (l *layout) sparkApplication(root value) {
 	l.executors(p.addAll(spec.get("sparkConf")), defaults)
 }
 
-var submitOption = regexp.MustCompile(`(?:^|\s)--(?:conf[\s=]+['"]?([\w.-]+)=|(num-executors|executor-cores|executor-memory)[\s=]+)['"]?([^\s'"]+)`)
+var submitOption = lazyregexp.New(`(?:^|\s)--(?:conf[\s=]+['"]?([\w.-]+)=|(num-executors|executor-cores|executor-memory)[\s=]+)['"]?([^\s'"]+)`)
 
 // emrServerless reads a StartJobRun request.
 func (l *layout) emrServerless(root value) {

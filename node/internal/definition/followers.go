@@ -2,10 +2,11 @@ package definition
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // maxFollowers bounds the work for one definition. An EMR cluster has at most 256 steps.
@@ -20,24 +21,24 @@ type follower struct {
 
 var (
 	// executorCount matches the settings that count a cluster's executors.
-	executorCount = regexp.MustCompile(`--num-executors|spark\.executor\.instances|spark\.dynamicAllocation\.(?:min|max|initial)Executors`)
+	executorCount = lazyregexp.New(`--num-executors|spark\.executor\.instances|spark\.dynamicAllocation\.(?:min|max|initial)Executors`)
 	// gangSize matches the number of pods that YuniKorn, Volcano, Kueue and the coscheduling
 	// plug-in start together.
-	gangSize = regexp.MustCompile(`minMember|pod-group-total-count|pod-group\.scheduling\.sigs\.k8s\.io/min-available`)
+	gangSize = lazyregexp.New(`minMember|pod-group-total-count|pod-group\.scheduling\.sigs\.k8s\.io/min-available`)
 	// clusterTotal and gangTotal match sums over all executors, which also depend on their shape.
-	clusterTotal = regexp.MustCompile(`--total-executor-cores|spark\.cores\.max`)
-	gangTotal    = regexp.MustCompile(`minResources`)
+	clusterTotal = lazyregexp.New(`--total-executor-cores|spark\.cores\.max`)
+	gangTotal    = lazyregexp.New(`minResources`)
 	// programCount matches the names by which programs are commonly told the size of their cluster.
-	programCount = regexp.MustCompile(`(?i)(?:num|\bn)[-_]?(?:executors|workers|nodes)|(?:executor|worker|node)[-_]?count|world[-_]?size`)
+	programCount = lazyregexp.New(`(?i)(?:num|\bn)[-_]?(?:executors|workers|nodes)|(?:executor|worker|node)[-_]?count|world[-_]?size`)
 
 	// assigned matches what follows a setting's name in a command line or in embedded JSON or YAML.
-	assigned = regexp.MustCompile(`^["']?(?:\s*[=:]\s*|\s+)["']?([^\s"',;}\]]+)`)
+	assigned = lazyregexp.New(`^["']?(?:\s*[=:]\s*|\s+)["']?([^\s"',;}\]]+)`)
 )
 
 // mentions returns the values of the settings that a pattern names, wherever they stand: under a
 // key, within a string, or as the next word of a list. Each value's key is the setting's name.
 // A name without a value yields an absent value.
-func (v value) mentions(name *regexp.Regexp) (out []value) {
+func (v value) mentions(name *lazyregexp.Regexp) (out []value) {
 	add := func(key string, setting value) {
 		setting.key = key
 		out = append(out, setting)

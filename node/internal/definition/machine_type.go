@@ -2,9 +2,9 @@ package definition
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 )
@@ -68,9 +68,9 @@ func (l *layout) replacement(name string) (spelled, obstacle string) {
 var (
 	// interchangeable matches families that can replace each other if they agree in the submatches:
 	// the letters for Arm processors and for local disks.
-	interchangeable = regexp.MustCompile(`^(?:[cmr][5-9](?:(g)|[ai])?(d?)\.\d*xlarge|(?:n1|n2|n2d|e2)-(?:standard|highmem)-\d+|Standard_[DE]\d+(?:(p)|a)?(d?)s_v[45])$`)
+	interchangeable = lazyregexp.New(`^(?:[cmr][5-9](?:(g)|[ai])?(d?)\.\d*xlarge|(?:n1|n2|n2d|e2)-(?:standard|highmem)-\d+|Standard_[DE]\d+(?:(p)|a)?(d?)s_v[45])$`)
 	// implicitDisk matches Azure's families that have a local disk without the letter for it.
-	implicitDisk = regexp.MustCompile(`^(Standard_[DE]\d+a)(s_v4)$`)
+	implicitDisk = lazyregexp.New(`^(Standard_[DE]\d+a)(s_v4)$`)
 )
 
 // hardware returns a key that interchangeable machine types of one cloud share, or "".

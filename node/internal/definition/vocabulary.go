@@ -1,9 +1,10 @@
 package definition
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // vocabulary lists the settings of a platform that are known not to depend on the workers'
@@ -76,15 +77,15 @@ var dataprocSettings = &vocabulary{
 var (
 	// independentProperty matches properties about names, logs, catalogs, storage and SQL. Dataproc
 	// prefixes a property with its file, as in spark:spark.app.name.
-	independentProperty = regexp.MustCompile(`^(?:[\w-]+:)?(?:spark\.(?:hadoop\.)?)?(?:` +
+	independentProperty = lazyregexp.New(`^(?:[\w-]+:)?(?:spark\.(?:hadoop\.)?)?(?:` +
 		`(?:karasu|app|eventLog|history|ui|sql|jars|submit|serializer|master|hive|javax\.jdo|fs|delta|databricks\.delta|network)(?:\.|$)|` +
 		`dfs\.replication$|maximizeResourceAllocation$|dynamicAllocation\.enabled$|yarn\.maxAppAttempts$)`)
 	// independentOptions are those of spark-submit, apart from --conf. Each takes a value.
 	independentOptions = []string{"--master", "--deploy-mode", "--class", "--name", "--jars", "--packages", "--repositories", "--py-files", "--files", "--archives", "--queue"}
 	// hardwareWord matches text that was probably chosen for a machine type.
-	hardwareWord = regexp.MustCompile(`(?i)memory|heap|xmx|cores|cpu|gpu|thread|executor|photon|nvme|xlarge|Standard_[A-Z]|-(?:standard|highmem)-\d`)
+	hardwareWord = lazyregexp.New(`(?i)memory|heap|xmx|cores|cpu|gpu|thread|executor|photon|nvme|xlarge|Standard_[A-Z]|-(?:standard|highmem)-\d`)
 	// settingName matches keys that are safe to quote, since they do not look like secrets.
-	settingName = regexp.MustCompile(`^[A-Za-z_.:-]{1,64}$`)
+	settingName = lazyregexp.New(`^[A-Za-z_.:-]{1,64}$`)
 )
 
 // firstUnknown returns the first setting of a section that may depend on the machine type.

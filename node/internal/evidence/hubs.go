@@ -3,11 +3,11 @@ package evidence
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jsonfile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -38,7 +38,7 @@ type hubLists struct {
 	Overridden []entry `json:"overridden,omitempty"`
 }
 
-var pseudonymPattern = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+var pseudonymPattern = lazyregexp.New(`^[0-9a-f]{8,64}$`)
 
 // Announced returns the entries that this node tells its members.
 func (s *Service) Announced() []*karasuv1.HubExclusion { return *s.announced.Load() }

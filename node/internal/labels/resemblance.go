@@ -1,9 +1,9 @@
 package labels
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -28,7 +28,7 @@ func (p Program) mayHaveAlias() bool {
 	return !model.IsFallbackAlgorithm(p.Algorithm) && !strings.Contains(p.Algorithm, "/")
 }
 
-var leadingZeros = regexp.MustCompile(`([a-z])0+(\d)`)
+var leadingZeros = lazyregexp.New(`([a-z])0+(\d)`)
 
 func withoutLeadingZeros(name string) string { return leadingZeros.ReplaceAllString(name, "$1$2") }
 

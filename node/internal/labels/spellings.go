@@ -2,9 +2,9 @@ package labels
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -20,12 +20,12 @@ const (
 var (
 	libraries = setOf("catboost lightgbm xgboost")
 
-	shortVersion = regexp.MustCompile(`^v?\d[\d.-]*$`)
+	shortVersion = lazyregexp.New(`^v?\d[\d.-]*$`)
 	// fullVersion has three parts, which no model or query has in its name.
-	fullVersion = regexp.MustCompile(`-v?\d+\.\d+\.\d+$`)
+	fullVersion = lazyregexp.New(`-v?\d+\.\d+\.\d+$`)
 	// module is the name of an environment module: a program, a version such as 2021.3, 3.0b6 or 2aug2023, and
 	// perhaps a toolchain. Any other word may name another program, as in wrf-4.5-chem.
-	module = regexp.MustCompile(`^(.+?)-v?\d[a-z\d.]*(?:-\d[\d.]*)*(?:-(?:` + toolchains + `)(?:[-.\d].*)?)?$`)
+	module = lazyregexp.New(`^(.+?)-v?\d[a-z\d.]*(?:-\d[\d.]*)*(?:-(?:` + toolchains + `)(?:[-.\d].*)?)?$`)
 )
 
 func setOf(names string) map[string]bool {

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
@@ -145,9 +145,9 @@ func parseNodeGroup(line string) (g nodeGroup, ok bool) {
 }
 
 // parenthesized matches the sockets in generic resources such as "gpu:a100:4(S:0,1),tmpfs:100G".
-var parenthesized = regexp.MustCompile(`\([^)]*\)`)
+var parenthesized = lazyregexp.New(`\([^)]*\)`)
 
-var gpuModel = regexp.MustCompile(`\bgpu:([^:,()]+):\d`)
+var gpuModel = lazyregexp.New(`\bgpu:([^:,()]+):\d`)
 
 func countGPUs(resources string) (gpus int) {
 	for resource := range strings.SplitSeq(parenthesized.ReplaceAllString(resources, ""), ",") {
@@ -167,7 +167,7 @@ func KindName(partition string, cpus, gpus int) string {
 	return fmt.Sprintf("%s.%dc%dg", partition, cpus, gpus)
 }
 
-var kindSuffix = regexp.MustCompile(`\.\d+c(\d+g)?$`)
+var kindSuffix = lazyregexp.New(`\.\d+c(\d+g)?$`)
 
 // PartitionOfKind reverses [KindName], and returns any other name unchanged.
 func PartitionOfKind(name string) string { return kindSuffix.ReplaceAllString(name, "") }

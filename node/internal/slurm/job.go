@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 var (
@@ -34,7 +36,7 @@ type Job struct {
 func (j *Job) Batch() bool { return j.Tag == "" }
 
 // receipt matches the line that sbatch prints for a job, without and with --parsable.
-var receipt = regexp.MustCompile(`^(?:Submitted batch job (\d+)(?: on cluster \S+)?|(\d+)(?:;\S+)?)$`)
+var receipt = lazyregexp.New(`^(?:Submitted batch job (\d+)(?: on cluster \S+)?|(\d+)(?:;\S+)?)$`)
 
 // SubmittedID returns the job ID in a line of sbatch's output, or "".
 func SubmittedID(line string) string {

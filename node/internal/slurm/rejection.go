@@ -2,23 +2,24 @@ package slurm
 
 import (
 	"context"
-	"regexp"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // submissionLimit matches what Slurm prints if a user, account or group has too many jobs in the queue.
-var submissionLimit = regexp.MustCompile(`(Max|Grp)SubmitJob`)
+var submissionLimit = lazyregexp.New(`(Max|Grp)SubmitJob`)
 
 // AtSubmissionLimit reports whether the error output of a rejected submission names a limit on queued jobs.
 func AtSubmissionLimit(printed string) bool { return submissionLimit.MatchString(printed) }
 
 // refusedRequest matches the errors of sbatch after which no job exists. After a timeout, one may.
-var refusedRequest = regexp.MustCompile(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors)`)
+var refusedRequest = lazyregexp.New(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors)`)
 
 // RefusedRequest reports whether the error output of sbatch says that the job may not have its resources.
 func RefusedRequest(printed string) bool { return refusedRequest.MatchString(printed) }
 
 // lostController matches the errors of Slurm's src/common/slurm_errno.c that are about reaching the controller, and not about the job.
-var lostController = regexp.MustCompile(`Unable to contact slurm controller|Socket timed out on send/recv|Zero Bytes were transmitted|` +
+var lostController = lazyregexp.New(`Unable to contact slurm controller|Socket timed out on send/recv|Zero Bytes were transmitted|` +
 	`Communication connection failure|controller in standby mode|Controller is in standby mode|Rate limit exceeded`)
 
 // LostController reports whether the error output of a submission says that the controller did not answer.

@@ -1,9 +1,10 @@
 package slurm
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // State is a job's state, as squeue(1) lists them.
@@ -50,11 +51,11 @@ func (s Status) Ended() bool { return slices.Contains(finalStates, s.State) }
 
 // permanentReason matches the reasons of Slurm's src/common/job_state_reason.c that depend only on the
 // job's own request. Limits per user, account or group clear when other jobs end, unless the job [Job.ExceedsLimit].
-var permanentReason = regexp.MustCompile(`^(Partition(NodeLimit|TimeLimit|Config)|BadConstraints|DependencyNeverSatisfied|MaxMemPerLimit|` +
+var permanentReason = lazyregexp.New(`^(Partition(NodeLimit|TimeLimit|Config)|BadConstraints|DependencyNeverSatisfied|MaxMemPerLimit|` +
 	`Invalid(Account|QOS)|(Account|QOS)NotAllowed|QOSMin\w+|(QOS|Assoc)Max\w+Per(Job|Node)(Limit)?)$`)
 
 // anyPartition matches those that hold in all partitions. For a job that lists several, Slurm shows the reason of just one.
-var anyPartition = regexp.MustCompile(`^(DependencyNeverSatisfied|Invalid(Account|QOS))$`)
+var anyPartition = lazyregexp.New(`^(DependencyNeverSatisfied|Invalid(Account|QOS))$`)
 
 // CannotStart reports whether the job is pending for a reason that waiting does not change.
 func (s Status) CannotStart() bool {
@@ -86,7 +87,7 @@ func parseStatus(line string) (s Status, ok bool) {
 	return s, ok || !s.Ended() && fields[1] == "INVALID"
 }
 
-var elapsed = regexp.MustCompile(`^(?:(?:(\d{1,5})-)?(\d{1,2}):)?(\d{1,2}):(\d\d)$`)
+var elapsed = lazyregexp.New(`^(?:(?:(\d{1,5})-)?(\d{1,2}):)?(\d{1,2}):(\d\d)$`)
 
 // parseElapsed reads [[DAYS-]HOURS:]MINUTES:SECONDS.
 func parseElapsed(text string) (seconds float64, ok bool) {

@@ -2,10 +2,11 @@ package slurm
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 const (
@@ -57,7 +58,7 @@ func (j *Job) steps(ctx context.Context) (steps []step) {
 	}
 }
 
-var stepID = regexp.MustCompile(`^\d+(\.(?:(\d+)|\w+))?$`)
+var stepID = lazyregexp.New(`^\d+(\.(?:(\d+)|\w+))?$`)
 
 // parseSteps reads the lines that have [stepFormat].
 func parseSteps(lines []string) (steps []step) {

@@ -7,13 +7,13 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"fmt"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
 
 	"connectrpc.com/connect"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/jsonfile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -24,7 +24,7 @@ const (
 	maxValidSeconds = 10 * 366 * 24 * 3600
 )
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var validName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 type token struct {
 	Name    string      `json:"name"`

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
@@ -19,7 +19,7 @@ import (
 const memoryNote = "an executor ran out of memory"
 
 // lostNode matches the reasons that cluster managers give for an executor whose node went away.
-var lostNode = regexp.MustCompile(`(?i)decommission|preempt|spot instance|\*lost\* node|worker lost|node shutdown|deleted by a user`)
+var lostNode = lazyregexp.New(`(?i)decommission|preempt|spot instance|\*lost\* node|worker lost|node shutdown|deleted by a user`)
 
 // sparkContext is an imported run with its log, which may be empty.
 type sparkContext struct {

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/internal/percentile"
 	"github.com/karasu-project/karasu/store/ingest/internal/text"
@@ -205,7 +205,7 @@ func (u *use) add(subtasks []subtask, start, end int64) (seconds float64, err er
 }
 
 // podName matches the task managers of Flink's native Kubernetes mode.
-var podName = regexp.MustCompile(`-taskmanager-\d+-\d+$`)
+var podName = lazyregexp.New(`-taskmanager-\d+-\d+$`)
 
 // describe fills in the cluster, and one executor per host.
 func (u *use) describe(e *model.Execution) {

@@ -4,10 +4,10 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/internal/text"
 )
@@ -125,7 +125,7 @@ func (c *jobConf) get(names ...string) string {
 	return ""
 }
 
-var hadoopVersion = regexp.MustCompile(`hadoop(?:-mapreduce)?-([0-9]+\.[0-9]+[0-9A-Za-z.-]*?)(?:\.tar|/|$)`)
+var hadoopVersion = lazyregexp.New(`hadoop(?:-mapreduce)?-([0-9]+\.[0-9]+[0-9A-Za-z.-]*?)(?:\.tar|/|$)`)
 
 // version is told by the archive that the job ran from; most clusters name none.
 func (c *jobConf) version() string {

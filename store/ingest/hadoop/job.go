@@ -3,10 +3,10 @@ package hadoop
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -158,7 +158,7 @@ func (j *job) attemptEvent(kind string, e event, t *task) error {
 	return nil
 }
 
-var jobID = regexp.MustCompile(`job_([0-9]+)_([0-9]+)`)
+var jobID = lazyregexp.New(`job_([0-9]+)_([0-9]+)`)
 
 // application returns the resource manager's id of the job's application: the one
 // differs from the other in its first word.

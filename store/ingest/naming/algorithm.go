@@ -2,9 +2,10 @@ package naming
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // Recognised algorithms that plans and stages show.
@@ -37,7 +38,7 @@ var (
 		{"Execute MergeIntoHoodieTableCommand", "hudi-merge"}, {"org.apache.hudi.table.action.commit.SparkUpsertCommitActionExecutor", "hudi-merge"},
 		{"org.apache.hudi.table.action.deltacommit.SparkUpsertDeltaCommitActionExecutor", "hudi-merge"},
 	}
-	libraryClass = regexp.MustCompile(`^org\.(?:apache\.spark\.(?:ml|mllib|graphx)|graphframes)\.[a-z]+\.([A-Z]\w*?)(?:Classifier|Regressor|With[A-Z]+)?[.$]`)
+	libraryClass = lazyregexp.New(`^org\.(?:apache\.spark\.(?:ml|mllib|graphx)|graphframes)\.[a-z]+\.([A-Z]\w*?)(?:Classifier|Regressor|With[A-Z]+)?[.$]`)
 )
 
 // IsRecognised reports whether a label is in the vocabulary of algorithms that logs can show.

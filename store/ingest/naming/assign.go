@@ -3,10 +3,10 @@ package naming
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 )
@@ -20,7 +20,7 @@ func SharedName(job string) string {
 	return name
 }
 
-var idSuffix = regexp.MustCompile(`[-_]([a-z0-9]{5,12})$`)
+var idSuffix = lazyregexp.New(`[-_]([a-z0-9]{5,12})$`)
 
 // suffixOf returns the end of a name if that may be random. Without a digit, it must have the
 // length of Kubernetes' or Airflow's suffixes.

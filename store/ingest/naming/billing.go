@@ -3,10 +3,10 @@ package naming
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -51,8 +51,8 @@ func billing(e model.Execution, run model.Run) model.Billing {
 }
 
 var (
-	cpuQuantity = regexp.MustCompile(`^(\d{1,6}(?:\.\d+)?)(m?)$`)
-	sparkMemory = regexp.MustCompile(`^(\d{1,12})(?:([kmgt])b?)?$`)
+	cpuQuantity = lazyregexp.New(`^(\d{1,6}(?:\.\d+)?)(m?)$`)
+	sparkMemory = lazyregexp.New(`^(\d{1,12})(?:([kmgt])b?)?$`)
 )
 
 // cores parses a Kubernetes CPU quantity such as 2, 0.5 or 500m; 0 is unset.

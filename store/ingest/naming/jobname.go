@@ -3,21 +3,21 @@ package naming
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
 var (
 	// launcherName matches default names that shells and platforms give to any program.
-	launcherName = regexp.MustCompile(`(?i)^(?:|(?:py)?spark[ -]?shell|databricks shell|sparkr|sparklyr|sparksql(?:::.*)?|` +
+	launcherName = lazyregexp.New(`(?i)^(?:|(?:py)?spark[ -]?shell|databricks shell|sparkr|sparklyr|sparksql(?:::.*)?|` +
 		`livy-(?:session|batch).*|zeppelin|nativespark-.*|thrift jdbc/odbc server|spark connect server|arrow-spark|airflow-spark)$`)
 	// vagueName matches names that unrelated programs often share.
-	vagueName = regexp.MustCompile(`(?i)^(?:my|py)?[ _-]?(?:spark)?[ _-]?(?:|app|application|job|etl|main|default|session|untitled)$`)
+	vagueName = lazyregexp.New(`(?i)^(?:my|py)?[ _-]?(?:spark)?[ _-]?(?:|app|application|job|etl|main|default|session|untitled)$`)
 	// launcherClass matches main classes that run any program.
-	launcherClass = regexp.MustCompile(`^(?:org\.apache\.(?:spark\.(?:repl|deploy|sql)|livy|zeppelin|kyuubi)|com\.databricks|com\.amazonaws)\.`)
+	launcherClass = lazyregexp.New(`^(?:org\.apache\.(?:spark\.(?:repl|deploy|sql)|livy|zeppelin|kyuubi)|com\.databricks|com\.amazonaws)\.`)
 )
 
 // JobName infers the recurring job of an execution from that execution alone. It is the
@@ -70,21 +70,21 @@ const (
 )
 
 // token matches a pattern that is not part of a longer word.
-func token(pattern string) *regexp.Regexp {
-	return regexp.MustCompile(`(?i)(^|[^a-z0-9])(?:` + pattern + `)($|[^a-z0-9])`)
+func token(pattern string) *lazyregexp.Regexp {
+	return lazyregexp.New(`(?i)(^|[^a-z0-9])(?:` + pattern + `)($|[^a-z0-9])`)
 }
 
 // variableParts change from run to run. Each has two groups of context to keep. Numbers of up
 // to five digits are not among them, since they often tell jobs apart (q72, job-1001), and
 // merging two jobs gives wrong advice whereas splitting one only loses history.
-var variableParts = []*regexp.Regexp{
-	regexp.MustCompile(`(?i)()[0-9a-f]{8}(?:[-_][0-9a-f]{4}){3}[-_][0-9a-f]{12}()`),
-	regexp.MustCompile(`(?i)(^|\D)(?:(?:scheduled|manual|backfill)__)?` + isoDate + timeOfDay + `($|[^a-z0-9])`),
+var variableParts = []*lazyregexp.Regexp{
+	lazyregexp.New(`(?i)()[0-9a-f]{8}(?:[-_][0-9a-f]{4}){3}[-_][0-9a-f]{12}()`),
+	lazyregexp.New(`(?i)(^|\D)(?:(?:scheduled|manual|backfill)__)?` + isoDate + timeOfDay + `($|[^a-z0-9])`),
 	token(year + `[01]\d[0-3]\d` + timeOfDay),
 	token(`\d\d?[-_/.]\d\d?[-_/.]` + year + timeOfDay),
 	token(weekday + `(?:(?:\d\d?[ -]?)?` + month + `[ _-]?|` + month + `[ _-]\d\d?,?[ _-](?:[\d:]{8} (?:\w+ )?)?)` + year + timeOfDay),
 	token(`[0-3]?\d/[0-3]?\d/\d\d|[0-3]\d\.[01]\d\.\d\d|[0-3]\d-[0-3]\d-\d\d`),
-	regexp.MustCompile(`()` + year + `[年년] ?\d\d?[月월](?: ?\d\d?[日일])?()`),
+	lazyregexp.New(`()` + year + `[年년] ?\d\d?[月월](?: ?\d\d?[日일])?()`),
 	token(year + `(?:(?:[-_/.]?[wq]|[-_/.])\d\d?|[01]\d)`),
 	token(`(?-i:[js]-[0-9A-Z]{12,})`),                // EMR clusters and steps
 	token(cronMinute + `-[b-df-hj-np-tv-xz24-9]{5}`), // pods of a CronJob
@@ -93,16 +93,16 @@ var variableParts = []*regexp.Regexp{
 }
 
 var (
-	word       = regexp.MustCompile(`[A-Za-z0-9]+`)
-	longNumber = regexp.MustCompile(`\d{6,}(?:T\d+Z?)?`)
+	word       = lazyregexp.New(`[A-Za-z0-9]+`)
+	longNumber = lazyregexp.New(`\d{6,}(?:T\d+Z?)?`)
 	// entity precedes a number that names what a job works on, unless it is a timeNumber.
-	entity     = regexp.MustCompile(`(?i)(?:^job|(?:^|[^a-z])(?:tenant|customer|client|account|org|shard|store|merchant|project))(?:[ _-]?id)?[ _=:-]$`)
-	timeNumber = regexp.MustCompile(`^(?:\d\d[01]\d[0-3]\d|` + year + `[01]\d[0-3]\d+|1\d{9}(?:\d{3})*|` + cronMinute + `)$`)
+	entity     = lazyregexp.New(`(?i)(?:^job|(?:^|[^a-z])(?:tenant|customer|client|account|org|shard|store|merchant|project))(?:[ _-]?id)?[ _=:-]$`)
+	timeNumber = lazyregexp.New(`^(?:\d\d[01]\d[0-3]\d|` + year + `[01]\d[0-3]\d+|1\d{9}(?:\d{3})*|` + cronMinute + `)$`)
 	// counter follows a date or an ID, as in application_1713000000000_0001.
-	counter   = regexp.MustCompile(gap + `[-_]\d{4,5}($|[^A-Za-z0-9])`)
-	keyOfGap  = regexp.MustCompile(`(?i)(?:[a-z]+_(?:date|id)|[a-z]+)=` + gap)
-	bracketed = regexp.MustCompile(`[(\[{][-_./:,;@ ]*` + gap + `[-_./:,;@ ` + gap + `]*[)\]}]`)
-	aroundGap = regexp.MustCompile(`([-_./:,;@ ]*)` + gap + `[-_./:,;@ ` + gap + `]*`)
+	counter   = lazyregexp.New(gap + `[-_]\d{4,5}($|[^A-Za-z0-9])`)
+	keyOfGap  = lazyregexp.New(`(?i)(?:[a-z]+_(?:date|id)|[a-z]+)=` + gap)
+	bracketed = lazyregexp.New(`[(\[{][-_./:,;@ ]*` + gap + `[-_./:,;@ ` + gap + `]*[)\]}]`)
+	aroundGap = lazyregexp.New(`([-_./:,;@ ]*)` + gap + `[-_./:,;@ ` + gap + `]*`)
 )
 
 // stripVariable removes dates, times and IDs from a name.

@@ -6,14 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
 var (
 	// counted matches a word that ends in a counter too short for [JobName] to remove.
-	counted = regexp.MustCompile(`^([A-Za-z]{2,})?\d{4,5}$`)
+	counted = lazyregexp.New(`^([A-Za-z]{2,})?\d{4,5}$`)
 	// random matches words with a letter after a digit, or without a vowel.
-	random = regexp.MustCompile(`(?i)\d[a-z]|^[^aeiouy]+$`)
+	random = lazyregexp.New(`(?i)\d[a-z]|^[^aeiouy]+$`)
 )
 
 // SeriesRule returns a rule in TOML that ignores the last counter or random string in an

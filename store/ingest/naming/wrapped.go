@@ -1,8 +1,7 @@
 package naming
 
 import (
-	"regexp"
-
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -18,7 +17,7 @@ const (
 
 // trialID matches the run IDs that karasu search run gives its trials: a time in microseconds and a random
 // text. Those of karasu run have no time.
-var trialID = regexp.MustCompile(`^\d{16}-[A-Z2-7]{26}$`)
+var trialID = lazyregexp.New(`^\d{16}-[A-Z2-7]{26}$`)
 
 // IsTrial reports whether karasu search run launched an application.
 func IsTrial(e *model.Execution) bool { return trialID.MatchString(e.Properties[PropertyRun]) }

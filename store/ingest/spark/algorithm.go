@@ -2,10 +2,10 @@ package spark
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 )
@@ -15,7 +15,7 @@ import (
 const minMergeShare = 0.2
 
 // sortCall matches the names of the stages that sample and shuffle the input of an RDD's sort.
-var sortCall = regexp.MustCompile(`^sortBy(?:Key)? at `)
+var sortCall = lazyregexp.New(`^sortBy(?:Key)? at `)
 
 // queryAlgorithm returns the algorithm that a query belongs to, or "". Since Spark 4, the stages
 // of a query no longer have the stack of its caller.

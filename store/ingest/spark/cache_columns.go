@@ -1,17 +1,18 @@
 package spark
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 var (
 	// planIndent is what precedes an operator in the text of a plan, such as "+- *(2) ".
-	planIndent = regexp.MustCompile(`^[\s+:*()\d-]*`)
+	planIndent = lazyregexp.New(`^[\s+:*()\d-]*`)
 	// keepsColumns matches operators whose output is that of their child.
-	keepsColumns = regexp.MustCompile(`^(AdaptiveSparkPlan|Filter|Sort|Exchange|Coalesce|ColumnarToRow)\b`)
+	keepsColumns = lazyregexp.New(`^(AdaptiveSparkPlan|Filter|Sort|Exchange|Coalesce|ColumnarToRow)\b`)
 	// outputList captures the output of the operators that print it.
-	outputList = regexp.MustCompile(`^Project \[(.*)\]$|Aggregate\(.*output=\[(.*)\]\)$|^FileScan [^\[]*\[([^\]]*)\]`)
+	outputList = lazyregexp.New(`^Project \[(.*)\]$|Aggregate\(.*output=\[(.*)\]\)$|^FileScan [^\[]*\[([^\]]*)\]`)
 )
 
 // frameColumns returns the columns of a cached DataFrame, such as "user, clicks", or "" if they are unknown.

@@ -3,10 +3,10 @@ package spark
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 )
 
@@ -172,7 +172,7 @@ func (v *environment) manager() string {
 	return ""
 }
 
-var localThreads = regexp.MustCompile(`^local\[(\d{1,5})[,\]]`)
+var localThreads = lazyregexp.New(`^local\[(\d{1,5})[,\]]`)
 
 // localCores returns the slots of a local master: 1 of "local", 4 of "local[4]", 0 of
 // "local[*]", which does not tell.
@@ -218,7 +218,7 @@ func mainClass(command string) string {
 	return cleanName(class)
 }
 
-var sparkJar = regexp.MustCompile(`spark-(?:assembly|core_\d+\.\d+)-(\d+(?:\.\d+){1,3}(?:-[A-Za-z][A-Za-z0-9.]*)?)(?:-hadoop[0-9.a-z-]*)?\.jar`)
+var sparkJar = lazyregexp.New(`spark-(?:assembly|core_\d+\.\d+)-(\d+(?:\.\d+){1,3}(?:-[A-Za-z][A-Za-z0-9.]*)?)(?:-hadoop[0-9.a-z-]*)?\.jar`)
 
 // versionFromClasspath finds Spark's version in the names of its archives, for logs of
 // 1.2, which do not tell it otherwise.

@@ -1,12 +1,13 @@
 package spark
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // exceptionName matches JVM classes, and Python's at the start of a line.
-var exceptionName = regexp.MustCompile(`(?m)(?:\b(?:[a-z]\w{0,30}\.){1,12}|^)[A-Z][\w$]{0,80}(?:Exception|Error)\b`)
+var exceptionName = lazyregexp.New(`(?m)(?:\b(?:[a-z]\w{0,30}\.){1,12}|^)[A-Z][\w$]{0,80}(?:Exception|Error)\b`)
 
 const cancellation = "a cancellation"
 

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // Layout is how a log lies on disk.
@@ -41,10 +42,10 @@ const (
 )
 
 var (
-	rollingFile    = regexp.MustCompile(`^events_(\d{1,9})_`)
-	partFile       = regexp.MustCompile(`^(?:events_\d+_|appstatus_|EVENT_LOG_|SPARK_VERSION_|COMPRESSION_CODEC_|APPLICATION_COMPLETE|eventlog(?:$|\.|-\d{4}-\d\d-\d\d--))`)
-	legacyFile     = regexp.MustCompile(`^EVENT_LOG_(\d{1,9})$`)
-	databricksFile = regexp.MustCompile(`^eventlog-\d{4}-\d{2}-\d{2}--\d{2}-\d{2}`)
+	rollingFile    = lazyregexp.New(`^events_(\d{1,9})_`)
+	partFile       = lazyregexp.New(`^(?:events_\d+_|appstatus_|EVENT_LOG_|SPARK_VERSION_|COMPRESSION_CODEC_|APPLICATION_COMPLETE|eventlog(?:$|\.|-\d{4}-\d\d-\d\d--))`)
+	legacyFile     = lazyregexp.New(`^EVENT_LOG_(\d{1,9})$`)
+	databricksFile = lazyregexp.New(`^eventlog-\d{4}-\d{2}-\d{2}--\d{2}-\d{2}`)
 )
 
 // layoutOf tells what a folder is, by its name and the names in it; empty is a folder

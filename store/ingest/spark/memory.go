@@ -2,10 +2,10 @@ package spark
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -71,7 +71,7 @@ func (v *environment) disk() float64 {
 	return v.size("spark.emr-serverless.executor.disk", gib, v.size("spark.dataproc.executor.disk.size", gib, 0))
 }
 
-var initialHeapFlag = regexp.MustCompile(`-(?:Xms|XX:InitialHeapSize=)(\d{1,13})([kKmMgG]?)\b`)
+var initialHeapFlag = lazyregexp.New(`-(?:Xms|XX:InitialHeapSize=)(\d{1,13})([kKmMgG]?)\b`)
 
 // readInitialHeap reads the last -Xms of Java options. They are not stored, since they may hold secrets.
 func (v *environment) readInitialHeap(options string) {
@@ -127,7 +127,7 @@ const (
 	limitOOM // a limit of the JVM that no memory setting of Spark raises
 )
 
-var exitCode = regexp.MustCompile(`(?:exit code|exit status|exited with code)(?: is)?:? ?(52|137)\b`)
+var exitCode = lazyregexp.New(`(?:exit code|exit status|exited with code)(?: is)?:? ?(52|137)\b`)
 
 // classifyOOM reads a task's failure or the reason for an executor's loss.
 func classifyOOM(reason string) oomKind {

@@ -1,11 +1,11 @@
 package spark
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -59,7 +59,7 @@ type exchangeSize struct {
 	by         model.Partitioning
 }
 
-var partitionCount = regexp.MustCompile(`(?i)partitioning ?\((?:.*,\s?)?(\d{1,9})\)`)
+var partitionCount = lazyregexp.New(`(?i)partitioning ?\((?:.*,\s?)?(\d{1,9})\)`)
 
 // size reads the description of an exchange, such as "Exchange hashpartitioning(k#1, 200), ENSURE_REQUIREMENTS".
 func (n planNode) size() exchangeSize {

@@ -2,12 +2,12 @@ package spark
 
 import (
 	"bytes"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -18,7 +18,7 @@ type exchangeOutput struct {
 	combined bool
 }
 
-var columnEnd = regexp.MustCompile(`#\d+L?(?:, |\]$)`)
+var columnEnd = lazyregexp.New(`#\d+L?(?:, |\]$)`)
 
 // exchangeOutputs finds the exchanges in a JSON-escaped formatted plan (Spark 3.1 and later), by
 // plan ID. Such a plan has one paragraph per operator, which follows that of its child.

@@ -1,8 +1,9 @@
 package spark
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 type nodeKind int
@@ -33,13 +34,13 @@ func kindOf(operator string) nodeKind {
 const maxNodeText = 4096
 
 var (
-	expressionID = regexp.MustCompile(`#\d+L?`)
-	storagePath  = regexp.MustCompile(`(?:^|[\s\[(=])([a-z][a-z0-9]*:/[^\s,\])?;]*)`)
-	password     = regexp.MustCompile(`//[^/:@]*:[^@]*@`)
-	tableName    = regexp.MustCompile("(`[^`]+`(?:\\.`[^`]+`)*)|table=([\\w.]+)|, (\\w+\\.\\w+(?:\\.\\w+)?),")
-	scannedTable = regexp.MustCompile(`^\w*Scan (?:\w+ )?(\w+(?:\.\w+)+)\s*$`)
-	partitioning = regexp.MustCompile(`(?:hash|range)partitioning\((.*), \d+\)`)
-	sortOrder    = regexp.MustCompile(` (?:ASC|DESC) NULLS (?:FIRST|LAST)`)
+	expressionID = lazyregexp.New(`#\d+L?`)
+	storagePath  = lazyregexp.New(`(?:^|[\s\[(=])([a-z][a-z0-9]*:/[^\s,\])?;]*)`)
+	password     = lazyregexp.New(`//[^/:@]*:[^@]*@`)
+	tableName    = lazyregexp.New("(`[^`]+`(?:\\.`[^`]+`)*)|table=([\\w.]+)|, (\\w+\\.\\w+(?:\\.\\w+)?),")
+	scannedTable = lazyregexp.New(`^\w*Scan (?:\w+ )?(\w+(?:\.\w+)+)\s*$`)
+	partitioning = lazyregexp.New(`(?:hash|range)partitioning\((.*), \d+\)`)
+	sortOrder    = lazyregexp.New(` (?:ASC|DESC) NULLS (?:FIRST|LAST)`)
 )
 
 // firstPath returns the first storage URI in a text, without credentials.

@@ -3,10 +3,10 @@ package spark
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
@@ -86,8 +86,8 @@ func (v *environment) dataprocServerless() bool {
 }
 
 var (
-	secretKey      = regexp.MustCompile(`(?i)secret|password|token|credential|(?:access|api)[._-]?key`)
-	jobClusterName = regexp.MustCompile(`^job-(\d+)-run-\d+(?:-(.+))?$`)
+	secretKey      = lazyregexp.New(`(?i)secret|password|token|credential|(?:access|api)[._-]?key`)
+	jobClusterName = lazyregexp.New(`^job-(\d+)-run-\d+(?:-(.+))?$`)
 )
 
 // readTags keeps Databricks cluster tags, Kubernetes labels and YARN tags. The derived tags come

@@ -2,9 +2,9 @@ package spark
 
 import (
 	"math"
-	"regexp"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -83,9 +83,9 @@ func (g *program) language(v *environment) string {
 }
 
 var (
-	scriptLine   = regexp.MustCompile(` at (?:.*/)?([^/]+\.(?:py|R):\d+)$`)
-	frameLine    = regexp.MustCompile(`\(([^():]+:\d+)\)$`)
-	libraryFrame = regexp.MustCompile(`^(?:org\.apache\.|javax?\.|jdk\.|sun\.|scala\.|py4j\.|io\.delta\.|org\.sparkproject\.|com\.(?:databricks|amazonaws|google|nvidia)\.)`)
+	scriptLine   = lazyregexp.New(` at (?:.*/)?([^/]+\.(?:py|R):\d+)$`)
+	frameLine    = lazyregexp.New(`\(([^():]+:\d+)\)$`)
+	libraryFrame = lazyregexp.New(`^(?:org\.apache\.|javax?\.|jdk\.|sun\.|scala\.|py4j\.|io\.delta\.|org\.sparkproject\.|com\.(?:databricks|amazonaws|google|nvidia)\.)`)
 )
 
 // callSite finds the line of the user's code in the short form ("count at etl.py:25") or the
@@ -106,7 +106,7 @@ func callSite(short, stack string) string {
 }
 
 // valueless matches the arguments of spark-submit that the next word does not belong to.
-var valueless = regexp.MustCompile(`^(?:[^-]|-v$|--(?:verbose|supervise|load-spark-defaults|primary-(?:py|r)-file)$|-[^=]*=)`)
+var valueless = lazyregexp.New(`^(?:[^-]|-v$|--(?:verbose|supervise|load-spark-defaults|primary-(?:py|r)-file)$|-[^=]*=)`)
 
 // programOf finds the script's path or the main class in the driver's command line. Unlike
 // [mainClass], which stored job names depend on, it does not mistake an argument for the script.

@@ -2,17 +2,18 @@ package spark
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 var (
 	// labelWord matches the words of a label, such as those of spark-spot, ON_DEMAND and Ec2Spot.
-	labelWord = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
-	spotWord  = regexp.MustCompile(`^(?:spot|preemptible)(?:pool|node|instance|vm|worker)?s?$`)
+	labelWord = lazyregexp.New(`[A-Z]?[a-z]+|[A-Z]+`)
+	spotWord  = lazyregexp.New(`^(?:spot|preemptible)(?:pool|node|instance|vm|worker)?s?$`)
 	// denial matches the words with which a label that mentions spot capacity may mean other capacity.
-	denial = regexp.MustCompile(`^(?:no|non|not|without|disabled|false|off|demand|ondemand)$`)
+	denial = lazyregexp.New(`^(?:no|non|not|without|disabled|false|off|demand|ondemand)$`)
 )
 
 // onSpot reports whether settings place the executors on spot capacity.

@@ -3,14 +3,14 @@ package analyze
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/terminal"
 )
 
 // tableName matches the name of a run table, and captures its extension.
-var tableName = regexp.MustCompile(`\.(csv|tsv|xlsx|parquet|jsonl?)(\.(gz|bz2|zst))?$`)
+var tableName = lazyregexp.New(`\.(csv|tsv|xlsx|parquet|jsonl?)(\.(gz|bz2|zst))?$`)
 
 // importCommands names the command for each extension that is not a command itself.
 var importCommands = map[string]string{"tsv": "csv", "json": "jsonl"}

@@ -3,9 +3,10 @@ package batch
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // Exits are the lines of a job that may lead out of a copy of its folder. Each is quoted with its place, and no path is cut.
@@ -22,20 +23,20 @@ type Exits struct {
 
 var (
 	// loadsSoftware matches the lines that only prepare the environment.
-	loadsSoftware = regexp.MustCompile(`^((module|ml|source|\.|spack load|conda activate) [^;&|>]*$|(export +)?\w*(_PATH|PYTHONPATH|\bPATH)=[^;&|>]*$)`)
+	loadsSoftware = lazyregexp.New(`^((module|ml|source|\.|spack load|conda activate) [^;&|>]*$|(export +)?\w*(_PATH|PYTHONPATH|\bPATH)=[^;&|>]*$)`)
 	// relativeExit matches the parent folder, a home folder, a cd without an argument, and a temporary folder.
-	relativeExit = regexp.MustCompile(`(^|[\s=<>"':/])\.\.($|[\s/"';])|(^|[\s=<>:])~|(^|[;&]\s*)cd\s*($|[;&])|\.home\(\)|\b(mktemp|mkdtemp)\b`)
+	relativeExit = lazyregexp.New(`(^|[\s=<>"':/])\.\.($|[\s/"';])|(^|[\s=<>:])~|(^|[;&]\s*)cd\s*($|[;&])|\.home\(\)|\b(mktemp|mkdtemp)\b`)
 	// placeVariable matches the names that sites give to their file systems, which may be set only within a job.
-	placeVariable = regexp.MustCompile(`^(\w*_)?(HOME|P?SCRATCH|WORK(DIR)?|PROJECT|STORE|DATA)(_\w*)?$`)
+	placeVariable = lazyregexp.New(`^(\w*_)?(HOME|P?SCRATCH|WORK(DIR)?|PROJECT|STORE|DATA)(_\w*)?$`)
 	// trialVariables have a path that is safe in a trial.
 	trialVariables = []string{"PWD", "SLURM_SUBMIT_DIR", "KARASU_RUNTIME_FILE", "PATH", "SHELL", "LD_LIBRARY_PATH", "PYTHONPATH"}
 
 	// outputLabel matches the text before a path that is written, such as a setting's name or a command.
-	outputLabel = regexp.MustCompile(`(?i)(^|[^a-z])(out|log|dest|dump)|output|save|write|checkpoint|ckpt|snapshot|restart|result|dirpath|` +
+	outputLabel = lazyregexp.New(`(?i)(^|[^a-z])(out|log|dest|dump)|output|save|write|checkpoint|ckpt|snapshot|restart|result|dirpath|` +
 		`(run|work|exp|experiment|model|root|train)[-_. :]*(dir|folder)|\b(cd|pushd|chdir|rm|rmtree|mv|cp|rsync|tee|mkdir|makedirs)\b|>\s*"?$|\s-o\s*$`)
 	// inputLabel matches the text before a path that is only read, even if it has checkpoints.
-	inputLabel     = regexp.MustCompile(`(?i)pretrained|sys\.path|name_or_path|(^|[^a-z])(load|read|init|input|data)`)
-	checkpointName = regexp.MustCompile(`(?i)^(checkpoint|ckpt|restart)([-_]?\d+|\.pth?)?$|\.(ckpt|cpt)$`)
+	inputLabel     = lazyregexp.New(`(?i)pretrained|sys\.path|name_or_path|(^|[^a-z])(load|read|init|input|data)`)
+	checkpointName = lazyregexp.New(`(?i)^(checkpoint|ckpt|restart)([-_]?\d+|\.pth?)?$|\.(ckpt|cpt)$`)
 )
 
 // Exits judges the job's script, arguments, variables and files. isCopied reports whether a copy has the
@@ -171,7 +172,7 @@ func (j *Job) addExitsOf(f *file, isRedirected bool, found *Exits) {
 }
 
 // sectionHeading matches that of YAML, JSON or TOML. It says what a plain "dir" below it is for.
-var sectionHeading = regexp.MustCompile(`^("?[\w.-]+"?: *\{?|\[[\w.-]+\])$`)
+var sectionHeading = lazyregexp.New(`^("?[\w.-]+"?: *\{?|\[[\w.-]+\])$`)
 
 // labelOf returns the part of the text before a path that is about this path. A line may have many settings.
 func labelOf(before string) string {

@@ -3,10 +3,11 @@ package batch
 import (
 	"cmp"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // FixedSize is a line that gives the job the same number of ranks, threads, GPUs or nodes on any size.
@@ -61,7 +62,7 @@ func (j *Job) own(q quantity) int {
 // sizeOption is a way to state a size in a shell script.
 type sizeOption struct {
 	// pattern has a number or a variable as its only group.
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	// meanings are what the number may stand for. It is taken for the first that it equals on the script's own size.
 	meanings []quantity
 	// isCertain is true if any number there fixes the size. Another option may mean something else, as -t can.
@@ -76,7 +77,7 @@ const (
 	launcherOptions = `(?:[ \t]+(?:--?mca[ \t]+\S+[ \t]+\S+|--\S+=\S+|-\w\d+|-[\w-]+(?:[ \t]+[^-\s]\S*)?))*?[ \t]+`
 )
 
-func option(before string) *regexp.Regexp { return regexp.MustCompile(before + sizeValue) }
+func option(before string) *lazyregexp.Regexp { return lazyregexp.New(before + sizeValue) }
 
 var sizeOptions = []sizeOption{
 	{
@@ -95,7 +96,7 @@ var sizeOptions = []sizeOption{
 
 // sizeLine is a line that fixes a size without being a [sizeOption].
 type sizeLine struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	fixes   quantity
 	// replacement is for the pattern's group. If it is "", there is only advice.
 	replacement, advice string
@@ -106,24 +107,24 @@ const setInScript = "set this from the batch script, with "
 const listOfGPUs = `$(seq -s, 0 $((SLURM_GPUS_ON_NODE - 1)))`
 
 var shellLines = []sizeLine{
-	{regexp.MustCompile(`(?:--include[ =]"?localhost:|--gpu_ids[ =]"?)(\d+(?:,\d+)+)`), gpusPerNode, listOfGPUs, ""},
-	{regexp.MustCompile(`\s--?(?:devices?|gpus)[ =]+["']?(\d+(?:,\d+)+)`), gpusPerNode, "", "if this lists GPUs, replace it with " + listOfGPUs},
-	{regexp.MustCompile(`\bCUDA_VISIBLE_DEVICES=["']?(\d)`), gpusPerNode, "", "remove this setting, since Slurm makes it for each size"},
+	{lazyregexp.New(`(?:--include[ =]"?localhost:|--gpu_ids[ =]"?)(\d+(?:,\d+)+)`), gpusPerNode, listOfGPUs, ""},
+	{lazyregexp.New(`\s--?(?:devices?|gpus)[ =]+["']?(\d+(?:,\d+)+)`), gpusPerNode, "", "if this lists GPUs, replace it with " + listOfGPUs},
+	{lazyregexp.New(`\bCUDA_VISIBLE_DEVICES=["']?(\d)`), gpusPerNode, "", "remove this setting, since Slurm makes it for each size"},
 }
 
 var settingsLines = []sizeLine{
-	{regexp.MustCompile(`(?m)^\s*numberOfSubdomains\s+(\d+)`), tasks, "", "let the script decompose the case for $SLURM_NTASKS, as the Slurm guide shows for OpenFOAM"},
-	{regexp.MustCompile(`(?m)^\s*"?(?:num_nodes|num_machines)"? *[:=] *(\d+)`), nodes, "", setInScript + string(nodes)},
-	{regexp.MustCompile(`(?m)^\s*"?devices"? *[:=] *(\d+)`), gpusPerNode, "", setInScript + string(gpusPerNode)},
-	{regexp.MustCompile(`(?m)^\s*num_processes: *(\d+)`), allGPUs, "", setInScript + string(allGPUs)},
+	{lazyregexp.New(`(?m)^\s*numberOfSubdomains\s+(\d+)`), tasks, "", "let the script decompose the case for $SLURM_NTASKS, as the Slurm guide shows for OpenFOAM"},
+	{lazyregexp.New(`(?m)^\s*"?(?:num_nodes|num_machines)"? *[:=] *(\d+)`), nodes, "", setInScript + string(nodes)},
+	{lazyregexp.New(`(?m)^\s*"?devices"? *[:=] *(\d+)`), gpusPerNode, "", setInScript + string(gpusPerNode)},
+	{lazyregexp.New(`(?m)^\s*num_processes: *(\d+)`), allGPUs, "", setInScript + string(allGPUs)},
 }
 
 // exclusiveDirective gives a script all GPUs of its node, however many it asks for.
-var exclusiveDirective = regexp.MustCompile(`(?m)^#SBATCH(?:[ \t].*)?([ \t]--exclusive)(?:\s|$)`)
+var exclusiveDirective = lazyregexp.New(`(?m)^#SBATCH(?:[ \t].*)?([ \t]--exclusive)(?:\s|$)`)
 
 // deviceIndices matches the options of YOLO and Darknet that list GPUs. Lightning's --devices and --gpus
 // get only advice, because they would read the list for one GPU, "0", as a count.
-var deviceIndices = regexp.MustCompile(`\s(?:--device|-gpus)[ =]+"?(\d+(?:,\d+)+)`)
+var deviceIndices = lazyregexp.New(`\s(?:--device|-gpus)[ =]+"?(\d+(?:,\d+)+)`)
 
 // edit is a part of a file that fixes a size. It has either a replacement or advice.
 type edit struct {
@@ -194,10 +195,10 @@ func countsUpTo(list string, n int) bool {
 }
 
 var (
-	runsDecomposed    = regexp.MustCompile(`\s-parallel\b|\brunParallel\b`)
-	setsSubdomains    = regexp.MustCompile(`Subdomains`)
-	overridesSettings = regexp.MustCompile(`(?:Subdomains|nodes|machines|devices|processes)\b.*\$`)
-	comment           = regexp.MustCompile(`(?m)(?:^|[ \t])#.*`)
+	runsDecomposed    = lazyregexp.New(`\s-parallel\b|\brunParallel\b`)
+	setsSubdomains    = lazyregexp.New(`Subdomains`)
+	overridesSettings = lazyregexp.New(`(?:Subdomains|nodes|machines|devices|processes)\b.*\$`)
+	comment           = lazyregexp.New(`(?m)(?:^|[ \t])#.*`)
 )
 
 // commandsIn returns a text with spaces for its comments and continued line ends, so that offsets stay valid.
@@ -206,7 +207,7 @@ func commandsIn(text string) string {
 	return strings.ReplaceAll(text, "\\\n", "  ")
 }
 
-func (j *Job) mentions(pattern *regexp.Regexp) bool {
+func (j *Job) mentions(pattern *lazyregexp.Regexp) bool {
 	return slices.ContainsFunc(j.files, func(f *file) bool { return f.isShell && pattern.MatchString(f.commands) })
 }
 

@@ -1,19 +1,19 @@
 package batch
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/wrapper"
 )
 
 var (
-	reachesNodes  = regexp.MustCompile(`\b(?:srun|mpirun|mpiexec|ibrun|aprun|horovodrun|ssh|pdsh|hostfile)\b`)
-	staysLocal    = regexp.MustCompile(`--standalone\b|--include[ =]"?localhost:|--nnodes[ =]1(?:\s|$)`)
-	startsWorkers = regexp.MustCompile(`--nproc[-_]per[-_]node|\baccelerate +launch\b|(?:^|[\s;&/"])deepspeed[ \t]|SLURM_GPUS_ON_NODE`)
+	reachesNodes  = lazyregexp.New(`\b(?:srun|mpirun|mpiexec|ibrun|aprun|horovodrun|ssh|pdsh|hostfile)\b`)
+	staysLocal    = lazyregexp.New(`--standalone\b|--include[ =]"?localhost:|--nnodes[ =]1(?:\s|$)`)
+	startsWorkers = lazyregexp.New(`--nproc[-_]per[-_]node|\baccelerate +launch\b|(?:^|[\s;&/"])deepspeed[ \t]|SLURM_GPUS_ON_NODE`)
 	// startsNothing matches the commands and options that only mention a launcher or the number of GPUs.
-	startsNothing = regexp.MustCompile(`\b(?:echo|printf|activate|module)[ \t][^\n;&|]*|strategy[ =]+\S+`)
+	startsNothing = lazyregexp.New(`\b(?:echo|printf|activate|module)[ \t][^\n;&|]*|strategy[ =]+\S+`)
 )
 
 // HasGPUsOfOneNode reports whether the job has several GPUs, and starts nothing that could reach a second node.

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/wrapper"
 )
 
@@ -88,12 +89,12 @@ func (j *Job) add(f *file) {
 }
 
 var (
-	changesFolder = regexp.MustCompile(`\b(?:cd|pushd) +([^\s;&|)]+)`)
+	changesFolder = lazyregexp.New(`\b(?:cd|pushd) +([^\s;&|)]+)`)
 	// namesModule matches a Python module or a Hydra configuration, which are named without their extensions.
-	namesModule = regexp.MustCompile(`(?:^from|^import|\s-m|config[-_]name)[ ="']+([\w.-]+)`)
+	namesModule = lazyregexp.New(`(?:^from|^import|\s-m|config[-_]name)[ ="']+([\w.-]+)`)
 	// notSettings matches logs, which only quote paths, and the files that prepare a shell or an environment.
-	notSettings = regexp.MustCompile(`\.(log|out|err|xvg|md|csv|tsv|jsonl)$|/(log(\.\w*Foam|\.lammps)?|\.\w*(rc|profile)|activate|conda\.sh)$`)
-	shellHeader = regexp.MustCompile(`^#!.*\b(ba|da|k|z)?sh\b`)
+	notSettings = lazyregexp.New(`\.(log|out|err|xvg|md|csv|tsv|jsonl)$|/(log(\.\w*Foam|\.lammps)?|\.\w*(rc|profile)|activate|conda\.sh)$`)
+	shellHeader = lazyregexp.New(`^#!.*\b(ba|da|k|z)?sh\b`)
 )
 
 // follow adds the files that one names. A relative name may start from a folder that the job has entered so far.
@@ -133,7 +134,7 @@ func withFolder(bases []string, folder string) []string {
 	return append(bases, folder)
 }
 
-var looksLikeFile = regexp.MustCompile(`/|\w\.[A-Za-z]`)
+var looksLikeFile = lazyregexp.New(`/|\w\.[A-Za-z]`)
 
 func (j *Job) addNamedIn(text string, bases []string) {
 	for _, w := range j.words(text) {
@@ -161,7 +162,7 @@ func (j *Job) addFile(path string) {
 	}
 }
 
-var containerRuntime = regexp.MustCompile(`\b(apptainer|singularity|shifter|enroot|ch-run|sarus|podman)\b|--container|\.sif\b`)
+var containerRuntime = lazyregexp.New(`\b(apptainer|singularity|shifter|enroot|ch-run|sarus|podman)\b|--container|\.sif\b`)
 
 // UsesContainer reports whether the job's scripts or their directives name a container runtime.
 func (j *Job) UsesContainer() bool {

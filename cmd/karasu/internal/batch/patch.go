@@ -3,13 +3,13 @@ package batch
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/report"
 )
 
-var plainName = regexp.MustCompile(`^[\pL\pN_./+-]+$`)
+var plainName = lazyregexp.New(`^[\pL\pN_./+-]+$`)
 
 // canBePatched reports whether patch(1) would accept the file's name, and a terminal would show a line of it unchanged.
 func (f *file) canBePatched(line string) bool {

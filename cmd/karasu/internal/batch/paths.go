@@ -5,7 +5,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
+
+const omegaConfPattern = `\$\{(?:oc\.)?env:(\w+)(?:,[^{}\n]*)?\}`
 
 // word is a part of a text that may be a path, with its offset.
 type word struct {
@@ -16,16 +20,16 @@ type word struct {
 func (w word) end() int { return w.start + len(w.text) }
 
 // omegaConfVariable matches a variable of the environment as Hydra's settings name it, with or without a default.
-var omegaConfVariable = regexp.MustCompile(`\$\{(?:oc\.)?env:(\w+)(?:,[^{}\n]*)?\}`)
+var omegaConfVariable = lazyregexp.New(omegaConfPattern)
 
 // wordPattern matches the usual characters of a path, variables, and the job's folder whatever its characters are.
 func wordPattern(folder string) *regexp.Regexp {
 	own := regexp.QuoteMeta(strings.ToValidUTF8(folder, "\uFFFD"))
-	return regexp.MustCompile(`(?:` + own + `|` + omegaConfVariable.String() + `|"\$\{?\w+\}?"|\$\{\w+\}|\$\w+|\\ |[\pL\pN_.~/+@%-])+`)
+	return regexp.MustCompile(`(?:` + own + `|` + omegaConfPattern + `|"\$\{?\w+\}?"|\$\{\w+\}|\$\w+|\\ |[\pL\pN_.~/+@%-])+`)
 }
 
 // beforePath matches what may be attached to the front of an absolute path, as in -o/data or file:///data.
-var beforePath = regexp.MustCompile(`^(-\w?|@|//+)/`)
+var beforePath = lazyregexp.New(`^(-\w?|@|//+)/`)
 
 func (j *Job) words(text string) (words []word) {
 	for _, at := range j.word.FindAllStringIndex(text, -1) {
@@ -44,8 +48,8 @@ func (j *Job) words(text string) (words []word) {
 }
 
 var (
-	assignment = regexp.MustCompile(`(?:^|[\s;])(?:([A-Za-z_]\w*)=("[^"]*"[^\s;]*|'[^']*'|[^\s;]*)|for +(\w+) +in\b)`)
-	variable   = regexp.MustCompile(`\$\{?(\w+)\}?`)
+	assignment = lazyregexp.New(`(?:^|[\s;])(?:([A-Za-z_]\w*)=("[^"]*"[^\s;]*|'[^']*'|[^\s;]*)|for +(\w+) +in\b)`)
+	variable   = lazyregexp.New(`\$\{?(\w+)\}?`)
 	unquoter   = strings.NewReplacer(`"`, "", `'`, "", `\ `, " ")
 )
 

@@ -1,6 +1,8 @@
 package batch
 
-import "regexp"
+import (
+	"github.com/karasu-project/karasu/internal/lazyregexp"
+)
 
 // sizeIndex has the sizes and the variables of a job's shell scripts. It is built once, since
 // a generated script may launch its program thousands of times.
@@ -20,9 +22,9 @@ type sizeUse struct {
 
 var (
 	// definesNumber has the variable, the one whose default the number is, and the number.
-	definesNumber  = regexp.MustCompile(`\b(\w+)="?(?:\$\{(\w+):-)?(\d+)\}?"?(?:[\s;]|$)`)
-	readsVariables = regexp.MustCompile(`\$\w+|\$\{\w+\}|\(\(.*`)
-	variableName   = regexp.MustCompile(`\w+`)
+	definesNumber  = lazyregexp.New(`\b(\w+)="?(?:\$\{(\w+):-)?(\d+)\}?"?(?:[\s;]|$)`)
+	readsVariables = lazyregexp.New(`\$\w+|\$\{\w+\}|\(\(.*`)
+	variableName   = lazyregexp.New(`\w+`)
 )
 
 func (j *Job) indexSizes() sizeIndex {

@@ -5,13 +5,13 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 type completionCmd struct {
@@ -69,7 +69,7 @@ complete -c karasu -f -a "(__karasu_offer)"
 }
 
 // isPath matches the placeholder, type or name of a value that may be a file.
-var isPath = regexp.MustCompile(`FILE|DIR|PATH|LOG|DELEGATION|\b(path|existingdir|command)\b`)
+var isPath = lazyregexp.New(`FILE|DIR|PATH|LOG|DELEGATION|\b(path|existingdir|command)\b`)
 
 // complete returns "files" if the last of args may be a path, otherwise "words", and then one
 // candidate per line. The shell filters them.

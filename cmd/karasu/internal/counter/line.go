@@ -2,8 +2,9 @@ package counter
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // class is what a token is.
@@ -37,7 +38,7 @@ type line struct {
 }
 
 // escapeSequence matches one that sets a colour or moves the cursor.
-var escapeSequence = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
+var escapeSequence = lazyregexp.New(`\x1b\[[0-9;?]*[A-Za-z]`)
 
 func isDigit(b byte) bool  { return '0' <= b && b <= '9' }
 func isLetter(b byte) bool { return 'a' <= b && b <= 'z' }

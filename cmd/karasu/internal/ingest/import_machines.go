@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -64,7 +64,7 @@ func (m *machineCheck) nodeSize(infrastructure, machineType string) runtable.Nod
 
 // singleThreaded matches the providers' machine types whose vCPUs are physical cores: those with Arm
 // processors, those for HPC, AWS's g7 and those with AMD from generation 7, GCP's t2d, and Azure's F sizes with AMD.
-var singleThreaded = regexp.MustCompile(`(?i)^((a1|g7)\.|[a-z]+\dg[a-z]*\.|hpc|[cmr][7-9]a(zn)?\.|(t2a|t2d|[cn]4a|h3|h4d)-|Standard_(H|F\d+a|[A-Z]+\d+[a-z]*p))`)
+var singleThreaded = lazyregexp.New(`(?i)^((a1|g7)\.|[a-z]+\dg[a-z]*\.|hpc|[cmr][7-9]a(zn)?\.|(t2a|t2d|[cn]4a|h3|h4d)-|Standard_(H|F\d+a|[A-Z]+\d+[a-z]*p))`)
 
 // countsThreads is false for the user's own machine types, whose vCPUs are what the user counts.
 func countsThreads(infrastructure string, m catalog.MachineType) bool {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/terminal"
@@ -37,7 +37,7 @@ func cutUnit(flag string) (column, unit string) {
 	return flag, ""
 }
 
-var withUnit = regexp.MustCompile(`^(.+)= *([\pL_/]*)$`)
+var withUnit = lazyregexp.New(`^(.+)= *([\pL_/]*)$`)
 
 // tableReading is the JSON form of how a table was read, and what to do next.
 type tableReading struct {

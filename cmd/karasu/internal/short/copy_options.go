@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"regexp"
+
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 )
 
 // needsQuotes matches the characters that would break an unquoted path in a script.
-var needsQuotes = regexp.MustCompile(`[^\pL\pN_./+@%-]`)
+var needsQuotes = lazyregexp.New(`[^\pL\pN_./+@%-]`)
 
 // resolveCopyOptions makes the plan's paths independent of how the user wrote them.
 func (s *Study) resolveCopyOptions() (err error) {

@@ -3,9 +3,9 @@ package short
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"sort"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/node/report"
 )
 
@@ -112,7 +112,7 @@ type Stage struct {
 	Resets int
 }
 
-var digits = regexp.MustCompile(`\d+`)
+var digits = lazyregexp.New(`\d+`)
 
 func stageOf(path string, marks []mark) Stage {
 	s := Stage{Log: digits.ReplaceAllString(path, "N")}

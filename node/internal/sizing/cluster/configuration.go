@@ -4,9 +4,9 @@ package cluster
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -37,7 +37,7 @@ func Distinct(lists ...[]model.Configuration) []model.Configuration {
 }
 
 // armTypes matches the names of Arm machines on AWS, Google Cloud and Azure.
-var armTypes = regexp.MustCompile(`^(?:a1\.|[a-z]+\d+g[a-z-]*\.|(?:t2a|c4a|n4a|a4x)-|Standard_[A-Z]+[\d-]+[a-z]*p[a-z]*_)`)
+var armTypes = lazyregexp.New(`^(?:a1\.|[a-z]+\d+g[a-z-]*\.|(?:t2a|c4a|n4a|a4x)-|Standard_[A-Z]+[\d-]+[a-z]*p[a-z]*_)`)
 
 // OtherArchitecture reports whether one configuration's CPU cannot run the native code of the other's.
 func OtherArchitecture(a, b model.Configuration) bool {

@@ -2,10 +2,10 @@ package cluster
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
@@ -64,7 +64,7 @@ func emrOffers(m catalog.MachineType) bool { return EMRSupports("", m.Name) }
 
 // dataprocSeries matches the series on Dataproc's page "Supported machine types". Shared-core types
 // such as e2-small, which it excludes, have no number of vCPUs in their names.
-var dataprocSeries = regexp.MustCompile(`^(?:(?:n1|n2|n2d|e2|c3|c4|n4|n4d|c2|c2d|m1|m2|c4a)-[a-z]+|custom)-\d`)
+var dataprocSeries = lazyregexp.New(`^(?:(?:n1|n2|n2d|e2|c3|c4|n4|n4d|c2|c2d|m1|m2|c4a)-[a-z]+|custom)-\d`)
 
 // dataprocOffers accepts all types with accelerators, because that page does not cover them.
 func dataprocOffers(m catalog.MachineType) bool {
@@ -73,7 +73,7 @@ func dataprocOffers(m catalog.MachineType) bool {
 
 // instanceStore matches the EC2 families with local disks: those with a d after their generation,
 // and those of the storage, GPU and some older classes. The source is DescribeInstanceTypes.
-var instanceStore = regexp.MustCompile(`^(?:[a-z]+\d+[a-z]*d[a-z]*|(?:[dhi]|im|is)\d[a-z]*|[cmr]3|c1|m[12]|x1e?|g[567]e?|gr6|p[56][a-z0-9-]*|trn1n?)\.`)
+var instanceStore = lazyregexp.New(`^(?:[a-z]+\d+[a-z]*d[a-z]*|(?:[dhi]|im|is)\d[a-z]*|[cmr]3|c1|m[12]|x1e?|g[567]e?|gr6|p[56][a-z0-9-]*|trn1n?)\.`)
 
 // lacksInstanceStore reports whether a machine type is one of EC2 without local disks.
 func lacksInstanceStore(m catalog.MachineType) bool {

@@ -3,10 +3,10 @@ package sparklog
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 )
@@ -106,7 +106,7 @@ func rampOf(e *model.Execution) scaling.Ramp {
 }
 
 var (
-	timeValue = regexp.MustCompile(`^(\d{1,19})(us|ms|s|m|min|h|d)?$`)
+	timeValue = lazyregexp.New(`^(\d{1,19})(us|ms|s|m|min|h|d)?$`)
 	timeUnits = map[string]float64{"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400}
 )
 

@@ -3,12 +3,12 @@ package sparklog
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/scaling"
@@ -16,10 +16,10 @@ import (
 )
 
 // sessionName matches the default names of shells and SQL servers.
-var sessionName = regexp.MustCompile(`^(Spark shell$|PySparkShell$|Thrift JDBC/ODBC Server$|Spark Connect server$|livy-session-|kyuubi_)`)
+var sessionName = lazyregexp.New(`^(Spark shell$|PySparkShell$|Thrift JDBC/ODBC Server$|Spark Connect server$|livy-session-|kyuubi_)`)
 
 // sessionClass matches the main classes of servers, whatever their names.
-var sessionClass = regexp.MustCompile(`\.(HiveThriftServer2|SparkConnectServer|SparkSQLEngine|RemoteInterpreterServer)$`)
+var sessionClass = lazyregexp.New(`\.(HiveThriftServer2|SparkConnectServer|SparkSQLEngine|RemoteInterpreterServer)$`)
 
 // sessionTimeouts are the settings that end idle sessions, by the match of sessionName. Kyuubi's engine
 // then waits for kyuubi.session.engine.idle.timeout, 30 minutes by default.

@@ -2,8 +2,8 @@ package sparklog
 
 import (
 	"cmp"
-	"regexp"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
@@ -75,8 +75,8 @@ func largestUnadaptedShuffle(e *model.Execution, v *Log) *model.Stage {
 
 // Removals that are losses have one of these words, and none of those that an application's own request has.
 var (
-	lossReason    = regexp.MustCompile(`(?i)lost|exit|heartbeat|disassociated|preempt|failed`)
-	releaseReason = regexp.MustCompile(`(?i)explicit termination|killed by driver|deleted by a user or the framework`)
+	lossReason    = lazyregexp.New(`(?i)lost|exit|heartbeat|disassociated|preempt|failed`)
+	releaseReason = lazyregexp.New(`(?i)explicit termination|killed by driver|deleted by a user or the framework`)
 )
 
 // lostExecutors omits executors that ended after the last stage, as they do while the application shuts down.

@@ -2,10 +2,10 @@ package sparklog
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -47,13 +47,13 @@ const (
 )
 
 var (
-	followed = regexp.MustCompile(`^spark\.(` +
+	followed = lazyregexp.New(`^spark\.(` +
 		`executor\.(instances|cores|memory|memoryOverhead|pyspark\.memory)|cores\.max|memory\.offHeap\.size|driver\.memory|` +
 		`dynamicAllocation\..+|shuffle\.service\..+|speculation|default\.parallelism|` +
 		`sql\.(shuffle\.partitions|files\.maxPartitionBytes|autoBroadcastJoinThreshold|adaptive\..+)|` +
 		`databricks\.clusterUsageTags\.cluster(Workers|MinWorkers|MaxWorkers|NodeType))$`)
 	// plainValue matches every value that Spark accepts for them, and none that a shell would interpret.
-	plainValue = regexp.MustCompile(`^[\w.+-]{1,64}$`)
+	plainValue = lazyregexp.New(`^[\w.+-]{1,64}$`)
 )
 
 func trailOf(e *model.Execution) Trail {
