@@ -9,7 +9,7 @@ import (
 func TestReleasedFlatStudyCanBeConfirmedPrivately(t *testing.T) {
 	withRelease(t, "0.9.0", func(t *testing.T, _ release, o *organisation) {
 		w := newWorkplace(t, o, "#SBATCH --nodes=8 --ntasks-per-node=8\necho $((600 + SLURM_NTASKS / 8)) >$ELAPSED")
-		w.line(studyOfMD + submitMD)
+		w.line(studyOfMD + "--min-runs 3" + submitMD) // enough runs to be published
 		w.types(optionsOfMD, "", 0, "--nodes=1 ")
 		w.upgrade()
 		w.types("doctor", "", 0, "md (8xmain instead of 1xmain)", "share approve --private")
