@@ -78,9 +78,9 @@ func printOtherMethods(w *bytes.Buffer, s *demo.Story) {
 	for _, mode := range modes {
 		for _, played := range s.Training.Played {
 			if played.Mode == mode.key {
-				durations = append(durations, report.Seconds(played.Seconds)+" "+mode.name)
+				durations = append(durations, fmt.Sprintf("%s (%.0f worker hours) %s", report.Seconds(played.Seconds), played.WorkerHours, mode.name))
 			}
 		}
 	}
-	fmt.Fprintf(w, "karasu elastic     scales a training job, which takes %s.\n", strings.Join(durations, " and "))
+	fmt.Fprintf(w, "karasu elastic     trains a model in %s.\n", strings.Join(durations, ", "))
 }
