@@ -2,6 +2,7 @@ package facts
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -90,13 +91,34 @@ func (j *Job) Warnings() []finding.Finding {
 	return slices.Concat(out, j.grantedLess(), j.inputGrowth(), j.inputFall())
 }
 
-func (j *Job) failing() []finding.Finding {
-	runs, streak := history.Chronological(slices.Concat(history.Production(j.Window), j.Killed())), 0
-	for streak < len(runs) && runs[len(runs)-1-streak].Outcome != model.OK {
-		streak++
+// LatestFailures returns the production runs since the last that succeeded, oldest first. Without dates, there are none.
+func (j *Job) LatestFailures() []*history.Run {
+	runs := history.Chronological(slices.Concat(history.Production(j.Window), j.Killed()))
+	first := len(runs)
+	for first > 0 && runs[first-1].Outcome != model.OK {
+		first--
 	}
-	switch {
-	case streak > 0 && runs[len(runs)-1].Start.IsZero(): // nothing shows which runs were the last
+	if first < len(runs) && runs[len(runs)-1].Start.IsZero() {
+		return nil
+	}
+	return runs[first:]
+}
+
+// WhyFailing returns a clause for users if several of those had the size on which the job last completed, or "".
+func (j *Job) WhyFailing() string {
+	if j.Runs() == 0 {
+		return ""
+	}
+	count := seq.Count(j.LatestFailures(), func(r *history.Run) bool { return r.Configuration == j.Current() })
+	if count < params.ConclusiveFailures {
+		return ""
+	}
+	return fmt.Sprintf("the job's last %d runs on %s failed", count, j.Current())
+}
+
+func (j *Job) failing() []finding.Finding {
+	runs := j.LatestFailures()
+	switch streak := len(runs); {
 	case streak > 1:
 		f := finding.New(finding.Failing, float64(streak))
 		if last := runs[len(runs)-1]; last.Logged() {

@@ -68,6 +68,10 @@ func (p *Planner) Backtest(a Advice) *backtest.Result {
 // Advise picks one change that is safe for every run. Size and memory never change together:
 // fewer executors each hold more data, so the measured peak would no longer apply.
 func (p *Planner) Advise(candidates []model.Configuration) Advice {
+	return p.unlessFailing(p.undoOrImprove(candidates), candidates)
+}
+
+func (p *Planner) undoOrImprove(candidates []model.Configuration) Advice {
 	harmful := p.harmfulChange()
 	if _, searched := p.searched(candidates); harmful == nil || searched || !p.job.Tunable() {
 		return p.improve(candidates)
