@@ -61,6 +61,8 @@ func (p publication) String() string {
 		return "The job is not published, because you retracted it."
 	case len(p.Reasons) > 0:
 		return report.Clean("Not published now: " + p.Reasons[0] + ".")
+	case p.State == "queued":
+		return "The job is published with the next batch."
 	}
-	return "The job is published with the next batch."
+	return "The job stays private; karasu share preview says why."
 }
