@@ -18,6 +18,9 @@ const maxScriptBytes = 4 << 20
 // ChangedCommandDoubt is the doubt about a trial whose [Launcher.Fingerprint] differs from that of its search.
 const ChangedCommandDoubt = doubt.ChangedCommand
 
+// SuspectedCrashDoubt is the doubt about a trial that has succeeded with unexplained errors.
+const SuspectedCrashDoubt = doubt.SuspectedCrash
+
 // Fingerprint changes with what the command does: with its words, and with the scripts that they name.
 func (l *Launcher) Fingerprint() string {
 	work := slices.Clone(l.Words)

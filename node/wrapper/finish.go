@@ -48,12 +48,21 @@ func (j *Job) finish(ctx context.Context, a *attempt, e *entry, signals signalQu
 	if r.GetResult() != karasuv1.RunResult_RUN_RESULT_SUCCEEDED || deadline > 0 && r.GetRuntimeSeconds() > deadline {
 		good = baseline
 	}
+	// Only the daemon knows whether a search's result has passed its probation.
+	mayBeLost := r.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || r.GetTimedOut() || r.GetCrashDigest() != ""
+	if own := r.GetRun().GetBaseline(); mayBeLost && j.baselineFromSearch && r.GetScriptDigest() != "" {
+		good = cmp.Or(own, good)
+	}
 	var uncached error
 	switch t := res.GetTuning(); {
 	case err == nil:
 		baseline, good, deadline = t.GetBaseline(), t.GetLastGood(), t.GetTargetSeconds()
 		uncached = j.Spool.setPin(r.GetRun().GetJob(), baseline, t.GetPin())
 		j.Note("%s", summary(res))
+		if res.GetRun().GetFailedProbation() {
+			a.failedProbation, j.baselineFromSearch = true, false
+			j.Note("the result of the job's search is not known to complete this work, so the job returns to %s", report.TunedConfiguration(baseline))
+		}
 		j.flush(ctx)
 	case unsaved != nil || errors.Is(err, errRejected):
 		j.Note("the run was not recorded: %s", message(err))

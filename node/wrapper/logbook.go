@@ -112,6 +112,9 @@ func (b *Logbook) Searched() (Searched, error) { return decodeSearched(b.setup) 
 
 // SaveSizing stores what the sizes of a launcher mean.
 func (b *Logbook) SaveSizing(ctx context.Context, l *Launcher) error {
+	if err := b.local.keepScriptPath(l); err != nil {
+		return err
+	}
 	return b.save(ctx, &b.setup.Sizing, l.job.Site.sizing)
 }
 

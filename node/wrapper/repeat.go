@@ -49,7 +49,7 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 		case end.wasRefused() && a.retreat() > back:
 			back = a.retreat()
 			j.Note("the job cannot start on that size; running it again")
-		case mayRerun && failed && !a.report.GetOnBaseline():
+		case mayRerun && failed && (!a.report.GetOnBaseline() || a.failedProbation):
 			mayRerun = false
 			j.Note("the job failed with exit code %d; running it again", end.code)
 		default:

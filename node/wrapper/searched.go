@@ -18,7 +18,14 @@ import (
 )
 
 // Searched is what the sizes of a job meant in its search on Slurm. The zero value is a job without such a search.
-type Searched struct{ sizing *sizing }
+type Searched struct {
+	sizing *sizing
+	// present is the request of the job's script as it is now, or nil. lacksScript is true if that was not found.
+	present     *resourceRequest
+	lacksScript bool
+	// tuning may be nil.
+	tuning *karasuv1.TuningStatus
+}
 
 // Searched asks the daemon what the sizes of a job mean. With an error, it returns what this host's copy says.
 func (s Spool) Searched(ctx context.Context, director karasuv1connect.TrialServiceClient, job string) (Searched, error) {
@@ -104,7 +111,7 @@ func decodeSearched(setup *karasuv1.TrialSetup) (Searched, error) {
 		return Searched{}, errBadSizing
 	}
 	s.hasShortTrials = len(setup.GetShortPlan()) > 0
-	return Searched{s}, nil
+	return Searched{sizing: s}, nil
 }
 
 // IsKnown reports whether the job has had a search on Slurm.
@@ -130,7 +137,7 @@ func (s Searched) OwnSize() (_ model.Configuration, isKnown bool) {
 }
 
 // SlurmOptions returns those that the trials of a job had or would have had on a configuration, or nil if they are unknown.
-// They include --time if the size needs a longer one.
+// They include the time limit and the memory if the size needs more.
 func (s Searched) SlurmOptions(c model.Configuration) ([]string, error) {
 	if s.sizing == nil {
 		return nil, nil
@@ -149,11 +156,7 @@ func (s Searched) SlurmOptions(c model.Configuration) ([]string, error) {
 	if stored.Partition != "" {
 		options = append(options, "--partition="+stored.Partition)
 	}
-	limit := s.limitOn(c.MachineType)
-	if seconds := limit.SecondsOn(c.ScaleOut); seconds > limit.Seconds {
-		options = append(options, "--time="+slurm.Minutes(seconds))
-	}
-	return options, nil
+	return append(options, s.resourcesOn(c.MachineType).options(c.ScaleOut)...), nil
 }
 
 // Environment returns the variables that the trials of a job had or would have had on a size, as NAME=value.

@@ -79,7 +79,7 @@ func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 	}
 	c.followOwnOptions()
 	own := c.ownSize()
-	if c.site.sizing.timingOn(own.MachineType) != nil {
+	if c.site.sizing.timingOn(own.MachineType).isUnproven() {
 		own.ScaleOut = max(own.ScaleOut, 1) // what Slurm gives a script that states none, and what it keeps if the speeds are in doubt
 	}
 	r.LimitSeconds = cmp.Or(r.GetLimitSeconds(), c.limitForTuning(own.MachineType))
@@ -127,6 +127,10 @@ func (c *slurmCommand) build(run *karasuv1.FinishRunRequest, _ string) invocatio
 		layout := c.layoutFor(size.GetMachineType())
 		command, nodes = c.placed(command.ScaledTo(layout, nodes), size.GetMachineType()), layout.Nodes(nodes)
 		command = c.timed(command, size) // a short trial replaces the limit again
+		isTrial := c.inSearch && run.GetRun().GetRunId() != ""
+		if memory, isRaised := c.resourcesOn(size.GetMachineType()).memory.RequestOn(int(size.GetScaleOut())); isRaised && !isTrial {
+			command = command.WithMemory(memory)
+		}
 	}
 	id := run.GetRun().GetRunId()
 	if onlyPrinted := id == ""; onlyPrinted || c.onlySubmits {
@@ -193,7 +197,7 @@ func (c *slurmCommand) possibleSizes(machineType string) *karasuv1.PossibleSizes
 	}
 	node, _ := c.site.nodeOf(machineType)
 	layout := c.layoutFor(machineType)
-	smallestInTime := c.limitOn(machineType).Size(1)
+	smallestInTime := c.resourcesOn(machineType).limit.Size(1)
 	possible, refusesSome := &karasuv1.PossibleSizes{MachineType: machineType}, false
 	for n := uint32(max(m.MinNodes, 1)); n <= uint32(m.MaxNodes); n++ {
 		if int(n) < smallestInTime || refusalOn(node, layout, int(n)) != "" {

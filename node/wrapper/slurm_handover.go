@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"connectrpc.com/connect"
 
@@ -20,78 +19,9 @@ import (
 
 const untimedWarning = "warning: a smaller size than the script's may exceed its --time; to have that adjusted, repeat karasu search run, which reuses its trials"
 
-// timing is what a job's short trials or imported runs imply for its time limit. It is a part of the [sizing], so that it
-// also applies while the daemon is unreachable.
-type timing struct {
-	Curve      handover.Curve
-	IsWholeRun bool
-	// Result is the search's best size.
-	Result int
-	// DefaultSeconds and MaxSeconds are the partition's; 0 is none.
-	DefaultSeconds, MaxSeconds float64
-	// Searched is what the search's command asked for.
-	Searched timeRequest
-}
-
-// timeRequest is what a command says about its time limit.
-type timeRequest struct {
-	Size    int
-	Seconds float64
-	// IsTyped is true for a limit on the command line, which is never raised.
-	IsTyped, IsChain bool
-}
-
-func (c *slurmCommand) timeRequest(machineType string) timeRequest {
-	return timeRequest{Size: c.layoutFor(machineType).Own, Seconds: c.own.TimeLimitSeconds(), IsTyped: c.own.StatesTimeLimit(), IsChain: c.own.IsChain()}
-}
-
-// timingOn returns nil unless there is one for a machine type. The sizing may be nil.
-func (s *sizing) timingOn(machineType string) *timing {
-	if s == nil || !strings.EqualFold(s.MachineType, machineType) {
-		return nil
-	}
-	return s.Timing
-}
-
-// lacksTiming reports whether short trials on one machine type have stored no timing. The sizing may be nil.
-func (s *sizing) lacksTiming() bool {
-	if s == nil || s.MachineType == "" {
-		return false
-	}
-	return s.hasShortTrials && s.Timing == nil
-}
-
-func (t *timing) limitOf(r timeRequest) handover.Limit {
-	if t == nil || r.IsChain {
-		return handover.Limit{}
-	}
-	l := handover.Limit{Seconds: cmp.Or(r.Seconds, t.DefaultSeconds), MaxSeconds: t.MaxSeconds, OwnSize: r.Size, Curve: t.Curve, IsWholeRun: t.IsWholeRun}
-	if r.IsTyped {
-		l.MaxSeconds = l.Seconds
-	}
-	return l
-}
-
-// limitOn goes by the command as it is now.
-func (c *slurmCommand) limitOn(machineType string) handover.Limit {
-	l := c.site.sizing.timingOn(machineType).limitOf(c.timeRequest(machineType))
-	if c.keepsPartition { // its maximum is unknown
-		l.MaxSeconds = l.Seconds
-	}
-	return l
-}
-
-// limitOn goes by the command of the search.
-func (s Searched) limitOn(machineType string) handover.Limit {
-	if t := s.sizing.timingOn(machineType); t != nil {
-		return t.limitOf(t.Searched)
-	}
-	return handover.Limit{}
-}
-
 // limitForTuning returns the time limit of the size on which tuning begins, in seconds.
 func (c *slurmCommand) limitForTuning(machineType string) float64 {
-	l := c.limitOn(machineType)
+	l := c.resourcesOn(machineType).limit
 	if l.Seconds == 0 {
 		return c.own.TimeLimitSeconds()
 	}
@@ -100,7 +30,7 @@ func (c *slurmCommand) limitForTuning(machineType string) float64 {
 
 // timed returns the command with the time limit of a size.
 func (c *slurmCommand) timed(command *slurm.Command, size *karasuv1.Configuration) *slurm.Command {
-	l := c.limitOn(size.GetMachineType())
+	l := c.resourcesOn(size.GetMachineType()).limit
 	if seconds := l.SecondsOn(int(size.GetScaleOut())); seconds > l.Seconds {
 		return command.WithTimeLimit(seconds)
 	}
@@ -116,30 +46,15 @@ func (l *Launcher) TimeLimitOn(size model.Configuration) float64 {
 	return c.timed(c.own, wire.FromConfiguration(size)).TimeLimitSeconds()
 }
 
-// noteLimit explains what the time limit of a Slurm job has changed about a run.
+// noteLimit explains what the time limit and the memory of a Slurm job have changed about a run.
 func (j *Job) noteLimit(kind command, size *karasuv1.Configuration) {
 	c, onSlurm := kind.(*slurmCommand)
 	if !onSlurm || c.site.sizing.timingOn(size.GetMachineType()) == nil {
 		return
 	}
-	for _, note := range describeLimit(c.limitOn(size.GetMachineType()), c.site.sizing.Timing.Result, int(size.GetScaleOut())) {
+	for _, note := range c.resourcesOn(size.GetMachineType()).describe(c.site.sizing.Timing.Result, int(size.GetScaleOut())) {
 		j.Note("%s", note)
 	}
-}
-
-func describeLimit(l handover.Limit, result, size int) (notes []string) {
-	if l.Size(result) != result {
-		note := fmt.Sprintf("the size %d is not used, because it may need more than the job's longest time limit, %s", result, report.Seconds(max(l.Seconds, l.MaxSeconds)))
-		if !l.IsWholeRun {
-			note += "; to judge that by the length of a real run, repeat karasu search run with --work, which needs no new trial"
-		}
-		notes = append(notes, note)
-	}
-	if seconds := l.SecondsOn(size); seconds > l.Seconds {
-		notes = append(notes, fmt.Sprintf("the size %d is slower than the script's own, %d, so it needs --time=%s instead of %s",
-			size, l.OwnSize, slurm.Minutes(seconds), report.Counted(int(l.Seconds/60), "minute")))
-	}
-	return notes
 }
 
 // WithRuntimes returns the launcher with what a search's runtimes imply for the job's time limit. The caller saves its sizing.
@@ -153,11 +68,15 @@ func (l *Launcher) WithRuntimes(ctx context.Context, search *karasuv1.SearchStat
 	return l.At(site)
 }
 
-// AdoptRuntimes derives the time limit of a Slurm job from short trials that have stored no timing, as those of
-// 0.9.0 and earlier have not. It must follow [Job.AdoptSizing].
+// AdoptRuntimes reads the limits that now apply to a Slurm job. It also derives a timing from short trials that have
+// stored none, as those of 0.9.0 and earlier have not. It must follow [Job.AdoptSizing].
 func (j *Job) AdoptRuntimes(ctx context.Context, daemon karasuv1connect.KarasuServiceClient) {
 	c, onSlurm := j.parse().(*slurmCommand)
-	if !onSlurm || !c.site.sizing.lacksTiming() {
+	if !onSlurm || c.site.sizing == nil {
+		return
+	}
+	if !c.site.sizing.lacksTiming() {
+		j.Site.sizing = c.withPresentAllowance(ctx)
 		return
 	}
 	ctx, stop := j.limitWait(ctx, busyTimeout)
@@ -179,14 +98,48 @@ func (c *slurmCommand) timedSizing(ctx context.Context, search *karasuv1.SearchS
 	}
 	t := &timing{
 		Curve: curve, IsWholeRun: !model.Workload{Dataset: search.GetSettings().GetWorkload().GetDataset()}.IsPerStep(),
-		Result: cmp.Or(int(search.GetScaling().GetChosenNodes()), curve[len(curve)-1].Size), Searched: c.timeRequest(sized.MachineType),
+		Result:   cmp.Or(int(search.GetScaling().GetChosenNodes()), int(search.GetIncumbent().GetConfiguration().GetScaleOut()), curve[len(curve)-1].Size),
+		Searched: c.request(sized.MachineType), FitsTime: true,
+	}
+	isStudy := search.GetSettings().GetMinEfficiency() > 0
+	for _, step := range search.GetSteps() {
+		switch run := step.GetRun(); {
+		case run.GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED, isStudy && !run.GetTrial():
+			t.FitsTime = false
+		case run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && int(run.GetConfiguration().GetScaleOut()) <= t.Result:
+			t.FitsMemory = true
+		}
+	}
+	t.FitsTime = t.FitsTime && !sized.hasShortTrials
+	if earlier := sized.Timing; earlier != nil && earlier.isEdited(t.Searched) { // the trials are still those of the earlier script
+		t.Searched.Script = earlier.Searched.Script
 	}
 	var hidden error
-	partition := cmp.Or(sized.Partition, slurm.PartitionOfKind(sized.Node.Name))
-	if t.DefaultSeconds, t.MaxSeconds, hidden = c.client().TimeLimits(ctx, partition); hidden != nil {
+	if t.Allowance, hidden = c.allowance(ctx); hidden != nil {
 		t.MaxSeconds = t.Searched.Seconds // no longer one is known to be allowed
 	}
 	sized.Timing = t
+	return &sized
+}
+
+func (c *slurmCommand) allowance(ctx context.Context) (slurm.Allowance, error) {
+	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
+	defer cancel()
+	s := c.site.sizing
+	return c.client().Allowance(ctx, c.own, cmp.Or(s.Partition, slurm.PartitionOfKind(s.Node.Name)))
+}
+
+// withPresentAllowance returns a copy of the command's sizing. It keeps the stored limits if Slurm does not answer,
+// and does not ask if nothing depends on them.
+func (c *slurmCommand) withPresentAllowance(ctx context.Context) *sizing {
+	sized := *c.site.sizing
+	if sized.Timing == nil || sized.Timing.isEnough(c.request(sized.MachineType)) {
+		return &sized
+	}
+	if allowance, err := c.allowance(ctx); err == nil {
+		sized.Timing = new(*sized.Timing)
+		sized.Timing.Allowance = allowance
+	}
 	return &sized
 }
 
@@ -202,7 +155,7 @@ type Handover struct {
 	Size *karasuv1.Configuration
 	// Objection is why the job keeps the size in its script, or "".
 	Objection string
-	// Notes say how the job's time limit affects the answer.
+	// Notes say how the job's time limit and memory affect the answer.
 	Notes []string
 }
 
@@ -217,23 +170,52 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	}
 	inDoubt := slices.ContainsFunc(doubts, func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
 	own.ScaleOut = max(own.ScaleOut, 1) // what Slurm gives a script that states none
-	if objection := handover.ObjectionTo(search, inDoubt, own.ScaleOut); objection != handover.None && !s.sizing.HasPlaceholder {
-		return Handover{Size: sized(own.ScaleOut), Objection: string(objection)}
+	if objection := handover.ObjectionTo(search, s.tuning.GetHistory(), inDoubt, own.ScaleOut); objection != handover.None && !s.sizing.HasPlaceholder {
+		kept := Handover{Size: sized(own.ScaleOut), Objection: string(objection)}
+		if objection == handover.Lost {
+			kept.Notes = []string{"karasu tune status shows the lost run; if its size was not the cause, use karasu tune resume"}
+		}
+		return kept
 	}
 	if answer == nil {
 		return Handover{}
 	}
-	l, result := s.limitOn(own.MachineType), int(answer.GetScaleOut())
-	size := l.Size(result)
-	notes := describeLimit(l, result, size)
-	if s.sizing.lacksTiming() && size < own.ScaleOut { // only the script could show its limit, and whether it is a chain
-		notes = append(notes, untimedWarning)
+	r, result := s.resourcesOn(own.MachineType), int(answer.GetScaleOut())
+	size := r.limit.Size(result)
+	notes := r.describe(result, size)
+	if size < own.ScaleOut {
+		notes = append(notes, s.caveatsOfShrinking(search, own.ScaleOut)...)
 	}
 	return Handover{Size: sized(size), Notes: notes}
 }
 
+// caveatsOfShrinking says what is unknown about the job's own size and its script.
+func (s Searched) caveatsOfShrinking(search *karasuv1.SearchState, ownSize int) (notes []string) {
+	if s.sizing.lacksTiming() { // only the script could show its limit, and whether it is a chain
+		notes = append(notes, untimedWarning)
+	}
+	if s.lacksScript && s.sizing.Timing.isUnproven() {
+		notes = append(notes, "warning: the job's script was not found, so the options are for the script as its search last saw it; after an edit, repeat karasu search run")
+	}
+	isStudy := search.GetSettings().GetMinEfficiency() > 0
+	if isStudy && report.ScalingPointAt(search.GetScaling(), uint32(ownSize)).GetRuns() == 0 {
+		note := fmt.Sprintf("the study has not measured the script's own size, %d, which may be faster than forecast", ownSize)
+		if next := search.GetNext(); !next.GetStop() && !next.GetExhausted() {
+			note += "; its limits did not allow that trial"
+		}
+		notes = append(notes, note)
+	}
+	return notes
+}
+
 // Searched returns what the launcher's sizes mean.
-func (l *Launcher) Searched() Searched { return Searched{l.job.Site.sizing} }
+func (l *Launcher) Searched() Searched {
+	s := Searched{sizing: l.job.Site.sizing}
+	if c, onSlurm := l.command.(*slurmCommand); onSlurm && s.IsKnown() {
+		s.present = new(c.request(s.sizing.MachineType))
+	}
+	return s
+}
 
 // Comparison sets a study's result against the size in its script.
 type Comparison struct {

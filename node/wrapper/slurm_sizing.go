@@ -36,8 +36,10 @@ type sizing struct {
 	WithinNode bool `json:",omitempty"`
 	// HasPlaceholder is true if the command has no size of its own.
 	HasPlaceholder bool `json:",omitempty"`
-	// Timing is nil if the search's result has run under the script's time limit.
+	// Timing is nil until the search has measured a curve.
 	Timing *timing `json:",omitempty"`
+	// HarmlessLines are the hashes of the errors that the job has printed on every size.
+	HarmlessLines []string `json:",omitempty"`
 	// hasShortTrials is true if a plan of short trials is stored beside the sizing.
 	hasShortTrials bool
 }

@@ -15,7 +15,7 @@ func (s Spool) AdoptSearch(from Spool, job string) (hasUnit bool, err error) {
 	if s.dir == "" || from.dir == "" {
 		return false, errNoSpool
 	}
-	for _, name := range []string{sizingFile, planFile, notesFile, commandFile} {
+	for _, name := range []string{sizingFile, planFile, notesFile, commandFile, scriptFile} {
 		if err := copyIfMissing(filepath.Join(from.journalDir(job), name), filepath.Join(s.journalDir(job), name)); err != nil {
 			return false, err
 		}

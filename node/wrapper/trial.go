@@ -290,3 +290,11 @@ func (e Ending) OutputFile() string {
 	}
 	return e.Slurm.OutputFile
 }
+
+// OutputFiles returns the paths of a Slurm job's standard output and standard error. Either may be "".
+func (e Ending) OutputFiles() []string {
+	if e.Slurm == nil {
+		return nil
+	}
+	return []string{e.Slurm.OutputFile, e.Slurm.ErrorFile}
+}

@@ -53,6 +53,8 @@ type Job struct {
 	Rerun bool
 	// FirstAnswer, if set, sizes a job that has never completed. That size remains its baseline.
 	FirstAnswer FirstAnswer
+	// FindCrash, if set, reads the output of a Slurm job that has succeeded.
+	FindCrash CrashFinder
 	// Daemon is nil if there is no way to reach one. Timeout bounds the wait for its answer;
 	// 0 is [DefaultTimeout], or 20 seconds once it has accepted the connection.
 	Daemon  Daemon
@@ -86,6 +88,8 @@ type attempt struct {
 	answer  *karasuv1.BeginRunResponse
 	// online is true if the daemon answered, and connected if it was only too slow.
 	online, connected bool
+	// failedProbation is true if the job has returned to its own size because of this run.
+	failedProbation bool
 }
 
 // DryRun returns the environment variables and the command of the next run. It stores nothing.
@@ -357,6 +361,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	case call.HidesSlurm && r.GetBilledSeconds() == 0 && !j.trusted():
 		r.Result, r.Note = karasuv1.RunResult_RUN_RESULT_UNKNOWN, queueInRuntime
 	}
+	j.addDigests(a, end)
 	j.excuseRefusal(ctx, e, end)
 	j.finish(ctx, a, e, signals)
 	return end

@@ -34,7 +34,9 @@ func TestSlurmShortTrialsOfRealPrograms(t *testing.T) {
 		isUntouched := u.shortScript(lines...)
 		t.Log(u.begin("search run --job md --efficiency 70% --nodes 1,2 --min-runs 2 --trial-time 12s "+flags+" -- sbatch md.sh").ends(0, "1xbatch-1cpu, ok", "2xbatch-1cpu, ok"))
 		isUntouched()
-		if options := u.must("recommend", "--job", "md", "--format", "sbatch"); !strings.HasSuffix(options, "--partition=batch\n") {
+		options := strings.TrimSpace(u.must("recommend", "--job", "md", "--format", "sbatch"))
+		options = strings.TrimSuffix(options, " --mem-per-cpu=100M") // on a busy machine, one core may be best
+		if !strings.HasSuffix(options, "--partition=batch") {
 			t.Errorf("the options are %s", options)
 		}
 	}

@@ -23,6 +23,7 @@ func TestSlurmRecords(t *testing.T) {
 	}
 	c.await("sbatch", "--test-only", "--account=group", "--wrap=true")
 	c.await("scontrol", "update", "PartitionName=capped", "QOS=part")
+	testAllowances(c)
 
 	for name, body := range map[string]string{
 		"servers": "srun sleep 600 &\nsleep 4",

@@ -81,7 +81,7 @@ func TestSlurmShortTrials(t *testing.T) {
 		u.shortScript(wholeNodes+" --nodes=8 --partition=hour", amdahl)
 		u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "Best: 4xhour", "To run the job on 8xhour")
 		u.getsNodes(8, "longest time limit, 1h")
-		u.search("--work 900000 -- sbatch md.sh").ends(0, "sbatch --nodes 4 md.sh") // it always runs to its limit
+		u.search("--work 900000 -- sbatch md.sh").ends(0, "sbatch --nodes 4 --mem-per-cpu 100M md.sh") // it always runs to its limit
 		u.getsNodes(4)
 	})
 	c.user("hidden-crash", func(_ *testing.T, u *slurmUser) {
@@ -140,7 +140,7 @@ func testShrunkJobFinishes(t *testing.T, u *slurmUser) {
 	u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "--time 2", "own size, 8xbatch, the best one takes 1.59 times as long")
 	u.getsNodes(4, "--time=2")
 	u.search("--work 550 -- sbatch md.sh").ends(0, "Best: 4xbatch, 1m8s")
-	u.printsFormat("sbatch", "--nodes=4 --partition=batch --time=2")
+	u.printsFormat("sbatch", "--nodes=4 --partition=batch --time=2 --mem-per-cpu=100M")
 	u.begin("run --job md --dry-run -- sbatch --time=1 md.sh").ends(0, "md on 8xbatch")
 	u.begin("run --job md -- sbatch md.sh").ends(0, "md on 4xbatch")
 	jobs := u.slurm.ended(u.name)

@@ -23,6 +23,7 @@ func Document(document []byte) []byte {
 	changes := []bool{
 		hashCommand(root),
 		drop(child(ending, "Slurm"), "OutputFile"),
+		drop(child(ending, "Slurm"), "ErrorFile"),
 		drop(speed, "File"),
 		drop(child(speed, "Found"), "Line"),
 	}

@@ -12,6 +12,9 @@ const (
 // ChangedCommand is the [model.Run.Doubt] of a trial whose command or script differs from that of the first. It is stored.
 const ChangedCommand = "the trials ran different commands or scripts"
 
+// SuspectedCrash is the [model.Run.Doubt] of a trial whose errors no other size has explained yet. It is stored.
+const SuspectedCrash = "a trial succeeded, but its output ends with signs of a crash"
+
 var usageFindings = map[string]string{
 	IdleCores: "the job seems to use less than a quarter of the cores of its machine type, and peers would assume that it uses all; " +
 		"check its numbers of ranks and threads, and state them with --ntasks-per-node and --cpus-per-task",

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/karasu-project/karasu/node/internal/slurm"
 )
 
 // margin covers the start-up that a short trial omits, and the error of its speed, which has been up to 8%.
@@ -49,6 +51,15 @@ func (c Curve) SecondsOn(size int) float64 {
 	return nearest.Seconds * math.Pow(float64(size)/float64(nearest.Size), slope)
 }
 
+// Times returns the curve of a job with a multiple of the work.
+func (c Curve) Times(factor float64) Curve {
+	scaled := slices.Clone(c)
+	for i := range scaled {
+		scaled[i].Seconds *= factor
+	}
+	return scaled
+}
+
 // Limit is a job's time limit, with the runtimes that short trials imply. Unlike whole trials, those have not
 // run under that limit. The zero value changes nothing.
 type Limit struct {
@@ -58,6 +69,8 @@ type Limit struct {
 	Curve               Curve
 	// IsWholeRun is false if only the ratios of the curve's runtimes are meaningful.
 	IsWholeRun bool
+	// Stop is the program's own limit, which cannot be raised.
+	Stop slurm.Stop
 }
 
 // Size returns a search's result if the job can finish on it, and otherwise the next measured size on which it can, or its own.
@@ -82,7 +95,24 @@ func (l Limit) SecondsOn(size int) float64 {
 	return min(minute*math.Ceil(l.scaled(size)/minute), l.longest())
 }
 
-func (l Limit) fits(size int) bool { return l.needed(size) <= l.longest() }
+func (l Limit) fits(size int) bool { return l.needed(size) <= l.longest() && !l.StopsEarly(size) }
+
+// StopsEarly reports whether the program may reach its own limit on a size, although it finishes on the job's own.
+func (l Limit) StopsEarly(size int) bool {
+	l.Seconds = l.Stop.Seconds
+	return l.needed(size) > l.Seconds
+}
+
+// runsInParts reports whether the program stops before its work is done even on the job's own size.
+func (l Limit) runsInParts() bool {
+	if l.Stop.Seconds == 0 {
+		return false
+	}
+	if !l.IsWholeRun {
+		return l.Stop.MayResume
+	}
+	return l.Curve.SecondsOn(l.OwnSize) > margin*l.Stop.Seconds
+}
 
 func (l Limit) longest() float64 { return max(cmp.Or(l.MaxSeconds, math.Inf(1)), l.Seconds) }
 
@@ -92,7 +122,7 @@ func (l Limit) scaled(size int) float64 {
 
 // needed returns the shortest limit under which a size is safe, or as safe as the job's own.
 func (l Limit) needed(size int) float64 {
-	if l.Seconds == 0 || size >= l.OwnSize {
+	if l.Seconds == 0 || size >= l.OwnSize || l.runsInParts() {
 		return l.Seconds
 	}
 	if !l.IsWholeRun {

@@ -3,6 +3,8 @@ package handover
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/karasu-project/karasu/node/internal/slurm"
 )
 
 func TestAJobThatFinishedInTimeStillDoes(t *testing.T) {
@@ -39,6 +41,10 @@ func TestLimitsOfAJobThatShrinksFrom16To4(t *testing.T) {
 		"raised":                      {Limit{Seconds: 600, IsWholeRun: true}, Point{4, 1200}},
 		"capped":                      {Limit{Seconds: 900, MaxSeconds: 1500, IsWholeRun: true}, Point{4, 1500}},
 		"another size":                {Limit{Seconds: 600, MaxSeconds: 900, IsWholeRun: true}, Point{8, 840}},
+		"finishes within -maxh":       {Limit{Seconds: 1000, Stop: slurm.Stop{Seconds: 900, MayResume: true}, IsWholeRun: true}, Point{8, 1000}},
+		"always reaches -maxh":        {Limit{Seconds: 600, Stop: slurm.Stop{Seconds: 300}, IsWholeRun: true}, Point{4, 600}},
+		"-maxh and unknown work":      {Limit{Seconds: 600, Stop: slurm.Stop{Seconds: 550}}, Point{16, 600}},
+		"-maxh with a checkpoint":     {Limit{Seconds: 600, Stop: slurm.Stop{Seconds: 550, MayResume: true}}, Point{4, 600}},
 		"ample":                       {Limit{Seconds: 3600, IsWholeRun: true}, Point{4, 3600}},
 		"always reached":              {Limit{Seconds: 120, IsWholeRun: true}, Point{4, 120}},
 		"unknown work":                {Limit{Seconds: 3600}, Point{4, 7200}},

@@ -3,13 +3,15 @@
 //
 //  1. The job keeps its own size if there is an [Objection] to the result.
 //  2. Otherwise it gets the result, or a larger size if that cannot finish in time ([Limit.Size]).
-//  3. A slower size gets a longer time limit ([Limit.SecondsOn]).
+//  3. A slower size gets a longer time limit ([Limit.SecondsOn]), and a smaller one keeps the job's memory ([Memory.RequestOn]).
+//  4. The size is on probation until it has completed in production. One lost run there is an objection ([Production.Refutes]).
 package handover
 
 import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/doubt"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -23,13 +25,16 @@ const (
 	NoTrial    Objection = "no trial of the job's search has completed"
 	Doubtful   Objection = "the job's trials are in doubt"
 	Unfinished Objection = "the job's study is unfinished"
+	Lost       Objection = "a production run on the result of the job's search was lost"
 )
 
 // ObjectionTo judges a search for a job of some size. inDoubt is true if an open doubt concerns the job's own
 // answers. The search is nil if it has been deleted, and only its runs remain.
-func ObjectionTo(search *karasuv1.SearchState, inDoubt bool, ownSize int) Objection {
+func ObjectionTo(search *karasuv1.SearchState, production Production, inDoubt bool, ownSize int) Objection {
 	isStudy := search.GetSettings().GetMinEfficiency() > 0
 	switch {
+	case production.Refutes(search):
+		return Lost
 	case search == nil && inDoubt:
 		return Doubtful
 	case search == nil:
@@ -54,7 +59,7 @@ func mayMiscountWork(step *karasuv1.SearchStep) bool {
 	run := step.GetRun()
 	part, _ := catalog.ParsePart(run.GetConfiguration().GetMachineType())
 	mayTrain := part.GPUs > 0 || model.FrameworkOf(run.GetWorkload().GetFramework()).Training
-	return mayTrain || run.GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED
+	return mayTrain || run.GetDoubt() == doubt.SuspectedCrash || run.GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED
 }
 
 // isUnfinished reports whether a study was interrupted, or was ended before it could judge the job's own size.

@@ -158,8 +158,8 @@ func (d *Director) ClaimTrial(ctx context.Context, req *connect.Request[karasuv1
 
 		t, next := l.nextTrial(), state.GetNext()
 		t.Id, t.Host = m.GetTrialId(), m.GetHost()
-		if own, isNext := gate.OwnSize(); isNext && own == sizeOf(t) {
-			out.Remark = OwnSizeReason
+		if size, reason := gate.Required(sizeOfStep(l.best())); size == sizeOf(t) {
+			out.Remark = reason
 		} else if next.GetRepeat() || next.GetChecksRelated() {
 			out.Remark = next.GetReason()
 		}

@@ -151,20 +151,10 @@ func (g Gate) timedOut() *karasuv1.LoggedTrial {
 	return largest
 }
 
-// OwnSizeReason explains the trial that [Gate.OwnSize] asks for.
-const OwnSizeReason = "every trial has failed, so the script's own size is next"
-
-// OwnSize returns the size of a Slurm script if that must be the next trial. That is so if the job has only
-// crashed, because its program may have a fixed number of ranks.
-func (g Gate) OwnSize() (own model.Configuration, isNext bool) {
-	own = model.Configuration{MachineType: g.script().GetMachineType(), ScaleOut: int(g.script().GetScaleOut())}
-	if g.isStudy || len(claimedTrials(g.logbook)) > 0 {
-		return own, false
-	}
+func (g Gate) hasOnlyCrashed() bool {
 	hasWorked := slices.ContainsFunc(g.runs, func(r model.Run) bool { return r.Outcome != model.Failed })
 	hasCrashed := len(g.runs) > 0 && slices.ContainsFunc(g.logbook.GetTrials(), (*karasuv1.LoggedTrial).GetCrashed)
-	isOpen := slices.Contains(g.listed, own) && !g.tried[own] && !g.isClosed(own)
-	return own, hasCrashed && !hasWorked && isOpen
+	return hasCrashed && !hasWorked
 }
 
 // Notes explain the sizes that the gate has kept from the search. withheld are the candidates that it did not allow.
@@ -207,11 +197,12 @@ func excludes(terms *karasuv1.TrialTerms, c model.Configuration) bool {
 
 // allowsMore reports whether some terms may allow a size that earlier ones, which can be nil, did not.
 func allowsMore(terms, earlier *karasuv1.TrialTerms) bool {
-	if earlier == nil {
-		return false
+	if earlier == nil { // imported runs may have concluded a study before its script was known
+		return terms.GetMeasuresOwnSize()
 	}
 	unavailable := setOf(terms.GetUnavailable())
 	opensSize := slices.ContainsFunc(earlier.GetUnavailable(), func(c *karasuv1.Configuration) bool { return !unavailable[jobs.Configuration(c)] })
 	opensType := slices.ContainsFunc(earlier.GetExcludedMachineTypes(), func(name string) bool { return !excludes(terms, model.Configuration{MachineType: name}) })
-	return opensSize || opensType || !proto.Equal(terms.GetScript(), earlier.GetScript())
+	needsControl := terms.GetControlSize() != nil && !proto.Equal(terms.GetControlSize(), earlier.GetControlSize())
+	return opensSize || opensType || needsControl || !proto.Equal(terms.GetScript(), earlier.GetScript())
 }

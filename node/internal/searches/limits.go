@@ -162,6 +162,9 @@ func (l limits) stopAfter(t *karasuv1.LoggedTrial) float64 {
 
 // lostAfter returns the runtime in seconds after which a trial is not worth completing, or +Inf.
 func (l limits) lostAfter(t *karasuv1.LoggedTrial) float64 {
+	if mayBeatCrash := l.terms().GetControlSize() != nil; mayBeatCrash { // the best run so far may not have done its work
+		return math.Inf(1)
+	}
 	settings, e := l.state.GetSettings(), t.GetEstimate()
 	lateness, excess := 1.0, 1.0
 	if l.learnsFromLosers() {

@@ -98,15 +98,15 @@ func (r *remoteSearch) evaluate(ctx context.Context) (*karasuv1.SearchState, Gat
 		runs = append(runs, model.Run{Configuration: sizeOfStep(step), Outcome: wire.ToOutcome(run.GetOutcome()), RuntimeSeconds: run.GetRuntimeSeconds()})
 	}
 	gate := r.search.Gate(runs).Among(r.listed())
-	own, needsOwn := gate.OwnSize()
+	required, reason := gate.Required(model.Configuration{})
 	next, err := r.passOver(ctx, func(c model.Configuration, seconds float64) bool {
 		return gate.Allows(c, seconds) && !r.search.hasClaim(c)
 	})
 	if err != nil {
 		return nil, gate, err
 	}
-	if needsOwn && suggested(next) != own {
-		next = &karasuv1.Suggestion{Prediction: &karasuv1.Prediction{Configuration: wire.FromConfiguration(own)}}
+	if reason != "" && !r.search.hasClaim(required) && suggested(next) != required {
+		next = &karasuv1.Suggestion{Prediction: &karasuv1.Prediction{Configuration: wire.FromConfiguration(required)}}
 	}
 	// The daemon does not list its default candidates, so they become known as it suggests them.
 	for _, c := range append(slices.Clone(r.passed), suggested(next)) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -25,8 +26,8 @@ func (c *Command) AllowingSerialArray() *Command {
 
 func (c *Command) isSingleton() bool { return strings.Contains(c.value("dependency"), "singleton") }
 
-// continuesItself matches a command that stops GROMACS after some hours, or that queues its own script again.
-var continuesItself = regexp.MustCompile(`(?m)^[^#\n]*(\s-maxh\s|\bscontrol +requeue\b|\bsbatch .*\$\{?0)`)
+// continuesItself matches a command that queues its own script again.
+var continuesItself = regexp.MustCompile(`(?m)^[^#\n]*(\bscontrol +requeue\b|\bsbatch .*\$\{?0)`)
 
 // IsChain reports whether the job seems to run until its time is over, and to be continued by another.
 func (c *Command) IsChain() bool {
@@ -34,6 +35,33 @@ func (c *Command) IsChain() bool {
 		return true
 	}
 	return continuesItself.MatchString(c.script)
+}
+
+// Stop is the time after which GROMACS ends without an error, whatever the job's time limit. It can be stored as JSON.
+type Stop struct {
+	// Seconds is 0 if there is no such time.
+	Seconds float64
+	// MayResume is true if the script reads a checkpoint or submits a job, as a part of a chain would.
+	MayResume bool
+}
+
+var (
+	maxHours = regexp.MustCompile(`(?m)^(?:[^#\n]*[ \t])?-maxh\s+(\S+)`)
+	resumes  = regexp.MustCompile(`(?m)^[^#\n]*(-cpi\b|\bsbatch )`)
+)
+
+// Stop reads the script's -maxh. A value that the script computes is assumed to be its time limit.
+func (c *Command) Stop() Stop {
+	option := maxHours.FindStringSubmatch(c.script)
+	if option == nil {
+		return Stop{}
+	}
+	stop := Stop{Seconds: c.TimeLimitSeconds(), MayResume: resumes.MatchString(c.script)}
+	const longestHours = 1e6
+	if hours, err := strconv.ParseFloat(strings.Trim(option[1], `"';`), 64); err == nil && hours < longestHours {
+		stop.Seconds = max(hours, 0) * 3600
+	}
+	return stop
 }
 
 func (c *Command) jobName() string {

@@ -31,15 +31,18 @@ var variables = map[Program]map[string]string{
 	Sbatch: {
 		"SBATCH_ARRAY_INX": "array", "SBATCH_CLUSTERS": "clusters", "SLURM_CLUSTERS": "clusters", "SBATCH_GPUS": "gpus", "SBATCH_PARTITION": "partition",
 		"SBATCH_EXCLUSIVE": "exclusive", "SBATCH_EXPORT": "export", "SBATCH_GPUS_PER_NODE": "gpus-per-node", "SBATCH_GRES": "gres", "SBATCH_WAIT": "wait",
-		"SBATCH_TIMELIMIT": "time",
+		"SBATCH_TIMELIMIT": "time", "SBATCH_ACCOUNT": "account", "SBATCH_QOS": "qos",
+		"SBATCH_MEM_PER_NODE": "mem", "SBATCH_MEM_PER_CPU": "mem-per-cpu", "SBATCH_MEM_PER_GPU": "mem-per-gpu",
 	},
 	Salloc: {
 		"SALLOC_CLUSTERS": "clusters", "SLURM_CLUSTERS": "clusters", "SALLOC_EXCLUSIVE": "exclusive", "SALLOC_GPUS": "gpus", "SALLOC_PARTITION": "partition",
-		"SALLOC_TIMELIMIT": "time",
+		"SALLOC_TIMELIMIT": "time", "SALLOC_ACCOUNT": "account", "SALLOC_QOS": "qos",
+		"SALLOC_MEM_PER_NODE": "mem", "SALLOC_MEM_PER_CPU": "mem-per-cpu", "SALLOC_MEM_PER_GPU": "mem-per-gpu",
 	},
 	Srun: {
 		"SLURM_CLUSTERS": "clusters", "SLURM_GPUS": "gpus", "SLURM_JOB_ID": "jobid", "SLURM_JOB_NUM_NODES": "nodes", "SLURM_NTASKS": "ntasks",
 		"SLURM_NTASKS_PER_NODE": "ntasks-per-node", "SLURM_PARTITION": "partition", "SLURM_EXCLUSIVE": "exclusive", "SLURM_TIMELIMIT": "time",
+		"SLURM_ACCOUNT": "account", "SLURM_QOS": "qos", "SLURM_MEM_PER_NODE": "mem", "SLURM_MEM_PER_CPU": "mem-per-cpu", "SLURM_MEM_PER_GPU": "mem-per-gpu",
 	},
 }
 
@@ -264,12 +267,36 @@ func (c *Command) Work() []string {
 			work = append(work, o.name+"="+o.value)
 		}
 	}
+	return slices.Concat(work, c.ScriptLines(), c.rest)
+}
+
+// ScriptLines returns the batch script without its comments and directives.
+func (c *Command) ScriptLines() (lines []string) {
 	for line := range strings.Lines(c.script) {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-			work = append(work, line)
+			lines = append(lines, line)
 		}
 	}
-	return append(work, c.rest...)
+	return lines
+}
+
+// RequestWords returns a command line that asks for the same resources from any folder and environment, or nil if the
+// job has no script file. It omits the arguments and the options that may hold secrets.
+func (c *Command) RequestWords() []string {
+	script, err := filepath.Abs(c.ScriptPath())
+	if c.script == "" || err != nil {
+		return nil
+	}
+	var words []string
+	for _, variable := range slices.Sorted(maps.Keys(variables[c.Program])) {
+		isItsValue := func(o option) bool { return o.words == nil && o.name == variables[c.Program][variable] }
+		if at := slices.IndexFunc(c.inherited, isItsValue); at >= 0 && c.inherited[at].name != "export" {
+			words = append(words, variable+"="+c.inherited[at].value)
+		}
+	}
+	request := c.without("export").without("comment")
+	request.rest = []string{script}
+	return slices.Concat([]string{"env"}, words, request.Words())
 }
 
 // Words returns the command line.

@@ -82,19 +82,31 @@ func (l resourceLimit) isExceeded(requested string, ofQOS amounts, associations 
 // qosLimits returns the limits that a job's quality of service and that of a partition set together.
 func (j *Job) qosLimits(ctx context.Context, jobQOS, partition, field string) amounts {
 	details, _ := j.Client.run(ctx, "scontrol", "show", "partition", partition)
-	order := []string{cmp.Or(attribute(details, "QoS"), jobQOS), jobQOS}
-	byName := map[string]amounts{}
-	for _, row := range j.database(ctx, []string{"Name", "Flags", field}, "qos", "name="+strings.Join(order, ",")) {
-		byName[row[0]] = parseResources(row[2])
-		if row[0] == jobQOS && strings.Contains(row[1], "OverPartQOS") {
+	limits := amounts{}
+	for _, row := range j.Client.qosRows(ctx, jobQOS, details, field) {
+		limits.complete(parseResources(row[0]))
+	}
+	return limits
+}
+
+// qosRows returns some columns for a job's quality of service and for that in a partition's details, in the order in which they apply.
+func (c Client) qosRows(ctx context.Context, jobQOS string, partition []string, columns ...string) (rows [][]string) {
+	jobQOS = strings.ToLower(jobQOS)
+	order := []string{cmp.Or(strings.ToLower(attribute(partition, "QoS")), jobQOS), jobQOS}
+	byName := map[string][]string{}
+	for _, row := range c.database(ctx, append([]string{"Name", "Flags"}, columns...), "qos", "name="+strings.Join(order, ",")) {
+		name := strings.ToLower(row[0])
+		byName[name] = row[2:]
+		if name == jobQOS && strings.Contains(row[1], "OverPartQOS") {
 			slices.Reverse(order)
 		}
 	}
-	limits := amounts{}
 	for _, name := range order {
-		limits.complete(byName[name])
+		if row, exists := byName[name]; exists {
+			rows = append(rows, row)
+		}
 	}
-	return limits
+	return rows
 }
 
 // associationLimits returns the limits of the user's association on this cluster, and then of each account above it.
@@ -108,7 +120,7 @@ func (j *Job) associationLimits(ctx context.Context, s Status, field string) (li
 	user, _, _ := strings.Cut(attribute(details, "UserId"), "(")
 	account := s.account
 	for depth := 0; depth < maxAccountDepth && account != "" && cluster != ""; depth++ {
-		rows := j.database(ctx, []string{"User", "Partition", "ParentName", field}, "association", "cluster="+cluster, "account="+account)
+		rows := j.Client.database(ctx, []string{"User", "Partition", "ParentName", field}, "association", "cluster="+cluster, "account="+account)
 		find := func(user, partition string) int {
 			return slices.IndexFunc(rows, func(row []string) bool { return row[0] == user && row[1] == partition })
 		}
@@ -132,10 +144,9 @@ func (j *Job) associationLimits(ctx context.Context, s Status, field string) (li
 }
 
 // database returns some columns of the rows that sacctmgr shows for a query, or nil if it fails.
-func (j *Job) database(ctx context.Context, columns []string, query ...string) (rows [][]string) {
-	client := j.Client
-	client.Cluster = "" // sacctmgr has no such option
-	lines, _ := client.run(ctx, "sacctmgr", slices.Concat([]string{"--noheader", "--parsable2", "show"}, query, []string{"format=" + strings.Join(columns, ",")})...)
+func (c Client) database(ctx context.Context, columns []string, query ...string) (rows [][]string) {
+	c.Cluster = "" // sacctmgr has no such option
+	lines, _ := c.run(ctx, "sacctmgr", slices.Concat([]string{"--noheader", "--parsable2", "show"}, query, []string{"format=" + strings.Join(columns, ",")})...)
 	for _, line := range lines {
 		if row := strings.Split(line, "|"); len(row) == len(columns) {
 			rows = append(rows, row)

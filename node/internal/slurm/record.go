@@ -14,7 +14,9 @@ import (
 type Record struct {
 	// OutputFile has the job's standard output.
 	OutputFile string
-	Partition  string
+	// ErrorFile has its standard error, and may be the same.
+	ErrorFile string `json:",omitempty"`
+	Partition string
 	// Nodes, CPUs, GPUs and MemoryGiB are what the job got in all. Not every site counts GPUs and memory.
 	Nodes, CPUs, GPUs int
 	MemoryGiB         float64
@@ -46,6 +48,9 @@ func (j *Job) Record(ctx context.Context, s Status) Record {
 	for _, line := range details {
 		if path, found := strings.CutPrefix(strings.TrimSpace(line), "StdOut="); found {
 			r.OutputFile = strings.ReplaceAll(path, "%J", j.ID) // scontrol leaves this pattern
+		}
+		if path, found := strings.CutPrefix(strings.TrimSpace(line), "StdErr="); found {
+			r.ErrorFile = strings.ReplaceAll(path, "%J", j.ID)
 		}
 	}
 	r.Requeued = j.wasRequeued(ctx, details)

@@ -1,8 +1,6 @@
 package slurm
 
 import (
-	"cmp"
-	"context"
 	"math"
 	"strconv"
 	"strings"
@@ -23,13 +21,6 @@ func (c *Command) WithTimeLimit(seconds float64) *Command { return c.with("time"
 
 // Minutes returns a value for --time.
 func Minutes(seconds float64) string { return strconv.FormatFloat(math.Ceil(seconds/60), 'f', 0, 64) }
-
-// TimeLimits returns the limit of a partition's jobs that state none, and the longest that they can state; 0 is none.
-func (c Client) TimeLimits(ctx context.Context, partition string) (defaultSeconds, maxSeconds float64, _ error) {
-	details, err := c.run(ctx, "scontrol", "--all", "show", "partition", partition)
-	maxSeconds = parseLimit(attribute(details, "MaxTime"))
-	return cmp.Or(parseLimit(attribute(details, "DefaultTime")), maxSeconds), maxSeconds, err
-}
 
 func parseLimit(text string) float64 {
 	const second, minute, hour, day = 1, 60, 3600, 86400

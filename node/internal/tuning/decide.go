@@ -29,6 +29,7 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*view, error) {
 	if err := l.matchImports(ctx); err != nil {
 		return nil, err
 	}
+	l.enforceProbation()
 	t, given := l.status, l.state.GetSettings()
 	if t.GetPin() != nil && !given.GetVaryMachineType() {
 		t.Pin.MachineType = t.GetBaseline().GetMachineType()
@@ -103,6 +104,7 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 			d.Reason = "tuning is paused; on " + jobs.Start(e).UTC().Format(time.DateOnly) + " " + cause
 		}
 	}
+	d.Reason += l.describeProbation(resume)
 	if j.PlansForFormerInput() {
 		d.Reason += "; without --input, a run is sized for the largest recent input, " + report.Size(j.PeakInput)
 	}
@@ -147,6 +149,7 @@ func (l *ledger) publish(v *view) {
 	t, d, ordinary := l.status, v.decision, v.class(history.Ordinary)
 	t.State, t.Reason, t.TargetSeconds = string(d.State), d.Reason, d.Deadline
 	t.BudgetRuns, t.SpentRuns, t.ExpectedSaving = d.Budget, d.Spent, d.Saving
+	t.FollowsStudy = l.followsStudy()
 	controls, _ := ordinary.Controls()
 	t.HarmedRuns, t.ExcusedRuns, t.BaselineRuns = uint32(v.guard.Harmed), uint32(v.guard.Excused), uint32(len(controls))
 	if t.GetBaseline() != nil {

@@ -29,6 +29,7 @@ const (
 	maxNote     = 200
 	maxBudget   = 1e9
 	maxContexts = 64
+	maxDigest   = 64
 )
 
 func invalid(field, format string, args ...any) error {
@@ -99,8 +100,11 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		out.Memory = e.GetMemory()
 		return connect.NewResponse(out), nil
 	}
-	pin := t.GetPin()
+	pin, possibleBefore := t.GetPin(), proto.CloneOf(l.state.GetSettings().GetPossibleSizes())
 	if err := l.configure(ctx, r); err != nil {
+		return nil, err
+	}
+	if err := l.followSearch(ctx, r, possibleBefore); err != nil {
 		return nil, err
 	}
 	v, err := l.review(ctx, r.GetNoTrial())
@@ -159,6 +163,8 @@ func checkFinish(r *karasuv1.FinishRunRequest) (job string, start time.Time, err
 		return "", start, invalid("run", "is a dry run, which has no result")
 	case r.GetResult() <= running || r.GetResult() > cancelled:
 		return "", start, invalid("result", "is missing or unknown")
+	case max(len(r.GetScriptDigest()), len(r.GetCrashDigest())) > maxDigest:
+		return "", start, invalid("digest", "must have at most %d bytes", maxDigest)
 	}
 	start, err = wire.ToTime("start", r.GetStartUnixMillis())
 	w.InputBytes = r.GetInputBytes()
@@ -271,17 +277,20 @@ func (l *ledger) enterLate(ctx context.Context, report *karasuv1.FinishRunReques
 
 func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) error {
 	used, err := l.spelled(r.GetConfiguration())
+	// During an outage, a client may not know that a search's result has replaced the job's own size.
+	ranOnOwnSize := l.state.GetBaselineFromSearch() && used != nil && proto.Equal(used, l.ownSize())
+	onBaseline := r.GetOnBaseline() && !ranOnOwnSize
 	switch {
 	case err != nil:
 		return err
-	case r.GetOnBaseline() && !e.GetOnBaseline():
+	case onBaseline && !e.GetOnBaseline():
 		l.assign(e, l.status.GetBaseline(), stateOffline)
 		if e.GetExpected() != nil {
 			e.Expected.RuntimeSeconds, e.Expected.Slowdown = e.GetExpected().GetBaselineSeconds(), 1
 		}
 	case used != nil && l.status.GetBaseline() == nil:
 		l.status.Baseline, e.Configuration = used, used
-	case used != nil && !r.GetOnBaseline() && !proto.Equal(used, e.GetConfiguration()):
+	case used != nil && !onBaseline && !proto.Equal(used, e.GetConfiguration()):
 		if l.assign(e, used, stateOffline); proto.Equal(used, l.status.GetPin()) {
 			e.State = string(search.TuningPinned)
 		}
@@ -295,6 +304,8 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 	e.Killed, e.Overdue = r.GetKilled(), false
 	e.NotStarted = r.GetNotStarted() && r.GetResult() != succeeded
 	e.TimedOut = r.GetTimedOut() && r.GetResult() == cancelled && e.GetRuntimeSeconds() >= model.MinRuntime.Seconds()
+	e.ScriptDigest, e.CrashDigest = r.GetScriptDigest(), r.GetCrashDigest()
+	l.discountCrash(e)
 	upgradeNote(e)
 	if l.onlySubmitted(e, r) {
 		e.Result, e.Note = unknown, fmt.Sprintf("the command returned after %s, so it may only have submitted the job", report.Seconds(e.GetRuntimeSeconds()))

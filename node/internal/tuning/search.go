@@ -54,7 +54,7 @@ func (l *ledger) objectionToSearch(ctx context.Context) (handover.Objection, err
 		return handover.None, err
 	}
 	inDoubt, err := l.inDoubt(ctx)
-	return handover.ObjectionTo(state, inDoubt, int(l.status.GetBaseline().GetScaleOut())), err
+	return handover.ObjectionTo(state, l.production(), inDoubt, int(l.status.GetBaseline().GetScaleOut())), err
 }
 
 // atLeastPossible raises a size to the smallest that the job's command can request.
@@ -98,11 +98,7 @@ func (l *ledger) relaxBaseline(ctx context.Context, r *karasuv1.BeginRunRequest)
 	if result == nil || !canApply(r, result) {
 		return err
 	}
-	effective := proto.CloneOf(r)
-	effective.TargetSeconds, effective.ClearTarget, effective.SearchTarget = l.state.GetSettings().GetTargetSeconds(), true, false
-	for _, e := range slices.Backward(l.status.GetHistory()) {
-		effective.InputBytes = cmp.Or(effective.GetInputBytes(), e.GetInputBytes())
-	}
+	effective := l.withStoredGoal(r)
 	if target := targetForTrials(effective, searched); target > 0 && target <= l.state.GetEnlargedForSeconds() {
 		return nil
 	}
@@ -114,6 +110,16 @@ func (l *ledger) relaxBaseline(ctx context.Context, r *karasuv1.BeginRunRequest)
 		l.state.Generation++
 	}
 	return nil
+}
+
+// withStoredGoal returns a request with the job's target, and with its latest input unless it states one.
+func (l *ledger) withStoredGoal(r *karasuv1.BeginRunRequest) *karasuv1.BeginRunRequest {
+	effective := proto.CloneOf(r)
+	effective.TargetSeconds, effective.ClearTarget, effective.SearchTarget = l.state.GetSettings().GetTargetSeconds(), true, false
+	for _, e := range slices.Backward(l.status.GetHistory()) {
+		effective.InputBytes = cmp.Or(effective.GetInputBytes(), e.GetInputBytes())
+	}
+	return effective
 }
 
 // searchResult returns the settings and the best size of the job's search, or nils. It also brings the stored

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A stand-in for sbatch that runs its job at once. The job writes the seconds that it took to $ELAPSED.
+# A stand-in for sbatch that runs its job at once. The job writes the seconds that it took to $ELAPSED, and its state if it failed.
 # The resources of each job are appended to the file submitted, and the stand-in for squeue prints the file state.
 here=$(dirname "$0")
 script=${!#}
@@ -15,14 +15,21 @@ if [[ -e $here/quota ]] && ((nodes > $(<"$here/quota"))); then
 	echo "sbatch: error: QOSMaxNodePerJobLimit" >&2
 	exit 1
 fi
+if [[ -e $here/maxwall ]] && ((limit > $(<"$here/maxwall"))); then
+	echo "sbatch: error: QOSMaxWallDurationPerJobLimit" >&2
+	exit 1
+fi
+memory=$(option mem 32000)
+export SLURM_MEM_PER_NODE=${memory%M}
 export SLURM_NNODES=$nodes SLURM_GPUS=$((nodes * ${gres##*:})) ELAPSED=$here/elapsed
 SLURM_NTASKS=$(option ntasks $((nodes * $(option ntasks-per-node 1))))
 SLURM_CPUS_PER_TASK=$(option cpus-per-task 1)
 export SLURM_NTASKS SLURM_CPUS_PER_TASK
 echo "nodes=$nodes tasks=$SLURM_NTASKS threads=$SLURM_CPUS_PER_TASK gpus=$SLURM_GPUS" >>"$here/submitted"
-(cd "$(option chdir .)" && setsid -w bash "$script" >"$(option output /dev/null)" 2>&1)
+(cd "$(option chdir .)" && setsid -w bash "$script" >"$(option output "$here/output")" 2>&1)
 
-state=COMPLETED seconds=$(<"$ELAPSED")
+read -r seconds state <"$ELAPSED"
+state=${state:-COMPLETED}
 if [[ $limit != *:* ]] && ((seconds > 60 * limit)); then
 	state=TIMEOUT seconds=$((60 * limit))
 fi

@@ -1,7 +1,10 @@
 package batch
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"io"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -37,29 +40,68 @@ func OwnError(paths ...string) string {
 // crashLine matches errors that a program which has done its work is unlikely to print.
 var crashLine = regexp.MustCompile(`(?i)out ?of ?memory|segmentation fault|^[\w.]+(Error|Exception): |\bfatal error\b|command not found$`)
 
-// HiddenCrash returns the line that suggests a crash near the end of a successful job's output, or "".
-func HiddenCrash(path string) string {
-	lines := lastLines(path)
-	if at := slices.IndexFunc(lines, crashLine.MatchString); at >= 0 {
-		return Clip(lines[at])
+// varying matches the words of a line that can differ between sizes: those with a digit, and paths.
+var varying = regexp.MustCompile(`\S*[\d/]\S*`)
+
+const (
+	// tailBytes is the end of a file, and headBytes the beginning in which a program reports its start.
+	tailBytes, headBytes = 32 << 10, 256 << 10
+	// maxCrashLines bounds the different lines that are taken from one part of a file.
+	maxCrashLines = 8
+)
+
+// FinalCrashLines returns the lines that suggest a crash near the end of some files. Their keys are hashes
+// that are the same on every size.
+func FinalCrashLines(paths ...string) map[string]string {
+	found := map[string]string{}
+	for _, path := range paths {
+		maps.Copy(found, crashLinesAmong(lastLines(path)))
 	}
-	return ""
+	return found
+}
+
+// CrashLines adds those at the beginning of the files, which a size with less output has near its end.
+func CrashLines(paths ...string) (_ map[string]string, isReadable bool) {
+	found := FinalCrashLines(paths...)
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+			isReadable = true
+			maps.Copy(found, crashLinesAmong(ownLines(path, 0, headBytes)))
+		}
+	}
+	return found, isReadable
+}
+
+func crashLinesAmong(lines []string) map[string]string {
+	found := map[string]string{}
+	for _, line := range slices.Backward(lines) {
+		if len(found) < maxCrashLines && crashLine.MatchString(line) {
+			words := strings.Fields(varying.ReplaceAllString(line, ""))
+			hash := sha256.Sum256(fmt.Append(nil, crashLine.FindString(line), words))
+			found[fmt.Sprintf("%.8x", hash)] = Clip(line)
+		}
+	}
+	return found
 }
 
 // lastLines returns the program's own lines at the end of a file. One that cannot be read has none.
-func lastLines(path string) (lines []string) {
-	const tailBytes = 32 << 10
+func lastLines(path string) []string {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
+	return ownLines(path, max(0, info.Size()-tailBytes), tailBytes)
+}
+
+// ownLines returns the program's own lines in a section of a regular file.
+func ownLines(path string, offset, length int64) (lines []string) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil
 	}
 	defer func() { _ = f.Close() }() // it is only read
-	tail, _ := io.ReadAll(io.NewSectionReader(f, max(0, info.Size()-tailBytes), tailBytes))
-	for line := range strings.FieldsFuncSeq(strings.ToValidUTF8(string(tail), ""), func(r rune) bool { return r == '\n' || r == '\r' }) {
+	section, _ := io.ReadAll(io.NewSectionReader(f, offset, length))
+	for line := range strings.FieldsFuncSeq(strings.ToValidUTF8(string(section), ""), func(r rune) bool { return r == '\n' || r == '\r' }) {
 		if line = strings.Join(strings.Fields(line), " "); !launcherLine.MatchString(line) {
 			lines = append(lines, line)
 		}

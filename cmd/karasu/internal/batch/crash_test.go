@@ -1,8 +1,11 @@
 package batch
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -33,8 +36,21 @@ func TestOnlyASureSignOfACrashIsQuotedFromASuccessfulJob(t *testing.T) {
 		if err := os.WriteFile(path, []byte("step 1\n"+line+"\ndone\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := HiddenCrash(path); (got == line) != isCrash {
+		if got := slices.Collect(maps.Values(FinalCrashLines(path))); slices.Contains(got, line) != isCrash {
 			t.Errorf("%q is quoted as %q", line, got)
 		}
+	}
+}
+
+func TestAnErrorIsRecognisedOnAnotherSize(t *testing.T) {
+	s := newSite(t, map[string]string{
+		"small": "/spool/job7/slurm_script: line 4: module: command not found\nrank 0: out of memory\n",
+		"large": "/spool/job12/slurm_script: line 4: module: command not found\n" + strings.Repeat("step done\n", 4000),
+	})
+	final := FinalCrashLines(s.fill("@/small"))
+	all, _ := CrashLines(s.fill("@/large"))
+	maps.DeleteFunc(final, func(hash, _ string) bool { return all[hash] != "" })
+	if got := slices.Collect(maps.Values(final)); !slices.Equal(got, []string{"rank 0: out of memory"}) {
+		t.Errorf("only the small size has printed %q", got)
 	}
 }

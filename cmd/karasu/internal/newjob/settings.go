@@ -61,6 +61,9 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	}
 	if launcher.Slurm && len(s.GetScaleOuts()) == 0 {
 		s.ScaleOuts = slurmSizes(launcher)
+		if s.GetMinEfficiency() > 0 {
+			s.ScaleOuts = withOwnSize(s.GetScaleOuts(), launcher)
+		}
 		s.ScaleOutsAssumed = !launcher.StaysOnOneNode() // no larger size could run, so those that fit are binding
 	}
 	return nil

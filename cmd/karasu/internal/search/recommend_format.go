@@ -90,6 +90,20 @@ func (c RecommendCmd) keepSize(a *cmdutil.App, searched wrapper.Searched, r *kar
 	return nil
 }
 
+// searched returns the job's search on Slurm, with its present script and its runs in production.
+func (c RecommendCmd) searched(a *cmdutil.App) (wrapper.Searched, error) {
+	searched, err := a.Searched(c.Job)
+	if err != nil || !searched.IsKnown() {
+		return searched, err
+	}
+	tuning, err := tuningOf(a, c.Job)
+	if err != nil && connect.CodeOf(err) != connect.CodeNotFound {
+		line, _ := cmdutil.Describe(err) // a script still needs its size
+		a.Note("warning: cannot check the job's runs under karasu run: %s", line)
+	}
+	return a.Spool().WithPresentScript(a.Ctx, searched, c.Job, a.Getenv).After(tuning), nil
+}
+
 // handOver replaces the answer for a job that was searched on Slurm by what production may get of it.
 func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse) (isReplaced bool) {
 	if !searched.IsKnown() {
@@ -122,7 +136,7 @@ func (c RecommendCmd) handed(a *cmdutil.App, searched wrapper.Searched, r *karas
 
 // noteOtherSize says why a job that was searched on Slurm would not get the recommended size in production.
 func (c RecommendCmd) noteOtherSize(a *cmdutil.App, r *karasuv1.RecommendResponse) {
-	searched, err := a.Searched(c.Job)
+	searched, err := c.searched(a)
 	if err != nil || !searched.IsKnown() { // the answer does not depend on it
 		return
 	}
@@ -139,14 +153,11 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if reason := mixedJob(r); reason != "" {
 		return errors.New(reason)
 	}
-	if cause := r.GetFirstOutgrown(); cause != "" {
-		return fmt.Errorf("no size is printed, because %s; choose a larger one, or repeat the search with the job's present input", report.Clean(cause))
-	}
 	machines, err := a.Catalog("")
 	if err != nil {
 		return err
 	}
-	searched, err := a.Searched(c.Job)
+	searched, err := c.searched(a)
 	if err != nil {
 		return err
 	}
@@ -155,6 +166,9 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		return err
 	}
 	isReplaced := c.handOver(a, searched, r)
+	if cause := r.GetFirstOutgrown(); cause != "" && !isReplaced {
+		return fmt.Errorf("no size is printed, because %s; choose a larger one, or repeat the search with the job's present input", report.Clean(cause))
+	}
 	if !isReplaced && whyNoSize(r) != "" {
 		if err := c.keepSize(a, searched, r); err != nil {
 			return err

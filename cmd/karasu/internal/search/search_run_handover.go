@@ -27,10 +27,9 @@ func timeTrials(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.Sear
 	return launcher.WithRuntimes(a.Ctx, state)
 }
 
-// saveRuntimes stores what short trials or imported runs imply for the job's time limit, and gives that to the result's launcher.
-// Unlike whole trials, they have not run under that limit.
+// saveRuntimes stores what the trials of a Slurm job imply for its production runs, and gives that to the result's launcher.
 func (c searchRunCmd) saveRuntimes(a *cmdutil.App, r *trials.Result) error {
-	if !hasSpeed(r.State) && !hasImportedRuns(r.State) {
+	if !r.Launcher.Slurm || len(r.State.GetSteps()) == 0 {
 		return nil
 	}
 	ctx := context.WithoutCancel(a.Ctx) // production may also follow an interrupted search
@@ -38,13 +37,16 @@ func (c searchRunCmd) saveRuntimes(a *cmdutil.App, r *trials.Result) error {
 	if err != nil {
 		return err
 	}
+	if timed, err = timed.WithHarmlessLines(r.HarmlessLines); err != nil {
+		return err
+	}
 	r.Launcher = timed
 	return c.logbook.SaveSizing(ctx, timed)
 }
 
 // handOver adds what production gets of the best size.
-func (out *conclusion) handOver(launcher *wrapper.Launcher, best *karasuv1.Configuration, state *karasuv1.SearchState) {
-	out.handed = launcher.Searched().HandOver(best, state, state.GetDoubts())
+func (out *conclusion) handOver(launcher *wrapper.Launcher, best *karasuv1.Configuration, state *karasuv1.SearchState, tuning *karasuv1.TuningStatus) {
+	out.handed = launcher.Searched().After(tuning).HandOver(best, state, state.GetDoubts())
 	out.Applied = report.Configuration(out.handed.Size)
 	if out.handed.Objection != "" {
 		return

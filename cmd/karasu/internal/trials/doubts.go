@@ -24,6 +24,9 @@ func (r *Runner) doubtAbout(t *trial) string {
 	if t.ending.Kind == wrapper.Failed {
 		return ""
 	}
+	if t.crashStatus() == suspectedCrash {
+		return wrapper.SuspectedCrashDoubt
+	}
 	if r.measured.differsFrom(t.Command, t.Fingerprint) {
 		return wrapper.ChangedCommandDoubt
 	}
@@ -53,10 +56,10 @@ type futility struct {
 }
 
 func (r *Runner) futility() futility {
-	if !r.isStudy() {
+	if awaitsControl := r.suspectsCrash() && r.controlSize() != nil; awaitsControl || !r.isStudy() {
 		return futility{}
 	}
-	if pattern := cmp.Or(futility{reason: r.timeLimitPattern()}, r.failurePattern()); pattern.reason != "" {
+	if pattern := cmp.Or(futility{reason: r.timeLimitPattern()}, r.failurePattern(), r.endlessFailures()); pattern.reason != "" {
 		return pattern
 	}
 	isFinal := func(d *karasuv1.Doubt) bool {
@@ -158,6 +161,17 @@ func (r *Runner) failurePattern() futility {
 		return futility{}
 	}
 	return futility{fmt.Sprintf("the job failed on every size, as it would with an error in its script, or with %s; %s", fixedSize, detail), seeOutput(largest)}
+}
+
+// endlessFailures describes a job that has failed too often to go on, although a larger size might work.
+func (r *Runner) endlessFailures() futility {
+	failed := r.failuresWithoutSuccess()
+	if len(failed) < maxFailedTrials {
+		return futility{}
+	}
+	largest := failed[len(failed)-1]
+	reason := fmt.Sprintf("the job failed on all %d sizes up to %s (%s); if it needs more than that, list larger sizes with --nodes", len(failed), largest.Configuration, largest.ending.Note)
+	return futility{reason, seeOutput(largest)}
 }
 
 const fixedSize = "a fixed number of ranks or domains"

@@ -42,6 +42,7 @@ func (r *Runner) load(ctx context.Context) error {
 	}
 	for _, t := range r.trials {
 		r.applySpeed(t)
+		t.applyCrash()
 	}
 	r.trials = append(r.trials, inFlight...)
 	// The first review must not reopen the sizes that are still unavailable.

@@ -11,14 +11,9 @@ import (
 // A short trial that ran out of space says nothing about its size, and further copies would endanger production.
 func (r *Runner) showOwnError(t *trial) {
 	if t.ending.Kind != wrapper.Failed && !t.mayHideCrash() {
-		r.warnOfHiddenCrash(t)
 		return
 	}
-	logs := []string{t.ending.OutputFile()}
-	if t.Short != nil {
-		logs = t.Short.Logs()
-	}
-	message := batch.OwnError(logs...)
+	message := batch.OwnError(t.logs()...)
 	if message == "" {
 		return
 	}
@@ -29,15 +24,12 @@ func (r *Runner) showOwnError(t *trial) {
 	}
 }
 
-// warnOfHiddenCrash quotes an error in the output of a whole trial that has succeeded. The trial still counts, because
-// the program may have recovered.
-func (r *Runner) warnOfHiddenCrash(t *trial) {
-	if t.Short != nil || t.ending.Kind != wrapper.Completed {
-		return
+// logs returns the paths of a Slurm job's output.
+func (t *trial) logs() []string {
+	if t.Short != nil {
+		return t.Short.Logs()
 	}
-	if line := batch.HiddenCrash(t.ending.OutputFile()); line != "" {
-		r.Note("warning: %s: the job succeeded, but printed: %s; if it crashed, begin its script with set -eo pipefail, and repeat this command with --restart", t.Configuration, line)
-	}
+	return t.ending.OutputFiles()
 }
 
 // mayHideCrash reports whether a short trial ended by itself without a speed. A last line or a pipe to tee hides a program's exit code.

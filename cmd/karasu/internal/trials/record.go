@@ -33,7 +33,8 @@ func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Executio
 	step := state.GetSteps()[index]
 	run, ranOn := step.GetRun(), configuration(step.GetRun().GetConfiguration())
 	r.refusals, r.disruptions, r.approaches = 0, 0, 0
-	t.Outcome, t.Cost = wire.ToOutcome(run.GetOutcome()), r.charge(t, step)
+	t.adoptRun(run)
+	t.Cost = r.charge(t, step)
 	if t.Outcome == model.OK {
 		t.OverheadSeconds = max(t.ending.WallSeconds-run.GetRuntimeSeconds(), 0)
 	}
@@ -63,6 +64,14 @@ func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Executio
 			asked, ranOn, ranOn.MachineType)
 	}
 	return nil
+}
+
+// adoptRun notes the run that the daemon has stored for the trial.
+func (t *trial) adoptRun(run *karasuv1.Run) {
+	t.Outcome = wire.ToOutcome(run.GetOutcome())
+	if t.Errors != nil && len(t.Errors.Final) > 0 {
+		t.Errors.RunID = run.GetId()
+	}
 }
 
 // importLog imports the log of a trial with one Spark context, and returns the index of its step or

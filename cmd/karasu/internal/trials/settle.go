@@ -45,6 +45,10 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 		if err := r.adoptMachine(ctx, t); err != nil {
 			return err
 		}
+		r.readErrors(t)
+		if err := r.reviseCrashes(ctx); err != nil {
+			return err
+		}
 		return r.record(ctx, t, logs)
 	default:
 		t.Cost = r.charge(t, nil)

@@ -174,7 +174,7 @@ func Reopen(journal *wrapper.Journal, launcher *wrapper.Launcher) (reopened int,
 			n.Phase = claimed
 			reopened++
 		}
-		n.Outcome, n.Short.Speed, n.EarlierRuns = 0, nil, uncounted
+		n.Outcome, n.Short.Speed, n.Errors, n.EarlierRuns = 0, nil, nil, uncounted
 		if err := t.SaveNotes(n); err != nil {
 			return 0, err
 		}

@@ -8,6 +8,8 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -28,12 +30,14 @@ func (r *Runner) terms() *karasuv1.TrialTerms {
 	count := func(n int) uint32 { return uint32(min(n, math.MaxInt32)) }
 	terms := &karasuv1.TrialTerms{
 		MaxRuns: count(r.Limits.Runs), MinRuns: count(r.minRuns()), Parallel: count(r.Limits.Parallel), MaxCostUsd: r.Limits.USD,
-		ExcludedMachineTypes: r.Excluded, Unavailable: r.unavailable(), Stoppable: launcher.Stoppable, Baseline: r.Baseline,
+		ExcludedMachineTypes: r.Excluded, Unavailable: r.unavailable(), Baseline: r.Baseline,
+		ControlSize: r.controlSize(), Stoppable: launcher.Stoppable,
 	}
 	if r.Short != nil {
 		terms.ShortSeconds = r.Short.Seconds
 	}
 	if launcher.Slurm {
+		terms.MeasuresOwnSize = r.isStudy()
 		terms.Script = &karasuv1.ScriptRequest{MachineType: launcher.Own.MachineType, ScaleOut: count(launcher.Own.ScaleOut), TimeLimitSeconds: launcher.TimeLimitSeconds()}
 	}
 	return terms
@@ -86,5 +90,18 @@ func (r *Runner) noteRefusals() {
 		if refusal := r.Launch.Launcher.Refusal(c); refusal != "" {
 			r.Note("skipping %s, because %s", c, refusal)
 		}
+	}
+}
+
+// noteWholeMachines says how a study of ranks stays within one machine, if its sizes count whole ones.
+func (r *Runner) noteWholeMachines() {
+	launcher, machineTypes := r.Launch.Launcher, r.state.GetSettings().GetMachineTypes()
+	if !r.isStudy() || launcher.Slurm || !launcher.CountsRanks() || len(machineTypes) != 1 {
+		return
+	}
+	name := machineTypes[0]
+	if cores := r.coresOf(model.Configuration{MachineType: name, ScaleOut: 1}); cores > 1 && !catalog.IsPart(name) {
+		r.Note("a size counts whole machines with %.0f ranks each; if the command runs on only one, press Ctrl-C and use --machine-types %s --restart",
+			cores, catalog.Part{Node: name, CPUs: 1}.MachineType())
 	}
 }

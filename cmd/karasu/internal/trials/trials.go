@@ -101,6 +101,8 @@ type Result struct {
 	NeedsShortTrials bool
 	// SubmittedJobs are the IDs of the Slurm jobs that came from the nodes of the trials.
 	SubmittedJobs []string
+	// HarmlessLines are the hashes of the errors that every size has printed.
+	HarmlessLines []string
 }
 
 // Runner runs the trials of one search. It is not safe for concurrent use.
@@ -165,6 +167,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 		go r.Logbook.KeepClaims(renewing, func() []string { return *r.claims.Load() })
 	}
 	r.noteRefusals()
+	r.noteWholeMachines()
 	r.fail(r.awaitOtherCommands(ctx))
 	r.resume(ctx)
 	end := r.fill(ctx)
@@ -200,7 +203,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	result := Result{
 		State: r.state, End: ends[end], Signal: r.signal, Best: r.review.GetBest(), Spent: r.Spent(),
 		Launcher: r.Launch.Launcher, Futility: futile.reason + futile.pointer, Changed: r.Changed(), SubmittedJobs: r.submittedJobs(),
-		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(),
+		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(),
 	}
 	if r.signal != nil {
 		result.End, end = Interrupted, noEnd

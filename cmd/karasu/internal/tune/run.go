@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/karasu-project/karasu/cmd/karasu/internal/batch"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/model"
@@ -156,6 +157,7 @@ func (c RunCmd) job(a *cmdutil.App) *wrapper.Job {
 	if wrapper.NeedsSite(c.Command, a.Getenv) {
 		c.locate(a, job)
 		director, _ := cmdutil.Service(a, karasuv1connect.NewTrialServiceClient) // the error is noted below
+		job.FindCrash = batch.FinalCrashLines
 		job.AdoptSizing(a.Ctx, director)
 		if daemon, err := cmdutil.Service(a, karasuv1connect.NewKarasuServiceClient); err == nil {
 			job.AdoptRuntimes(a.Ctx, daemon)

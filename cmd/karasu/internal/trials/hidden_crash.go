@@ -1,0 +1,167 @@
+package trials
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/batch"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// A pipe to tee or a last command hides a program's exit code, so a trial can succeed although its output ends with
+// an error. Only other sizes can show whether that was a crash. Its run is held in doubt until they have, and is then corrected.
+
+// crashStatus is what the errors in the output of a successful trial mean.
+type crashStatus string
+
+const (
+	// noCrash trials have no errors, or only those that every size prints.
+	noCrash crashStatus = ""
+	// suspectedCrash trials have not been compared with the script's own size and one other.
+	suspectedCrash crashStatus = "suspected"
+	// hiddenCrash trials end with an error that another trial did not print.
+	hiddenCrash crashStatus = "crashed"
+)
+
+// errorLines are hashes of the lines that suggest a crash in the output of a successful trial.
+type errorLines struct {
+	// All include the Final ones, which the program printed just before it ended by itself.
+	All, Final []string    `json:",omitempty"`
+	Status     crashStatus `json:",omitempty"`
+	// RunID is that of the trial's run, if there are final lines.
+	RunID string `json:",omitempty"`
+}
+
+func (t *trial) crashStatus() crashStatus {
+	if t.Errors == nil {
+		return noCrash
+	}
+	return t.Errors.Status
+}
+
+// readErrors looks for a crash in a trial that has succeeded.
+func (r *Runner) readErrors(t *trial) {
+	t.Errors = nil
+	all, isReadable := batch.CrashLines(t.logs()...)
+	if t.ending.Kind != wrapper.Completed || !isReadable {
+		return
+	}
+	var final map[string]string
+	if wasCut := t.Short != nil && t.Short.WasCut(); !wasCut {
+		final = batch.FinalCrashLines(t.logs()...)
+	}
+	found := &errorLines{All: slices.Sorted(maps.Keys(all)), Final: slices.Sorted(maps.Keys(final))}
+	for _, hash := range found.Final {
+		r.Note("warning: %s: the job succeeded, but printed: %s", t.Configuration, final[hash])
+	}
+	if r.Launch.Launcher.Trusted() {
+		found.Final = nil
+	}
+	t.Errors = found
+	r.setCrashStatus(t, r.judgeErrors(t))
+}
+
+// inspected returns the trials whose errors are known.
+func (r *Runner) inspected() []*trial {
+	return slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return t.Errors == nil })
+}
+
+func (r *Runner) isPrintedByAll(hash string) bool {
+	return !slices.ContainsFunc(r.inspected(), func(t *trial) bool { return !slices.Contains(t.Errors.All, hash) })
+}
+
+func (r *Runner) judgeErrors(t *trial) crashStatus {
+	for _, hash := range t.Errors.Final {
+		if !r.isPrintedByAll(hash) {
+			return hiddenCrash
+		}
+	}
+	if len(t.Errors.Final) > 0 && !r.hasControls() {
+		return suspectedCrash
+	}
+	return noCrash
+}
+
+// hasControls reports whether two sizes have been inspected, including the one on which the job is most likely to work.
+func (r *Runner) hasControls() bool {
+	sizes := map[model.Configuration]bool{}
+	for _, t := range r.inspected() {
+		sizes[t.Configuration] = true
+	}
+	likeliest := r.nearestToOwn(func(c model.Configuration) bool { return sizes[c] || r.isUntried(c) })
+	return len(sizes) > 1 && sizes[likeliest]
+}
+
+func (r *Runner) suspectsCrash() bool {
+	return slices.ContainsFunc(r.trials, func(t *trial) bool { return t.crashStatus() == suspectedCrash })
+}
+
+// harmlessLines returns the hashes of the errors that every size has printed.
+func (r *Runner) harmlessLines() []string {
+	if !r.hasControls() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(r.inspected()[0].Errors.All), func(hash string) bool { return !r.isPrintedByAll(hash) })
+}
+
+func (r *Runner) setCrashStatus(t *trial, status crashStatus) {
+	t.Errors.Status = status
+	t.applyCrash()
+	if status == hiddenCrash {
+		r.Note("the trial on %s counts as failed, because another did not print its error; if the program recovered from it, add --no-detached --restart", t.Configuration)
+	}
+}
+
+// applyCrash makes a trial with a hidden crash one that has failed.
+func (t *trial) applyCrash() {
+	if t.crashStatus() != hiddenCrash {
+		return
+	}
+	end := &t.ending
+	end.Kind, end.Confirmed, end.Note = wrapper.Failed, false, "the program crashed, although its script succeeded"
+	end.StatedSeconds, end.Timing = 0, model.TimingUnstated
+}
+
+// reviseCrashes corrects the runs of earlier trials whose errors a new trial has explained.
+func (r *Runner) reviseCrashes(ctx context.Context) error {
+	for _, t := range r.inspected() {
+		isItsRun := func(step *karasuv1.SearchStep) bool { return step.GetRun().GetId() == t.Errors.RunID }
+		status := r.judgeErrors(t)
+		isNews := status != t.Errors.Status && status != suspectedCrash
+		if t.Outcome != model.OK || !isNews || !slices.ContainsFunc(r.state.GetSteps(), isItsRun) {
+			continue
+		}
+		if err := r.replaceRun(ctx, t, status); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replaceRun deletes first. If the command dies in between, the size merely has no run, and is tried again.
+func (r *Runner) replaceRun(ctx context.Context, t *trial, status crashStatus) error {
+	_, err := r.Daemon.DeleteRuns(ctx, connect.NewRequest(&karasuv1.DeleteRunsRequest{Ids: []string{t.Errors.RunID}}))
+	if connect.CodeOf(err) == connect.CodePermissionDenied {
+		r.Note("warning: the run on %s cannot be corrected: %v", t.Configuration, err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	r.setCrashStatus(t, status)
+	if err := r.refresh(ctx); err != nil {
+		return err
+	}
+	t.EarlierRuns = len(stepsOn(r.state, t.Configuration))
+	index, err := r.reportRun(ctx, t, nil)
+	if err != nil {
+		return err
+	}
+	t.adoptRun(r.state.GetSteps()[index].GetRun())
+	return r.log(ctx, t)
+}

@@ -1,0 +1,56 @@
+package handover
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// Production is a job's runs under karasu run, oldest first.
+type Production []*karasuv1.TunedRun
+
+func succeeded(run *karasuv1.TunedRun) bool {
+	return run.GetResult() == karasuv1.RunResult_RUN_RESULT_SUCCEEDED && !run.GetIncomplete()
+}
+
+// IsOnProbation reports whether no other run has completed on a run's size with the same script. A run of an
+// earlier release has no digest, and counts for every script.
+func (p Production) IsOnProbation(run *karasuv1.TunedRun) bool {
+	return !slices.ContainsFunc(p, func(other *karasuv1.TunedRun) bool {
+		hasSameSize := proto.Equal(other.GetConfiguration(), run.GetConfiguration())
+		hasSameScript := other.GetScriptDigest() == "" || other.GetScriptDigest() == run.GetScriptDigest()
+		return other != run && succeeded(other) && hasSameSize && hasSameScript
+	})
+}
+
+// ShowsCrash reports whether a run's output ends with errors that no completed run has printed.
+func (p Production) ShowsCrash(run *karasuv1.TunedRun) bool {
+	printedThemToo := func(other *karasuv1.TunedRun) bool {
+		return other != run && succeeded(other) && other.GetCrashDigest() == run.GetCrashDigest()
+	}
+	return run.GetCrashDigest() != "" && !slices.ContainsFunc(p, printedThemToo)
+}
+
+// IsLost reports whether a run may have been lost to its size, and the user has not resumed tuning since.
+func (p Production) IsLost(run *karasuv1.TunedRun) bool {
+	if run.GetForgiven() || run.GetLostNode() || succeeded(run) {
+		return false
+	}
+	return run.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || run.GetTimedOut() || p.ShowsCrash(run)
+}
+
+// Refutes reports whether a result of a search has failed its probation. A search that was restarted since has
+// another chance. It is nil if it has been deleted.
+func (p Production) Refutes(search *karasuv1.SearchState) bool {
+	firstTrialUnixMillis := 0.0
+	for _, step := range slices.Backward(search.GetSteps()) {
+		if step.GetRun().GetTrial() {
+			firstTrialUnixMillis = step.GetRun().GetStartUnixMillis()
+		}
+	}
+	return slices.ContainsFunc(p, func(run *karasuv1.TunedRun) bool {
+		return run.GetFailedProbation() && p.IsLost(run) && run.GetStartUnixMillis() >= firstTrialUnixMillis
+	})
+}

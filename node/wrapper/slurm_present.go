@@ -1,0 +1,54 @@
+package wrapper
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// karasu recommend has no command line from which to read the job's script. A search therefore leaves
+// the script's path in the spool. The daemon does not get it.
+
+// keepScriptPath saves a command that requests the launcher's resources from any folder.
+func (c setupCopy) keepScriptPath(l *Launcher) error {
+	command, onSlurm := l.command.(*slurmCommand)
+	if !onSlurm {
+		return nil
+	}
+	return writeJSON(filepath.Join(c.dir, scriptFile), command.own.RequestWords())
+}
+
+// WithPresentScript returns a job's search with its script and the cluster's limits as they are now. What this host
+// cannot read stays as the search last saw it.
+func (s Spool) WithPresentScript(ctx context.Context, searched Searched, job string, getenv func(string) string) Searched {
+	if searched.sizing == nil || searched.sizing.Timing == nil {
+		return searched
+	}
+	var words []string
+	dir := s.setupOf(model.NormalizeName(job)).dir
+	if dir == "" || readJSON(filepath.Join(dir, scriptFile), &words) != nil {
+		searched.lacksScript = true
+		return searched
+	}
+	if hasNoScript := len(words) == 0; hasNoScript {
+		return searched
+	}
+	j := &Job{Command: words, Getenv: getenv, Site: searched.On(Site{})}
+	c, onSlurm := j.parse().(*slurmCommand)
+	if !onSlurm || c.own.Unread != nil {
+		searched.lacksScript = true
+		return searched
+	}
+	searched.sizing = c.withPresentAllowance(ctx)
+	searched.sizing.Layout = c.layoutFor(searched.sizing.MachineType)
+	searched.present = new(c.request(searched.sizing.MachineType))
+	return searched
+}
+
+// After returns a job's search with its runs under karasu run. The status may be nil.
+func (s Searched) After(status *karasuv1.TuningStatus) Searched {
+	s.tuning = status
+	return s
+}
