@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -105,11 +106,39 @@ func setLine(lines []string, s Setting, assignment string) []string {
 }
 
 // Write saves the previous text as config.toml.bak and then overwrites the file in place, which
-// keeps its owner, links and bind mounts.
-func (e *Edit) Write() error {
-	if e.after == nil { // the file has the settings already
-		return nil
+// keeps its owner, links and bind mounts. It fails if the file has changed since the edit was prepared.
+func (e *Edit) Write() error { return e.writeAfter(func() error { return nil }) }
+
+// checkCurrent fails if writing would undo another change. A file that already has the result is current.
+func (e *Edit) checkCurrent() error {
+	now, err := tomllimit.ReadFile(e.path)
+	if err == nil && !bytes.Equal(now, e.before) && !bytes.Equal(now, e.after) {
+		return fmt.Errorf("%s has changed since this command read it, so it was not written; repeat the command", e.path)
 	}
+	return err
+}
+
+// writeAfter takes a step and then writes, without another edit in between.
+func (e *Edit) writeAfter(step func() error) (err error) {
+	if e.after == nil { // the file has the settings already
+		return step()
+	}
+	f, err := os.OpenFile(e.path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	lockUntilClosed(f)
+	if err := e.checkCurrent(); err != nil {
+		return err
+	}
+	if err := step(); err != nil {
+		return err
+	}
+	return e.overwrite(f)
+}
+
+func (e *Edit) overwrite(f *os.File) error {
 	backup := e.path + ".bak"
 	if err := os.Remove(backup); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -117,14 +146,11 @@ func (e *Edit) Write() error {
 	if err := writeNew(backup, e.before); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(e.path, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	if _, err = f.Write(e.after); err == nil {
+	_, err := f.Write(e.after)
+	if err == nil {
 		err = f.Truncate(int64(len(e.after)))
 	}
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+	if err := errors.Join(err, f.Sync()); err != nil {
 		return fmt.Errorf("%w; the previous configuration is in %s", err, backup)
 	}
 	return nil

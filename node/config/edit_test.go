@@ -1,7 +1,9 @@
 package config
 
 import (
+	"errors"
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -31,5 +33,19 @@ func TestEdit(t *testing.T) {
 		if string(got) != head+want || string(backup) != head+before {
 			t.Errorf("%q became %q, backup %q", before, got, backup)
 		}
+	}
+}
+
+func TestAStaleEditIsNotWritten(t *testing.T) {
+	h := Home{ConfigDir: t.TempDir()}
+	err := os.WriteFile(h.ConfigFile(), []byte("organisation = 'acme'\n"), 0o600)
+	waiting, waitingErr := h.PrepareEdit(Setting{"network", "subscribe", []string{"a/*/*"}})
+	other, otherErr := h.PrepareEdit(Setting{"network", "subscribe", []string{"b/*/*"}})
+	if err := errors.Join(err, waitingErr, otherErr, other.Write()); err != nil {
+		t.Fatal(err)
+	}
+	err = waiting.Write()
+	if text, _ := os.ReadFile(h.ConfigFile()); err == nil || !strings.Contains(string(text), "b/*/*") {
+		t.Errorf("the stale edit returned %v and left:\n%s", err, text)
 	}
 }

@@ -171,8 +171,8 @@ func (d *Departure) ConfirmedBy(hubs []string) bool {
 
 // Write saves the departure. At its next start, the daemon forgets its peers and deletes the received records.
 func (d *Departure) Write() error {
-	if err := boundary.Depart(d.home.DataDir, d.networks); err != nil {
-		return err
-	}
-	return d.edit.Write()
+	return d.edit.writeAfter(func() error { return boundary.Depart(d.home.DataDir, d.networks) })
 }
+
+// CheckCurrent fails if config.toml has changed since the departure was planned, so that [Departure.Write] would fail.
+func (d *Departure) CheckCurrent() error { return d.edit.checkCurrent() }

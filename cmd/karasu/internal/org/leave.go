@@ -139,6 +139,9 @@ func (l *leaving) ask() error {
 
 // depart retracts first, because nothing could deliver a retraction afterwards.
 func (l *leaving) depart() error {
+	if err := l.plan.CheckCurrent(); err != nil {
+		return fmt.Errorf("not left: %w", err)
+	}
 	if l.Keep {
 		if err := l.plan.Write(); err != nil {
 			return err
@@ -167,8 +170,10 @@ func (l *leaving) apply() error {
 	if _, err := l.app.ApplyConfig(conn); err != nil {
 		return fmt.Errorf("left %s, but the daemon needs a restart: %w", l.title(), err)
 	}
-	l.status, err = cmdutil.Call(l.app, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
-	return err
+	if l.status, err = cmdutil.Call(l.app, cmdutil.Daemon.Status, &karasuv1.StatusRequest{}); err != nil {
+		l.app.Note("the home has left, but its daemon did not answer afterwards; see karasu status: %v", err)
+	}
+	return nil
 }
 
 func (l *leaving) print(w *bytes.Buffer) {
