@@ -44,9 +44,7 @@ func (a *App) deliverRetractions(ctx context.Context) []*karasuv1.RetractionRece
 // can have.
 func (a *App) pendingRetractions() []commons.Entry {
 	unconfirmed := a.commons.Unconfirmed()
-	// The audit log of a restored home lacks what was sent after the backup.
-	restored := a.commons.SigningRevision(1) > 1
-	if len(unconfirmed) == 0 || restored {
+	if len(unconfirmed) == 0 || a.wasRestored() {
 		return unconfirmed
 	}
 	topics := make(map[model.Topic]bool)
@@ -61,6 +59,9 @@ func (a *App) pendingRetractions() []commons.Entry {
 	}
 	return slices.DeleteFunc(unconfirmed, func(r commons.Entry) bool { return unneeded[r.ID] })
 }
+
+// wasRestored reports whether the audit log may lack what was sent after a backup.
+func (a *App) wasRestored() bool { return a.commons.SigningRevision(1) > 1 }
 
 // deliverBeforeStop makes a last attempt to deliver the retractions that no peer has confirmed.
 func (a *App) deliverBeforeStop(ctx context.Context) {

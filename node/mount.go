@@ -6,6 +6,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/browse"
 	"github.com/karasu-project/karasu/node/internal/definition"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/jobservice"
 	"github.com/karasu-project/karasu/node/internal/transfer"
 	"github.com/karasu-project/karasu/node/internal/tuning"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -34,6 +35,8 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewDepartureServiceHandler(a.departures, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewEvidenceServiceHandler(a.evidence, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))
+	changes := jobservice.Service{DB: a.private, Advisor: a.advisor, Importer: a.importer, Tuning: a.tuning, Sharing: a.sharing}
+	a.server.Mount(karasuv1connect.NewJobServiceHandler(changes, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewLogbookServiceHandler(logbookService{a}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(maintenance{a}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewProgramServiceHandler(topics, a.server.HandlerOptions()))

@@ -46,17 +46,24 @@ func (a *App) leaving(r *commons.Record, via string, peers []peer.ID) error {
 	return a.audit.Leaving(r, via, peers)
 }
 
-// discardUnsent deletes the records of a reader that has never met a peer or exported a file.
-// Retracting them instead would reveal their topics to its first peer.
+// discardUnsent deletes the retractions of a home that has never met a peer or exported a file, and all records of
+// such a reader. A retraction would reveal its topic to the first peer.
 func (a *App) discardUnsent(ctx context.Context) error {
 	// After a restore, the audit log lacks what was sent since the backup.
-	if !a.config.Share.PublishesNothing() || a.hold.Active() || !a.audit.Empty() {
+	if a.hold.Active() || !a.audit.Empty() {
 		return nil
 	}
 	for _, h := range a.commons.Held(nil) {
 		if !h.Own {
 			return nil
 		}
+	}
+	if !a.config.Share.PublishesNothing() {
+		if a.wasRestored() {
+			return nil
+		}
+		a.complain(ctx, "delete unneeded retractions", a.commons.DiscardOwnRetractions()) // queries must work on a full disk
+		return nil
 	}
 	n, err := a.commons.DiscardOwn()
 	if n > 0 {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -23,7 +24,15 @@ func (a *App) Runs(ctx context.Context, job string, limit int) (*karasuv1.ListRu
 
 // PageRuns returns one page of [App.Runs].
 func (a *App) PageRuns(ctx context.Context, req *karasuv1.ListRunsRequest) (*karasuv1.ListRunsResponse, error) {
-	return a.listRuns(ctx, private.Filter{Job: req.GetJob(), Latest: int(req.GetLimit())}, req.GetPageToken(), int(req.GetPageSize()))
+	page, err := a.listRuns(ctx, private.Filter{Job: req.GetJob(), Latest: int(req.GetLimit())}, req.GetPageToken(), int(req.GetPageSize()))
+	if err != nil || !req.GetCurrent() {
+		return page, err
+	}
+	j, err := jobs.LoaderOf(a.advisor.Runs).Open(ctx, req.GetJob())
+	if len(j.Runs) > 0 && page.GetTotal() > 0 {
+		page.Runs, page.NextPageToken = []*karasuv1.Run{wire.FromRun(j.LatestRun())}, ""
+	}
+	return page, err
 }
 
 func (a *App) listRuns(ctx context.Context, f private.Filter, token string, size int) (*karasuv1.ListRunsResponse, error) {

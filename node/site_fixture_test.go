@@ -59,6 +59,10 @@ func (s *site) restart() {
 	s.start()
 }
 
+func (s *site) export() {
+	ask(s.operator(), rpc.NewCommonsServiceClient, rpc.CommonsServiceClient.ExportRecords, &karasuv1.ExportRecordsRequest{})
+}
+
 func (s *site) check(err error) {
 	s.Helper()
 	if err != nil {

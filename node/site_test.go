@@ -187,6 +187,7 @@ func TestSiteUserCannotUseUpTheTopics(t *testing.T) {
 		if published := len(s.speedUps()); (published > 0) != (round == 0) {
 			t.Errorf("import %d: %d of the user's programs are published", round+1, published)
 		}
+		s.export() // records that never left would need no retraction
 		s.user("ada").deletes("many")
 		s.flush()
 		s.restart()

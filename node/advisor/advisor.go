@@ -124,7 +124,7 @@ func New(o Options) (*Advisor, error) {
 		return nil, err
 	}
 	a := &Advisor{Options: o, jobs: jobs.LoaderOf(o.Runs), methods: all}
-	a.searches.Store = o.Runs
+	a.searches.Store, a.searches.Jobs = o.Runs, a.jobs
 	a.judge = jobs.Judge{Loader: a.jobs, Catalog: o.Catalog, Labels: o.Labels}
 	a.models = prediction.New(prediction.Sources{
 		Organisation: o.Organisation, Catalog: o.Catalog, Lookup: o.Lookup,

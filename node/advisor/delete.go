@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -35,10 +34,15 @@ func (a *Advisor) DeleteRuns(ctx context.Context, ids []string) (runs, searches 
 	return a.Runs.DeleteRuns(ctx, ids)
 }
 
-// ForgetTrials deletes what remains of a job's trials once its runs are deleted, unless it still has a search. Its
+// ForgetTrials deletes what remains of a job's trials once its runs are deleted. Its
 // sizing and its short plan stay, because production still needs the unit, and whole trials still need consent.
 func (a *Advisor) ForgetTrials(ctx context.Context, job string) error {
-	if _, err := a.Runs.GetSearch(ctx, job); !errors.Is(err, private.ErrNotFound) {
+	switch t, unlock, err := a.openLocked(ctx, job); {
+	case err == nil:
+		defer unlock()
+		t.ForgetTrials()
+		return a.searches.Save(ctx, t.Search)
+	case !errors.Is(err, ErrNotFound):
 		return err
 	}
 	return a.searches.EditLogbook(ctx, job, func(logbook *karasuv1.Logbook) {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/advice"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -116,4 +118,17 @@ func (ev *evaluation) ownLogCaveats() []string {
 		return nil
 	}
 	return []string{"the job's scaling is predicted from its own event log; peers' jobs can only add memory cliffs and the speed of other machine types"}
+}
+
+// ageCaveats say if a job has not run for so long that it may have changed unseen.
+func (a *Advisor) ageCaveats(ev *evaluation) []string {
+	if len(ev.runs) == 0 || !ev.job.InProduction() {
+		return nil
+	}
+	last := ev.runs[len(ev.runs)-1].Start
+	age := a.Now().Sub(last)
+	if last.IsZero() || age <= params.Window {
+		return nil
+	}
+	return []string{fmt.Sprintf("the job last ran on %s, %d days ago, and may have changed since", last.Format(time.DateOnly), age/params.Day)}
 }

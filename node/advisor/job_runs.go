@@ -11,32 +11,28 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	spell "github.com/karasu-project/karasu/model/spelling"
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
-// identify fills in the labels that a request omits from the job's latest run, and returns
-// the workload's stored runs. A job without runs must have all three labels.
-func (a *Advisor) identify(ctx context.Context, m *karasuv1.Workload) ([]model.Run, error) {
-	w := model.Workload{
-		Infrastructure: m.GetInfrastructure(), Framework: m.GetFramework(), Algorithm: m.GetAlgorithm(),
-		Job: m.GetJob(), Dataset: m.GetDataset(),
-	}.Normalize()
-	runs, err := a.jobs.Runs(ctx, w.Job)
-	if err != nil {
-		return nil, err
-	}
-	latest, found := history.Identify(w, runs)
+// resolve fills in the labels that a request omits, and returns the runs of that workload's current version.
+// A job without runs must have all three labels.
+func (a *Advisor) resolve(ctx context.Context, j jobs.Job, m *karasuv1.Workload) ([]model.Run, error) {
+	stated := wire.ToLabels(m.GetJob(), m)
+	resolved, found := j.Resolve(stated)
 	if !found {
-		if w.Job != "" && (w.Infrastructure == "" || w.Framework == "" || w.Algorithm == "") {
-			return nil, a.unknownJob(ctx, w.Job, runs)
+		if lacksLabel := stated.Infrastructure == "" || stated.Framework == "" || stated.Algorithm == ""; lacksLabel && stated.Job != "" {
+			return nil, a.unknownJob(ctx, stated.Job, j.Runs)
 		}
 		return nil, nil
 	}
-	m.Infrastructure, m.Framework, m.Algorithm, m.Dataset = latest.Infrastructure, latest.Framework, latest.Algorithm, latest.Dataset
-	return history.Select(latest, runs), nil
+	w := resolved.Workload
+	m.Infrastructure, m.Framework, m.Algorithm, m.Dataset = w.Infrastructure, w.Framework, w.Algorithm, w.Dataset
+	return resolved.Runs, nil
 }
 
 // MergePeaks applies [job.MergePeaks] to stored runs of one job.

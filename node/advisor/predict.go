@@ -31,7 +31,7 @@ func (a *Advisor) Predict(ctx context.Context, req *karasuv1.PredictRequest) (*k
 			return nil, err
 		}
 		if t != nil {
-			latest := t.latestRun().Configuration
+			latest := t.usualSize()
 			c.MachineType, c.ScaleOut = cmp.Or(c.MachineType, latest.MachineType), cmp.Or(c.ScaleOut, latest.ScaleOut)
 		} else if job := req.GetTarget().GetJob(); job != "" {
 			return nil, badInput("job", fmt.Sprintf("%q has no completed run on a known machine type; give a machine type and a number of nodes", job))
@@ -43,11 +43,17 @@ func (a *Advisor) Predict(ctx context.Context, req *karasuv1.PredictRequest) (*k
 	if err := predict.ValidateScaleOut(c.ScaleOut); err != nil {
 		return nil, badInput("nodes", fmt.Sprintf("must be between 1 and %d: %d", model.MaxScaleOut, c.ScaleOut))
 	}
-	f, err := a.forecast(ctx, req.GetTarget(), []string{c.MachineType}, []int{c.ScaleOut}, 0)
+	target := req.GetTarget()
+	stated := &karasuv1.Workload{Job: target.GetJob(), Infrastructure: target.GetInfrastructure(), Framework: target.GetFramework(), Algorithm: target.GetAlgorithm()}
+	q, err := a.newQuestion(ctx, &karasuv1.SearchSettings{Workload: stated}, nil)
 	if err != nil {
 		return nil, err
 	}
-	return &karasuv1.PredictResponse{Target: f.target, Prediction: f.predictions[0], Basis: f.basis}, nil
+	f, err := a.forecast(ctx, target, []string{c.MachineType}, []int{c.ScaleOut}, q.goal.Deadline)
+	if err != nil {
+		return nil, err
+	}
+	return &karasuv1.PredictResponse{Target: f.target, Prediction: f.predictions[0], Basis: f.basis, DeadlineSeconds: q.goal.Deadline}, nil
 }
 
 // predictions holds predictions for machine types by scale-outs, machine types outermost.

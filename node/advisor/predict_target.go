@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -91,13 +90,13 @@ func argumentsOf(m *karasuv1.PredictionTarget) (model.Arguments, error) {
 // completed fills in what is not given from the latest run of the job that has what
 // is given.
 func (a *Advisor) completed(ctx context.Context, w model.Workload) (model.Workload, error) {
-	runs, err := a.runsOrTraining(ctx, w.Job)
+	j, err := a.openOrTraining(ctx, w.Job)
 	if err != nil {
 		return w, err
 	}
-	l, found := history.Identify(w, runs)
+	l, found := j.Identify(w)
 	if !found {
-		return w, a.unknownJob(ctx, w.Job, runs)
+		return w, a.unknownJob(ctx, w.Job, j.Runs)
 	}
 	w.Infrastructure, w.Framework, w.Algorithm = l.Infrastructure, l.Framework, l.Algorithm
 	w.InputBytes = cmp.Or(w.InputBytes, l.InputBytes)

@@ -64,6 +64,8 @@ type request struct {
 
 // past is the workload's stored runs when a request begins.
 type past struct {
+	// job also has the runs of other workloads and versions.
+	job  jobs.Job
 	runs []model.Run
 	// screened has the verdicts that need no assessment, and counted the runs that pass them.
 	screened history.History
@@ -92,11 +94,15 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 		return r, err
 	}
 	described := proto.CloneOf(s.GetWorkload())
-	identify := a.identifyOrTraining
+	open := a.openOrTraining
 	if needJob {
-		identify = a.identify
+		open = a.jobs.Open
 	}
-	stored, err := identify(ctx, described)
+	j, err := open(ctx, described.GetJob())
+	if err != nil {
+		return r, err
+	}
+	stored, err := a.resolve(ctx, j, described)
 	if err != nil {
 		return r, err
 	}
@@ -116,6 +122,7 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 	if r, err = a.newRequest(ctx, out, stored); err != nil {
 		return r, err
 	}
+	r.past.job = j
 	r = a.aimedAtStudy(r.onOwnShape())
 	all, err := a.billedSpace(ctx, r, nil, a.listTariff(r))
 	if err != nil {

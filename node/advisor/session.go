@@ -28,18 +28,40 @@ type session struct {
 	request
 	// jobRuns lacks the claims and the gate, which [session.progress] adds.
 	jobRuns
+	// whole also has the runs of the job's other workloads and versions.
+	whole jobs.Job
 }
 
 // progress returns the job's runs, with the sizes that are claimed and those that may be tried.
 func (t *session) progress() jobRuns {
 	runs := t.jobRuns
 	runs.claims, runs.repeatClaims, runs.gate = t.Claims, t.RepeatClaims, t.Gate(t.runs)
+	runs.checked = jobs.Configuration(t.Check.GetAwaited())
 	return runs
 }
 
 // Start begins a search. Runs of the same workload that are stored already count
 // as its first steps.
 func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
+	return a.StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings})
+}
+
+// StartSearch is [Advisor.Start] with all options of a request. If it fails, runs that have just taken the search's
+// labels get their own back.
+func (a *Advisor) StartSearch(ctx context.Context, req *karasuv1.StartSearchRequest) (*karasuv1.SearchState, error) {
+	state, err := a.start(ctx, req)
+	if err == nil {
+		return state, nil
+	}
+	name := model.NormalizeName(req.GetSettings().GetWorkload().GetJob())
+	if _, missing := a.Runs.GetSearch(ctx, name); errors.Is(missing, private.ErrNotFound) {
+		err = cmp.Or(a.jobs.RestoreUnusedLabels(ctx, name), err)
+	}
+	return nil, err
+}
+
+func (a *Advisor) start(ctx context.Context, req *karasuv1.StartSearchRequest) (*karasuv1.SearchState, error) {
+	settings := req.GetSettings()
 	r, err := a.begin(ctx, settings, true)
 	if err != nil {
 		return nil, err
@@ -51,7 +73,7 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 	if err := checkLimits(stated, r.workload); err != nil {
 		return nil, err
 	}
-	w, t := r.workload, new(session)
+	w, t := r.workload, &session{whole: r.past.job}
 	unlock, err := a.searches.Lock(ctx, w.Job)
 	if err != nil {
 		return nil, err
@@ -74,6 +96,12 @@ func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) 
 	}
 	if t.jobRuns, err = a.adopt(ctx, t.request); err != nil {
 		return nil, err
+	}
+	t.dropOtherWork()
+	if a.jobs.KeepsRecords() {
+		if err := t.beginCheck(req); err != nil {
+			return nil, err
+		}
 	}
 	// Evaluate before anything is written: a search that cannot work is refused.
 	state, err := a.state(ctx, t)
@@ -112,6 +140,7 @@ func (a *Advisor) Report(ctx context.Context, req *karasuv1.ReportRunRequest) (*
 	if err != nil {
 		return nil, err
 	}
+	run = t.Reports[len(t.Reports)-1] // a new version may have ended its doubt
 	if err := a.searches.Save(ctx, t.Search, run); err != nil {
 		return nil, err
 	}
@@ -206,7 +235,7 @@ func (a *Advisor) Describe(ctx context.Context, req *karasuv1.GetSearchRequest) 
 func (a *Advisor) refreshed(ctx context.Context, t *session) (*evaluation, *karasuv1.SearchState, error) {
 	stored := t.Result
 	ev, state, err := a.evaluatedState(ctx, t)
-	if err != nil || stored == t.Result {
+	if isUnchanged := stored == t.Result && t.NewVersion == nil; err != nil || isUnchanged {
 		return ev, state, err
 	}
 	if err := a.searches.Save(ctx, t.Search); err != nil { // a full disk must not hide the answer
@@ -268,7 +297,14 @@ func (a *Advisor) Delete(ctx context.Context, job string) error {
 	if _, err := a.load(ctx, job); err != nil {
 		return err
 	}
-	return a.Runs.DeleteSearch(ctx, model.NormalizeName(job))
+	job = model.NormalizeName(job)
+	if err := a.jobs.KeepChoice(ctx, job); err != nil {
+		return err
+	}
+	if err := a.Runs.DeleteSearch(ctx, job); err != nil {
+		return err
+	}
+	return a.jobs.RestoreUnusedLabels(ctx, job)
 }
 
 func (a *Advisor) load(ctx context.Context, job string) (*karasuv1.Search, error) {

@@ -5,11 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/users"
+	"github.com/karasu-project/karasu/node/internal/versions/statedwork"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -40,10 +41,10 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, err
 			return nil, err
 		}
 	}
-	stored, err := a.jobs.Runs(ctx, t.workload.Job)
-	if err != nil {
+	if t.whole, err = a.jobs.Open(ctx, t.workload.Job); err != nil {
 		return nil, err
 	}
+	stored := t.whole.WithoutEarlierVersions()
 	byID, reported := make(map[string]*model.Run, len(stored)), map[string]bool{}
 	for i := range stored {
 		byID[stored[i].ID()] = &stored[i]
@@ -58,11 +59,19 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, err
 			reports = append(reports, r) // older than the runs that were read
 		}
 	}
-	imported := slices.DeleteFunc(history.Select(t.workload, stored), func(r model.Run) bool { return reported[r.ID()] })
+	imported := slices.DeleteFunc(t.whole.RunsOf(t.workload), func(r model.Run) bool { return reported[r.ID()] })
 	t.older = imported[:max(len(imported)-maxSteps, 0)]
 	t.Reports, t.runs = reports, slices.Concat(imported[len(t.older):], reports)
 	slices.SortStableFunc(t.runs, func(x, y model.Run) int { return x.Start.Compare(y.Start) })
+	t.dropOtherWork()
 	return t, nil
+}
+
+// dropOtherWork keeps a study from taking runs with another input or other arguments for its measurements.
+func (t *session) dropOtherWork() {
+	if t.goal.IsStudy() {
+		t.runs = statedwork.ForStudy(t.runs, t.workload, time.UnixMilli(int64(t.CreatedUnixMillis)))
+	}
 }
 
 // alreadyImported reports whether a report describes an imported run without a report.

@@ -8,10 +8,13 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/internal/study"
+	"github.com/karasu-project/karasu/node/internal/versions/statedwork"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -51,47 +54,46 @@ func (a *Advisor) aimedAtStudy(r request) request {
 	})
 }
 
-// withReference adds to a study's candidates the size that efficiency is relative to. It is the smallest
-// that is allowed or, if sizes are listed, the smallest on which the job has completed.
-func (r request) withReference(choices []catalog.Choice) []catalog.Choice {
+// withReference adds to a study's candidates the size that efficiency is relative to. It is the smallest that is allowed
+// or, if sizes are listed, the smallest on which one of the job's runs has completed. A search also keeps the measured sizes
+// between that and the listed ones, so that a study which is extended cannot end below its earlier result.
+func (r request) withReference(choices []catalog.Choice, runs []model.Run) []catalog.Choice {
 	if len(choices) == 0 {
 		return choices
 	}
 	smallest := slices.MinFunc(choices, func(x, y catalog.Choice) int { return cmp.Compare(x.Configuration.ScaleOut, y.Configuration.ScaleOut) })
-	reference := smallest
+	var below []int
 	if listsNone := len(r.settings.GetScaleOuts())+len(r.settings.GetConfigurations()) == 0; listsNone {
-		reference.Configuration.ScaleOut = r.smallestAllowed(smallest.Machine)
+		below = append(below, r.smallestAllowed(smallest.Machine))
 	}
-	for _, run := range r.past.runs {
-		if c := run.Configuration; run.Outcome == model.OK && c.MachineType == smallest.Configuration.MachineType {
-			reference.Configuration.ScaleOut = min(reference.Configuration.ScaleOut, c.ScaleOut)
+	if r.advising() {
+		runs = r.past.runs
+	}
+	for _, run := range runs {
+		isMeasurement := run.Outcome == model.OK && (r.advising() || !job.IsProduction(run.Origin))
+		if c := run.Configuration; isMeasurement && c.MachineType == smallest.Configuration.MachineType {
+			below = append(below, c.ScaleOut)
 		}
 	}
-	if reference.Configuration.ScaleOut >= smallest.Configuration.ScaleOut {
-		return choices
+	slices.Sort(below)
+	for i, size := range slices.Compact(below) {
+		if size < smallest.Configuration.ScaleOut && (i == 0 || !r.advising()) {
+			added := smallest
+			added.Configuration.ScaleOut = size
+			choices = append(choices, added)
+		}
 	}
-	return append(choices, reference)
+	return choices
 }
 
-// seriesOf returns the runs with the arguments that a study asks about, if they have a curve of their own.
-// Other arguments may be another problem, which scales differently.
-func seriesOf(runs []model.Run, asked model.Arguments) []model.Run {
-	var series []model.Run
-	completedOn := map[model.Configuration]bool{}
-	for i := range runs {
-		lacks := func(x model.Argument) bool { return !slices.Contains(runs[i].Workload.Arguments, x) }
-		if slices.ContainsFunc(asked, lacks) {
-			continue
-		}
-		series = append(series, runs[i])
-		if runs[i].Outcome == model.OK {
-			completedOn[runs[i].Configuration] = true
-		}
+// curveRuns returns the runs that a study's curve is made of.
+func (r request) curveRuns(runs []model.Run) []model.Run {
+	if r.advising() {
+		runs = statedwork.OneCurve(statedwork.WithWork(runs, r.workload))
+	} else { // its session has chosen them by their input, and lists its own trials whatever input they had
+		runs = statedwork.WithWork(runs, model.Workload{Arguments: r.workload.Arguments})
 	}
-	if len(completedOn) < 2 {
-		return runs
-	}
-	return series
+	return slices.DeleteFunc(slices.Clone(runs), history.OtherWorkOf(runs, true, r.framework.Style))
 }
 
 // smallestAllowed returns the minimum number of nodes of a machine type and of the job's platform.

@@ -99,10 +99,28 @@ func (a *analysis) seriesRule() string {
 	return ""
 }
 
+// currentHistory returns the current workload of a job with some runs, and the history of its current version.
+// Until a new version has a run, that has the latest one of the version before, which does not count.
+func (s *Service) currentHistory(ctx context.Context, runs []model.Run) (_ model.Workload, h history.History, err error) {
+	j := jobs.Job{Runs: runs}
+	if store, isStored := s.source.(stored); isStored {
+		if j, err = store.JobOf(ctx, runs); err != nil {
+			return model.Workload{}, h, err
+		}
+	}
+	current, _ := j.Resolve(model.Workload{})
+	if len(current.Runs) > 0 {
+		h, err = s.source.History(ctx, current.Runs)
+		return current.Workload, h, err
+	}
+	h, err = s.source.History(ctx, []model.Run{j.LatestRun()})
+	history.Exclude(history.EarlierVersion, h.Runs...)
+	return current.Workload, h, err
+}
+
 // assess asks the engine about at least one stored run.
 func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related) (*analysis, error) {
-	w, _ := history.Identify(model.Workload{}, runs)
-	h, err := s.source.History(ctx, history.Select(w, runs))
+	w, h, err := s.currentHistory(ctx, runs)
 	if err != nil {
 		return nil, err
 	}

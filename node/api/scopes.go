@@ -58,6 +58,11 @@ var procedureScopes = map[string][]Scope{
 	rpc.TrialServiceSaveTrialProcedure:    {ScopeReport, ScopeUser},
 	rpc.TrialServiceEndTrialsProcedure:    {ScopeReport, ScopeUser},
 
+	rpc.JobServiceGetJobProcedure:      {ScopeRead, ScopeUser},
+	rpc.JobServiceUpdateJobProcedure:   {ScopeAdmin, ScopeUser},
+	rpc.JobServiceDeleteJobProcedure:   {ScopeAdmin, ScopeUser},
+	rpc.JobServiceReviewTableProcedure: {ScopeAdmin, ScopeUser},
+
 	rpc.SiteServiceListClustersProcedure:         {ScopeRead, ScopeUser},
 	rpc.ConventionServiceGetConventionsProcedure: {ScopeReport, ScopeUser},
 	rpc.ReviewServiceListDoubtsProcedure:         {ScopeRead, ScopeUser},

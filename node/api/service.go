@@ -110,7 +110,7 @@ func (s *Service) DeleteRuns(ctx context.Context, req *connect.Request[karasuv1.
 
 // StartSearch implements the service.
 func (s *Service) StartSearch(ctx context.Context, req *connect.Request[karasuv1.StartSearchRequest]) (*connect.Response[karasuv1.StartSearchResponse], error) {
-	state, err := s.Advisor.Start(ctx, req.Msg.GetSettings())
+	state, err := s.Advisor.StartSearch(ctx, req.Msg)
 	return reply(&karasuv1.StartSearchResponse{State: state}, err)
 }
 

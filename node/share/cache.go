@@ -53,7 +53,7 @@ type StoredSummary struct {
 // NewStoredSummary summarises the runs in g. It calls lookup only once per machine type.
 func NewStoredSummary(g Group, p Pseudonymizer, lookup MachineLookup) StoredSummary {
 	s := StoredSummary{Runs: len(g.Runs), Machines: machineSet{}}
-	s.Summary, _ = Summarize(g, p, func(infrastructure, name string) (model.Resources, bool, bool) {
+	s.Summary, _ = Summarize(g.OneCurve(), p, func(infrastructure, name string) (model.Resources, bool, bool) {
 		m, ok := s.Machines[name]
 		if !ok {
 			m.Resources, m.Public, m.Known = lookup(infrastructure, name)

@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/stats"
+	"github.com/karasu-project/karasu/node/internal/versions/statedwork"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -32,13 +33,30 @@ func (lookup MachineLookup) Resources(infrastructure, machineType string) model.
 
 // Pseudonymizer replaces private names with pseudonyms. Only the organisation can link a pseudonym to its
 // name.
-type Pseudonymizer struct{ secret []byte }
+type Pseudonymizer struct {
+	secret []byte
+	// inherited may be nil.
+	inherited func(model.Workload) string
+}
 
 // NewPseudonymizer returns a Pseudonymizer that derives pseudonyms from the organisation's 32-byte secret.
-func NewPseudonymizer(secret []byte) Pseudonymizer { return Pseudonymizer{slices.Clone(secret)} }
+func NewPseudonymizer(secret []byte) Pseudonymizer {
+	return Pseudonymizer{secret: slices.Clone(secret)}
+}
+
+// Inheriting returns a Pseudonymizer with which a renamed workload keeps its pseudonym. inherited returns that, or "".
+func (p Pseudonymizer) Inheriting(inherited func(model.Workload) string) Pseudonymizer {
+	p.inherited = inherited
+	return p
+}
 
 // Workload returns the workload's pseudonym: 32 hex digits of an HMAC-SHA-256.
 func (p Pseudonymizer) Workload(w model.Workload) string {
+	if p.inherited != nil {
+		if pseudonym := p.inherited(w); pseudonym != "" {
+			return pseudonym
+		}
+	}
 	return hex.EncodeToString(p.mac("workload", w.Identity())[:16])
 }
 
@@ -91,6 +109,14 @@ func GroupRuns(runs []model.Run) []Group {
 	}
 	slices.SortFunc(groups, func(a, b Group) int { return cmp.Compare(a.Workload.Identity(), b.Workload.Identity()) })
 	return groups
+}
+
+// OneCurve returns the group without the curves that were measured with another input or other arguments than its main one.
+func (g Group) OneCurve() Group {
+	if kept := statedwork.OneCurve(g.Runs); len(kept) < len(g.Runs) {
+		g.Runs, g.Workload.InputBytes = kept, medianInput(kept)
+	}
+	return g
 }
 
 func medianInput(runs []model.Run) float64 {

@@ -37,6 +37,8 @@ type jobView struct {
 	Stages stagesView
 	// HasSearch is true if the job has a search, whose page it then links to.
 	HasSearch bool
+	// Versions is empty unless the job has several, or several workloads.
+	Versions []versionRow
 }
 
 func (s *site) job(ctx context.Context, r request) (*page, error) {
@@ -70,6 +72,7 @@ func (s *site) job(ctx context.Context, r request) (*page, error) {
 		_, err := call(ctx, s.main.GetSearch, &karasuv1.GetSearchRequest{Job: v.GetJob()})
 		v.HasSearch = err == nil
 	}
+	v.Versions = s.versions(ctx, v.GetJob())
 	v.Stages = s.stages(ctx, r, v.JobAnalysis)
 	return &page{Title: v.GetJob(), template: "job", view: v}, nil
 }

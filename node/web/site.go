@@ -39,6 +39,7 @@ type site struct {
 	commons       karasuv1connect.CommonsServiceClient
 	program       karasuv1connect.ProgramServiceClient
 	evidence      karasuv1connect.EvidenceServiceClient
+	details       karasuv1connect.JobServiceClient
 }
 
 func newSite(daemons []Daemon, index int) *site {
@@ -54,6 +55,7 @@ func newSite(daemons []Daemon, index int) *site {
 		commons:     client.Service(d.Conn, karasuv1connect.NewCommonsServiceClient),
 		program:     client.Service(d.Conn, karasuv1connect.NewProgramServiceClient),
 		evidence:    client.Service(d.Conn, karasuv1connect.NewEvidenceServiceClient),
+		details:     client.Service(d.Conn, karasuv1connect.NewJobServiceClient),
 	}
 	for i, other := range daemons {
 		s.organisations = append(s.organisations, choice{other.Name, fmt.Sprintf("../%d/", i), i == index})

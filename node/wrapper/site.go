@@ -136,3 +136,13 @@ func (j *Job) noteRanksOnGPUs(kind command, c *karasuv1.Configuration) {
 			ranksPlaceholder, j.Site.ranks(c), report.Counted(c.GetScaleOut(), "GPU"), nodesPlaceholder)
 	}
 }
+
+// noteRanksAsNodes warns of a command that asks for both nodes and ranks, in a job whose size counts ranks.
+func (j *Job) noteRanksAsNodes(kind command, c *karasuv1.Configuration) {
+	_, onSlurm := kind.(*slurmCommand)
+	part, _ := catalog.ParsePart(c.GetMachineType())
+	countsRanks := c.GetMachineType() == "rank" || c.GetMachineType() == "core" || part.CPUs == 1 && part.GPUs == 0 && !onSlurm
+	if words := template(j.Command); countsRanks && words.has(nodesPlaceholder) && words.has(ranksPlaceholder) {
+		j.Note("warning: the job's size counts ranks, so %s is %d too; if that asks for whole nodes, use only %s", nodesPlaceholder, c.GetScaleOut(), ranksPlaceholder)
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/handover"
 	"github.com/karasu-project/karasu/node/internal/slurm"
+	"github.com/karasu-project/karasu/node/internal/versions"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -111,7 +112,10 @@ func (c *slurmCommand) timedSizing(ctx context.Context, search *karasuv1.SearchS
 		}
 	}
 	t.FitsTime = t.FitsTime && !sized.hasShortTrials
-	if earlier := sized.Timing; earlier != nil && earlier.isEdited(t.Searched) { // the trials are still those of the earlier script
+	// Short trials of an edited script do not show how long its whole run is.
+	check := search.GetCheck()
+	hasMeasuredEdit := check.GetCommand() != "" && check.GetOutcome() == string(versions.Changed) && !sized.hasShortTrials
+	if earlier := sized.Timing; earlier != nil && earlier.isEdited(t.Searched) && !hasMeasuredEdit { // the trials are still those of the earlier script
 		t.Searched.Script = earlier.Searched.Script
 	}
 	var hidden error

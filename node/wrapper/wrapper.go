@@ -184,6 +184,7 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	j.Note("%s on %s (%s): %s", r.GetJob(), report.TunedConfiguration(c), a.answer.GetState(), a.answer.GetReason())
 	j.noteLimit(a.command, c)
 	j.noteRanksOnGPUs(a.command, c)
+	j.noteRanksAsNodes(a.command, c)
 	explains := r.GetDryRun() && obstacle == "" // a real run leaves this to karasu tune status
 	if e := a.answer.GetPeers(); e != nil && explains {
 		j.Note("%s", e.GetText())

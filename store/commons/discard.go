@@ -17,6 +17,17 @@ func (d *DB) DiscardOwn() (int, error) {
 	})
 }
 
+// DiscardOwnRetractions is [DB.DiscardOwn] for only the retractions, and for the announcement that may name their topics.
+func (d *DB) DiscardOwnRetractions() error {
+	n, err := d.drop(func(m *meta) bool {
+		return m.own && shared(m.topic) && m.kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION
+	})
+	if n > 0 && err == nil {
+		_, err = d.drop(func(m *meta) bool { return m.own && m.kind == karasuv1.RecordKind_RECORD_KIND_ANNOUNCEMENT })
+	}
+	return err
+}
+
 // DiscardNetwork deletes what a node must not carry from one network to another, and returns how many records
 // that were. It keeps the node's own studies and retractions, and the records about its organisation's keys.
 func (d *DB) DiscardNetwork(organisation peer.ID) (int, error) {

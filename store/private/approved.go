@@ -1,6 +1,7 @@
 package private
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -126,7 +127,7 @@ func (d *DB) changeApprovals(ctx context.Context, a Approvals, change func(*kv.T
 func validApproval(key []byte) bool { return len(key) <= 1+model.MaxName && utf8.Valid(key) }
 
 // Unapproved returns the names of the jobs that have automatically named runs and no approval, and
-// of those that an upgrade holds back. Nothing may be published of them. Call it after reading the
+// of those that an upgrade or an unfinished change holds back. Nothing may be published of them. Call it after reading the
 // data to publish, so that it covers jobs imported in between.
 func (d *DB) Unapproved(ctx context.Context) (map[string]bool, error) {
 	approved, err := d.Approvals(ctx)
@@ -134,6 +135,10 @@ func (d *DB) Unapproved(ctx context.Context) (map[string]bool, error) {
 		return nil, err
 	}
 	out := make(map[string]bool)
+	for _, record := range d.jobs.changing() {
+		out[record.GetJob()] = true
+		out[cmp.Or(record.GetPendingMove().GetToJob(), record.GetJob())] = true
+	}
 	if approved.All && len(approved.Suspended) == 0 {
 		return out, nil
 	}

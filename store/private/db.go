@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/internal/kv"
 	"github.com/karasu-project/karasu/store/internal/program"
 )
@@ -57,6 +58,9 @@ type DB struct {
 	// writing serialises changes of runs and executions, so that table follows commit order.
 	writing sync.Mutex
 	table   *workloadTable
+	jobs    jobTable
+	// retracts is set by [DB.InterpretRetractions], and guarded by writing.
+	retracts func(model.Workload) bool
 	// unsavedRuns counts the runs behind statistics that are not on disk yet.
 	unsavedRuns atomic.Int64
 	cache       *resultCache
@@ -80,7 +84,7 @@ func Open(ctx context.Context, dir string, opts Options, progress func(done, tot
 	}
 	id, _ := program.ID() // a random one matches no stored result
 	d := &DB{kv: k, table: new(workloadTable), cache: &resultCache{program: id, pending: map[cacheSlot][]byte{}}}
-	if err := k.View(d.table.load); err != nil {
+	if err := errors.Join(k.View(d.table.load), k.View(d.jobs.load)); err != nil {
 		return nil, errors.Join(err, k.Close())
 	}
 	if err := d.migrate(ctx, progress); err != nil {

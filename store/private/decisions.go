@@ -95,7 +95,13 @@ const inheritedKey = string(cachePrefix) + "inherited"
 
 // InheritOnce makes the doubts that held returns [Inherited], unless that has been done in this database.
 func (d *DB) InheritOnce(ctx context.Context, held func() (ids []string, _ error)) error {
-	if len(d.cachedValue([]byte(inheritedKey))) > 0 {
+	return d.InheritOnceFor(ctx, "", held)
+}
+
+// InheritOnceFor is [DB.InheritOnce] for one of several changes of the rules, each of which has its own name.
+func (d *DB) InheritOnceFor(ctx context.Context, change string, held func() (ids []string, _ error)) error {
+	key := []byte(inheritedKey + change)
+	if len(d.cachedValue(key)) > 0 {
 		return nil
 	}
 	ids, err := held()
@@ -105,5 +111,5 @@ func (d *DB) InheritOnce(ctx context.Context, held func() (ids []string, _ error
 	if err != nil {
 		return err
 	}
-	return d.kv.Update(func(t *kv.Txn) error { return t.Set([]byte(inheritedKey), []byte{1}) })
+	return d.kv.Update(func(t *kv.Txn) error { return t.Set(key, []byte{1}) })
 }

@@ -48,6 +48,7 @@ func (d *DB) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, 
 			}
 			if r != nil {
 				jobs[r.Workload.Job] = true
+				t.forgetMark(r)
 			}
 		}
 		for id := range gone {

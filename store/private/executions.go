@@ -322,7 +322,7 @@ func storedRun(t *kv.Txn, id []byte) (*model.Run, error) {
 // replaceRun stores a run in place of the one before, which may be nil.
 func replaceRun(t *indexTxn, id []byte, old *model.Run, r model.Run) error {
 	if old != nil {
-		if err := errors.Join(removeRun(t, id, *old), correctInSearch(t, r)); err != nil {
+		if err := errors.Join(removeRun(t, id, *old), correctInSearch(t, r), t.follow(old.Workload, r.Workload)); err != nil {
 			return err
 		}
 	}

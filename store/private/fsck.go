@@ -1,6 +1,7 @@
 package private
 
 import (
+	"bytes"
 	"context"
 
 	"github.com/karasu-project/karasu/store/internal/kv"
@@ -38,7 +39,12 @@ func Fsck(ctx context.Context, dir string) (*Report, error) {
 			index.run(r, key, run)
 		case byWorkloadPrefix, byTimePrefix, unmatchedPrefix, workloadPrefix, statePrefix, legacyTopicPrefix, legacyJobPrefix:
 			index.entry(r, key, payload)
-		case cachePrefix: // only the checksum, since other programs may have written it
+		case cachePrefix: // of a cached result only the checksum, since other programs may have written it
+			if bytes.HasPrefix(key, []byte(jobRecordPrefix)) {
+				if _, err := decodeJobRecord(key, payload); err != nil {
+					r.Problemf("%v", err)
+				}
+			}
 		case searchPrefix:
 			s, err := decodeSearch(key, payload)
 			if err == nil {

@@ -75,6 +75,9 @@ type indexTxn struct {
 	uncached map[workloadID]bool
 	// upgraded is set if an upgrade causes the transaction's changes; see [DB.Upgraded].
 	upgraded bool
+	jobs     *jobTable
+	edits    jobEdits
+	retracts func(model.Workload) bool
 }
 
 // update runs fn in a transaction, stores the counts that it changed and then makes them
@@ -88,8 +91,12 @@ func (d *DB) update(fn func(*indexTxn) error) error {
 		t = &indexTxn{
 			Txn: txn, table: d.table, state: before, upgraded: d.Upgraded(),
 			changed: map[workloadID]*workloadEntry{}, uncached: map[workloadID]bool{},
+			jobs: &d.jobs, edits: newJobEdits(), retracts: d.retracts,
 		}
 		if err := fn(t); err != nil {
+			return err
+		}
+		if err := errors.Join(t.closeEmptiedJobs(), t.storeJobEdits()); err != nil {
 			return err
 		}
 		for _, e := range t.changed {
@@ -103,6 +110,7 @@ func (d *DB) update(fn func(*indexTxn) error) error {
 		return t.Set([]byte{statePrefix}, t.state.encode())
 	})
 	if err == nil {
+		d.jobs.apply(t.edits) // first, so that nothing is cached for a new revision from an old record
 		d.table.apply(t.changed, t.state)
 	}
 	return err

@@ -13,6 +13,8 @@ import (
 type Replacement struct {
 	IDs  []string
 	Runs []model.Run
+	// Loan applies to the first ID and the first run.
+	Loan Loan
 }
 
 // Replaced is the result of [DB.ReplaceRuns].
@@ -88,6 +90,9 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 			done.Kept = append(done.Kept, kept...)
 			continue
 		}
+		if err := followReplacement(t, found, r); err != nil {
+			return done, err
+		}
 		old, runs = append(old, found...), append(runs, newVersions(found, r.Runs)...)
 	}
 	// All are deleted before any is added, since a new version may have the ID of an old one.
@@ -97,6 +102,28 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 	done.Added, err = addRuns(t, runs)
 	done.Unchanged = len(runs) - done.Added
 	return done, err
+}
+
+// followReplacement passes on what belongs to some old runs. Any of the new runs may stand for any of them.
+func followReplacement(t *indexTxn, old []oldRun, r Replacement) error {
+	if r.Loan != NoLoan {
+		t.noteLoan(old[0].run, r.Runs[0], r.Loan)
+	}
+	from, to := map[workloadID]model.Workload{}, map[workloadID]model.Workload{}
+	for i := range old {
+		from[idOf(old[i].run.Workload)] = old[i].run.Workload
+	}
+	for i := range r.Runs {
+		to[idOf(r.Runs[i].Workload)] = r.Runs[i].Workload
+	}
+	for _, source := range from {
+		for _, target := range to {
+			if err := t.follow(source, target); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // newVersions returns the runs that replace old ones. They are trials if all of the old ones were.

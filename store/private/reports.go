@@ -101,11 +101,28 @@ func (d *DB) withoutImported(ctx context.Context, s *karasuv1.Search, reports []
 	if err != nil {
 		return nil, err
 	}
+	stored = slices.DeleteFunc(stored, func(r model.Run) bool { return d.isMeasuredAgain(s, &r) })
 	slices.Reverse(stored)
 	return slices.DeleteFunc(slices.Clone(reports), func(report model.Run) bool {
 		i := indexOfRun(s, report.ID())
 		return i >= 0 && slices.ContainsFunc(stored, func(r model.Run) bool { return mergeReport(s, i, &r) })
 	}), nil
+}
+
+// isMeasuredAgain reports whether a search's report that resembles a stored run is a new measurement all the same.
+// That holds for the trials of earlier searches, and for all older runs of a job that may have changed.
+func (d *DB) isMeasuredAgain(s *karasuv1.Search, stored *model.Run) bool {
+	versions := d.jobs.get(stored.Workload.Job).GetVersions()
+	if stored.Start.IsZero() {
+		mark := RunMark(stored)
+		return slices.ContainsFunc(versions, func(v *karasuv1.StoredVersion) bool { return slices.Contains(v.GetEarlierRuns(), mark) })
+	}
+	since := max(s.GetCreatedUnixMillis(), s.GetCheck().GetSinceUnixMillis())
+	mayHaveChanged := s.GetCheck().GetState().GetOutcome() != ""
+	for _, version := range versions {
+		since, mayHaveChanged = max(since, version.GetStartUnixMillis()), true
+	}
+	return wire.FromTime(stored.Start) < since && (stored.Trial || mayHaveChanged)
 }
 
 func writeSearch(t *indexTxn, s *karasuv1.Search) error {

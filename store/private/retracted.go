@@ -63,7 +63,7 @@ func (d *DB) Retract(ctx context.Context, job, topic string, undo bool) (changed
 	}
 	key := append([]byte{retractedPrefix, retractedTopic}, topic...)
 	if job != "" {
-		key = append([]byte{retractedPrefix, retractedJob}, job...)
+		key = retractedJobKey(job)
 	}
 	if _, _, err := parseRetracted(key); err != nil {
 		return false, fmt.Errorf("retract: a name must be 1 to %d bytes of UTF-8", maxRetractedName)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -87,40 +88,39 @@ func amendFrom(stored *model.Run, r model.Run) {
 
 func addRuns(t *indexTxn, runs []model.Run) (added int, err error) {
 	for _, r := range runs {
-		m := wire.FromRun(r)
-		id, err := hex.DecodeString(m.GetId())
+		isNew, err := insertRun(t, r)
+		switch {
+		case err != nil:
+		case isNew:
+			added++
+			err = supersedeReport(t, &r)
+		case mayAmend(r):
+			err = amendRun(t, r.ID(), func(stored *model.Run) { amendFrom(stored, r) })
+		}
 		if err != nil {
-			return 0, fmt.Errorf("run ID: %w", err)
-		}
-		present, err := t.Has(append([]byte{runPrefix}, id...))
-		if err != nil {
 			return 0, err
 		}
-		if present && mayAmend(r) {
-			if err := amendRun(t, m.GetId(), func(stored *model.Run) { amendFrom(stored, r) }); err != nil {
-				return 0, err
-			}
-		}
-		if present {
-			continue
-		}
-		if err := t.setRun(id, m); err != nil {
-			return 0, err
-		}
-		if err := t.indexRun(id, r); err != nil {
-			return 0, err
-		}
-		if r.Origin != "" {
-			if err := t.indexUnmatched(id); err != nil {
-				return 0, err
-			}
-		}
-		if err := supersedeReport(t, &r); err != nil {
-			return 0, err
-		}
-		added++
 	}
 	return added, nil
+}
+
+// insertRun stores and indexes a run, unless one has its ID.
+func insertRun(t *indexTxn, r model.Run) (isNew bool, _ error) {
+	m := wire.FromRun(r)
+	id, err := hex.DecodeString(m.GetId())
+	if err != nil {
+		return false, fmt.Errorf("run ID: %w", err)
+	}
+	if present, err := t.Has(append([]byte{runPrefix}, id...)); err != nil || present {
+		return false, err
+	}
+	if err := errors.Join(t.setRun(id, m), t.indexRun(id, r)); err != nil {
+		return false, err
+	}
+	if r.Origin == "" {
+		return true, nil
+	}
+	return true, t.indexUnmatched(id)
 }
 
 // setRun writes a run without indexing it. It clears the message's ID, which the key holds.

@@ -55,7 +55,7 @@ var (
 		{"ListDoubts", `{}`}, {"ListDoubts", `{"jobs":["$JOB"]}`},
 		{"ListRuns", namesJob}, {"ListRuns", `{"id":"$ID"}`},
 		{"GetExecution", `{"origin":"$ORIGIN"}`}, {"GetExecution", `{"run_id":"$ID"}`},
-		{"GetSearch", namesJob}, {"GetLogbook", namesJob}, {"GetTuning", namesJob}, {"GetConventions", namesJob},
+		{"GetJob", namesJob}, {"GetSearch", namesJob}, {"GetLogbook", namesJob}, {"GetTuning", namesJob}, {"GetConventions", namesJob},
 		{"Recommend", siteSettings}, {"Recommend", `{"settings":{"workload":` + namesJob + `}}`},
 		{"Predict", `{"target":{` + siteLabels + `},"machine_type":"m5.xlarge","nodes":4}`},
 		{"Sweep", `{"target":{` + siteLabels + `,"arguments":[{"name":"k","number":1}]},"machine_types":["m5.xlarge"],"nodes":[2,4]}`},
@@ -63,10 +63,12 @@ var (
 	}
 	userChanges = []userRequest{
 		{"AttachMetrics", `{"runs":[{"run_id":"$ID","metrics":{"cpu":{"p10":0.1,"p50":0.2,"p90":0.3}}}]}`},
+		{"ReviewTable", `{"job":"$JOB","rows":[` + siteRun + `]}`},
+		{"UpdateJob", `{"job":"$JOB","name":"$JOB"}`},
 		{"UpdateTuning", `{"job":"$JOB","forget":true}`},
 		{"UndoReport", namesJob}, {"DeleteSearch", namesJob},
 		{"ReplaceRuns", `{"replacements":[{"ids":["$ID"],"runs":[` + siteRun + `]}]}`},
-		{"DeleteRuns", `{"ids":["$ID"]}`}, {"DeleteRuns", namesJob},
+		{"DeleteRuns", `{"ids":["$ID"]}`}, {"DeleteJob", namesJob}, {"DeleteRuns", namesJob},
 	}
 )
 

@@ -59,6 +59,7 @@ PartitionName=debug MaxTime=1`, false)
 	c.user("changed-options", testChangedOptions)
 	c.user("time-limit", testTimeLimit)
 	c.user("tie", testTie)
+	c.user("new-version", testNewVersion)
 	c.user("hidden", testHiddenSlurm)
 	t.Run("peers", func(t *testing.T) { testPeersAgree(t, c) })
 }

@@ -43,7 +43,7 @@ func describe(j *sizing.Assessment, b *backtest.Result, m *karasuv1.Backtest, a 
 		text = "With this change: "
 	}
 	if b.Priced > 0 && j.InputBytes == 0 {
-		period := "In the last " + report.Counted(min(b.Days, params.SpendDays), "day")
+		period := "In the " + report.Counted(min(b.Days, params.SpendDays), "day") + " up to its latest run"
 		if b.Days <= 1 {
 			period = "On " + report.Counted(b.Priced, "run")
 		}

@@ -24,6 +24,8 @@ const (
 	OneSize Kind = "one-size"
 	// Unfinished curves have only runs that reached a time limit.
 	Unfinished Kind = "unfinished"
+	// WeakScaling curves have a larger input on each larger size.
+	WeakScaling Kind = "weak-scaling"
 	// Stated doubts come from the source of a run: see [model.Run].
 	Stated Kind = "stated"
 	// Usage doubts also come from the source: the runtimes are right, but the job may not have used what its sizes say.

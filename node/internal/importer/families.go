@@ -50,7 +50,7 @@ func (im *Importer) sight(s private.StoredExecution, job string, jobs []private.
 	if err != nil || !run.AutoNamed {
 		return nil
 	}
-	name := run.Workload.Job
+	name, job := run.Workload.Job, nameInLogs(im.private, job)
 	if e := s.Execution; e.Program != "" {
 		// Earlier releases missed some programs. The jobs that they named continue.
 		e.Program = ""
@@ -66,7 +66,7 @@ func (im *Importer) sight(s private.StoredExecution, job string, jobs []private.
 // read adds the runs of the selected jobs to their families.
 func (im *Importer) read(ctx context.Context, jobs []private.Job, selected func(family string) bool) error {
 	for _, j := range jobs {
-		if selected(naming.Family(j.Name)) {
+		if selected(naming.Family(nameInLogs(im.private, j.Name))) {
 			if err := im.private.EachExecutionOf(ctx, private.Filter{Job: j.Name}, im.remember(j.Name, jobs)); err != nil {
 				return err
 			}

@@ -36,12 +36,19 @@ func (c *classes) load(ctx context.Context, db *private.DB) error {
 	c.byJob = make(map[jobKey]string)
 	for _, w := range workloads {
 		// Reported runs keep the coarse class when the job's logs get a finer label.
-		key := jobKey{w.Workload.Framework, w.Workload.Job}
+		key := jobKey{w.Workload.Framework, nameInLogs(db, w.Workload.Job)}
 		if w.AutoNamed && !(naming.IsRecognised(c.byJob[key]) && model.IsFallbackAlgorithm(w.Workload.Algorithm)) {
 			c.byJob[key] = w.Workload.Algorithm
 		}
 	}
 	return nil
+}
+
+// unload makes [classes.load] read the store again.
+func (c *classes) unload() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byJob = nil
 }
 
 // of returns the class of a workload's job. A new job takes the workload's own.
@@ -66,7 +73,7 @@ func (c *classes) refine(ctx context.Context, db *private.DB, key jobKey, algori
 		return false, nil
 	}
 	if algorithm != "" {
-		if err := db.SuspendApproval(ctx, key.job); err != nil {
+		if err := db.SuspendApproval(ctx, presentName(db, key.job)); err != nil {
 			return false, err
 		}
 	}

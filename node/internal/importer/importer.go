@@ -74,7 +74,8 @@ func (im *Importer) checkMachine(infrastructure, machineType string) (string, er
 
 // Name makes the run of an execution by the current rules, and stores nothing.
 func (im *Importer) Name(e model.Execution, h naming.Hints) (model.Run, error) {
-	return im.rules.Load().Run(e, h, im.checkMachine)
+	run, err := im.rules.Load().Run(e, h, im.checkMachine)
+	return im.afterMoves(run, &e), err
 }
 
 // namer names executions by the rules as they are now. The classes must be loaded.
@@ -91,7 +92,7 @@ func (im *Importer) namer() private.Namer {
 			}
 			run.Workload.Algorithm = im.classes.of(run.Workload)
 		}
-		return &run
+		return new(im.afterMoves(run, &e))
 	}
 }
 
@@ -163,9 +164,6 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 	if err := h.Validate(); err != nil {
 		return nil, err
 	}
-	if err := im.classes.load(ctx, im.private); err != nil {
-		return nil, err
-	}
 	given, executions := executions, slices.Clone(executions)
 	for i, e := range given {
 		if executions[i].Origin, err = im.storedOrigin(ctx, e.Origin); err != nil {
@@ -175,6 +173,9 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 	f := &im.families
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if err := im.classes.load(ctx, im.private); err != nil {
+		return nil, err
+	}
 	defer func() {
 		if f.executions, _, _ = im.private.CountExecutions(ctx); err != nil {
 			f.byName = nil // some of their members are not stored

@@ -19,6 +19,7 @@ func (im *Importer) ReplaceRuns(ctx context.Context, req *connect.Request[karasu
 		if replacements[i], err = im.toReplacement(m); err != nil {
 			return nil, fmt.Errorf("replacement %d: %w", i+1, err)
 		}
+		replacements[i].Loan = loanOf(req.Msg)
 	}
 	done, err := im.private.ReplaceRuns(ctx, replacements)
 	if err != nil {
@@ -39,4 +40,14 @@ func (im *Importer) toReplacement(m *karasuv1.Replacement) (private.Replacement,
 		r.Runs = append(r.Runs, run)
 	}
 	return r, im.spellMachineTypes(r.Runs)
+}
+
+func loanOf(req *karasuv1.ReplaceRunsRequest) private.Loan {
+	switch {
+	case !req.GetLendsLabels():
+		return private.NoLoan
+	case req.GetForSearch():
+		return private.SearchLoan
+	}
+	return private.CommandLoan
 }

@@ -3,6 +3,7 @@ package joblock
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
@@ -29,6 +30,25 @@ func (l *Locks) Lock(ctx context.Context, job string) (unlock func(), err error)
 		}
 	}
 	return nil, ctx.Err()
+}
+
+// LockAll is [Locks.Lock] for several normalised names. It takes them in order, so that two callers cannot deadlock.
+func (l *Locks) LockAll(ctx context.Context, jobs ...string) (unlock func(), _ error) {
+	var held []func()
+	unlock = func() {
+		for _, release := range held {
+			release()
+		}
+	}
+	for _, job := range slices.Compact(slices.Sorted(slices.Values(jobs))) {
+		release, err := l.Lock(ctx, job)
+		if err != nil {
+			unlock()
+			return nil, err
+		}
+		held = append(held, release)
+	}
+	return unlock, nil
 }
 
 func (l *Locks) try(job string) (released <-chan struct{}, acquired bool) {

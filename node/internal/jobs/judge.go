@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // Judge gives stored runs the verdicts of the sizing engine, for readers that do not assess the job themselves.
@@ -88,13 +89,21 @@ func (j Judge) judge(ctx context.Context, runs []model.Run, ignored map[string]h
 	if err != nil {
 		return err
 	}
-	isOtherWork := history.OtherWorkOf(runs, search.GetSettings().GetMinEfficiency() > 0, j.Labels.FrameworkOf(w.Topic()).Style)
-	for i := range runs {
-		if isOtherWork(runs[i]) {
-			ignored[runs[i].ID()] = history.OtherWork
-		}
+	exclude := func(verdict history.Verdict, applies func(model.Run) bool) {
+		runs = slices.DeleteFunc(runs, func(r model.Run) bool {
+			isExcluded := applies(r)
+			if isExcluded {
+				ignored[r.ID()] = verdict
+			}
+			return isExcluded
+		})
 	}
-	runs = slices.DeleteFunc(runs, isOtherWork)
+	isEarlier := Job{Runs: runs, record: j.Loader.record(w.Job)}.earlierVersions()
+	exclude(history.EarlierVersion, func(r model.Run) bool { return isEarlier(&r) })
+	if check := search.GetCheck(); check.GetAwaited() != nil {
+		exclude(history.Unchecked, func(r model.Run) bool { return r.Trial && wire.FromTime(r.Start) >= check.GetSinceUnixMillis() })
+	}
+	exclude(history.OtherWork, history.OtherWorkOf(runs, search.GetSettings().GetMinEfficiency() > 0, j.Labels.FrameworkOf(w.Topic()).Style))
 	h, err := j.Loader.History(ctx, runs)
 	if err != nil {
 		return err

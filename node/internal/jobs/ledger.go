@@ -88,7 +88,7 @@ func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool)
 		r := byID[e.GetStoredRunId()]
 		if r == nil {
 			unstored := e.GetStoredRunId() == "" && requested && !e.GetOnBaseline() && outcome(e) != 0 && len(runs) > 0
-			if !unstored {
+			if isOfEarlierWork := e.GetStartUnixMillis() < state.GetWorkSinceUnixMillis(); !unstored || isOfEarlierWork {
 				continue
 			}
 			if r = (&history.Run{Run: model.Run{Workload: latest}}); e.GetSizeIsCeiling() {

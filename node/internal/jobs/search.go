@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 type searches interface {
@@ -26,16 +27,10 @@ func (l *Loader) Search(ctx context.Context, w model.Workload) (*karasuv1.Search
 	if errors.Is(err, private.ErrNotFound) {
 		return nil, nil
 	}
-	if err != nil || !sameLabels(w, stored.GetSettings().GetWorkload()) {
+	if err != nil || !sameLabels(w, wire.ToLabels(w.Job, stored.GetSettings().GetWorkload())) {
 		return nil, err
 	}
 	return stored, nil
-}
-
-func sameLabels(w model.Workload, searched *karasuv1.Workload) bool {
-	fits := func(stated, stored string) bool { return stated == "" || stated == stored }
-	return fits(w.Infrastructure, searched.GetInfrastructure()) && fits(w.Framework, searched.GetFramework()) &&
-		fits(w.Algorithm, searched.GetAlgorithm()) && fits(w.Dataset, searched.GetDataset())
 }
 
 // Tuning returns a job's stored tuning, or nil.

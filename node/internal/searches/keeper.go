@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/joblock"
+	"github.com/karasu-project/karasu/node/internal/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -29,6 +30,7 @@ type logbookStore interface {
 type Keeper struct {
 	joblock.Locks
 	Store Store
+	Jobs  *jobs.Loader
 }
 
 // Begin returns a new search, which is not stored yet. Of the job's logbook it keeps only the setup, since
@@ -53,6 +55,17 @@ func (k *Keeper) Resume(ctx context.Context, m *karasuv1.Search) (*Search, error
 
 // Save stores a search, its logbook and some new runs in one transaction.
 func (k *Keeper) Save(ctx context.Context, s *Search, runs ...model.Run) error {
+	// The version comes first. If the process dies between the two, the search finds no older runs left to check.
+	if s.NewVersion != nil {
+		if err := k.Jobs.BeginVersion(ctx, *s.NewVersion); err != nil {
+			return err
+		}
+	}
+	if len(s.Undoubted) > 0 {
+		if err := k.Jobs.Undoubt(ctx, s.Settings.GetWorkload().GetJob(), s.Undoubted); err != nil {
+			return err
+		}
+	}
 	if proto.Equal(s.logbook, s.storedLogbook) {
 		return k.Store.PutSearch(ctx, s.encode(), runs...)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/versions"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -49,7 +50,7 @@ func (l limits) end(gate Gate, futility string, refusals uint32) karasuv1.Trials
 	switch {
 	case next.GetStop() && !isExhaustedByClosing && (hasMinimum || next.GetExhausted()):
 		return karasuv1.TrialsEnd_TRIALS_END_CONCLUDED
-	case hasMinimum && futility != "":
+	case hasMinimum && futility != "" && !l.isChecking(): // the runs that show it may be of an earlier version
 		return karasuv1.TrialsEnd_TRIALS_END_FUTILE
 	case next.GetExhausted():
 		return karasuv1.TrialsEnd_TRIALS_END_BLOCKED
@@ -178,6 +179,9 @@ func (l limits) lostAfter(t *karasuv1.LoggedTrial) float64 {
 		// The typical value is adjusted to the search's input, which may be smaller than the real one.
 		toBeat := max(best.GetTypicalObjective(), best.GetObjective())
 		seconds = min(seconds, secondsUntil(excess*toBeat, e.GetObjectivePerSecond()))
+	}
+	if l.isChecking() { // only a run that is clearly slower than before shows a change
+		seconds = max(seconds, versions.ClearFactor*e.GetSeconds())
 	}
 	return stopMargin * seconds
 }

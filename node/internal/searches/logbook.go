@@ -114,6 +114,8 @@ func checkTerms(terms *karasuv1.TrialTerms) error {
 	switch {
 	case terms.GetMaxRuns() == 0, terms.GetParallel() == 0:
 		return invalid("terms", "need max_runs and parallel of at least 1")
+	case len(terms.GetChangedCommand()) > maxCommandHashBytes:
+		return invalid("terms", fmt.Sprintf("can have a changed_command of at most %d bytes", maxCommandHashBytes))
 	case len(terms.GetUnavailable()) > search.MaxCandidates, len(terms.GetExcludedMachineTypes()) > search.MaxCandidates:
 		return invalid("terms", fmt.Sprintf("can name at most %d sizes or machine types", search.MaxCandidates))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/versions"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -46,6 +47,12 @@ type Search struct {
 	// Spares were claimed after the search had concluded; see [Search.ClaimSpare].
 	Spares []model.Configuration
 	Result Result
+	// Check is nil unless the job had runs that the search may have to check.
+	Check *karasuv1.StoredCheck
+	// NewVersion is set if that check has found a change, which saving the search then stores.
+	NewVersion *jobs.NewVersion
+	// Undoubted are the IDs of the trials whose changed command the check has just accepted.
+	Undoubted []string
 
 	// importedRuns are the IDs of the reports that were also imported, and claimedRuns of those that had a claim.
 	importedRuns, claimedRuns []string
@@ -95,6 +102,9 @@ func (s *Search) Describe(state *karasuv1.SearchState) {
 	if len(s.logbook.GetTrials()) > 0 {
 		state.Spending = spending(s.logbook)
 	}
+	if s.CheckOutcome() != versions.Unneeded {
+		state.Check = s.Check.GetState()
+	}
 	next, l := state.GetNext(), limits{state, s.logbook}
 	if next.GetPrediction() != nil {
 		next.LostAfterSeconds = finiteOrZero(l.lostAfter(l.nextTrial()))
@@ -138,7 +148,7 @@ func decode(m *karasuv1.Search, logbook *karasuv1.Logbook) (*Search, error) {
 		Settings: m.GetSettings(), Stated: m.GetStated(), SoloSettings: m.GetSoloSettings(), CreatedUnixMillis: m.GetCreatedUnixMillis(),
 		Result:       Result{jobs.Configuration(result.GetConfiguration()), result.GetStopped(), result.GetAdvice(), result.GetBasis()},
 		importedRuns: slices.Clone(m.GetImportedRuns()), claimedRuns: slices.Clone(m.GetClaimedRuns()), unavailable: result.GetUnavailable(),
-		logbook: logbook, storedLogbook: proto.CloneOf(logbook),
+		logbook: logbook, storedLogbook: proto.CloneOf(logbook), Check: m.GetCheck(),
 	}
 	if result.GetAtLimit() {
 		s.halt = &halt{result.GetLimitReason()}
@@ -180,7 +190,7 @@ func (s *Search) encode() *karasuv1.Search {
 	m := &karasuv1.Search{
 		Settings: s.Settings, Stated: s.Stated, SoloSettings: s.SoloSettings, CreatedUnixMillis: s.CreatedUnixMillis,
 		Claims: jobs.FromConfigurations(s.Claims), RepeatClaims: jobs.FromConfigurations(s.RepeatClaims),
-		ClaimedRuns: s.claimedRuns, ImportedRuns: s.importedRuns, Result: result,
+		ClaimedRuns: s.claimedRuns, ImportedRuns: s.importedRuns, Result: result, Check: s.Check,
 	}
 	for _, run := range s.Reports {
 		m.Runs = append(m.Runs, wire.FromRun(run))

@@ -225,7 +225,7 @@ func (s *Service) HeldByUpgrade(ctx context.Context) ([]string, error) {
 }
 
 // MayJoin reports whether a question about a topic may subscribe to it. Peers see subscriptions,
-// so a topic in which this node has only unapproved jobs is not joined.
+// so a topic in which this node has only unapproved or retracted jobs is not joined.
 func (s *Service) MayJoin(ctx context.Context, t model.Topic) (bool, error) {
 	if !t.IsLabelled() {
 		return false, nil
@@ -243,10 +243,15 @@ func (s *Service) MayJoin(ctx context.Context, t model.Topic) (bool, error) {
 		if w.Workload.Topic() != t {
 			continue
 		}
-		if !unapproved[w.Workload.Job] {
+		if job := w.Workload.Job; !unapproved[job] && !s.hidesRetracted(job, t) {
 			return true, nil
 		}
 		pending = true
 	}
 	return !pending, nil
+}
+
+// hidesRetracted reports whether a job is retracted, and its topic is one that peers may not know of.
+func (s *Service) hidesRetracted(job string, t model.Topic) bool {
+	return s.retracted.job(job) && !s.isAnnounced(t)
 }

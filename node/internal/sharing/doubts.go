@@ -26,6 +26,8 @@ type finding struct {
 	replaced bool
 	// lifted is true if only runs that do not count give the doubt.
 	lifted bool
+	// ofMixedCurve is true if those runs are a study with another input.
+	ofMixedCurve bool
 }
 
 type findings []finding
@@ -70,14 +72,22 @@ func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCo
 
 // inheritHolds keeps an upgrade from publishing a workload that was held for a run that no longer counts.
 func (s *Service) inheritHolds(ctx context.Context) error {
-	return s.private.InheritOnce(ctx, func() ([]string, error) {
+	if err := s.private.InheritOnce(ctx, s.undecided(ctx, func(f finding) bool { return f.lifted })); err != nil {
+		return err
+	}
+	return s.private.InheritOnceFor(ctx, " mixed curves", s.undecided(ctx, func(f finding) bool { return f.ofMixedCurve }))
+}
+
+// undecided returns a function that lists the IDs of the selected findings without a decision.
+func (s *Service) undecided(ctx context.Context, isSelected func(finding) bool) func() ([]string, error) {
+	return func() ([]string, error) {
 		workloads, err := s.private.Workloads(ctx)
 		if err != nil {
 			return nil, err
 		}
 		all, err := s.allFindingsIn(ctx, workloads)
-		return all.where(func(f finding) bool { return f.lifted && f.decision == private.Undecided }).ids(), err
-	})
+		return all.where(func(f finding) bool { return isSelected(f) && f.decision == private.Undecided }).ids(), err
+	}
 }
 
 func (s *Service) allFindingsIn(ctx context.Context, workloads []private.WorkloadCount) (all findings, _ error) {
@@ -87,7 +97,7 @@ func (s *Service) allFindingsIn(ctx context.Context, workloads []private.Workloa
 		if err != nil {
 			return nil, err
 		}
-		doubts := slices.Concat(r.Doubts, r.Lifted)
+		doubts := slices.Concat(r.Doubts, r.Lifted, r.OfMixedCurve)
 		if len(doubts) == 0 {
 			continue
 		}
@@ -96,7 +106,7 @@ func (s *Service) allFindingsIn(ctx context.Context, workloads []private.Workloa
 			return nil, err
 		}
 		for i, d := range doubts {
-			all = append(all, finding{Doubt: d, workload: w.Workload, replaced: replaced, lifted: i >= len(r.Doubts)})
+			all = append(all, finding{Doubt: d, workload: w.Workload, replaced: replaced, lifted: i >= len(r.Doubts), ofMixedCurve: i >= len(r.Doubts)+len(r.Lifted)})
 		}
 	}
 	if len(all) == 0 {

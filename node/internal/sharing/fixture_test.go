@@ -94,6 +94,8 @@ type step struct {
 	isSession bool
 	// isDisregarded marks the runs that a case is about.
 	isDisregarded bool
+	// beginsCheck marks the first trial of a check that is still pending.
+	beginsVersion, beginsCheck bool
 }
 
 // life builds a job whose runtime follows Amdahl's law. It runs once a day.
@@ -155,6 +157,13 @@ func (h *home) store(steps []*step) {
 	status := &karasuv1.TuningStatus{Job: steps[0].Workload.Job, Baseline: &karasuv1.Configuration{MachineType: machineType, ScaleOut: baseline}}
 	var runs []model.Run
 	for _, s := range steps {
+		if s.beginsVersion {
+			must(0, jobs.LoaderOf(h.advisor.Runs).BeginVersion(h.Context(), jobs.NewVersion{Workload: s.Workload, Start: s.Start}))
+		}
+		if s.beginsCheck {
+			check := &karasuv1.StoredCheck{SinceUnixMillis: wire.FromTime(s.Start), Awaited: wire.FromConfiguration(s.Configuration)}
+			must(0, h.db.PutSearch(h.Context(), &karasuv1.Search{Settings: &karasuv1.SearchSettings{Workload: wire.FromWorkload(s.Workload)}, Check: check}))
+		}
 		if s.entry != nil {
 			status.History = append(status.History, s.entry)
 		}

@@ -59,7 +59,10 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 			selected.Records = append(selected.Records, p)
 		}
 	}
-	for _, w := range preview.Withheld {
+	hasOwnState := func(w share.Withheld) bool {
+		return w.Reason != reasonRecovered && w.Reason != reasonUnlabelled && w.Reason != reasonOpenStudy
+	}
+	for _, w := range slices.Concat(preview.Withheld, slices.DeleteFunc(source.withheld, hasOwnState)) {
 		if j := jobs[w.Workload.Job]; j != nil && !slices.Contains(j.GetReasons(), w.Reason) {
 			j.Reasons = append(j.Reasons, w.Reason)
 		}

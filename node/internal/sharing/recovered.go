@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/private"
 )
 
 // recovered has the node's own studies that peers have returned, and that this history has not published. After a
@@ -116,6 +117,26 @@ func (s *Service) reviewRecovered(source *runSource) error {
 			}
 		}
 	})
+}
+
+func (s *Service) isRecovered(w model.Workload) bool {
+	return slices.ContainsFunc(keysOf(s.publisher.Pseudonyms.Workload(w)), s.recovered.Has)
+}
+
+// lacksRecoveredSizes reports whether a workload has a recovered study with a size on which the home has no run.
+func (s *Service) lacksRecoveredSizes(ctx context.Context, w model.Workload, published publishedCurves) (bool, error) {
+	if !s.isRecovered(w) {
+		return false, nil
+	}
+	curve, err := published.of(w)
+	if err != nil {
+		return false, err
+	}
+	runs, err := s.private.Runs(ctx, private.Filter{Workload: &w})
+	isMissing := func(size int) bool {
+		return !slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut == size })
+	}
+	return slices.ContainsFunc(curve.sizes, isMissing), err
 }
 
 // recoveredStudies lists them by topic.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -190,20 +191,20 @@ func (s *Service) update(ctx context.Context, source *runSource, trigger share.T
 	return s.publisher.Update(ctx, source, trigger)
 }
 
-// reloadSource returns the source under the stored retractions. The caller holds s.refreshing.
+// reloadSource returns the source, and gives up the recovered studies that it outdates. The caller holds s.refreshing.
 func (s *Service) reloadSource(ctx context.Context) (*runSource, error) {
-	tookBack, err := s.private.Retracted(ctx)
-	if err == nil {
-		err = s.retracted.set(tookBack)
-	}
-	if err != nil {
-		return nil, err
-	}
 	source, err := s.source(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return source, s.reviewRecovered(source)
+	if err := s.reviewRecovered(source); err != nil {
+		return nil, err
+	}
+	isOutdated := func(w share.Withheld) bool { return w.Reason == reasonRecovered && !s.isRecovered(w.Workload) }
+	if slices.ContainsFunc(source.withheld, isOutdated) {
+		return s.source(ctx)
+	}
+	return source, nil
 }
 
 // Pause waits for a running update, and then stops or resumes all changes of the published records.

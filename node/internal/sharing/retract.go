@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/karasu-project/karasu/model"
@@ -22,6 +23,8 @@ import (
 // for concurrent use.
 type retracted struct {
 	now atomic.Pointer[retractedState]
+	// loading keeps an older state from replacing a newer one.
+	loading sync.Mutex
 }
 
 type retractedState struct {
@@ -29,8 +32,14 @@ type retractedState struct {
 	patterns []exchange.Pattern
 }
 
-// set takes over what the private store says.
-func (r *retracted) set(from private.Retracted) error {
+// load takes over what the private store says.
+func (r *retracted) load(ctx context.Context, db *private.DB) error {
+	r.loading.Lock()
+	defer r.loading.Unlock()
+	from, err := db.Retracted(ctx)
+	if err != nil {
+		return err
+	}
 	patterns := make([]exchange.Pattern, 0, len(from.Topics))
 	for _, t := range from.Topics {
 		p, err := exchange.ParsePattern(t)
@@ -56,6 +65,11 @@ func (r *retracted) topic(t model.Topic) bool {
 func (r *retracted) job(name string) bool {
 	jobs, name := r.now.Load().jobs, model.NormalizeName(name)
 	return jobs[name] || jobs[naming.SharedName(name)]
+}
+
+// covers reports whether a workload's job is retracted, or its topic if it states one.
+func (r *retracted) covers(w model.Workload) bool {
+	return r.job(w.Job) || w.Topic() != (model.Topic{}) && r.topic(w.Topic())
 }
 
 // Retract withdraws what was shared of a job or a topic and keeps it from leaving, or

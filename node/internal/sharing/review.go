@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/doubt"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/internal/versions/statedwork"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -18,7 +19,7 @@ import (
 const minCachedRuns = 8
 
 // rulesVersion outdates stored reviews. Raise it when the rules or the fields of a doubt change.
-const rulesVersion = 3
+const rulesVersion = 4
 
 // review is the result of the check for one revision of a workload.
 type review struct {
@@ -28,6 +29,8 @@ type review struct {
 	Doubts   []doubt.Doubt
 	// Lifted are the further doubts of releases up to 0.7.0, which also checked most runs that do not count.
 	Lifted []doubt.Doubt
+	// OfMixedCurve are those of releases up to 0.10.0, which made one curve of studies with different inputs.
+	OfMixedCurve []doubt.Doubt
 }
 
 // reviews holds the latest review of each workload, by its identity.
@@ -69,11 +72,16 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 		return r, err
 	}
 	r = review{Basis: basis, Revision: w.Revision, Doubts: s.check(ctx, counted)}
+	isListed := func(old doubt.Doubt) bool {
+		return slices.ContainsFunc(slices.Concat(r.Doubts, r.OfMixedCurve), func(d doubt.Doubt) bool { return d.ID(w.Workload) == old.ID(w.Workload) })
+	}
+	if len(statedwork.OneCurve(counted)) < len(counted) {
+		r.OfMixedCurve = slices.DeleteFunc(s.checkCurve(ctx, counted), isListed)
+	}
 	if len(counted) < len(stored) {
 		isOtherWork := history.OtherWorkOf(stored, false, s.labels.StyleOf(w.Workload.Topic()))
-		r.Lifted = slices.DeleteFunc(s.check(ctx, slices.DeleteFunc(stored, isOtherWork)), func(old doubt.Doubt) bool {
-			return slices.ContainsFunc(r.Doubts, func(d doubt.Doubt) bool { return d.ID(w.Workload) == old.ID(w.Workload) })
-		})
+		earlier := slices.DeleteFunc(stored, isOtherWork)
+		r.Lifted = slices.DeleteFunc(append(doubt.OfSources(earlier), s.checkCurve(ctx, earlier)...), isListed)
 	}
 	s.reviews.put(w.Workload, r)
 	if worthCaching {
@@ -92,10 +100,14 @@ func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted
 
 // check judges the runs of one workload by the curve that would be published of them.
 func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
-	stated := doubt.OfSources(runs)
+	curve := statedwork.OneCurve(runs)
+	return slices.Concat(doubt.OfSources(runs), doubt.OfInputs(curve), s.checkCurve(ctx, curve))
+}
+
+func (s *Service) checkCurve(ctx context.Context, runs []model.Run) []doubt.Doubt {
 	hasOtherSize := func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut }
 	if !slices.ContainsFunc(runs, hasOtherSize) {
-		return stated
+		return nil
 	}
 	withOwnNames := func(infrastructure, name string) (model.Resources, bool, bool) {
 		resources, _, known := s.publisher.Lookup(infrastructure, name)
@@ -104,7 +116,7 @@ func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
 	summary, _ := share.Summarize(share.GroupRuns(runs)[0], s.publisher.Pseudonyms, withOwnNames)
 	ofCurve := doubt.OfCurve(summary.Points, s.labels.StyleOf(summary.Topic))
 	isExplained := func(d doubt.Doubt) bool { return d.Kind == doubt.Flat && s.isOversized(ctx, runs) }
-	return append(stated, slices.DeleteFunc(ofCurve, isExplained)...)
+	return slices.DeleteFunc(ofCurve, isExplained)
 }
 
 // maxReadLogs bounds the runs for which a log is looked for.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/elastic"
 	"github.com/karasu-project/karasu/node/exchange"
@@ -44,6 +45,8 @@ type Options struct {
 	Publish func(context.Context, []*commons.Record) error
 	// Near reports whether a host of an organisation is connected.
 	Near func(peer.ID) bool
+	// IsAnnounced reports whether a peer has announced a topic.
+	IsAnnounced func(model.Topic) bool
 	// Finished lists the finished training jobs.
 	Finished func() []elastic.Finished
 	Logger   *slog.Logger
@@ -51,15 +54,16 @@ type Options struct {
 
 // Service publishes and retracts records. It is safe for concurrent use.
 type Service struct {
-	private  *private.DB
-	commons  *commons.DB
-	signer   *commons.Signer
-	catalog  *catalog.Catalog
-	labels   labels.Rule
-	judge    jobs.Judge
-	finished func() []elastic.Finished
-	ignores  func(users.User) bool
-	logger   *slog.Logger
+	private     *private.DB
+	commons     *commons.DB
+	signer      *commons.Signer
+	catalog     *catalog.Catalog
+	labels      labels.Rule
+	judge       jobs.Judge
+	finished    func() []elastic.Finished
+	ignores     func(users.User) bool
+	isAnnounced func(model.Topic) bool
+	logger      *slog.Logger
 
 	publisher *share.Publisher
 	retracted retracted
@@ -93,7 +97,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		private: o.Private.DB, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, labels: o.Labels, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
 		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
-		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores,
+		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores, isAnnounced: o.IsAnnounced,
 		compared: comparisons{latest: map[string]comparison{}},
 		judge:    jobs.Judge{Loader: jobs.LoaderOf(o.Private), Catalog: o.Catalog, Labels: o.Labels},
 	}
@@ -111,13 +115,10 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	tookBack, err := s.private.Retracted(ctx)
-	if err == nil {
-		err = s.retracted.set(tookBack)
-	}
-	if err != nil {
+	if err := s.retracted.load(ctx, s.private); err != nil {
 		return nil, err
 	}
+	s.private.InterpretRetractions(s.retracted.covers)
 	ledger, err := share.OpenNoiseLedger(o.NoiseFile)
 	if err != nil {
 		return nil, err
@@ -128,7 +129,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
 	s.publisher = &share.Publisher{
 		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private.DB, Ledger: ledger,
-		Pseudonyms: share.NewPseudonymizer(secret), Lookup: o.Lookup, Stages: stageSource{o.Private.DB}, Training: trainingSource{s}, Speeds: trainingSource{s},
+		Pseudonyms: share.NewPseudonymizer(secret).Inheriting(o.Private.InheritedPseudonym), Lookup: o.Lookup, Stages: stageSource{o.Private.DB}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,
 			UsersFile: o.QuotaFile,

@@ -19,6 +19,7 @@ const (
 	reasonUnlabelled = "it lacks labels or a machine type; a new search or an import of the job can add them"
 	reasonUpgraded   = "an upgrade changed what it would publish; see karasu share approve"
 	reasonOpenStudy  = "its study has not ended; resume it, or run karasu search stop"
+	reasonRecovered  = "its recovered study has sizes that this home has no runs of, and stays published instead; see karasu share retract"
 	reasonDoubtful   = "its runs are in doubt (%s); see karasu share approve"
 )
 
@@ -45,6 +46,9 @@ type runSource struct {
 func (s *Service) source(ctx context.Context, approved ...string) (*runSource, error) {
 	all, err := s.private.Workloads(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.retracted.load(ctx, s.private); err != nil { // a retraction may have followed runs to a listed job
 		return nil, err
 	}
 	unapproved, err := s.private.Unapproved(ctx) // second, so that it covers every listed job
@@ -75,6 +79,10 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 	var admitted []private.WorkloadCount
 	for _, c := range all {
 		w := c.Workload
+		wouldEraseStudy, err := s.lacksRecoveredSizes(ctx, w, published)
+		if err != nil {
+			return nil, err
+		}
 		switch {
 		case s.retracted.job(w.Job):
 			out.withhold(w, reasonRetracted)
@@ -86,6 +94,8 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 			out.withhold(w, reasonUpgraded)
 		case unapproved[w.Job]:
 			out.withhold(w, reasonUnapproved)
+		case wouldEraseStudy:
+			out.withhold(w, reasonRecovered)
 		case open[w.Identity()] != nil:
 			out.withhold(w, fmt.Sprintf(reasonDoubtful, open[w.Identity()][0].Finding))
 			kept, err := s.keptRuns(ctx, open[w.Identity()], published)

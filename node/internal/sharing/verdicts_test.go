@@ -45,6 +45,16 @@ var lives = map[history.Verdict]func(*life){
 		l.runs(on(1, 2, 4), trial)
 		l.runs(on(4, 8), times(3), disregarded)
 	},
+	history.EarlierVersion: func(l *life) {
+		l.runs(on(1, 2, 4, 16), times(0.4), disregarded)
+		l.runs(on(2, 4, 8))
+		l.steps[4].beginsVersion = true
+	},
+	history.Unchecked: func(l *life) {
+		l.runs(on(1, 2, 4), trial)
+		l.runs(on(4), trial, times(1.6), disregarded)
+		l.steps[3].beginsCheck = true
+	},
 	history.OtherContext: func(l *life) {
 		l.runs(on(8, 8, 4, 2), good)
 		l.runs(on(2), times(0.5), disregarded)
@@ -174,6 +184,7 @@ func TestAStudyPublishesTheSpeedUpsOfItsTable(t *testing.T) {
 	for reason, build := range lives {
 		studies[reason] = build
 	}
+	delete(studies, history.Unchecked) // its search is open, and has no final table
 	for reason, build := range studies {
 		l := newLife(string(reason), 1, build)
 		h.store(l.steps)
@@ -251,6 +262,34 @@ func TestAnUpgradeLiftsNoHold(t *testing.T) {
 	must(h.ApproveJobs(t.Context(), connect.NewRequest(&karasuv1.ApproveJobsRequest{Jobs: []string{"old"}})))
 	if summary, _ := h.published("old"); len(summary.GetConfigurations()) != 4 || summary.GetConfigurations()[0].GetOkRuns() != 1 {
 		t.Errorf("after its approval, the summary is %v", summary)
+	}
+}
+
+func TestAnUpgradeKeepsTheHoldOfAMixedCurve(t *testing.T) {
+	withInput := func(bytes float64) func(*step) { return func(s *step) { s.Workload.InputBytes = bytes } }
+	superlinearOnlyAsOneCurve := func(l *life) {
+		l.runs(on(1, 2), trial, times(8), withInput(1e9))
+		l.runs(on(4, 8, 16), trial, withInput(2e9))
+	}
+	h := newHome(t)
+	must(0, h.db.InheritOnce(t.Context(), func() ([]string, error) { return nil, nil })) // as 0.10.0 has
+	h.store(newLife("old", 1, superlinearOnlyAsOneCurve).steps)
+	must(h.start().refresh(t.Context(), share.Flush))
+	h.store(newLife("new", 1, superlinearOnlyAsOneCurve).steps)
+	held, _ := h.published("old")
+	if summary, _ := h.published("new"); held != nil || len(summary.GetConfigurations()) != 3 {
+		t.Errorf("the old job publishes %v, and the new one %v", held, summary)
+	}
+}
+
+func TestARenameDrawsNoNewNoise(t *testing.T) {
+	h := newHome(t).start(func(c *config.Config) { c.Share.Epsilon = 8 })
+	h.store(newLife("old", 1, func(l *life) { l.runs(on(1, 2, 4, 8)) }).steps)
+	must(h.refresh(t.Context(), share.Flush))
+	before, _ := h.published("old")
+	must(0, h.ChangeJob(t.Context(), "new", func() error { return h.MoveJob(t.Context(), &karasuv1.StoredMove{FromJob: "old", ToJob: "new"}) }))
+	if after, _ := h.published("new"); before == nil || !proto.Equal(before, after) {
+		t.Errorf("the summary was\n%v\nand is now\n%v", before, after)
 	}
 }
 

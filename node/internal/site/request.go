@@ -81,6 +81,11 @@ func (c *call) storeReferences(ctx context.Context, message proto.Message) (err 
 		return c.storeIDs(ctx, m.GetIds())
 	case *karasuv1.Replacement:
 		return c.storeIDs(ctx, m.GetIds())
+	case *karasuv1.UpdateJobRequest:
+		if m.GetName() != "" {
+			m.Name, err = c.storedJob(m.GetName())
+		}
+		return err
 	case *karasuv1.ListDoubtsRequest:
 		for i, name := range m.GetJobs() {
 			if m.Jobs[i], err = c.storedJob(name); err != nil {

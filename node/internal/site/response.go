@@ -85,7 +85,7 @@ func (c *call) rename(m protoreflect.Message) error {
 	}
 	changeStrings(m, func(field protoreflect.Name, text string) string {
 		switch field {
-		case "job", "known_jobs", "origin":
+		case "job", "known_jobs", "former_names", "origin":
 			return c.user.Typed(text)
 		case "operator_job", "dataset", "definition", "run_id":
 			return text

@@ -178,7 +178,7 @@ func TestBacktestVetoesAndExplains(t *testing.T) {
 	s := newSimulated(t, 1, 40, 0, sundays).past(21)
 	a := s.analysis(&karasuv1.AnalyzeJobRequest{DeadlineSeconds: 4500})
 	advice := sizeAdvice(a)
-	want := `^In the last 21 days you spent \$[\d.]+\. On \d\d executors: about \$[\d.]+, and 0 of 21 runs late\. The slowest, on (4|11|18) January, would take \S+ of 1h15m0s\. The history is too short to contain a month end\.$`
+	want := `^In the 21 days up to its latest run you spent \$[\d.]+\. On \d\d executors: about \$[\d.]+, and 0 of 21 runs late\. The slowest, on (4|11|18) January, would take \S+ of 1h15m0s\. The history is too short to contain a month end\.$`
 	if text := advice.GetBacktest().GetText(); !regexp.MustCompile(want).MatchString(text) || a.GetAdvice().GetRuledOut()[0].GetConstraint() != "backtest" {
 		t.Errorf("%s\n%v", text, a.GetAdvice().GetRuledOut())
 	}

@@ -41,7 +41,7 @@ func (l *ledger) importedBaseline(ctx context.Context, r *karasuv1.BeginRunReque
 		l.remark = "the job's runs show no current size, so this one is assumed; --baseline sets another"
 		return usual, nil
 	}
-	l.remark = remark
+	l.remark = remark + ", which " + l.describeRecommended(size) + "; --baseline sets another"
 	return wire.ToConfiguration(size)
 }
 
@@ -52,4 +52,17 @@ func (l *ledger) recommended(ctx context.Context, r *karasuv1.BeginRunRequest, m
 		TargetSeconds: l.state.GetSettings().GetTargetSeconds(), MachineTypes: machineTypes,
 	}, nil)
 	return cmp.Or(answer.GetPredictions()...).GetConfiguration(), err
+}
+
+// describeRecommended names the goal of [ledger.recommended], which may not be the one that the user last asked about.
+func (l *ledger) describeRecommended(size *karasuv1.Configuration) string {
+	w, _ := l.workload()
+	clause := "takes the fewest core hours"
+	if machine, err := l.advisor.Catalog.Lookup(w.Infrastructure, size.GetMachineType()); err == nil && machine.USDPerHour > 0 {
+		clause = "costs least"
+	}
+	if l.state.GetSettings().GetTargetSeconds() > 0 {
+		clause += " within the target"
+	}
+	return clause
 }

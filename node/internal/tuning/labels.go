@@ -19,7 +19,7 @@ import (
 // must be stored. The runs of a search keep the labels of that search.
 func (l *ledger) labelEarlierRuns(ctx context.Context, r *karasuv1.BeginRunRequest) error {
 	isUnlabelled := func(r model.Run) bool { return !r.Workload.Topic().IsLabelled() }
-	if !slices.ContainsFunc(l.runs, isUnlabelled) {
+	if !slices.ContainsFunc(l.runs, isUnlabelled) || l.stored.KeepsOwnLabels() {
 		return nil
 	}
 	if searched, err := l.jobs.Search(ctx, model.Workload{Job: l.status.GetJob()}); searched != nil || err != nil {
@@ -64,8 +64,17 @@ func (l *ledger) remarkOnSearchedLabels(r *karasuv1.BeginRunRequest) {
 	}
 }
 
+// remarkOnOtherProgram says so if a request names another program than the job's runs do.
+func (l *ledger) remarkOnOtherProgram(r *karasuv1.BeginRunRequest) {
+	w, _ := l.workload()
+	given := model.Workload{Algorithm: r.GetAlgorithm()}.Normalize().Algorithm
+	if given != "" && given != w.Algorithm && w.Topic().IsLabelled() && l.remark == "" {
+		l.remark = fmt.Sprintf("the job keeps its label %s; to change it: karasu jobs set %s --algorithm %s", w.Algorithm, terminal.ShellWord(w.Job), given)
+	}
+}
+
 func (l *ledger) replace(old *model.Run, run model.Run) {
-	l.relabelled = append(l.relabelled, private.Replacement{IDs: []string{old.ID()}, Runs: []model.Run{run}})
+	l.relabelled = append(l.relabelled, private.Replacement{IDs: []string{old.ID()}, Runs: []model.Run{run}, Loan: private.CommandLoan})
 	*old = run
 }
 

@@ -43,6 +43,8 @@ type ledger struct {
 	*Service
 	state  *karasuv1.StoredTuning
 	status *karasuv1.TuningStatus // state.Status
+	// stored is the job as it was when the request began; see [ledger.job].
+	stored jobs.Job
 	// runs are the job's latest stored runs, oldest first, with added, removed and relabelled applied.
 	runs    []model.Run
 	added   []model.Run
@@ -62,11 +64,13 @@ func (s *Service) open(ctx context.Context, job string) (*ledger, error) {
 		return nil, err
 	}
 	l := &ledger{Service: s, state: state, status: state.GetStatus()}
-	if l.runs, err = s.jobs.Runs(ctx, job); err != nil {
+	if l.stored, err = s.jobs.Open(ctx, job); err != nil {
 		return nil, err
 	}
+	l.runs = l.stored.Runs
 	l.upgrade()
 	l.followRuns()
+	l.followVersion()
 	l.followCorrectedInputs()
 	if err := l.dropDeleted(ctx); err != nil {
 		return nil, err
@@ -156,9 +160,12 @@ func (l *ledger) current() []*karasuv1.TunedRun {
 }
 
 // latest returns the latest completed run in production, else the latest completed trial, else the latest run, else nil.
+// It is of the workload that has been chosen for the job, if one has.
 func (l *ledger) latest() (out *model.Run) {
 	rank := func(r *model.Run) int {
 		switch {
+		case !l.stored.MayBeCurrent(r):
+			return -1
 		case r.Outcome != model.OK:
 			return 0
 		case r.Trial:
@@ -247,6 +254,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	if err := l.labelEarlierRuns(ctx, r); err != nil {
 		return err
 	}
+	l.remarkOnOtherProgram(r)
 	// These describe the client as it is now, so a request without them clears them.
 	given.CanSetMemory = r.GetCanSetMemory()
 	given.ObserveOnly = r.GetObserveOnly()

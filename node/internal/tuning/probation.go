@@ -75,8 +75,7 @@ func (l *ledger) enforceProbation() {
 
 // failedProbation returns the run because of which the job has its present baseline, or nil.
 func (l *ledger) failedProbation() *karasuv1.TunedRun {
-	given := l.state.GetSettings()
-	if statesSize := given.GetBaseline() != nil && !given.GetSizeUnstated(); statesSize {
+	if l.statesSize() {
 		return nil
 	}
 	for _, e := range l.status.GetHistory() {
@@ -85,6 +84,12 @@ func (l *ledger) failedProbation() *karasuv1.TunedRun {
 		}
 	}
 	return nil
+}
+
+// statesSize reports whether the user has chosen the baseline, and not just left a size in a script or its defaults.
+func (l *ledger) statesSize() bool {
+	given := l.state.GetSettings()
+	return given.GetBaseline() != nil && !given.GetSizeUnstated()
 }
 
 // describeProbation returns a clause for the reason of a decision, with its separator, or "".
@@ -106,7 +111,7 @@ func (l *ledger) followsStudy() bool {
 func (l *ledger) followSearch(ctx context.Context, r *karasuv1.BeginRunRequest, possibleBefore *karasuv1.PossibleSizes) error {
 	l.enforceProbation()
 	before := l.status.GetBaseline()
-	if len(l.status.GetHistory()) == 0 || !l.followsStudy() {
+	if len(l.status.GetHistory()) == 0 || !l.followsStudy() && !l.hasSearchedNewVersion() {
 		return nil
 	}
 	hasOtherLimits := !proto.Equal(possibleBefore, r.GetPossibleSizes())
@@ -125,13 +130,13 @@ func (l *ledger) followSearch(ctx context.Context, r *karasuv1.BeginRunRequest, 
 }
 
 // adoptAgain starts from the present result of the job's search, unless there is an objection to it. A job
-// that seeks the lowest cost is moved only after a failed probation, because tuning itself uses its new trials.
+// that seeks the lowest cost is moved only after a failed probation or for a new version, because tuning itself uses its new trials.
 func (l *ledger) adoptAgain(ctx context.Context, r *karasuv1.BeginRunRequest) error {
 	searched, result, err := l.searchResult(ctx)
 	if result == nil || !canApply(r, result) {
 		return err
 	}
-	if isStudy := searched.GetMinEfficiency() > 0; !isStudy && l.failedProbation() == nil {
+	if isStudy := searched.GetMinEfficiency() > 0; !isStudy && l.failedProbation() == nil && !l.hasSearchedNewVersion() {
 		return nil
 	}
 	objection, err := l.objectionToSearch(ctx)

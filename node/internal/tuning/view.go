@@ -2,6 +2,7 @@ package tuning
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -63,15 +64,14 @@ func (l *ledger) viewOf(ctx context.Context, selected []model.Run) (*view, error
 	return v, err
 }
 
-// comparableRuns returns the stored runs with the job's present labels, and the tuned ones whatever their labels.
+// comparableRuns returns the stored runs of the job's current version, including the tuned ones whatever their labels.
 func (l *ledger) comparableRuns() []model.Run {
-	w, _ := l.workload()
-	w, _ = history.Identify(model.Workload{Infrastructure: w.Infrastructure}, l.runs)
-	selected := history.Select(w.WholeRun(), l.runs) // times per step say nothing about a deadline or a saving
+	selected := l.job().RunsOf(l.tunedWorkload())
 	if len(selected) == len(l.runs) {
 		return selected
 	}
 	keep := l.linked()
+	maps.DeleteFunc(keep, func(_ string, e *karasuv1.TunedRun) bool { return l.isOfEarlierWork(e) })
 	for i := range selected {
 		keep[selected[i].ID()] = nil
 	}

@@ -19,7 +19,7 @@ func Adopt(run model.Run, given model.Topic, machineType string) (_ model.Run, i
 	}
 	unit := run.Configuration.MachineType
 	if leavesStandIn := catalog.IsStandIn(run.Workload.Infrastructure, unit) && topic.Infrastructure != model.Unlabelled; leavesStandIn {
-		name := inUnit(unit, machineType)
+		name := InUnit(unit, machineType)
 		if name == "" {
 			return run, false
 		}
@@ -58,9 +58,9 @@ func isOnlyCloudOf(stored, infrastructure string) bool {
 	return slices.Contains(machines.Clouds(), stored) && machines.SameMachines(stored, infrastructure)
 }
 
-// inUnit returns the machine type of which one is one of a stand-in: the given type, or one CPU of its node. It is ""
+// InUnit returns the machine type of which one is one of a stand-in: the given type, or one CPU of its node. It is ""
 // if there is none.
-func inUnit(standIn, machineType string) string {
+func InUnit(standIn, machineType string) string {
 	part, isPart := catalog.ParsePart(machineType)
 	_, isExecutor := model.ParseExecutorShape(machineType)
 	isWhole := machineType != "" && !isPart && !isExecutor

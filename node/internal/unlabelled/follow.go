@@ -18,7 +18,7 @@ func Successor(name string, runs []model.Run) string {
 		return ""
 	}
 	for _, r := range slices.Backward(runs) {
-		if successor := inUnit(name, r.Configuration.MachineType); successor != "" && r.Workload.Infrastructure != model.Unlabelled {
+		if successor := InUnit(name, r.Configuration.MachineType); successor != "" && r.Workload.Infrastructure != model.Unlabelled {
 			return successor
 		}
 	}

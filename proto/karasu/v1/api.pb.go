@@ -1047,7 +1047,9 @@ type ListRunsRequest struct {
 	// Maximum number of runs per response; 0 returns all in one response.
 	PageSize uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// next_page_token of the previous response. The limit only sets where the first page starts.
-	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// List only the latest run of the job's current workload. Releases up to 0.10.0 ignore this.
+	Current       bool `protobuf:"varint,6,opt,name=current,proto3" json:"current,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1115,6 +1117,13 @@ func (x *ListRunsRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ListRunsRequest) GetCurrent() bool {
+	if x != nil {
+		return x.Current
+	}
+	return false
 }
 
 type ListRunsResponse struct {
@@ -2126,7 +2135,9 @@ type SearchState struct {
 	// repeat. It may have had a cold start, so it shows no saving.
 	FirstTrialDisagrees bool `protobuf:"varint,19,opt,name=first_trial_disagrees,json=firstTrialDisagrees,proto3" json:"first_trial_disagrees,omitempty"`
 	// Doubts about the runs that the answer is based on.
-	Doubts        []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	Doubts []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// Absent unless the search has had a reason to suspect the runs from before it.
+	Check         *WorkCheck `protobuf:"bytes,80,opt,name=check,proto3" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2301,6 +2312,13 @@ func (x *SearchState) GetDoubts() []*Doubt {
 	return nil
 }
 
+func (x *SearchState) GetCheck() *WorkCheck {
+	if x != nil {
+		return x.Check
+	}
+	return nil
+}
+
 // TrialSpending is what the trials of karasu search run have used.
 type TrialSpending struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2372,16 +2390,84 @@ func (x *TrialSpending) GetCost() float64 {
 	return 0
 }
 
-type StartSearchRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Settings      *SearchSettings        `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+// WorkCheck tests whether a job still does the work of its older runs, by measuring their sizes again.
+type WorkCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// pending, same, changed, or undecided if the trials contradict each other or none of those sizes can be tried.
+	Outcome string `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	// A line for the user.
+	Notice string `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"`
+	// The TrialTerms.changed_command that caused it, if any.
+	Command       string `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *WorkCheck) Reset() {
+	*x = WorkCheck{}
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkCheck) ProtoMessage() {}
+
+func (x *WorkCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkCheck.ProtoReflect.Descriptor instead.
+func (*WorkCheck) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *WorkCheck) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *WorkCheck) GetNotice() string {
+	if x != nil {
+		return x.Notice
+	}
+	return ""
+}
+
+func (x *WorkCheck) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+type StartSearchRequest struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Settings *SearchSettings        `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	// The job may have changed, so the search checks its stored runs before it relies on them.
+	Restarted bool `protobuf:"varint,2,opt,name=restarted,proto3" json:"restarted,omitempty"`
+	// With restarted: at most 100 of the trials that were deleted. The new ones are compared with them.
+	ReplacedTrials []*Run `protobuf:"bytes,3,rep,name=replaced_trials,json=replacedTrials,proto3" json:"replaced_trials,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
 func (x *StartSearchRequest) Reset() {
 	*x = StartSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2393,7 +2479,7 @@ func (x *StartSearchRequest) String() string {
 func (*StartSearchRequest) ProtoMessage() {}
 
 func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2406,12 +2492,26 @@ func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchRequest.ProtoReflect.Descriptor instead.
 func (*StartSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StartSearchRequest) GetSettings() *SearchSettings {
 	if x != nil {
 		return x.Settings
+	}
+	return nil
+}
+
+func (x *StartSearchRequest) GetRestarted() bool {
+	if x != nil {
+		return x.Restarted
+	}
+	return false
+}
+
+func (x *StartSearchRequest) GetReplacedTrials() []*Run {
+	if x != nil {
+		return x.ReplacedTrials
 	}
 	return nil
 }
@@ -2425,7 +2525,7 @@ type StartSearchResponse struct {
 
 func (x *StartSearchResponse) Reset() {
 	*x = StartSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2437,7 +2537,7 @@ func (x *StartSearchResponse) String() string {
 func (*StartSearchResponse) ProtoMessage() {}
 
 func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2450,7 +2550,7 @@ func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchResponse.ProtoReflect.Descriptor instead.
 func (*StartSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StartSearchResponse) GetState() *SearchState {
@@ -2480,7 +2580,7 @@ type NextConfigurationRequest struct {
 
 func (x *NextConfigurationRequest) Reset() {
 	*x = NextConfigurationRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2592,7 @@ func (x *NextConfigurationRequest) String() string {
 func (*NextConfigurationRequest) ProtoMessage() {}
 
 func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2605,7 @@ func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*NextConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *NextConfigurationRequest) GetJob() string {
@@ -2552,7 +2652,7 @@ type NextConfigurationResponse struct {
 
 func (x *NextConfigurationResponse) Reset() {
 	*x = NextConfigurationResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2564,7 +2664,7 @@ func (x *NextConfigurationResponse) String() string {
 func (*NextConfigurationResponse) ProtoMessage() {}
 
 func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2577,7 +2677,7 @@ func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationResponse.ProtoReflect.Descriptor instead.
 func (*NextConfigurationResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *NextConfigurationResponse) GetSuggestion() *Suggestion {
@@ -2608,7 +2708,7 @@ type ReportRunRequest struct {
 
 func (x *ReportRunRequest) Reset() {
 	*x = ReportRunRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2620,7 +2720,7 @@ func (x *ReportRunRequest) String() string {
 func (*ReportRunRequest) ProtoMessage() {}
 
 func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2633,7 +2733,7 @@ func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunRequest.ProtoReflect.Descriptor instead.
 func (*ReportRunRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReportRunRequest) GetJob() string {
@@ -2711,7 +2811,7 @@ type ReportRunResponse struct {
 
 func (x *ReportRunResponse) Reset() {
 	*x = ReportRunResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2723,7 +2823,7 @@ func (x *ReportRunResponse) String() string {
 func (*ReportRunResponse) ProtoMessage() {}
 
 func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2736,7 +2836,7 @@ func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunResponse.ProtoReflect.Descriptor instead.
 func (*ReportRunResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReportRunResponse) GetState() *SearchState {
@@ -2762,7 +2862,7 @@ type UndoReportRequest struct {
 
 func (x *UndoReportRequest) Reset() {
 	*x = UndoReportRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2874,7 @@ func (x *UndoReportRequest) String() string {
 func (*UndoReportRequest) ProtoMessage() {}
 
 func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2887,7 @@ func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportRequest.ProtoReflect.Descriptor instead.
 func (*UndoReportRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UndoReportRequest) GetJob() string {
@@ -2808,7 +2908,7 @@ type UndoReportResponse struct {
 
 func (x *UndoReportResponse) Reset() {
 	*x = UndoReportResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2820,7 +2920,7 @@ func (x *UndoReportResponse) String() string {
 func (*UndoReportResponse) ProtoMessage() {}
 
 func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2833,7 +2933,7 @@ func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportResponse.ProtoReflect.Descriptor instead.
 func (*UndoReportResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UndoReportResponse) GetState() *SearchState {
@@ -2863,7 +2963,7 @@ type GetSearchRequest struct {
 
 func (x *GetSearchRequest) Reset() {
 	*x = GetSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2975,7 @@ func (x *GetSearchRequest) String() string {
 func (*GetSearchRequest) ProtoMessage() {}
 
 func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2988,7 @@ func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchRequest.ProtoReflect.Descriptor instead.
 func (*GetSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetSearchRequest) GetJob() string {
@@ -2921,7 +3021,7 @@ type GetSearchResponse struct {
 
 func (x *GetSearchResponse) Reset() {
 	*x = GetSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2933,7 +3033,7 @@ func (x *GetSearchResponse) String() string {
 func (*GetSearchResponse) ProtoMessage() {}
 
 func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3046,7 @@ func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchResponse.ProtoReflect.Descriptor instead.
 func (*GetSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetSearchResponse) GetState() *SearchState {
@@ -2964,7 +3064,7 @@ type ListSearchesRequest struct {
 
 func (x *ListSearchesRequest) Reset() {
 	*x = ListSearchesRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3076,7 @@ func (x *ListSearchesRequest) String() string {
 func (*ListSearchesRequest) ProtoMessage() {}
 
 func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3089,7 @@ func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesRequest.ProtoReflect.Descriptor instead.
 func (*ListSearchesRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 type ListSearchesResponse struct {
@@ -3001,7 +3101,7 @@ type ListSearchesResponse struct {
 
 func (x *ListSearchesResponse) Reset() {
 	*x = ListSearchesResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3113,7 @@ func (x *ListSearchesResponse) String() string {
 func (*ListSearchesResponse) ProtoMessage() {}
 
 func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3126,7 @@ func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesResponse.ProtoReflect.Descriptor instead.
 func (*ListSearchesResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListSearchesResponse) GetSearches() []*SearchState {
@@ -3045,7 +3145,7 @@ type DeleteSearchRequest struct {
 
 func (x *DeleteSearchRequest) Reset() {
 	*x = DeleteSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3057,7 +3157,7 @@ func (x *DeleteSearchRequest) String() string {
 func (*DeleteSearchRequest) ProtoMessage() {}
 
 func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3070,7 +3170,7 @@ func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeleteSearchRequest) GetJob() string {
@@ -3088,7 +3188,7 @@ type DeleteSearchResponse struct {
 
 func (x *DeleteSearchResponse) Reset() {
 	*x = DeleteSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3200,7 @@ func (x *DeleteSearchResponse) String() string {
 func (*DeleteSearchResponse) ProtoMessage() {}
 
 func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3213,7 @@ func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 type RecommendRequest struct {
@@ -3130,7 +3230,7 @@ type RecommendRequest struct {
 
 func (x *RecommendRequest) Reset() {
 	*x = RecommendRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3242,7 @@ func (x *RecommendRequest) String() string {
 func (*RecommendRequest) ProtoMessage() {}
 
 func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3255,7 @@ func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendRequest.ProtoReflect.Descriptor instead.
 func (*RecommendRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RecommendRequest) GetSettings() *SearchSettings {
@@ -3260,7 +3360,7 @@ type RecommendResponse struct {
 
 func (x *RecommendResponse) Reset() {
 	*x = RecommendResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3372,7 @@ func (x *RecommendResponse) String() string {
 func (*RecommendResponse) ProtoMessage() {}
 
 func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3385,7 @@ func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendResponse.ProtoReflect.Descriptor instead.
 func (*RecommendResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RecommendResponse) GetPredictions() []*Prediction {
@@ -3557,7 +3657,7 @@ type Sources struct {
 
 func (x *Sources) Reset() {
 	*x = Sources{}
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3669,7 @@ func (x *Sources) String() string {
 func (*Sources) ProtoMessage() {}
 
 func (x *Sources) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3682,7 @@ func (x *Sources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources.ProtoReflect.Descriptor instead.
 func (*Sources) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Sources) GetOrganisations() uint32 {
@@ -3628,7 +3728,7 @@ type ListPeersRequest struct {
 
 func (x *ListPeersRequest) Reset() {
 	*x = ListPeersRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3640,7 +3740,7 @@ func (x *ListPeersRequest) String() string {
 func (*ListPeersRequest) ProtoMessage() {}
 
 func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3653,7 +3753,7 @@ func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListPeersRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 type Peer struct {
@@ -3704,7 +3804,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3816,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3829,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Peer) GetPeerId() string {
@@ -3890,7 +3990,7 @@ type ListPeersResponse struct {
 
 func (x *ListPeersResponse) Reset() {
 	*x = ListPeersResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3902,7 +4002,7 @@ func (x *ListPeersResponse) String() string {
 func (*ListPeersResponse) ProtoMessage() {}
 
 func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3915,7 +4015,7 @@ func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListPeersResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListPeersResponse) GetPeers() []*Peer {
@@ -3942,7 +4042,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4054,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4067,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListTopicsRequest) GetAll() bool {
@@ -4001,7 +4101,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4113,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4126,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Topic) GetName() string {
@@ -4115,7 +4215,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4127,7 +4227,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4140,7 +4240,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -4179,7 +4279,7 @@ type PreviewShareRequest struct {
 
 func (x *PreviewShareRequest) Reset() {
 	*x = PreviewShareRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4191,7 +4291,7 @@ func (x *PreviewShareRequest) String() string {
 func (*PreviewShareRequest) ProtoMessage() {}
 
 func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4204,7 +4304,7 @@ func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareRequest.ProtoReflect.Descriptor instead.
 func (*PreviewShareRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PreviewShareRequest) GetPolicy() string {
@@ -4306,7 +4406,7 @@ type SharePolicy struct {
 
 func (x *SharePolicy) Reset() {
 	*x = SharePolicy{}
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4418,7 @@ func (x *SharePolicy) String() string {
 func (*SharePolicy) ProtoMessage() {}
 
 func (x *SharePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4431,7 @@ func (x *SharePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePolicy.ProtoReflect.Descriptor instead.
 func (*SharePolicy) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SharePolicy) GetMode() string {
@@ -4461,7 +4561,7 @@ type PreviewedRecord struct {
 
 func (x *PreviewedRecord) Reset() {
 	*x = PreviewedRecord{}
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4473,7 +4573,7 @@ func (x *PreviewedRecord) String() string {
 func (*PreviewedRecord) ProtoMessage() {}
 
 func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4486,7 +4586,7 @@ func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewedRecord.ProtoReflect.Descriptor instead.
 func (*PreviewedRecord) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PreviewedRecord) GetRecord() *Record {
@@ -4591,7 +4691,7 @@ type WithheldWorkload struct {
 
 func (x *WithheldWorkload) Reset() {
 	*x = WithheldWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4603,7 +4703,7 @@ func (x *WithheldWorkload) String() string {
 func (*WithheldWorkload) ProtoMessage() {}
 
 func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4616,7 +4716,7 @@ func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithheldWorkload.ProtoReflect.Descriptor instead.
 func (*WithheldWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WithheldWorkload) GetJob() string {
@@ -4671,7 +4771,7 @@ type PreviewShareResponse struct {
 
 func (x *PreviewShareResponse) Reset() {
 	*x = PreviewShareResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4683,7 +4783,7 @@ func (x *PreviewShareResponse) String() string {
 func (*PreviewShareResponse) ProtoMessage() {}
 
 func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4696,7 +4796,7 @@ func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareResponse.ProtoReflect.Descriptor instead.
 func (*PreviewShareResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PreviewShareResponse) GetRecords() []*PreviewedRecord {
@@ -4802,7 +4902,7 @@ type SharedMethod struct {
 
 func (x *SharedMethod) Reset() {
 	*x = SharedMethod{}
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +4914,7 @@ func (x *SharedMethod) String() string {
 func (*SharedMethod) ProtoMessage() {}
 
 func (x *SharedMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +4927,7 @@ func (x *SharedMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedMethod.ProtoReflect.Descriptor instead.
 func (*SharedMethod) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SharedMethod) GetName() string {
@@ -4883,7 +4983,7 @@ type NoiseBudget struct {
 
 func (x *NoiseBudget) Reset() {
 	*x = NoiseBudget{}
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4895,7 +4995,7 @@ func (x *NoiseBudget) String() string {
 func (*NoiseBudget) ProtoMessage() {}
 
 func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4908,7 +5008,7 @@ func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
 func (*NoiseBudget) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NoiseBudget) GetLimit() float64 {
@@ -4952,7 +5052,7 @@ type ExactWorkload struct {
 
 func (x *ExactWorkload) Reset() {
 	*x = ExactWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4964,7 +5064,7 @@ func (x *ExactWorkload) String() string {
 func (*ExactWorkload) ProtoMessage() {}
 
 func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4977,7 +5077,7 @@ func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExactWorkload.ProtoReflect.Descriptor instead.
 func (*ExactWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ExactWorkload) GetJob() string {
@@ -5017,7 +5117,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5029,7 +5129,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5042,7 +5142,7 @@ func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Contributor.ProtoReflect.Descriptor instead.
 func (*Sources_Contributor) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35, 0}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36, 0}
 }
 
 func (x *Sources_Contributor) GetOrganisation() string {
@@ -5094,7 +5194,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5106,7 +5206,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5119,7 +5219,7 @@ func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Omission.ProtoReflect.Descriptor instead.
 func (*Sources_Omission) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35, 1}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36, 1}
 }
 
 func (x *Sources_Omission) GetReason() string {
@@ -5239,14 +5339,15 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"N\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +
 	"\bimported\x18\x01 \x01(\rR\bimported\x12\x1c\n" +
-	"\tunchanged\x18\x02 \x01(\rR\tunchanged\"\x85\x01\n" +
+	"\tunchanged\x18\x02 \x01(\rR\tunchanged\"\x9f\x01\n" +
 	"\x0fListRunsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
 	"\tpage_size\x18\x04 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x05 \x01(\tR\tpageToken\"\x93\x01\n" +
+	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x18\n" +
+	"\acurrent\x18\x06 \x01(\bR\acurrent\"\x93\x01\n" +
 	"\x10ListRunsResponse\x12\"\n" +
 	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\rR\x05total\x12\x1d\n" +
@@ -5366,7 +5467,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB\v\n" +
 	"\t_carbon_gB\x14\n" +
 	"\x12_typical_objectiveB\r\n" +
-	"\v_core_hours\"\xd5\x06\n" +
+	"\v_core_hours\"\x81\a\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -5392,14 +5493,21 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\bspending\x18\x11 \x01(\v2\x18.karasu.v1.TrialSpendingR\bspending\x123\n" +
 	"\tforecasts\x18\x12 \x03(\v2\x15.karasu.v1.PredictionR\tforecasts\x122\n" +
 	"\x15first_trial_disagrees\x18\x13 \x01(\bR\x13firstTrialDisagrees\x12(\n" +
-	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\"m\n" +
+	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12*\n" +
+	"\x05check\x18P \x01(\v2\x14.karasu.v1.WorkCheckR\x05check\"m\n" +
 	"\rTrialSpending\x12\x16\n" +
 	"\x06trials\x18\x01 \x01(\rR\x06trials\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\rR\astopped\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\rR\x06failed\x12\x12\n" +
-	"\x04cost\x18\x04 \x01(\x01R\x04cost\"K\n" +
+	"\x04cost\x18\x04 \x01(\x01R\x04cost\"W\n" +
+	"\tWorkCheck\x12\x18\n" +
+	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x16\n" +
+	"\x06notice\x18\x02 \x01(\tR\x06notice\x12\x18\n" +
+	"\acommand\x18\x03 \x01(\tR\acommand\"\xa2\x01\n" +
 	"\x12StartSearchRequest\x125\n" +
-	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\"C\n" +
+	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12\x1c\n" +
+	"\trestarted\x18\x02 \x01(\bR\trestarted\x127\n" +
+	"\x0freplaced_trials\x18\x03 \x03(\v2\x0e.karasu.v1.RunR\x0ereplacedTrials\"C\n" +
 	"\x13StartSearchResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"\xbc\x01\n" +
 	"\x18NextConfigurationRequest\x12\x10\n" +
@@ -5729,7 +5837,7 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(Timing)(0),                          // 1: karasu.v1.Timing
@@ -5752,137 +5860,138 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*SearchStep)(nil),                   // 18: karasu.v1.SearchStep
 	(*SearchState)(nil),                  // 19: karasu.v1.SearchState
 	(*TrialSpending)(nil),                // 20: karasu.v1.TrialSpending
-	(*StartSearchRequest)(nil),           // 21: karasu.v1.StartSearchRequest
-	(*StartSearchResponse)(nil),          // 22: karasu.v1.StartSearchResponse
-	(*NextConfigurationRequest)(nil),     // 23: karasu.v1.NextConfigurationRequest
-	(*NextConfigurationResponse)(nil),    // 24: karasu.v1.NextConfigurationResponse
-	(*ReportRunRequest)(nil),             // 25: karasu.v1.ReportRunRequest
-	(*ReportRunResponse)(nil),            // 26: karasu.v1.ReportRunResponse
-	(*UndoReportRequest)(nil),            // 27: karasu.v1.UndoReportRequest
-	(*UndoReportResponse)(nil),           // 28: karasu.v1.UndoReportResponse
-	(*GetSearchRequest)(nil),             // 29: karasu.v1.GetSearchRequest
-	(*GetSearchResponse)(nil),            // 30: karasu.v1.GetSearchResponse
-	(*ListSearchesRequest)(nil),          // 31: karasu.v1.ListSearchesRequest
-	(*ListSearchesResponse)(nil),         // 32: karasu.v1.ListSearchesResponse
-	(*DeleteSearchRequest)(nil),          // 33: karasu.v1.DeleteSearchRequest
-	(*DeleteSearchResponse)(nil),         // 34: karasu.v1.DeleteSearchResponse
-	(*RecommendRequest)(nil),             // 35: karasu.v1.RecommendRequest
-	(*RecommendResponse)(nil),            // 36: karasu.v1.RecommendResponse
-	(*Sources)(nil),                      // 37: karasu.v1.Sources
-	(*ListPeersRequest)(nil),             // 38: karasu.v1.ListPeersRequest
-	(*Peer)(nil),                         // 39: karasu.v1.Peer
-	(*ListPeersResponse)(nil),            // 40: karasu.v1.ListPeersResponse
-	(*ListTopicsRequest)(nil),            // 41: karasu.v1.ListTopicsRequest
-	(*Topic)(nil),                        // 42: karasu.v1.Topic
-	(*ListTopicsResponse)(nil),           // 43: karasu.v1.ListTopicsResponse
-	(*PreviewShareRequest)(nil),          // 44: karasu.v1.PreviewShareRequest
-	(*SharePolicy)(nil),                  // 45: karasu.v1.SharePolicy
-	(*PreviewedRecord)(nil),              // 46: karasu.v1.PreviewedRecord
-	(*WithheldWorkload)(nil),             // 47: karasu.v1.WithheldWorkload
-	(*PreviewShareResponse)(nil),         // 48: karasu.v1.PreviewShareResponse
-	(*SharedMethod)(nil),                 // 49: karasu.v1.SharedMethod
-	(*NoiseBudget)(nil),                  // 50: karasu.v1.NoiseBudget
-	(*ExactWorkload)(nil),                // 51: karasu.v1.ExactWorkload
-	(*Sources_Contributor)(nil),          // 52: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 53: karasu.v1.Sources.Omission
-	nil,                                  // 54: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 55: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 56: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 57: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 58: karasu.v1.Pricing
-	(Verdict)(0),                         // 59: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 60: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 61: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 62: karasu.v1.Doubt
-	(*JobAnalysis)(nil),                  // 63: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 64: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 65: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 66: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 67: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 68: karasu.v1.Refusal
-	(*Record)(nil),                       // 69: karasu.v1.Record
-	(*RunSummary)(nil),                   // 70: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 71: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 72: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 73: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 74: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 75: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 76: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 77: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 78: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 79: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 80: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 81: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 82: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 83: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 84: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 85: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 86: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 87: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 88: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 89: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 90: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 91: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 92: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 93: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 94: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 95: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 96: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 97: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 98: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 99: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 100: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 101: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 102: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 103: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 104: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 105: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 106: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 107: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 108: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 109: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 110: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 111: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 112: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 113: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 114: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 115: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 116: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 117: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 118: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 119: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 120: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 121: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 122: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 123: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 124: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 125: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 126: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 127: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 128: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 129: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 130: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 131: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 132: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 133: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 134: karasu.v1.BackupResponse
+	(*WorkCheck)(nil),                    // 21: karasu.v1.WorkCheck
+	(*StartSearchRequest)(nil),           // 22: karasu.v1.StartSearchRequest
+	(*StartSearchResponse)(nil),          // 23: karasu.v1.StartSearchResponse
+	(*NextConfigurationRequest)(nil),     // 24: karasu.v1.NextConfigurationRequest
+	(*NextConfigurationResponse)(nil),    // 25: karasu.v1.NextConfigurationResponse
+	(*ReportRunRequest)(nil),             // 26: karasu.v1.ReportRunRequest
+	(*ReportRunResponse)(nil),            // 27: karasu.v1.ReportRunResponse
+	(*UndoReportRequest)(nil),            // 28: karasu.v1.UndoReportRequest
+	(*UndoReportResponse)(nil),           // 29: karasu.v1.UndoReportResponse
+	(*GetSearchRequest)(nil),             // 30: karasu.v1.GetSearchRequest
+	(*GetSearchResponse)(nil),            // 31: karasu.v1.GetSearchResponse
+	(*ListSearchesRequest)(nil),          // 32: karasu.v1.ListSearchesRequest
+	(*ListSearchesResponse)(nil),         // 33: karasu.v1.ListSearchesResponse
+	(*DeleteSearchRequest)(nil),          // 34: karasu.v1.DeleteSearchRequest
+	(*DeleteSearchResponse)(nil),         // 35: karasu.v1.DeleteSearchResponse
+	(*RecommendRequest)(nil),             // 36: karasu.v1.RecommendRequest
+	(*RecommendResponse)(nil),            // 37: karasu.v1.RecommendResponse
+	(*Sources)(nil),                      // 38: karasu.v1.Sources
+	(*ListPeersRequest)(nil),             // 39: karasu.v1.ListPeersRequest
+	(*Peer)(nil),                         // 40: karasu.v1.Peer
+	(*ListPeersResponse)(nil),            // 41: karasu.v1.ListPeersResponse
+	(*ListTopicsRequest)(nil),            // 42: karasu.v1.ListTopicsRequest
+	(*Topic)(nil),                        // 43: karasu.v1.Topic
+	(*ListTopicsResponse)(nil),           // 44: karasu.v1.ListTopicsResponse
+	(*PreviewShareRequest)(nil),          // 45: karasu.v1.PreviewShareRequest
+	(*SharePolicy)(nil),                  // 46: karasu.v1.SharePolicy
+	(*PreviewedRecord)(nil),              // 47: karasu.v1.PreviewedRecord
+	(*WithheldWorkload)(nil),             // 48: karasu.v1.WithheldWorkload
+	(*PreviewShareResponse)(nil),         // 49: karasu.v1.PreviewShareResponse
+	(*SharedMethod)(nil),                 // 50: karasu.v1.SharedMethod
+	(*NoiseBudget)(nil),                  // 51: karasu.v1.NoiseBudget
+	(*ExactWorkload)(nil),                // 52: karasu.v1.ExactWorkload
+	(*Sources_Contributor)(nil),          // 53: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 54: karasu.v1.Sources.Omission
+	nil,                                  // 55: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 56: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 57: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 58: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 59: karasu.v1.Pricing
+	(Verdict)(0),                         // 60: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 61: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 62: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 63: karasu.v1.Doubt
+	(*JobAnalysis)(nil),                  // 64: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 65: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 66: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 67: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 68: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 69: karasu.v1.Refusal
+	(*Record)(nil),                       // 70: karasu.v1.Record
+	(*RunSummary)(nil),                   // 71: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 72: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 73: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 74: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 75: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 76: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 77: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 78: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 79: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 80: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 81: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 82: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 83: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 84: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 85: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 86: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 87: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 88: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 89: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 90: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 91: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 92: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 93: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 94: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 95: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 96: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 97: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 98: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 99: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 100: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 101: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 102: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 103: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 104: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 105: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 106: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 107: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 108: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 109: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 110: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 111: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 112: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 113: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 114: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 115: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 116: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 117: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 118: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 119: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 120: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 121: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 122: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 123: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 124: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 125: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 126: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 127: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 128: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 129: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 130: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 131: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 132: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 133: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 134: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 135: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	55,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	56,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
 	2,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
 	3,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	56,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	57,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	5,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
 	1,   // 6: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	57,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	58,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
 	4,   // 8: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
 	4,   // 9: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
 	2,   // 10: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
 	3,   // 11: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	58,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	59,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
 	3,   // 13: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	59,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	60,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
 	15,  // 15: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
 	16,  // 16: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
 	15,  // 17: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
@@ -5895,159 +6004,161 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	17,  // 24: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
 	18,  // 25: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
 	3,   // 26: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	60,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	61,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
 	15,  // 28: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	61,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	62,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
 	20,  // 30: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
 	15,  // 31: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	62,  // 32: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	14,  // 33: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	19,  // 34: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 35: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	17,  // 36: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	3,   // 37: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 38: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 39: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	19,  // 40: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	15,  // 41: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	19,  // 42: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 43: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	19,  // 44: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	19,  // 45: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	14,  // 46: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	3,   // 47: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	15,  // 48: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	16,  // 49: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	15,  // 50: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	15,  // 51: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	17,  // 52: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	63,  // 53: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	60,  // 54: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	3,   // 55: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	15,  // 56: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	64,  // 57: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	65,  // 58: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	15,  // 59: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	66,  // 60: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	37,  // 61: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	15,  // 62: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	61,  // 63: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	67,  // 64: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	62,  // 65: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	52,  // 66: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	53,  // 67: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	68,  // 68: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	39,  // 69: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	42,  // 70: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	69,  // 71: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	70,  // 72: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	71,  // 73: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	72,  // 74: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	73,  // 75: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	74,  // 76: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	75,  // 77: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	76,  // 78: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	77,  // 79: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	78,  // 80: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	46,  // 81: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	47,  // 82: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	45,  // 83: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	46,  // 84: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	54,  // 85: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	50,  // 86: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	49,  // 87: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	51,  // 88: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	6,   // 89: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	8,   // 90: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	10,  // 91: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	12,  // 92: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	79,  // 93: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	80,  // 94: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	81,  // 95: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	82,  // 96: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	83,  // 97: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	21,  // 98: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	23,  // 99: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	25,  // 100: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	27,  // 101: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	29,  // 102: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	31,  // 103: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	33,  // 104: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	35,  // 105: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	84,  // 106: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	85,  // 107: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	86,  // 108: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	87,  // 109: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	88,  // 110: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	89,  // 111: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	90,  // 112: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	91,  // 113: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	92,  // 114: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	93,  // 115: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	94,  // 116: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	95,  // 117: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	38,  // 118: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	96,  // 119: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	97,  // 120: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	41,  // 121: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	98,  // 122: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	99,  // 123: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	100, // 124: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	101, // 125: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	102, // 126: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	44,  // 127: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	103, // 128: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	104, // 129: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	105, // 130: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	106, // 131: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	7,   // 132: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	9,   // 133: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	11,  // 134: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	13,  // 135: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	107, // 136: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	108, // 137: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	109, // 138: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	110, // 139: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	111, // 140: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	22,  // 141: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	24,  // 142: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	26,  // 143: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	28,  // 144: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	30,  // 145: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	32,  // 146: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	34,  // 147: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	36,  // 148: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	112, // 149: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	113, // 150: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	114, // 151: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	115, // 152: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	116, // 153: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	117, // 154: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	118, // 155: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	119, // 156: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	120, // 157: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	121, // 158: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	122, // 159: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	123, // 160: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	40,  // 161: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	124, // 162: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	125, // 163: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	43,  // 164: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	126, // 165: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	127, // 166: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	128, // 167: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	129, // 168: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	130, // 169: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	48,  // 170: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	131, // 171: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	132, // 172: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	133, // 173: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	134, // 174: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	132, // [132:175] is the sub-list for method output_type
-	89,  // [89:132] is the sub-list for method input_type
-	89,  // [89:89] is the sub-list for extension type_name
-	89,  // [89:89] is the sub-list for extension extendee
-	0,   // [0:89] is the sub-list for field type_name
+	63,  // 32: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	21,  // 33: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	14,  // 34: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	4,   // 35: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	19,  // 36: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	3,   // 37: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	17,  // 38: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	3,   // 39: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 40: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 41: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	19,  // 42: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	15,  // 43: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	19,  // 44: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 45: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	19,  // 46: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	19,  // 47: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	14,  // 48: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	3,   // 49: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	15,  // 50: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	16,  // 51: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	15,  // 52: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	15,  // 53: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	17,  // 54: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	64,  // 55: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	61,  // 56: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	3,   // 57: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	15,  // 58: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	65,  // 59: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	66,  // 60: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	15,  // 61: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	67,  // 62: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	38,  // 63: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	15,  // 64: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	62,  // 65: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	68,  // 66: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	63,  // 67: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	53,  // 68: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	54,  // 69: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	69,  // 70: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	40,  // 71: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	43,  // 72: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	70,  // 73: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	71,  // 74: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	72,  // 75: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	73,  // 76: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	74,  // 77: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	75,  // 78: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	76,  // 79: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	77,  // 80: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	78,  // 81: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	79,  // 82: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	47,  // 83: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	48,  // 84: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	46,  // 85: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	47,  // 86: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	55,  // 87: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	51,  // 88: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	50,  // 89: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	52,  // 90: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	6,   // 91: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	8,   // 92: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	10,  // 93: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	12,  // 94: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	80,  // 95: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	81,  // 96: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	82,  // 97: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	83,  // 98: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	84,  // 99: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	22,  // 100: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	24,  // 101: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	26,  // 102: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	28,  // 103: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	30,  // 104: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	32,  // 105: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	34,  // 106: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	36,  // 107: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	85,  // 108: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	86,  // 109: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	87,  // 110: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	88,  // 111: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	89,  // 112: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	90,  // 113: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	91,  // 114: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	92,  // 115: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	93,  // 116: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	94,  // 117: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	95,  // 118: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	96,  // 119: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	39,  // 120: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	97,  // 121: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	98,  // 122: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	42,  // 123: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	99,  // 124: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	100, // 125: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	101, // 126: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	102, // 127: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	103, // 128: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	45,  // 129: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	104, // 130: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	105, // 131: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	106, // 132: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	107, // 133: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	7,   // 134: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	9,   // 135: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	11,  // 136: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	13,  // 137: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	108, // 138: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	109, // 139: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	110, // 140: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	111, // 141: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	112, // 142: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	23,  // 143: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	25,  // 144: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	27,  // 145: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	29,  // 146: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	31,  // 147: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	33,  // 148: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	35,  // 149: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	37,  // 150: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	113, // 151: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	114, // 152: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	115, // 153: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	116, // 154: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	117, // 155: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	118, // 156: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	119, // 157: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	120, // 158: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	121, // 159: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	122, // 160: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	123, // 161: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	124, // 162: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	41,  // 163: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	125, // 164: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	126, // 165: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	44,  // 166: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	127, // 167: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	128, // 168: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	129, // 169: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	130, // 170: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	131, // 171: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	49,  // 172: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	132, // 173: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	133, // 174: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	134, // 175: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	135, // 176: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	134, // [134:177] is the sub-list for method output_type
+	91,  // [91:134] is the sub-list for method input_type
+	91,  // [91:91] is the sub-list for extension type_name
+	91,  // [91:91] is the sub-list for extension extendee
+	0,   // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -6074,15 +6185,15 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_throughput_proto_init()
 	file_karasu_v1_api_proto_msgTypes[13].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[16].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[34].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[37].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[35].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   53,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,7 +26,11 @@ const (
 type ReplaceRunsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// With at most 2,000 IDs and 2,000 runs in all.
-	Replacements  []*Replacement `protobuf:"bytes,1,rep,name=replacements,proto3" json:"replacements,omitempty"`
+	Replacements []*Replacement `protobuf:"bytes,1,rep,name=replacements,proto3" json:"replacements,omitempty"`
+	// Each replacement is one run with the labels of a later command, which UpdateJob can take back.
+	LendsLabels bool `protobuf:"varint,2,opt,name=lends_labels,json=lendsLabels,proto3" json:"lends_labels,omitempty"`
+	// With lends_labels: that command starts a search. Deleting it before a trial completes takes them back too.
+	ForSearch     bool `protobuf:"varint,3,opt,name=for_search,json=forSearch,proto3" json:"for_search,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -66,6 +70,20 @@ func (x *ReplaceRunsRequest) GetReplacements() []*Replacement {
 		return x.Replacements
 	}
 	return nil
+}
+
+func (x *ReplaceRunsRequest) GetLendsLabels() bool {
+	if x != nil {
+		return x.LendsLabels
+	}
+	return false
+}
+
+func (x *ReplaceRunsRequest) GetForSearch() bool {
+	if x != nil {
+		return x.ForSearch
+	}
+	return false
 }
 
 // Replacement is some stored runs and the runs that take their place.
@@ -198,9 +216,12 @@ var File_karasu_v1_correction_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_correction_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/correction.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"P\n" +
+	"\x1akarasu/v1/correction.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\x92\x01\n" +
 	"\x12ReplaceRunsRequest\x12:\n" +
-	"\freplacements\x18\x01 \x03(\v2\x16.karasu.v1.ReplacementR\freplacements\"C\n" +
+	"\freplacements\x18\x01 \x03(\v2\x16.karasu.v1.ReplacementR\freplacements\x12!\n" +
+	"\flends_labels\x18\x02 \x01(\bR\vlendsLabels\x12\x1d\n" +
+	"\n" +
+	"for_search\x18\x03 \x01(\bR\tforSearch\"C\n" +
 	"\vReplacement\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\"\n" +
 	"\x04runs\x18\x02 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"\x84\x01\n" +

@@ -47,7 +47,9 @@ type Search struct {
 	RepeatClaims []*Configuration `protobuf:"bytes,9,rep,name=repeat_claims,json=repeatClaims,proto3" json:"repeat_claims,omitempty"`
 	// The objective and the candidates as the user stated them, without defaults. Absent if 0.6.0 or
 	// earlier started the search.
-	Stated        *SearchSettings `protobuf:"bytes,10,opt,name=stated,proto3" json:"stated,omitempty"`
+	Stated *SearchSettings `protobuf:"bytes,10,opt,name=stated,proto3" json:"stated,omitempty"`
+	// Absent if 0.10.0 or earlier started the search, and nothing has caused a suspicion since.
+	Check         *StoredCheck `protobuf:"bytes,11,opt,name=check,proto3" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -148,6 +150,13 @@ func (x *Search) GetRepeatClaims() []*Configuration {
 func (x *Search) GetStated() *SearchSettings {
 	if x != nil {
 		return x.Stated
+	}
+	return nil
+}
+
+func (x *Search) GetCheck() *StoredCheck {
+	if x != nil {
+		return x.Check
 	}
 	return nil
 }
@@ -261,11 +270,100 @@ func (x *SearchResult) GetLimitReason() string {
 	return ""
 }
 
+// StoredCheck is the state of a WorkCheck.
+type StoredCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Why the older runs are suspect: restart, command, labels or input. If it is empty, only a surprising trial can make them so.
+	Suspicion string `protobuf:"bytes,1,opt,name=suspicion,proto3" json:"suspicion,omitempty"`
+	// Runs that began before this time, or have no date, are the older ones.
+	SinceUnixMillis float64    `protobuf:"fixed64,2,opt,name=since_unix_millis,json=sinceUnixMillis,proto3" json:"since_unix_millis,omitempty"`
+	State           *WorkCheck `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// The size that is measured next, and the number of newer trials that it had when it was chosen.
+	Awaited         *Configuration `protobuf:"bytes,4,opt,name=awaited,proto3" json:"awaited,omitempty"`
+	TrialsOnAwaited uint32         `protobuf:"varint,5,opt,name=trials_on_awaited,json=trialsOnAwaited,proto3" json:"trials_on_awaited,omitempty"`
+	// As in StartSearchRequest.
+	ReplacedTrials []*Run `protobuf:"bytes,6,rep,name=replaced_trials,json=replacedTrials,proto3" json:"replaced_trials,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *StoredCheck) Reset() {
+	*x = StoredCheck{}
+	mi := &file_karasu_v1_private_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredCheck) ProtoMessage() {}
+
+func (x *StoredCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_private_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredCheck.ProtoReflect.Descriptor instead.
+func (*StoredCheck) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_private_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *StoredCheck) GetSuspicion() string {
+	if x != nil {
+		return x.Suspicion
+	}
+	return ""
+}
+
+func (x *StoredCheck) GetSinceUnixMillis() float64 {
+	if x != nil {
+		return x.SinceUnixMillis
+	}
+	return 0
+}
+
+func (x *StoredCheck) GetState() *WorkCheck {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *StoredCheck) GetAwaited() *Configuration {
+	if x != nil {
+		return x.Awaited
+	}
+	return nil
+}
+
+func (x *StoredCheck) GetTrialsOnAwaited() uint32 {
+	if x != nil {
+		return x.TrialsOnAwaited
+	}
+	return 0
+}
+
+func (x *StoredCheck) GetReplacedTrials() []*Run {
+	if x != nil {
+		return x.ReplacedTrials
+	}
+	return nil
+}
+
 var File_karasu_v1_private_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_private_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xf0\x03\n" +
+	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\x9e\x04\n" +
 	"\x06Search\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12\"\n" +
 	"\x04runs\x18\x02 \x03(\v2\x0e.karasu.v1.RunR\x04runs\x12.\n" +
@@ -277,7 +375,8 @@ const file_karasu_v1_private_proto_rawDesc = "" +
 	"\x06result\x18\b \x01(\v2\x17.karasu.v1.SearchResultR\x06result\x12=\n" +
 	"\rrepeat_claims\x18\t \x03(\v2\x18.karasu.v1.ConfigurationR\frepeatClaims\x121\n" +
 	"\x06stated\x18\n" +
-	" \x01(\v2\x19.karasu.v1.SearchSettingsR\x06stated\"\xcd\x02\n" +
+	" \x01(\v2\x19.karasu.v1.SearchSettingsR\x06stated\x12,\n" +
+	"\x05check\x18\v \x01(\v2\x16.karasu.v1.StoredCheckR\x05check\"\xcd\x02\n" +
 	"\fSearchResult\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\bR\astopped\x12\x16\n" +
@@ -286,7 +385,14 @@ const file_karasu_v1_private_proto_rawDesc = "" +
 	"\fspare_claims\x18\x05 \x03(\v2\x18.karasu.v1.ConfigurationR\vspareClaims\x12\x19\n" +
 	"\bat_limit\x18\x06 \x01(\bR\aatLimit\x12:\n" +
 	"\vunavailable\x18\a \x03(\v2\x18.karasu.v1.ConfigurationR\vunavailable\x12!\n" +
-	"\flimit_reason\x18\b \x01(\tR\vlimitReasonB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\flimit_reason\x18\b \x01(\tR\vlimitReason\"\x9c\x02\n" +
+	"\vStoredCheck\x12\x1c\n" +
+	"\tsuspicion\x18\x01 \x01(\tR\tsuspicion\x12*\n" +
+	"\x11since_unix_millis\x18\x02 \x01(\x01R\x0fsinceUnixMillis\x12*\n" +
+	"\x05state\x18\x03 \x01(\v2\x14.karasu.v1.WorkCheckR\x05state\x122\n" +
+	"\aawaited\x18\x04 \x01(\v2\x18.karasu.v1.ConfigurationR\aawaited\x12*\n" +
+	"\x11trials_on_awaited\x18\x05 \x01(\rR\x0ftrialsOnAwaited\x127\n" +
+	"\x0freplaced_trials\x18\x06 \x03(\v2\x0e.karasu.v1.RunR\x0ereplacedTrialsB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_private_proto_rawDescOnce sync.Once
@@ -300,30 +406,36 @@ func file_karasu_v1_private_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_private_proto_rawDescData
 }
 
-var file_karasu_v1_private_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_karasu_v1_private_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_karasu_v1_private_proto_goTypes = []any{
 	(*Search)(nil),         // 0: karasu.v1.Search
 	(*SearchResult)(nil),   // 1: karasu.v1.SearchResult
-	(*SearchSettings)(nil), // 2: karasu.v1.SearchSettings
-	(*Run)(nil),            // 3: karasu.v1.Run
-	(*Configuration)(nil),  // 4: karasu.v1.Configuration
+	(*StoredCheck)(nil),    // 2: karasu.v1.StoredCheck
+	(*SearchSettings)(nil), // 3: karasu.v1.SearchSettings
+	(*Run)(nil),            // 4: karasu.v1.Run
+	(*Configuration)(nil),  // 5: karasu.v1.Configuration
+	(*WorkCheck)(nil),      // 6: karasu.v1.WorkCheck
 }
 var file_karasu_v1_private_proto_depIdxs = []int32{
-	2,  // 0: karasu.v1.Search.settings:type_name -> karasu.v1.SearchSettings
-	3,  // 1: karasu.v1.Search.runs:type_name -> karasu.v1.Run
-	4,  // 2: karasu.v1.Search.claims:type_name -> karasu.v1.Configuration
-	2,  // 3: karasu.v1.Search.solo_settings:type_name -> karasu.v1.SearchSettings
+	3,  // 0: karasu.v1.Search.settings:type_name -> karasu.v1.SearchSettings
+	4,  // 1: karasu.v1.Search.runs:type_name -> karasu.v1.Run
+	5,  // 2: karasu.v1.Search.claims:type_name -> karasu.v1.Configuration
+	3,  // 3: karasu.v1.Search.solo_settings:type_name -> karasu.v1.SearchSettings
 	1,  // 4: karasu.v1.Search.result:type_name -> karasu.v1.SearchResult
-	4,  // 5: karasu.v1.Search.repeat_claims:type_name -> karasu.v1.Configuration
-	2,  // 6: karasu.v1.Search.stated:type_name -> karasu.v1.SearchSettings
-	4,  // 7: karasu.v1.SearchResult.configuration:type_name -> karasu.v1.Configuration
-	4,  // 8: karasu.v1.SearchResult.spare_claims:type_name -> karasu.v1.Configuration
-	4,  // 9: karasu.v1.SearchResult.unavailable:type_name -> karasu.v1.Configuration
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	5,  // 5: karasu.v1.Search.repeat_claims:type_name -> karasu.v1.Configuration
+	3,  // 6: karasu.v1.Search.stated:type_name -> karasu.v1.SearchSettings
+	2,  // 7: karasu.v1.Search.check:type_name -> karasu.v1.StoredCheck
+	5,  // 8: karasu.v1.SearchResult.configuration:type_name -> karasu.v1.Configuration
+	5,  // 9: karasu.v1.SearchResult.spare_claims:type_name -> karasu.v1.Configuration
+	5,  // 10: karasu.v1.SearchResult.unavailable:type_name -> karasu.v1.Configuration
+	6,  // 11: karasu.v1.StoredCheck.state:type_name -> karasu.v1.WorkCheck
+	5,  // 12: karasu.v1.StoredCheck.awaited:type_name -> karasu.v1.Configuration
+	4,  // 13: karasu.v1.StoredCheck.replaced_trials:type_name -> karasu.v1.Run
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_private_proto_init() }
@@ -338,7 +450,7 @@ func file_karasu_v1_private_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_private_proto_rawDesc), len(file_karasu_v1_private_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

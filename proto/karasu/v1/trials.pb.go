@@ -298,9 +298,11 @@ type TrialTerms struct {
 	// A study must try the script's own size before it concludes on a smaller one.
 	MeasuresOwnSize bool `protobuf:"varint,60,opt,name=measures_own_size,json=measuresOwnSize,proto3" json:"measures_own_size,omitempty"`
 	// An untried size that must be next, because it shows whether the job's errors depend on its size.
-	ControlSize   *Configuration `protobuf:"bytes,61,opt,name=control_size,json=controlSize,proto3" json:"control_size,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ControlSize *Configuration `protobuf:"bytes,61,opt,name=control_size,json=controlSize,proto3" json:"control_size,omitempty"`
+	// The hash of the command and its scripts if the job's earlier trials ran another, of at most 128 bytes.
+	ChangedCommand string `protobuf:"bytes,80,opt,name=changed_command,json=changedCommand,proto3" json:"changed_command,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TrialTerms) Reset() {
@@ -415,6 +417,13 @@ func (x *TrialTerms) GetControlSize() *Configuration {
 		return x.ControlSize
 	}
 	return nil
+}
+
+func (x *TrialTerms) GetChangedCommand() string {
+	if x != nil {
+		return x.ChangedCommand
+	}
+	return ""
 }
 
 // ScriptRequest is what a Slurm job asks for by itself. Each field is empty if it is unknown.
@@ -1439,7 +1448,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x06sizing\x18\x01 \x01(\fR\x06sizing\x12\x1d\n" +
 	"\n" +
 	"short_plan\x18\x02 \x01(\fR\tshortPlan\x12)\n" +
-	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\x86\x04\n" +
+	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\xaf\x04\n" +
 	"\n" +
 	"TrialTerms\x12\x19\n" +
 	"\bmax_runs\x18\x01 \x01(\rR\amaxRuns\x12\x19\n" +
@@ -1455,7 +1464,8 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\bbaseline\x18\n" +
 	" \x01(\v2\x18.karasu.v1.ConfigurationR\bbaseline\x12*\n" +
 	"\x11measures_own_size\x18< \x01(\bR\x0fmeasuresOwnSize\x12;\n" +
-	"\fcontrol_size\x18= \x01(\v2\x18.karasu.v1.ConfigurationR\vcontrolSize\"}\n" +
+	"\fcontrol_size\x18= \x01(\v2\x18.karasu.v1.ConfigurationR\vcontrolSize\x12'\n" +
+	"\x0fchanged_command\x18P \x01(\tR\x0echangedCommand\"}\n" +
 	"\rScriptRequest\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +

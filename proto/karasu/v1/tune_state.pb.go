@@ -55,8 +55,10 @@ type StoredTuning struct {
 	// Set while the baseline is a faster size than the search's result, which would have been late. It is how long
 	// a trial of the search may have taken for its size to qualify.
 	EnlargedForSeconds float64 `protobuf:"fixed64,40,opt,name=enlarged_for_seconds,json=enlargedForSeconds,proto3" json:"enlarged_for_seconds,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// When the job's current version or its chosen workload began. Earlier runs inform no decision.
+	WorkSinceUnixMillis float64 `protobuf:"fixed64,80,opt,name=work_since_unix_millis,json=workSinceUnixMillis,proto3" json:"work_since_unix_millis,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *StoredTuning) Reset() {
@@ -187,6 +189,13 @@ func (x *StoredTuning) GetEnlargedForSeconds() float64 {
 	return 0
 }
 
+func (x *StoredTuning) GetWorkSinceUnixMillis() float64 {
+	if x != nil {
+		return x.WorkSinceUnixMillis
+	}
+	return 0
+}
+
 // PendingRun is the wrapper's record of a run that the daemon has not acknowledged.
 type PendingRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -254,7 +263,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xeb\x04\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xa0\x05\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -274,7 +283,8 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\rhas_slowdowns\x18\v \x01(\bR\fhasSlowdowns\x120\n" +
 	"\x14baseline_from_search\x18\x1e \x01(\bR\x12baselineFromSearch\x12,\n" +
 	"\x12target_from_search\x18\x1f \x01(\bR\x10targetFromSearch\x120\n" +
-	"\x14enlarged_for_seconds\x18( \x01(\x01R\x12enlargedForSeconds\"\x8c\x01\n" +
+	"\x14enlarged_for_seconds\x18( \x01(\x01R\x12enlargedForSeconds\x123\n" +
+	"\x16work_since_unix_millis\x18P \x01(\x01R\x13workSinceUnixMillis\"\x8c\x01\n" +
 	"\n" +
 	"PendingRun\x123\n" +
 	"\x06report\x18\x01 \x01(\v2\x1b.karasu.v1.FinishRunRequestR\x06report\x12\x17\n" +

@@ -30,6 +30,7 @@ var commonFlags = map[string]string{
 	"checkpoint follow":   "input expect objective json",
 	"elastic plan":        "job start infrastructure framework algorithm mode machine-type max-workers target",
 	"elastic report":      "job step speed workers event",
+	"jobs set":            "name algorithm dataset new-version since undo-version json",
 	"import csv":          importTableFlags,
 	"import jsonl":        importTableFlags,
 	"import parquet":      importTableFlags,

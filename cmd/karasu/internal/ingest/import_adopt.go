@@ -50,7 +50,7 @@ func (c importTable) labelsForStoredJobs(staged *ingest.Staged) (labelsByJob, er
 func (l labelsByJob) apply(a *cmdutil.App) error {
 	for _, job := range slices.Sorted(maps.Keys(l)) {
 		if err := l[job].GiveTo(a, job); err != nil {
-			return fmt.Errorf("the table was imported, but not all runs of %q have its labels; import it again: %w", job, err)
+			return fmt.Errorf("the table was imported, but not all runs of %q have its labels; import it again with --replace: %w", job, err)
 		}
 		// The daemon relabels a search when it opens it. If that fails, the next command that opens it says why.
 		_, _ = cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: job})

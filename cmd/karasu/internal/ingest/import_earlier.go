@@ -62,6 +62,11 @@ func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *inge
 	compared.Conflicts = slices.DeleteFunc(compared.Conflicts, func(found conflict.Conflict) bool {
 		return slices.ContainsFunc(found.Stored, func(run model.Run) bool { return isSettled[run.ID()] })
 	})
+	if c.Replace { // the user has measured the file's rows again
+		candidates = slices.DeleteFunc(candidates, func(run model.Run) bool {
+			return model.IsGuessedReadingOf(table.account.File, run.Doubt) && !run.Workload.Topic().IsLabelled()
+		})
+	}
 	return compared, earlier, table.checkJobsAreFree(rows, candidates, pairs)
 }
 

@@ -94,6 +94,13 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	if err != nil {
 		return err
 	}
+	benchmarks, err := c.benchmarksOfStoredJobs(staged)
+	if err == nil && c.Replace {
+		err = benchmarks.correctLabels(a, daemon)
+	}
+	if err != nil {
+		return err
+	}
 	compared, earlier, err := c.compare(a, daemon, staged, table)
 	mayNotRead := connect.CodeOf(err) == connect.CodePermissionDenied
 	switch {
@@ -141,7 +148,13 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	if err != nil {
 		return fmt.Errorf("the table's new rows were imported, but its conflicts were not all resolved; import it again: %w", err)
 	}
-	return labels.apply(a)
+	if changesNothing := r.Imported == 0 && r.Replaced == 0; changesNothing && !c.Replace {
+		return nil
+	}
+	if err := labels.apply(a); err != nil {
+		return err
+	}
+	return benchmarks.review(a, r)
 }
 
 // divide separates the conflicts that are only reported from those whose runs are replaced.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/jobcmd"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,10 +14,13 @@ import (
 
 // WorkloadsCmd is the command karasu jobs.
 type WorkloadsCmd struct {
-	List  workloadsListCmd  `cmd:"" default:"withargs" help:"List jobs and their run counts (default)."`
-	Apply workloadsApplyCmd `cmd:"" help:"Apply the naming settings in config.toml to all stored applications."`
-	Split workloadsSplitCmd `cmd:"" help:"Separate the programs and environments that are stored as one job."`
-	Names workloadsNamesCmd `cmd:"" hidden:"" help:"List job names for shell completion."`
+	List   workloadsListCmd  `cmd:"" default:"withargs" help:"List jobs and their run counts (default)."`
+	Show   jobcmd.ShowCmd    `cmd:"" help:"Show a job's workloads, versions, search, tuning and publication."`
+	Set    jobcmd.SetCmd     `cmd:"" help:"Rename or relabel a job, or change which of its runs count."`
+	Delete jobcmd.DeleteCmd  `cmd:"" help:"Delete a job with its runs, search and tuning, and withdraw its records."`
+	Apply  workloadsApplyCmd `cmd:"" help:"Apply the naming settings in config.toml to all stored applications."`
+	Split  workloadsSplitCmd `cmd:"" help:"Separate the programs and environments that are stored as one job."`
+	Names  workloadsNamesCmd `cmd:"" hidden:"" help:"List job names for shell completion."`
 }
 
 type workloadsNamesCmd struct{}

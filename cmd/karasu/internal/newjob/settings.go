@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
@@ -11,9 +12,9 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// LatestRun returns a job's latest run, or nil if the job is new.
+// LatestRun returns the latest run of a job's current workload, or nil if the job is new.
 func LatestRun(a *cmdutil.App, job string) (*karasuv1.Run, error) {
-	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: 1})
+	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: 1, Current: true})
 	if err != nil || len(res.GetRuns()) == 0 {
 		return nil, err
 	}
@@ -33,6 +34,12 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 		latest = nil
 		if w.GetInfrastructure() == model.Unlabelled { // a restart has kept it
 			w.Infrastructure = ""
+		}
+	}
+	if stored := latest.GetWorkload(); movesElsewhere(w, stored) {
+		w.Framework, w.Algorithm = cmp.Or(w.GetFramework(), stored.GetFramework()), cmp.Or(w.GetAlgorithm(), stored.GetAlgorithm())
+		if !hasMachineType(a, w.GetInfrastructure(), latest.GetConfiguration().GetMachineType()) {
+			latest = nil
 		}
 	}
 	if latest == nil { // the daemon takes any other job's labels from its runs
@@ -119,4 +126,20 @@ func onlyMachineType(a *cmdutil.App, w *karasuv1.Workload) (string, error) {
 func hasOnlyMachineType(a *cmdutil.App, w *karasuv1.Workload) bool {
 	name, _ := onlyMachineType(a, w) // an unknown cluster has none
 	return name != ""
+}
+
+// movesElsewhere reports whether a command names another infrastructure than a stored workload, which may be nil.
+func movesElsewhere(asked, stored *karasuv1.Workload) bool {
+	infrastructure := model.Workload{Infrastructure: asked.GetInfrastructure()}.Normalize().Infrastructure
+	return stored != nil && infrastructure != "" && infrastructure != stored.GetInfrastructure()
+}
+
+// hasMachineType reports true if the catalog cannot be read.
+func hasMachineType(a *cmdutil.App, infrastructure, name string) bool {
+	machines := localCatalog(a)
+	if machines == nil {
+		return true
+	}
+	_, err := machines.Lookup(infrastructure, name)
+	return err == nil
 }

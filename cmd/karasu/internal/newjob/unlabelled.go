@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -96,7 +97,7 @@ func studyWithoutLabels(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wr
 // LabelEarlierRuns gives a job's unlabelled runs the labels of its new search, whose settings must be complete.
 func LabelEarlierRuns(a *cmdutil.App, s *karasuv1.SearchSettings) error {
 	w := s.GetWorkload()
-	given := Labels{From: "search", Topic: model.Workload{Infrastructure: w.GetInfrastructure(), Framework: w.GetFramework(), Algorithm: w.GetAlgorithm()}.Normalize().Topic()}
+	given := Labels{From: "search", forSearch: true, Topic: model.Workload{Infrastructure: w.GetInfrastructure(), Framework: w.GetFramework(), Algorithm: w.GetAlgorithm()}.Normalize().Topic()}
 	if names := machineTypesOf(s); len(names) == 1 {
 		given.MachineType = names[0]
 	}
@@ -110,6 +111,8 @@ type Labels struct {
 	Topic model.Topic
 	// MachineType is "" unless the command names exactly one.
 	MachineType string
+
+	forSearch bool
 }
 
 // GiveTo labels a job's unlabelled runs, which stay private.
@@ -127,7 +130,7 @@ func (l Labels) GiveTo(a *cmdutil.App, job string) error {
 		return err
 	}
 	for batch := range slices.Chunk(replacements, private.MaxBatch) {
-		_, err := daemon.ReplaceRuns(a.Ctx, connect.NewRequest(&karasuv1.ReplaceRunsRequest{Replacements: batch}))
+		_, err := daemon.ReplaceRuns(a.Ctx, connect.NewRequest(&karasuv1.ReplaceRunsRequest{Replacements: batch, LendsLabels: true, ForSearch: l.forSearch}))
 		if connect.CodeOf(err) == connect.CodePermissionDenied {
 			a.Note("the job's earlier runs stay without the %s's labels, because your token may not change them", l.From)
 			return nil
@@ -136,7 +139,8 @@ func (l Labels) GiveTo(a *cmdutil.App, job string) error {
 			return fmt.Errorf("label the job's earlier runs: %w", err)
 		}
 	}
-	a.Note("gave the %s's labels to %s, which does not publish anything", l.From, report.Counted(len(replacements), "earlier run"))
+	a.Note("gave the %s's labels to %s, which does not publish anything; if they are from other machines: karasu jobs set %s --restore-labels",
+		l.From, report.Counted(len(replacements), "earlier run"), report.Clean(terminal.ShellWord(job)))
 	return nil
 }
 

@@ -124,6 +124,9 @@ func (c predictOneCmd) Run(a *cmdutil.App) error {
 		} else {
 			fmt.Fprintf(w, "  cost     %s\n", report.UnknownCost(p.CoreHours))
 		}
+		if deadline := res.GetDeadlineSeconds(); deadline > 0 && p.ProbabilityOfMeetingDeadline != nil {
+			fmt.Fprintf(w, "  target   %s (%s likely to be met)\n", report.Seconds(deadline), report.Chance(p.GetProbabilityOfMeetingDeadline()))
+		}
 		printBasis(w, res.GetBasis(), c.Explain)
 	})
 }

@@ -29,33 +29,49 @@ func (c searchRunCmd) keepLabels(a *cmdutil.App, w *karasuv1.Workload, existing 
 	return err
 }
 
-// deleteTrials deletes the job's search and the runs of its trials, once the daemon has accepted the new settings.
-func (c searchRunCmd) deleteTrials(a *cmdutil.App, settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) error {
+// maxReplacedTrials is the number of deleted trials that the daemon accepts for a comparison with the new ones.
+const maxReplacedTrials = 100
+
+// checkAccepted fails if the daemon rejects the settings that are to replace earlier ones, which may be nil.
+func (c searchRunCmd) checkAccepted(a *cmdutil.App, settings, earlier *karasuv1.SearchSettings) error {
 	probe := proto.CloneOf(settings)
-	if c.short.study != nil || (model.Workload{Dataset: existing.GetSettings().GetWorkload().GetDataset()}).IsPerStep() {
+	if c.short.study != nil || (model.Workload{Dataset: earlier.GetWorkload().GetDataset()}).IsPerStep() {
 		probe.TargetSeconds, probe.BudgetUsd, probe.Confidence = 0, 0, 0 // the daemon rejects them beside times per step
 	}
 	if _, err := cmdutil.Call(a, cmdutil.Daemon.Recommend, &karasuv1.RecommendRequest{Settings: probe}); connect.CodeOf(err) == connect.CodeInvalidArgument {
 		return err
 	}
-	ids, err := c.trialRuns(a, c.isSearchedDataset(existing))
-	if err != nil {
-		return err
+	return nil
+}
+
+// deleteTrials deletes the job's search and the runs of its trials, once the daemon has accepted the new settings.
+// It returns those runs.
+func (c searchRunCmd) deleteTrials(a *cmdutil.App, settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) ([]*karasuv1.Run, error) {
+	if err := c.checkAccepted(a, settings, existing.GetSettings()); err != nil {
+		return nil, err
 	}
-	if existing != nil {
+	if existing != nil { // first, because runs that get their own labels back get other IDs
 		if _, err := cmdutil.Call(a, cmdutil.Daemon.DeleteSearch, &karasuv1.DeleteSearchRequest{Job: c.Job}); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	for batch := range slices.Chunk(ids, private.MaxBatch) {
-		if _, err := cmdutil.Call(a, cmdutil.Daemon.DeleteRuns, &karasuv1.DeleteRunsRequest{Ids: batch}); err != nil {
-			return err
+	runs, err := c.trialRuns(a, c.isSearchedDataset(existing))
+	if err != nil {
+		return nil, err
+	}
+	for batch := range slices.Chunk(runs, private.MaxBatch) {
+		request := new(karasuv1.DeleteRunsRequest)
+		for _, run := range batch {
+			request.Ids = append(request.Ids, run.GetId())
+		}
+		if _, err := cmdutil.Call(a, cmdutil.Daemon.DeleteRuns, request); err != nil {
+			return nil, err
 		}
 	}
 	if c.Restart {
-		a.Note("deleted the runs of %s; to resume the new search later, omit --restart", report.Counted(len(ids), "earlier trial"))
+		a.Note("deleted the runs of %s; to resume the new search later, omit --restart", report.Counted(len(runs), "earlier trial"))
 	}
-	return nil
+	return runs, nil
 }
 
 // isSearchedDataset returns a test for the workloads of the command's dataset, whether of short trials or of whole runs.
@@ -65,8 +81,8 @@ func (c searchRunCmd) isSearchedDataset(existing *karasuv1.SearchState) func(mod
 	return func(w model.Workload) bool { return w.WholeRun().Dataset == searched.Dataset }
 }
 
-// trialRuns returns the IDs of the job's trials on some datasets.
-func (c searchRunCmd) trialRuns(a *cmdutil.App, hasDataset func(model.Workload) bool) (ids []string, _ error) {
+// trialRuns returns the runs of the job's trials on some datasets.
+func (c searchRunCmd) trialRuns(a *cmdutil.App, hasDataset func(model.Workload) bool) (runs []*karasuv1.Run, _ error) {
 	daemon, err := a.Client()
 	if err != nil {
 		return nil, err
@@ -77,18 +93,26 @@ func (c searchRunCmd) trialRuns(a *cmdutil.App, hasDataset func(model.Workload) 
 		}
 		for _, run := range page.GetRuns() {
 			if run.GetTrial() && hasDataset(model.Workload{Dataset: run.GetWorkload().GetDataset()}) {
-				ids = append(ids, run.GetId())
+				runs = append(runs, run)
 			}
 		}
 	}
-	return ids, nil
+	return runs, nil
+}
+
+// flags returns the user's words before the job's command, without --restart.
+func (c searchRunCmd) flags() []string {
+	words := slices.Clone(c.words[:len(c.words)-len(c.Command)])
+	return slices.DeleteFunc(words, func(word string) bool { return word == "--" || word == "--restart" })
+}
+
+func (c searchRunCmd) commandLine(flags []string) string {
+	return shellLine(slices.Concat([]string{"karasu"}, flags, []string{"--"}, c.Command))
 }
 
 // restartLine returns the user's command with further flags and --restart.
 func (c searchRunCmd) restartLine(further ...string) string {
-	flags := slices.Clone(c.words[:len(c.words)-len(c.Command)])
-	flags = slices.DeleteFunc(flags, func(word string) bool { return word == "--" || word == "--restart" })
-	return shellLine(slices.Concat([]string{"karasu"}, flags, further, []string{"--restart", "--"}, c.Command))
+	return c.commandLine(slices.Concat(c.flags(), further, []string{"--restart"}))
 }
 
 func (c searchRunCmd) describeChange(measured *trials.Measured) string {

@@ -6,6 +6,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -32,13 +33,16 @@ func (c searchRunCmd) locate(a *cmdutil.App, launcher *wrapper.Launcher) (*wrapp
 	return launcher, nil
 }
 
-// knownInfrastructure returns that of the job's search, or else of the flag or the job's runs, or "".
+// knownInfrastructure returns that of the job's search, or else of the flag or the job's runs, or "". A restart
+// may move the job to another, and gives one to a study that had none.
 func (c searchRunCmd) knownInfrastructure(a *cmdutil.App) (string, error) {
 	existing, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job})
-	if connect.CodeOf(err) == connect.CodeNotFound {
+	searched := existing.GetState().GetSettings().GetWorkload().GetInfrastructure()
+	mayMove := c.Restart && (c.Infrastructure != "" || searched == model.Unlabelled)
+	if mayMove || connect.CodeOf(err) == connect.CodeNotFound {
 		return newjob.InfrastructureOf(a, c.Job, c.Infrastructure)
 	}
-	return existing.GetState().GetSettings().GetWorkload().GetInfrastructure(), err
+	return searched, err
 }
 
 // noteQueueTimed warns of the runs of an earlier release that Slurm did not measure.

@@ -111,11 +111,7 @@ func (c searchRunCmd) startOnOwnType(a *cmdutil.App, launcher *wrapper.Launcher,
 	if err := newjob.Complete(a, settings, launcher); err != nil {
 		return nil, err
 	}
-	if _, err := cmdutil.Call(a, cmdutil.Daemon.DeleteSearch, &karasuv1.DeleteSearchRequest{Job: c.Job}); err != nil {
-		return nil, err
-	}
-	started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings})
-	return started.GetState(), err
+	return c.replaceSearch(a, settings)
 }
 
 // listedSizes returns those of the command, or else those that the user listed for an earlier search.

@@ -39,7 +39,7 @@ func (r *Runner) failuresWithoutSuccess() []*trial {
 	if fastestSeconds(r.state) > 0 {
 		return nil
 	}
-	failed := slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return t.Outcome != model.Failed && !t.crashed() })
+	failed := slices.DeleteFunc(r.presentTrials(), func(t *trial) bool { return t.Outcome != model.Failed && !t.crashed() })
 	slices.SortStableFunc(failed, func(a, b *trial) int { return a.Configuration.ScaleOut - b.Configuration.ScaleOut })
 	return failed
 }

@@ -35,7 +35,7 @@ func (r *Runner) doubtAbout(t *trial) string {
 		return doubt
 	}
 	var series []wrapper.SizedEnding
-	for _, other := range r.trials {
+	for _, other := range r.presentTrials() {
 		if completed := other == t || other.Outcome == model.OK; completed && other.Configuration.MachineType == t.Configuration.MachineType {
 			series = append(series, wrapper.SizedEnding{Ending: other.ending, Size: other.Configuration.ScaleOut})
 		}
@@ -135,7 +135,7 @@ func (r *Runner) failurePattern() futility {
 			completed[configuration(run.GetConfiguration())] = true
 		}
 	}
-	failed := slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return !t.crashed() })
+	failed := slices.DeleteFunc(r.presentTrials(), func(t *trial) bool { return !t.crashed() })
 	if len(completed) > 1 || len(failed) == 0 {
 		return futility{}
 	}

@@ -68,7 +68,7 @@ func (r *Runner) readErrors(t *trial) {
 
 // inspected returns the trials whose errors are known.
 func (r *Runner) inspected() []*trial {
-	return slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return t.Errors == nil })
+	return slices.DeleteFunc(r.presentTrials(), func(t *trial) bool { return t.Errors == nil })
 }
 
 func (r *Runner) isPrintedByAll(hash string) bool {
@@ -98,7 +98,7 @@ func (r *Runner) hasControls() bool {
 }
 
 func (r *Runner) suspectsCrash() bool {
-	return slices.ContainsFunc(r.trials, func(t *trial) bool { return t.crashStatus() == suspectedCrash })
+	return slices.ContainsFunc(r.presentTrials(), func(t *trial) bool { return t.crashStatus() == suspectedCrash })
 }
 
 // harmlessLines returns the hashes of the errors that every size has printed.

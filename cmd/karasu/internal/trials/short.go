@@ -87,7 +87,7 @@ func (r *Runner) applySpeed(t *trial) {
 
 // speedsBeside returns those of the other short trials on a trial's machine type.
 func (r *Runner) speedsBeside(t *trial) (speeds []short.SizedSpeed) {
-	for _, other := range r.trials {
+	for _, other := range r.presentTrials() {
 		hasSpeed := other.Outcome == model.OK && other.Short != nil && other.Short.Speed != nil
 		if hasSpeed && other != t && other.Configuration.MachineType == t.Configuration.MachineType {
 			speeds = append(speeds, short.SizedSpeed{Speed: *other.Short.Speed, Size: other.Configuration.ScaleOut})

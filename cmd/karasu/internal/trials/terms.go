@@ -33,6 +33,7 @@ func (r *Runner) terms() *karasuv1.TrialTerms {
 		ExcludedMachineTypes: r.Excluded, Unavailable: r.unavailable(), Baseline: r.Baseline,
 		ControlSize: r.controlSize(), Stoppable: launcher.Stoppable,
 	}
+	terms.ChangedCommand = r.changedCommand()
 	if r.Short != nil {
 		terms.ShortSeconds = r.Short.Seconds
 	}
@@ -68,6 +69,9 @@ func (r *Runner) refresh(ctx context.Context) error {
 		}
 		r.review, r.state = res.Msg, res.Msg.GetState()
 		r.noteReleased(r.review.GetReleased())
+		if err := r.followCheck(ctx); err != nil {
+			return err
+		}
 		if proto.Equal(request.GetTerms(), r.terms()) {
 			break
 		}

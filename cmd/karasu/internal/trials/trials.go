@@ -122,6 +122,8 @@ type Runner struct {
 
 	// measured is nil until the search has a trial's run.
 	measured *Measured
+	// checkNotice is the last that the user has seen.
+	checkNotice string
 
 	// signal and failure, once set, prevent further trials.
 	signal  os.Signal
@@ -146,10 +148,13 @@ func New(ctx context.Context, state *karasuv1.SearchState, o Options) (*Runner, 
 	if err := r.load(ctx); err != nil {
 		return nil, err
 	}
-	if err := r.refresh(ctx); err != nil {
+	if err := r.readMeasured(); err != nil {
 		return nil, err
 	}
-	return r, r.readMeasured()
+	if check := state.GetCheck(); len(r.trials) > 0 {
+		r.checkNotice = check.GetNotice() // an earlier command has shown it
+	}
+	return r, r.refresh(ctx)
 }
 
 // State returns the search as the daemon has last described it.
@@ -355,7 +360,7 @@ func (r *Runner) report(ctx context.Context, req *karasuv1.ReportRunRequest) err
 		return err
 	}
 	r.state = res.Msg.GetState()
-	return nil
+	return r.followCheck(ctx)
 }
 
 func (r *Runner) job() string { return r.state.GetSettings().GetWorkload().GetJob() }

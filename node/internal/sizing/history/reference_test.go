@@ -25,6 +25,8 @@ var remedies = map[Verdict]string{
 	OtherWork:      "Trials often time a shorter case than production. To size the production case, search it under another job name.",
 	OtherContext:   "None is needed. The Spark contexts of one command count together, as one run.",
 	Excused:        "Fix the other cause, such as a lost node. Too many excused runs [suspend tuning](tuning.md#verdicts).",
+	EarlierVersion: "None is needed. If the job has not [changed](jobs.md#the-check), use `karasu jobs set NAME --undo-version`.",
+	Unchecked:      "Repeat `karasu search run`, which completes the check.",
 	Forgiven:       "None is needed. `karasu tune resume` has set the run aside, so that its size can be tried again.",
 	Restarted:      "Measure the size in a run that is not requeued or resized.",
 	Ambiguous:      "Delete the run, and import it with its runtime or with times that state their offset from UTC.",

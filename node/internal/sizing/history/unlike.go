@@ -26,8 +26,8 @@ func MarkUnmeasured(runs []*Run) {
 	}
 }
 
-// sameWorkFactor is how far a production run may be from the trials on its size, and still be taken for the same work.
-const sameWorkFactor = 1.25
+// SameWorkFactor is how far a run may be from the others on its size, and still be taken for the same work.
+const SameWorkFactor = 1.25
 
 // OtherWorkOf returns a test for the runs that are not on a job's curve, although they show what production needs.
 //
@@ -54,7 +54,7 @@ func OtherWorkOf(runs []model.Run, isStudy bool, style model.Style) func(model.R
 			return true
 		}
 		agrees := func(seconds float64) bool {
-			return max(seconds/r.RuntimeSeconds, r.RuntimeSeconds/seconds) <= sameWorkFactor
+			return max(seconds/r.RuntimeSeconds, r.RuntimeSeconds/seconds) <= SameWorkFactor
 		}
 		wasBenchmarked := style == model.ComputeBound && len(trials) > 1
 		isLater := isProduction || r.Start.After(begun)

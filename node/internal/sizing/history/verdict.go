@@ -12,6 +12,10 @@ type Verdict string
 // The verdicts, in the order of the steps that give them.
 const (
 	Counts Verdict = ""
+	// Package jobs reads the job's record and its search.
+	EarlierVersion Verdict = "earlier-version"
+	Unchecked      Verdict = "unchecked"
+
 	// [OtherWorkOf] compares production with the trials.
 	OtherWork Verdict = "other-work"
 	// Package jobs reads the tuning ledger, and then calls [MarkUnmeasured], [ExcludeBursts] and [MarkIncomplete].
@@ -40,6 +44,8 @@ const (
 )
 
 var reasons = map[Verdict]string{ //nolint:gosec // PassedPeak is no password
+	EarlierVersion: "belongs to an earlier version of the job",
+	Unchecked:      "its search has yet to check whether the job has changed",
 	OtherWork:      "may have done other work than the job's trials",
 	OtherContext:   "counted with another Spark context of its command",
 	Excused:        "late or lost for another cause than its size",

@@ -1,0 +1,3 @@
+personal lab
+block echo
+block karasu jobs set

@@ -1,0 +1,131 @@
+package ingest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/terminal"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+	"github.com/karasu-project/karasu/store/ingest"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+const (
+	// maxBenchmarkRows is the most that the daemon reviews of one job. A longer table is a history of production.
+	maxBenchmarkRows = 2000
+	// minBenchmarkRows is the fewest that make a curve, or that cannot equal stored runs by chance.
+	minBenchmarkRows = 3
+)
+
+// benchmarks are a table's rows for the jobs that already have runs.
+type benchmarks map[string][]model.Run
+
+func (c importTable) benchmarksOfStoredJobs(staged *ingest.Staged) (benchmarks, error) {
+	if staged.Runs > maxBenchmarkRows {
+		return nil, nil
+	}
+	stored, _ := c.storedJobs() // the comparison with stored runs reports an error
+	found := benchmarks{}
+	for row, err := range stagedRows(staged) {
+		if err != nil {
+			return nil, err
+		}
+		if _, hasRuns := stored[row.Workload.Job]; hasRuns {
+			found[row.Workload.Job] = append(found[row.Workload.Job], row)
+		}
+	}
+	maps.DeleteFunc(found, func(_ string, rows []model.Run) bool { return len(rows) < minBenchmarkRows })
+	return found, nil
+}
+
+// lacksJobService reports whether the daemon is too old to change jobs, or the token may not.
+func lacksJobService(err error) bool {
+	return connect.CodeOf(err) == connect.CodeUnimplemented || connect.CodeOf(err) == connect.CodePermissionDenied
+}
+
+// review lets the daemon begin a version where the stored rows contradict a job's other runs.
+func (b benchmarks) review(a *cmdutil.App, r *importResult) error {
+	daemon, err := cmdutil.Service(a, karasuv1connect.NewJobServiceClient)
+	if err != nil {
+		return err
+	}
+	for _, job := range slices.Sorted(maps.Keys(b)) {
+		request := &karasuv1.ReviewTableRequest{Job: job}
+		for _, row := range b[job] {
+			request.Rows = append(request.Rows, wire.FromRun(row))
+		}
+		res, err := daemon.ReviewTable(a.Ctx, connect.NewRequest(request))
+		if lacksJobService(err) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("the table was imported, but not compared with the other runs of %q; import it again with --replace: %w", job, err)
+		}
+		if notice := res.Msg.GetNotice(); notice != "" {
+			line := fmt.Sprintf("%s: %s; to count all runs: karasu jobs set %s --undo-version", job, notice, terminal.ShellWord(job))
+			r.Notes = append(r.Notes, line)
+			a.Note("%s", report.Clean(line))
+		}
+	}
+	return nil
+}
+
+// correctLabels relabels each job that has the same undated table under another program. Dated rows identify their runs singly.
+func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon) error {
+	changes, err := cmdutil.Service(a, karasuv1connect.NewJobServiceClient)
+	if err != nil {
+		return err
+	}
+	for _, job := range slices.Sorted(maps.Keys(b)) {
+		wanted := b[job][0].Workload
+		former, err := formerProgram(b[job], (&comparedJobs{names: map[string]bool{job: true}}).storedRuns(a.Ctx, daemon))
+		if err != nil {
+			return err
+		}
+		if former == nil {
+			continue
+		}
+		request := &karasuv1.UpdateJobRequest{Job: job, Workload: former, Labels: &karasuv1.JobLabels{Framework: wanted.Framework, Algorithm: wanted.Algorithm}}
+		switch _, err := changes.UpdateJob(a.Ctx, connect.NewRequest(request)); {
+		case lacksJobService(err):
+			return nil
+		case err != nil:
+			return err
+		}
+		a.Note("%s: relabelled from %s/%s to %s/%s", report.Clean(job), former.GetFramework(), former.GetAlgorithm(), wanted.Framework, wanted.Algorithm)
+	}
+	return nil
+}
+
+// formerProgram returns the other labels of a job's undated runs if each of them is a row, and otherwise nil.
+func formerProgram(rows []model.Run, stored conflict.Runs) (*karasuv1.JobLabels, error) {
+	wanted := rows[0].Workload.Topic()
+	var former []model.Workload
+	for run, err := range stored {
+		if err != nil {
+			return nil, err
+		}
+		own := run.Workload
+		if !run.Start.IsZero() || own.Topic() == wanted {
+			continue
+		}
+		run.Workload.Framework, run.Workload.Algorithm = wanted.Framework, wanted.Algorithm
+		if !slices.ContainsFunc(rows, func(row model.Run) bool { return conflict.IsSameRun(run, row) }) {
+			return nil, nil
+		}
+		former = append(former, own)
+	}
+	hasOtherProgram := func(row model.Run) bool { return row.Workload.Topic() != wanted }
+	if len(former) < minBenchmarkRows || !former[0].Topic().IsLabelled() || !wanted.IsLabelled() || slices.ContainsFunc(rows, hasOtherProgram) {
+		return nil, nil
+	}
+	return wire.FromLabels(former[0], ""), nil
+}

@@ -1,0 +1,97 @@
+package jobcmd
+
+import (
+	"bytes"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// SetCmd is the command karasu jobs set.
+type SetCmd struct {
+	named
+	Name           string          `help:"A new name, which no other job has." placeholder:"NAME"`
+	Infrastructure string          `help:"The right infrastructure of the stored runs." placeholder:"SLUG"`
+	Framework      string          `help:"Their right framework." placeholder:"SLUG"`
+	Algorithm      string          `help:"Their right algorithm." placeholder:"SLUG"`
+	Dataset        string          `help:"Their right dataset." placeholder:"NAME"`
+	MachineType    string          `help:"Their right machine type." placeholder:"NAME"`
+	NewVersion     bool            `help:"The job has changed, so its runs so far no longer count. They stay stored." xor:"change"`
+	Since          *cmdutil.Moment `help:"With --new-version: when it changed, as a date, a time or an age such as 7d. Default: now." placeholder:"TIME"`
+	UndoVersion    bool            `help:"Let the runs of the previous version count again." xor:"change"`
+	RestoreLabels  bool            `help:"Take back the labels that unlabelled runs got from a later command." xor:"change"`
+	MakeCurrent    bool            `help:"Make the workload that the labels select the current one." xor:"change"`
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (SetCmd) Help() string {
+	return `A name or a label moves the job's runs, search, tuning and any retraction together. With
+--make-current, --new-version or --undo-version, labels only select a workload.
+
+Examples:
+  karasu jobs set etl --name nightly-orders
+  karasu jobs set md --algorithm gromacs
+  karasu jobs set nightly-orders --new-version --since 2026-11-30
+  karasu jobs set nightly-orders --make-current --dataset large`
+}
+
+// Run changes the job, and describes it.
+func (c SetCmd) Run(a *cmdutil.App) error {
+	request, err := c.request()
+	if err != nil {
+		return err
+	}
+	var res *karasuv1.UpdateJobResponse
+	update := func() (err error) {
+		res, err = call(a, daemon.UpdateJob, request)
+		return err
+	}
+	newName := model.NormalizeName(c.Name)
+	renames := newName != "" && newName != request.GetJob()
+	if renames {
+		err = moveInSpool(a, request.GetJob(), newName, update)
+	} else {
+		err = update()
+	}
+	if err != nil {
+		return err
+	}
+	if renames {
+		a.Note("change --job in your scripts too; the name %s now starts a new job", report.Clean(request.GetJob()))
+	}
+	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails()) })
+}
+
+func (c SetCmd) request() (*karasuv1.UpdateJobRequest, error) {
+	name, err := c.name()
+	if err != nil {
+		return nil, err
+	}
+	labels := &karasuv1.JobLabels{Infrastructure: c.Infrastructure, Framework: c.Framework, Algorithm: c.Algorithm, Dataset: c.Dataset, MachineType: c.MachineType}
+	r := &karasuv1.UpdateJobRequest{Job: name, Name: c.Name, NewVersion: c.NewVersion, UndoVersion: c.UndoVersion, RestoreLabels: c.RestoreLabels, MakeCurrent: c.MakeCurrent}
+	selects, hasLabels := c.NewVersion || c.UndoVersion || c.MakeCurrent, proto.Size(labels) > 0
+	switch {
+	case c.Since != nil && !c.NewVersion:
+		return nil, cmdutil.Usagef("--since needs --new-version")
+	case selects && (c.Name != "" || c.MachineType != ""), c.RestoreLabels && (c.Name != "" || hasLabels):
+		return nil, cmdutil.Usagef("rename or relabel the job in a command of its own")
+	case c.MakeCurrent && !hasLabels:
+		return nil, cmdutil.Usagef("--make-current needs a label that selects the workload, such as --dataset or --infrastructure")
+	case selects:
+		r.Workload = labels
+	case hasLabels:
+		r.Labels = labels
+	case c.Name == "" && !c.RestoreLabels:
+		return nil, cmdutil.Usagef("say what to change, such as --name, --algorithm or --new-version")
+	}
+	if c.Since != nil {
+		r.SinceUnixMillis = float64(c.Since.UnixMillis(time.Now()))
+	}
+	return r, nil
+}

@@ -1,0 +1,81 @@
+package jobcmd
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// ShowCmd is the command karasu jobs show.
+type ShowCmd struct {
+	named
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (ShowCmd) Help() string {
+	return `A workload is a job's runs of one program and dataset on one infrastructure. Commands mean the
+current one unless their flags name another. Only the runs of its last version count.
+
+Example:
+  karasu jobs show nightly-orders`
+}
+
+// Run describes the job.
+func (c ShowCmd) Run(a *cmdutil.App) error {
+	name, err := c.name()
+	if err != nil {
+		return err
+	}
+	res, err := call(a, daemon.GetJob, &karasuv1.GetJobRequest{Job: name})
+	if err != nil {
+		return err
+	}
+	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails()) })
+}
+
+func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails) {
+	line := func(label, text string) { fmt.Fprintf(w, "%-13s%s\n", label+":", report.Clean(text)) }
+	line("Job", d.GetJob()+", "+report.Counted(d.GetRuns(), "run"))
+	if former := d.GetFormerNames(); len(former) > 0 {
+		line("Logs named", strings.Join(former, ", "))
+	}
+	line("Search", cmp.Or(d.GetSearch(), "none")+withSize("its best size is", d.GetSearchResult()))
+	line("Tuning", cmp.Or(d.GetTuning(), "off")+withSize("the next run gets", d.GetNextRun()))
+	line("Publication", strings.Join(append([]string{cmp.Or(d.GetPublication(), "none")}, d.GetPublicationReasons()...), "; "))
+	for _, workload := range d.GetWorkloads() {
+		printWorkload(w, workload)
+	}
+}
+
+func withSize(clause string, size *karasuv1.Configuration) string {
+	if size == nil {
+		return ""
+	}
+	return "; " + clause + " " + report.Configuration(size)
+}
+
+func printWorkload(w *bytes.Buffer, workload *karasuv1.JobWorkload) {
+	title, labels := "Other workload", workload.GetLabels()
+	if workload.GetCurrent() {
+		title = "Current workload"
+	}
+	fmt.Fprintf(w, "\n%s: %s\n", title, report.Clean(report.JobLabels(labels)+", on "+labels.GetMachineType()))
+	t := report.NewTable(">VERSION", "SINCE", ">RUNS", "COUNTS", "REASON")
+	for _, v := range workload.GetVersions() {
+		counts := "no"
+		if int(v.GetNumber()) == len(workload.GetVersions()) {
+			counts = "yes"
+		}
+		t.Add(report.Number(v.GetNumber()), report.VersionStart(v), report.Number(v.GetRuns()), counts, report.Dash(v.GetReason()))
+	}
+	t.Print(w, "")
+	if n := workload.GetBorrowedRuns(); n > 0 {
+		fmt.Fprintf(w, "%s these labels from a later command.\n", report.Plural(n, "run has taken", "runs have taken"))
+	}
+}

@@ -1,0 +1,91 @@
+package search
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// extendsStudy reports whether the command differs from a study that has ended only in listing a larger size.
+func (c searchRunCmd) extendsStudy(state *karasuv1.SearchState) bool {
+	settings, points := state.GetSettings(), report.MeasuredPoints(state.GetScaling())
+	hasEnded := state.GetNext().GetStop() && len(state.GetClaims()) == 0 && len(points) > 0
+	if !isStudy(settings) || !hasEnded || len(c.asked.GetScaleOuts()) == 0 {
+		return false
+	}
+	listsLargerSize := slices.Max(c.asked.GetScaleOuts()) > points[len(points)-1].GetNodes()
+	return listsLargerSize && slices.Equal(changedFlags(c.asked, settings), []string{"--nodes"})
+}
+
+// extendStudy continues a study with the command's sizes. It keeps its trials, its limits and its reference size.
+func (c searchRunCmd) extendStudy(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, begun *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
+	settings := proto.CloneOf(begun)
+	settings.MachineTypes, _ = dimensions(begun)
+	settings.Configurations, settings.ScaleOuts, settings.ScaleOutsAssumed = nil, c.asked.GetScaleOuts(), false
+	if err := checkCandidates(settings, launcher); err != nil {
+		return nil, cmdutil.Usagef("%w", err)
+	}
+	if err := c.checkAccepted(a, settings, begun); err != nil {
+		return nil, err
+	}
+	if err := trials.CarryOver(a.Ctx, c.logbook, journal); err != nil {
+		return nil, err
+	}
+	return c.replaceSearch(a, settings)
+}
+
+// replaceSearch starts the job's search again with other settings, and keeps its runs.
+func (c searchRunCmd) replaceSearch(a *cmdutil.App, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
+	if _, err := cmdutil.Call(a, cmdutil.Daemon.DeleteSearch, &karasuv1.DeleteSearchRequest{Job: c.Job}); err != nil {
+		return nil, err
+	}
+	// A search without a completed trial has taken its labels back.
+	if err := newjob.LabelEarlierRuns(a, settings); err != nil {
+		return nil, err
+	}
+	started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings, Restarted: c.Restart})
+	return started.GetState(), err
+}
+
+// suggestLargerSizes prints the command that extends a study whose largest candidate is still efficient.
+func (c searchRunCmd) suggestLargerSizes(w *bytes.Buffer, r trials.Result) {
+	scaling := r.State.GetScaling()
+	chosen, points := report.ChosenPoint(scaling), scaling.GetPoints()
+	if chosen == nil || chosen != points[len(points)-1] || len(c.asked.GetConfigurations()) > 0 {
+		return
+	}
+	var sizes []string
+	for _, halves := range []int{3, 4, 6, 8} {
+		size := model.Configuration{MachineType: scaling.GetMachineType(), ScaleOut: (int(chosen.GetNodes())*halves + 1) / 2}
+		if size.Validate() == nil && r.Launcher.Refusal(size) == "" {
+			sizes = append(sizes, strconv.Itoa(size.ScaleOut))
+		}
+	}
+	if len(sizes) > 0 && r.Launcher.SetsNodes {
+		flags := append(withoutFlag(c.flags(), "--nodes"), "--nodes", strings.Join(slices.Compact(sizes), ","))
+		fmt.Fprintf(w, "To see how much further it scales:\n  %s\n", c.commandLine(flags))
+	}
+}
+
+// withoutFlag removes a flag that takes a value.
+func withoutFlag(words []string, name string) (kept []string) {
+	for i, word := range words {
+		isValue := i > 0 && words[i-1] == name
+		if !isValue && word != name && !strings.HasPrefix(word, name+"=") {
+			kept = append(kept, word)
+		}
+	}
+	return kept
+}

@@ -1,0 +1,47 @@
+package trials
+
+import (
+	"context"
+	"slices"
+
+	"github.com/karasu-project/karasu/node/report"
+)
+
+// The daemon checks whether the job still does the work of its older runs. These are outcomes of that.
+const (
+	checkPending = "pending"
+	checkSame    = "same"
+	checkChanged = "changed"
+)
+
+// changedCommand returns a hash of the present command and its scripts if earlier trials ran another, and otherwise "".
+func (r *Runner) changedCommand() string {
+	if r.Changed() == nil {
+		return ""
+	}
+	return r.present().Fingerprint
+}
+
+// followCheck shows how the check stands. Once it has judged the present command, that is the measured one.
+func (r *Runner) followCheck(ctx context.Context) error {
+	check := r.state.GetCheck()
+	hasEnded := check.GetOutcome() != checkPending // until then, each trial states its reason
+	if notice := check.GetNotice(); hasEnded && notice != r.checkNotice && notice != "" {
+		r.checkNotice = notice
+		r.Note("%s", report.Clean(notice))
+	}
+	isDecided := check.GetOutcome() == checkSame || check.GetOutcome() == checkChanged
+	if command := r.changedCommand(); !isDecided || command == "" || command != check.GetCommand() {
+		return nil
+	}
+	r.measured = new(r.present())
+	return r.Logbook.SaveMeasured(ctx, r.measured)
+}
+
+// presentTrials returns a new slice of the trials that ran the present command. How an earlier version failed, or what it
+// printed, says nothing about this one.
+func (r *Runner) presentTrials() []*trial {
+	present := r.present().Fingerprint
+	ranOtherCommand := func(t *trial) bool { return t.Fingerprint != "" && t.Fingerprint != present }
+	return slices.DeleteFunc(slices.Clone(r.trials), ranOtherCommand)
+}

@@ -1,0 +1,167 @@
+package advisor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/internal/doubt"
+	"github.com/karasu-project/karasu/node/internal/jobs"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/internal/versions"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/terminal"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// A search does not rely on older runs that may be of other work. It measures up to two of their sizes again,
+// and package versions decides whether the job has changed.
+
+// maxReplacedTrials bounds the deleted trials that a restarted search keeps for its check.
+const maxReplacedTrials = 100
+
+// beginCheck notes why a new search suspects the job's runs. A job without any needs no check.
+func (t *session) beginCheck(req *karasuv1.StartSearchRequest) error {
+	replaced := req.GetReplacedTrials()
+	if len(replaced) > maxReplacedTrials {
+		return badInput("replaced_trials", fmt.Sprintf("exceed the limit of %d", maxReplacedTrials))
+	}
+	for _, m := range replaced {
+		if _, err := wire.ToRun(m); err != nil {
+			return err
+		}
+	}
+	if family, _ := t.whole.Divide(t.workload); len(family.WithoutEarlierVersions()) == 0 {
+		return nil
+	}
+	lacksInput := func(r model.Run) bool { return r.Trial && r.Workload.InputBytes == 0 && r.Outcome == model.OK }
+	suspicion := versions.NoSuspicion
+	switch {
+	case req.GetRestarted():
+		suspicion = versions.Restart
+	case t.hasUncheckedLabels():
+		suspicion = versions.Labels
+	case t.workload.InputBytes > 0 && slices.ContainsFunc(t.runs, lacksInput):
+		suspicion = versions.Input
+	}
+	t.Check = &karasuv1.StoredCheck{Suspicion: string(suspicion), SinceUnixMillis: t.CreatedUnixMillis, ReplacedTrials: replaced}
+	return nil
+}
+
+// hasUncheckedLabels reports whether some runs have borrowed their labels, and no other run has measured one of their sizes.
+func (t *session) hasUncheckedLabels() bool {
+	borrowed := map[model.Configuration]bool{}
+	for i := range t.runs {
+		if r := &t.runs[i]; r.Outcome == model.OK && t.whole.HasBorrowedLabels(r) {
+			borrowed[r.Configuration] = true
+		}
+	}
+	confirms := func(r model.Run) bool {
+		isOwnTrial := r.Trial && !t.whole.HasBorrowedLabels(&r)
+		return isOwnTrial && r.Outcome == model.OK && borrowed[r.Configuration]
+	}
+	return len(borrowed) > 0 && !slices.ContainsFunc(t.runs, confirms)
+}
+
+// reviewWork brings a search's check up to date, and leaves the older runs behind if the job has changed. It returns
+// the check if that needs a trial, and otherwise nil. A search that has concluded is not reviewed again.
+func (a *Advisor) reviewWork(t *session) *versions.Check {
+	if a.jobs.KeepsRecords() {
+		t.SuspectChangedCommand(a.Now())
+	}
+	if t.Check == nil || t.Result.Stopped || t.CheckOutcome() == versions.Changed {
+		return nil
+	}
+	check := t.workCheck()
+	t.ObserveCheck(check.TrialsOn)
+	switch outcome, evidence := check.Decide(); outcome {
+	case versions.Pending:
+		return &check
+	case versions.Changed:
+		t.beginVersion(evidence)
+	case versions.Undecided:
+		t.leaveUndecided(cmp.Or(evidence, "the repeated sizes gave no runtime to compare"))
+	case versions.Same:
+		t.acceptCommand()
+		t.EndCheck(outcome, "the job takes as long as in its earlier runs, so they still count")
+	default:
+		t.EndCheck(outcome, "")
+	}
+	return nil
+}
+
+func (t *session) checkedSince() time.Time {
+	return time.UnixMilli(int64(t.Check.GetSinceUnixMillis()))
+}
+
+func (t *session) workCheck() versions.Check {
+	check := versions.Check{Suspicion: versions.Suspicion(t.Check.GetSuspicion()), Workload: t.workload, IsStudy: t.goal.IsStudy()}
+	for _, r := range t.runs {
+		switch isOlder := r.Start.Before(t.checkedSince()); {
+		case check.IsStudy && job.IsProduction(r.Origin): // a study does not rely on those
+		case isOlder:
+			check.Older = append(check.Older, r)
+		case r.Trial:
+			check.Trials = append(check.Trials, r)
+		}
+	}
+	check.AreBorrowed = !slices.ContainsFunc(check.Older, func(r model.Run) bool { return !t.whole.HasBorrowedLabels(&r) })
+	for _, m := range t.Check.GetReplacedTrials() {
+		if r, err := wire.ToRun(m); err == nil && isSameWorkload(r.Workload, t.workload) {
+			check.Replaced = append(check.Replaced, r)
+		}
+	}
+	return check
+}
+
+// beginVersion continues the search with only the runs since its check began. Saving the search stores the version.
+func (t *session) beginVersion(evidence string) {
+	version := &jobs.NewVersion{Workload: t.workload, Start: t.checkedSince(), Reason: evidence}
+	isEarlier := func(r model.Run) bool { return r.Start.Before(version.Start) }
+	t.runs, t.older = slices.DeleteFunc(slices.Clone(t.runs), isEarlier), nil
+	t.Reports = slices.DeleteFunc(slices.Clone(t.Reports), isEarlier)
+	t.acceptCommand()
+	t.NewVersion = version
+	t.EndCheck(versions.Changed, report.VersionBegins(len(t.whole.Versions(t.workload))+1, evidence))
+}
+
+// acceptCommand ends the doubt about the checked trials that they ran another command than the older ones.
+func (t *session) acceptCommand() {
+	t.runs, t.Reports = slices.Clone(t.runs), slices.Clone(t.Reports)
+	for _, runs := range [][]model.Run{t.runs, t.Reports} {
+		for i := range runs {
+			if r := &runs[i]; r.Doubt == doubt.ChangedCommand && !r.Start.Before(t.checkedSince()) {
+				r.Doubt, t.Undoubted = "", append(t.Undoubted, r.ID())
+			}
+		}
+	}
+}
+
+func (t *session) leaveUndecided(evidence string) {
+	t.EndCheck(versions.Undecided, fmt.Sprintf("%s, so it is unclear whether the job has changed, and its earlier runs still count; if it has: karasu jobs set %s --new-version",
+		evidence, terminal.ShellWord(t.workload.Job)))
+}
+
+// withCheck returns the evaluation with the trial that a check needs, or nil if there is none to suggest. check may be nil.
+func (t *session) withCheck(ev *evaluation, check *versions.Check) *evaluation {
+	if check == nil || len(ev.repeatClaims) > 0 {
+		return nil
+	}
+	stated, _ := jobs.GoalOf(t.Stated) // it was validated when the search began
+	isOpen := func(c model.Configuration) bool {
+		isCandidate := candidateIndex(ev.problem, c) >= 0 && stated.Listed.Admits(c)
+		return isCandidate && !slices.Contains(ev.withheld, c) && !slices.Contains(ev.claims, c)
+	}
+	size, found := check.Next(ev.incumbentSize(), isOpen)
+	if !found {
+		t.leaveUndecided(check.Suspicion.Cause() + ", but no earlier size can be tried")
+		return nil
+	}
+	reason := fmt.Sprintf("%s, so %s is measured again", check.Suspicion.Cause(), size)
+	t.AwaitCheck(size, check.TrialsOn(size), reason)
+	return ev.repeating(policy.Trial{Next: candidateIndex(ev.problem, size), RunnerUp: -1, Reason: reason})
+}

@@ -1,0 +1,40 @@
+package importer
+
+import (
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/naming"
+	"github.com/karasu-project/karasu/store/private"
+)
+
+// Rules and families know a job by the name that its logs give it. The user's renames and relabellings are applied
+// after them, so that naming the logs again does not undo those.
+
+// afterMoves returns a log's run with the name and the labels that its job has now.
+func (im *Importer) afterMoves(run model.Run, e *model.Execution) model.Run {
+	return im.private.AfterMoves(run, e.Properties[naming.PropertyJob] != "")
+}
+
+// nameInLogs returns the name that a job had before the user renamed it.
+func nameInLogs(db *private.DB, job string) string {
+	if moves := db.JobRecord(job).GetLogMoves(); len(moves) > 0 {
+		return moves[0].GetFromJob()
+	}
+	return job
+}
+
+// presentName reverses [nameInLogs].
+func presentName(db *private.DB, name string) string {
+	return db.AfterMoves(model.Run{Workload: model.Workload{Job: name}}, false).Workload.Job
+}
+
+// ChangeJobs calls change while no log is stored or named.
+func (im *Importer) ChangeJobs(change func() error) error {
+	im.renaming.Lock()
+	defer im.renaming.Unlock()
+	im.families.mu.Lock()
+	defer im.families.mu.Unlock()
+	im.families.byName = nil
+	clear(im.oneMeasure)
+	im.classes.unload()
+	return change()
+}
