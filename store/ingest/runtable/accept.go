@@ -39,6 +39,9 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 			r.Doubt = t.account.Doubt
 		}
 		t.separateRepeat(record, &r)
+		if t.ambiguity != "" {
+			t.opts.OnContradiction(r.Workload.Job, t.ambiguity)
+		}
 		t.noteWeakSeries(p, record, r.Workload.Job)
 		t.markTiming(p, record, place, &r)
 		t.reportDoubts(record, r)

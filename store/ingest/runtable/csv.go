@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +21,9 @@ func (t *Table) openCSV(text io.Reader, head []byte) (rows, error) {
 		return t.openFixed(text, line)
 	}
 	if isWholeFile := len(head) < sniffSize; isWholeFile && t.mayGuess() {
+		if plain, ok := withPlainBorders(string(head)); ok {
+			text, head = strings.NewReader(plain), []byte(plain)
+		}
 		if tabbed, ok := withTabs(string(head)); ok {
 			text, head = strings.NewReader(tabbed), []byte(tabbed)
 		}
@@ -62,12 +64,9 @@ func (t *Table) noteHeaderLine(line int) {
 
 func (c *csvRows) header() []string { return c.in.Header }
 
-// markdownRuler matches the line below the header of a table in Markdown.
-var markdownRuler = regexp.MustCompile(`^[|: -]*(--|-:|:-)[|: -]*$`)
-
 func (c *csvRows) next() ([]string, int, error) {
 	record, line, err := c.in.Read()
-	if line == c.in.HeaderLine+1 && markdownRuler.MatchString(strings.Join(record, "|")) {
+	for isRuler(record) {
 		record, line, err = c.in.Read()
 	}
 	var syntax *csv.ParseError

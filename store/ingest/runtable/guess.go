@@ -21,7 +21,7 @@ const guessedRows = 50_000
 // assumedRate is the unit of a throughput that has none. It does not affect the curve.
 const assumedRate = "units/s"
 
-// Account says how a table was read. Only File and Doubt are set for one that was read by the names of its columns.
+// Account says how a table was read. Only File, Doubt and Checksum are set for one that was read by the names of its columns.
 type Account struct {
 	// Reading is what the user stated, completed by what was guessed.
 	Reading
@@ -40,6 +40,8 @@ type Account struct {
 	// File is the table's name without its folder, and Doubt its [model.GuessedReading].
 	File  string `json:"-"`
 	Doubt string `json:"-"`
+	// Checksum identifies the job's name and the first rows.
+	Checksum uint32 `json:"-"`
 }
 
 // ByNames reports whether the table needed neither a [Reading] nor a guess.
@@ -62,7 +64,7 @@ func (t *Table) identify(p *plan, s *sample) {
 	for _, row := range s.rows[:min(len(s.rows), sampleRows)] {
 		checksum = checksumOf(checksum, row.record)
 	}
-	t.account.File = filepath.Base(t.name())
+	t.account.File, t.account.Checksum = filepath.Base(t.name()), checksum
 	t.account.Doubt = model.GuessedReading(t.account.File, checksum)
 }
 
@@ -157,10 +159,13 @@ func (p *plan) isStated(column string) bool {
 	return slices.Contains(p.mapped, column) || !inFile && p.provides(column)
 }
 
+// hasOpenTime reports whether values may choose the time. Schedulers' exports have their own rules for end times and units.
+func (p *plan) hasOpenTime() bool { return !p.isStated("runtime_s") && p.endAt == absent }
+
+const timeUnits = "ms, s, min, h or a rate such as images/s"
+
 func (t *Table) guessTime(named *plan, header []string, columns []guess.Column) error {
-	// Schedulers' exports have their own rules for end times and units.
-	hasEndTimes := named.endAt != absent
-	if named.isStated("runtime_s") || hasEndTimes {
+	if !named.hasOpenTime() {
 		return nil
 	}
 	name, err := guess.Time(columns)
@@ -173,7 +178,7 @@ func (t *Table) guessTime(named *plan, header []string, columns []guess.Column) 
 				return err
 			}
 		}
-		return askFor("time", undecided.Candidates, header, "ms, s, min, h or a rate such as images/s")
+		return askFor("time", undecided.Candidates, header, timeUnits)
 	}
 	r := &t.opts.Reading
 	r.Time, t.account.Unconfirmed = name, true
@@ -256,6 +261,10 @@ func askFor(role string, candidates, header []string, units string) error {
 		return fmt.Errorf("%w: no column has the name and the values of a %s; the header is %s; name the column with --%[2]s COLUMN=UNIT, where UNIT is %[4]s",
 			ErrHeader, role, headerText(header), units)
 	}
-	return fmt.Errorf("%w: it is unclear which column is the %s; the values fit in %s; choose with a flag such as --%[2]s %[4]s, and append =UNIT (%s) if the name lacks it",
-		ErrHeader, role, quotedNames(candidates), shellQuoted(candidates[0]), units)
+	return fmt.Errorf("%w: %s", ErrHeader, whichColumn(role, candidates, units))
+}
+
+func whichColumn(role string, candidates []string, units string) string {
+	return fmt.Sprintf("it is unclear which column is the %s; the values fit in %s; choose with a flag such as --%[1]s %[3]s, and append =UNIT (%s) if the name lacks it",
+		role, quotedNames(candidates), shellQuoted(candidates[0]), units)
 }

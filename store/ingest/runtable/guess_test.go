@@ -70,6 +70,10 @@ func readGuessing(t testing.TB, text string, o runtable.Options) guessed {
 // bareTables has a space for each line break.
 var bareTables = []struct{ name, rows, want string }{
 	{"ranks", "p,time_sec 1,800 2,410", "j: 1xrank=800 2xrank=410"},
+	{"one layout for each total of threads", "mpi_procs,omp_threads,total_threads,time 1,1,1,1620 1,2,2,820 2,2,4,420 2,4,8,220 4,4,16,120 4,8,32,90",
+		"j: 1xcore=1620 2xcore=820 4xcore=420 8xcore=220 16xcore=120 32xcore=90"},
+	{"seconds that are called s", "ranks,s 1,1 2,0.6", "j: 1xrank=1 2xrank=0.6"},
+	{"cached tasks", "status,cpus,realtime CACHED,1,80s COMPLETED,2,41s COMPLETED,4,22s", "j: 2xcore=41 4xcore=22"},
 	{"constant nodes", "nodes,cpus_per_task,runtime_s 1,1,800 1,2,410", "j: 1xcore=800 2xcore=410"},
 	{"a count per node", "nodes,gpus_per_node,time 2,1,800 2,2,410", "j: 2xgpu=800 4xgpu=410"},
 	{"within and beyond a node", "nodes,gpus_per_node,time 1,2,800 1,4,410 2,4,220", "j: 2xgpu=800 4xgpu=410 8xgpu=220"},
@@ -117,9 +121,11 @@ func TestAnAmbiguousTableNamesOnlyColumnsWhoseValuesFit(t *testing.T) {
 		"client_nodes,data_nodes,time 1,1,80 2,1,50 2,2,30":           `the values fit in "client_nodes", "data_nodes"; choose`,
 		"nodes,SYPD,Dauer 1,2,80 2,4,41":                              `the values fit in "Dauer"; choose`,
 		"Date,Time,nodes 2026-03-02,10:31:07,1 2026-03-02,09:01:00,2": "no column has the name and the values of a time",
-		"1,80 2,41":               "add a line with the names of the columns",
-		"nodes,speedup 1,1 2,1.9": "no column has the name and the values of a time",
-		"cells,time 100,8 200,17": "no column has the name and the values of a size",
+		"1,80 2,41":                       "add a line with the names of the columns",
+		"nodes,speedup 1,1 2,1.9":         "no column has the name and the values of a time",
+		"np,S,E 1,1,1 2,1.9,0.95":         "no column has the name and the values of a time",
+		"np,S,E 1,1,1 2,1.5,0.75 4,2,0.5": "no column has the name and the values of a time",
+		"cells,time 100,8 200,17":         "no column has the name and the values of a size",
 	} {
 		if got := readGuessing(t, lines(rows), runtable.Options{}); !strings.Contains(got.String(), want) {
 			t.Errorf("%s: got %s, want %s", rows, got, want)

@@ -30,8 +30,10 @@ type countColumn struct {
 	unit heading.Unit
 	// perNode is the user's divisor, or 0.
 	perNode int
-	// perNodeAt and threadsAt are the positions of the count per node and the threads per rank.
+	// perNodeAt and threadsAt are the positions of the count per node and the threads.
 	perNodeAt, threadsAt int
+	// threadsAreTotal is set if the threads are those of all ranks, and not of each.
+	threadsAreTotal bool
 	// mappedToNodes is set if the user called the column nodes, and gave no divisor.
 	mappedToNodes bool
 	nodeSize      func(infrastructure, machineType string) NodeSize
@@ -91,13 +93,22 @@ func (p *plan) inferCount(c *countColumn, header, excluded []string) {
 		}
 		c.name, c.unit, c.perNodeAt = model.Clip(header[i]), unit, find(heading.PerNodeOf, unit)
 		if unit == heading.Ranks {
-			c.threadsAt = find(heading.CountOf, heading.Threads)
+			c.useThreads(header, find(heading.CountOf, heading.Threads))
 		}
 		p.at["nodes"], p.counted = i, c
 		p.ignored = slices.DeleteFunc(p.ignored, func(name string) bool { return p.raw[name] == i })
 		p.fallbacks = append(p.fallbacks, slices.DeleteFunc([]int{c.perNodeAt, c.threadsAt}, func(at int) bool { return at == absent })...)
 		return
 	}
+}
+
+func (c *countColumn) useThreads(header []string, at int) {
+	c.threadsAt, c.threadsAreTotal = at, at != absent && heading.IsTotalOfThreads(header[at])
+}
+
+// dividesByThreads reports whether the threads decide how many ranks fill a node.
+func (c *countColumn) dividesByThreads() bool {
+	return c.threadsAt != absent && c.perNode == 0 && c.perNodeAt == absent
 }
 
 // nodes reads the node count of a row, whose workload and machine type r already has.
@@ -120,7 +131,7 @@ func (p *plan) nodes(record []string, r model.Run) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	perNode, err := c.divisor(record, size, p.locale)
+	perNode, err := p.divisor(record, size)
 	if err != nil {
 		return 0, err
 	}
@@ -154,7 +165,8 @@ func (n NodeSize) of(unit heading.Unit) float64 {
 }
 
 // divisor returns the count per node: the user's, the row's or the machine type's.
-func (c *countColumn) divisor(record []string, size NodeSize, locale units.Locale) (float64, error) {
+func (p *plan) divisor(record []string, size NodeSize) (float64, error) {
+	c, locale := p.counted, p.locale
 	switch {
 	case c.perNode > 0:
 		return float64(c.perNode), nil
@@ -169,7 +181,11 @@ func (c *countColumn) divisor(record []string, size NodeSize, locale units.Local
 	if err != nil {
 		return 0, err
 	}
-	return size.Cores / threads, nil
+	if !c.threadsAreTotal {
+		return size.Cores / threads, nil
+	}
+	ranks, err := positive(plainName(p.get(record, "nodes")), c.name, locale)
+	return size.Cores * ranks / threads, err
 }
 
 func positive(s, name string, locale units.Locale) (float64, error) {

@@ -81,7 +81,7 @@ func (p *plan) countShapes(s *sample) map[string]countShape {
 		r.Configuration.MachineType = get("machine_type")
 		node := c.sizeOf(r)
 		total, totalErr := positive(get("nodes"), c.name, p.locale)
-		perNode, err := c.divisor(row.record, node, p.locale)
+		perNode, err := p.divisor(row.record, node)
 		if errors.Join(row.err, totalErr, err) != nil || len(shapes) >= maxPartJobs {
 			continue
 		}
@@ -147,7 +147,7 @@ func (p *plan) configuration(record []string, r model.Run) (size model.Configura
 		return size, err
 	}
 	node := c.sizeOf(r)
-	perNode, err := c.divisor(record, node, p.locale)
+	perNode, err := p.divisor(record, node)
 	if err != nil {
 		return size, err
 	}

@@ -3,9 +3,11 @@ package runtable
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // prepare plans the table from its header and its first rows.
@@ -48,7 +50,11 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		} else {
 			p = t.reviewValues(p, s, in)
 		}
+		t.reviewNames(p, s, in.header())
 		t.noteHardwareSeries(p, s)
+	}
+	if c := p.counted; c != nil && c.dividesByThreads() {
+		t.ignored = slices.DeleteFunc(slices.Clone(t.ignored), func(name string) bool { return p.raw[name] == c.threadsAt })
 	}
 	t.chooseParts(p, s)
 	t.reviewOutcomes(p, s)
@@ -57,9 +63,14 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	return p, s, nil
 }
 
-// readFirstRows reads the sample, with the unused columns that describe outcomes and attempts.
+// readFirstRows reads the sample, with the unused columns that describe outcomes and attempts, or may be the time.
 func readFirstRows(p *plan, in *partitioned) *sample {
 	wantOutcomeCandidates(p, in)
+	for _, name := range p.ignored {
+		if heading.TimerOf(name) >= heading.PlainTime {
+			in.want(p.raw[name])
+		}
+	}
 	if at := p.jobIDAt(); at != absent {
 		in.want(at)
 	}

@@ -192,7 +192,8 @@ func (p *plan) planSize(header []string, opts Options) error {
 		case heading.PerNodeOf(name) == unit:
 			c.perNodeAt, p.fallbacks = at, append(p.fallbacks, at)
 		case unit == heading.Ranks && heading.CountOf(name) == heading.Threads:
-			c.threadsAt, p.fallbacks = at, append(p.fallbacks, at)
+			c.useThreads(header, at)
+			p.fallbacks = append(p.fallbacks, at)
 		}
 	}
 	if c.besideNodes {

@@ -2,7 +2,7 @@ package runtable
 
 import "github.com/karasu-project/karasu/model"
 
-// Reread is a row that release 0.7.0 or an earlier one stored with another runtime or size, and so under another ID.
+// Reread is a row that an earlier release stored with another runtime or size, and so under another ID.
 type Reread struct{ Run, Former model.Run }
 
 // reportReread passes on the former reading of a valid row, with each outcome that it may have had.
@@ -23,7 +23,7 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	}
 }
 
-// formerReading subtracts the start from the end, and takes all cores for vCPUs.
+// formerReading subtracts the start from the end, takes all cores for vCPUs, and takes all threads for those of one rank.
 func (p *plan) formerReading(record []string, r model.Run) (_ model.Run, valid bool) {
 	if p.hasEndBesideElapsedRaw() {
 		seconds, err := p.secondsUntil(value(record, p.endAt), r.Start)
@@ -31,6 +31,11 @@ func (p *plan) formerReading(record []string, r model.Run) (_ model.Run, valid b
 			return r, false
 		}
 		r.RuntimeSeconds = seconds
+	}
+	if p.counted != nil && p.counted.threadsAreTotal && p.counted.dividesByThreads() {
+		ranks, err := p.count(plainName(p.get(record, "nodes")))
+		r.Configuration.ScaleOut *= ranks
+		return r, err == nil
 	}
 	if p.countsPhysicalCores(r) {
 		valid = r.Configuration.ScaleOut%threadsPerCore == 0

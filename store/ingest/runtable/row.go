@@ -199,6 +199,9 @@ func (p *plan) statedOutcome(record []string) (model.Outcome, error) {
 	if strings.EqualFold(s, "resizing") {
 		return 0, &skipError{"the part of a job before it was resized", resized}
 	}
+	if strings.EqualFold(s, "cached") { // Nextflow copies such a row from the trace of the run that it resumes
+		return 0, &skipError{reason: "a cached task, which did not run again; import the trace of the run that computed it"}
+	}
 	o, err := parseOutcome(s, p.units["outcome"])
 	if err != nil {
 		return 0, field("outcome", err)

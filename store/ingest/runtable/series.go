@@ -119,6 +119,9 @@ func (t *Table) guessSeries(p *plan, s *sample, in *partitioned) {
 			candidates = append(candidates, columnOf(header, rows.records, at))
 		}
 	}
+	if unit := t.opts.Reading.unit(); unit == heading.Threads || unit == heading.Cores {
+		candidates = slices.DeleteFunc(candidates, func(c guess.Column) bool { return c.IsFactorOfSize(rows.runs) })
+	}
 	split := guess.SeriesOf(rows.runs, candidates)
 	series = append(series, split.Columns...)
 	if split.After >= guess.ClearRatio && !p.provides("input_bytes") {

@@ -23,7 +23,7 @@ func withTabs(text string) (_ string, ok bool) {
 		}
 		isHeader := len(words) == width && hasNoNumber(words)
 		switch {
-		case len(words) == 0, isComment(line) && !isHeader:
+		case len(words) == 0, isRuler(words), isComment(line) && !isHeader:
 			lines[i] = ""
 			continue
 		case strings.ContainsAny(line, ",;\t|\""), len(words) == 1, width > 0 && len(words) != width:

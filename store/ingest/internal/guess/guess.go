@@ -95,6 +95,22 @@ func (n numbers) combine(other numbers, operation func(a, b float64) float64) nu
 	return out
 }
 
+// isFactorOf reports whether each total has one value, which divides it.
+func (n numbers) isFactorOf(totals numbers) bool {
+	factors := map[float64]float64{}
+	for i, factor := range n {
+		if factor == 0 || totals[i] == 0 {
+			continue
+		}
+		earlier, seen := factors[totals[i]]
+		if seen && earlier != factor || math.Mod(totals[i], factor) != 0 {
+			return false
+		}
+		factors[totals[i]] = factor
+	}
+	return len(factors) > 0
+}
+
 func quotient(a, b float64) float64 { return a / b }
 
 func product(a, b float64) float64 { return a * b }

@@ -133,6 +133,20 @@ func (c Column) followsFromRun() bool {
 	return isCounter || isResult && c.Times() != nil
 }
 
+// IsFactorOfSize reports whether a column counts the ranks or the threads that make up a size in cores, with one
+// layout for each size. Such runs are one curve.
+func (c Column) IsFactorOfSize(runs []Run) bool {
+	count, isCount := heading.SizeOf(c.Name)
+	if !isCount || count.Unit != heading.Ranks && count.Unit != heading.Threads {
+		return false
+	}
+	sizes := make(numbers, len(runs))
+	for i, r := range runs {
+		sizes[i] = float64(r.Size)
+	}
+	return c.counts().isFactorOf(sizes)
+}
+
 func (c Column) namesSeries() bool {
 	kind := heading.KindOf(c.Name)
 	isWeak := func(cell string) bool { return strings.EqualFold(cell, string(heading.WeakScaling)) }

@@ -99,6 +99,9 @@ func SizeOf(columns []Column, times []float64) (Size, error) {
 		return Size{}, &UndecidedError{rivals}
 	}
 	for _, other := range counts {
+		if other.totalsThreadsOf(size) {
+			return other, nil
+		}
 		if other.offsets(size) {
 			return Size{Columns: slices.Concat(size.Columns, other.Columns), Unit: other.Unit, values: size.values.combine(other.values, product)}, nil
 		}
@@ -171,6 +174,14 @@ func (s Size) offsets(outer Size) bool {
 		return false
 	}
 	return s.values.varies() && !s.values.combine(outer.values, product).varies()
+}
+
+// totalsThreadsOf reports whether a study varies both the ranks and their threads, with one layout for each total.
+func (s Size) totalsThreadsOf(ranks Size) bool {
+	if ranks.Unit != heading.Ranks || !heading.IsTotalOfThreads(s.Columns[0]) {
+		return false
+	}
+	return s.values.combine(ranks.values, quotient).varies() && ranks.values.isFactorOf(s.values)
 }
 
 // refines reports whether a count continues a coarser one downwards, as 8, 16, 32 and 64 cores do on 1, 1, 1 and 2 nodes.

@@ -34,7 +34,7 @@ func Time(columns []Column) (string, error) {
 		if IsMinimum(c.Name, columns) {
 			fit = min(fit, heading.ExtremeTime)
 		}
-		if fit == heading.NoTime || c.isTimeOfDay(columns) {
+		if fit == heading.NoTime || c.isTimeOfDay(columns) || c.isSpeedup(columns) {
 			continue
 		}
 		if values := c.Times(); values != nil {
@@ -61,6 +61,10 @@ func Time(columns []Column) (string, error) {
 		}
 	}
 	if len(rivals) > 1 {
+		// The first is the example in the question. Beside another time, a duration often includes the wait in a queue.
+		if strings.HasPrefix(heading.Spaced(rivals[0]), "duration") {
+			rivals[0], rivals[1] = rivals[1], rivals[0]
+		}
 		return "", &UndecidedError{rivals}
 	}
 	return best.name, nil
@@ -134,6 +138,21 @@ func (c Column) isTimeOfDay(columns []Column) bool {
 	return c.mostlyMatches(clockTime) && (hasDates || slices.IsSorted(c.Times()))
 }
 
+// isSpeedup reports whether a column that is only called "S" rises with the size, as seconds would not.
+func (c Column) isSpeedup(columns []Column) bool {
+	if heading.Spaced(c.Name) != "s" {
+		return false
+	}
+	size, err := SizeOf(columns, nil)
+	return err == nil && exponent(size.values, c.Times()) >= -fallingExponent
+}
+
+// isEfficiency reports whether a column is only called "E", and has the reference value of 1 or 100%.
+func (c Column) isEfficiency() bool {
+	values := c.Times()
+	return heading.Spaced(c.Name) == "e" && (slices.Contains(values, 1) || slices.Contains(values, 100))
+}
+
 func (c Column) mostlyMatches(pattern *regexp.Regexp) bool {
 	matchLength := func(cell string) float64 { return float64(len(pattern.FindString(cell))) }
 	return c.parse(matchLength) != nil
@@ -147,7 +166,7 @@ func fallingColumns(columns []Column) (names []string) {
 	}
 	columns = columns[:min(len(columns), maxTrendColumns)]
 	for _, c := range columns {
-		if heading.KindOf(c.Name) == heading.Unknown && size.Shortens(c.Times(), columns) {
+		if heading.KindOf(c.Name) == heading.Unknown && !c.isEfficiency() && size.Shortens(c.Times(), columns) {
 			names = append(names, c.Name)
 		}
 	}

@@ -64,6 +64,12 @@ func SizeOf(name string) (count Count, ok bool) {
 	return count, count.Unit != "" && !isOtherQuantity
 }
 
+// IsTotalOfThreads reports whether a column counts the threads of all ranks together.
+func IsTotalOfThreads(name string) bool {
+	count, isCount := SizeOf(name)
+	return isCount && count.Unit == Threads && count.Per == ""
+}
+
 // unitAmong returns the smallest unit that some words name, and the words that name none.
 func unitAmong(w []string) (unit Unit, others []string) {
 	others = slices.Clone(w)

@@ -21,6 +21,9 @@ func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Con
 		if model.IsGuessedReading(run.Doubt) {
 			source = run.Doubt
 		}
+		if table.WasInQuestion(run) {
+			source = table.Doubt
+		}
 		sources[source] = append(sources[source], run)
 	}
 	identical, sameSize, sameTime := indexBy(rows, contentID), indexBy(rows, sizeAndResult), indexBy(rows, result)

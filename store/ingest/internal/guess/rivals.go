@@ -1,0 +1,53 @@
+package guess
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
+)
+
+// RivalTimes returns the columns among which the user must choose, or nil if [Time] gives the same curve as used.
+func RivalTimes(used Column, columns []Column) []string {
+	name, err := Time(columns)
+	if err != nil {
+		return rivalsOf(used, err)
+	}
+	at := slices.IndexFunc(columns, func(c Column) bool { return c.Name == name })
+	best := timer{fit: heading.TimerOf(name), values: columns[at].Times()}
+	times := used.Times()
+	// A rate that contradicts the times is a sign of unequal work, which has its own check.
+	if times == nil || best.isRate() || best.isEquivalent(timer{values: times}) {
+		return nil
+	}
+	return []string{name, used.Name}
+}
+
+// RivalSizes returns the columns among which [SizeOf] cannot decide, together with used, or else nil.
+func RivalSizes(used Column, columns []Column) []string {
+	_, err := SizeOf(columns, nil)
+	return rivalsOf(used, err)
+}
+
+func rivalsOf(used Column, err error) []string {
+	undecided, is := errors.AsType[*UndecidedError](err)
+	if !is || len(undecided.Candidates) < 2 {
+		return nil
+	}
+	if slices.Contains(undecided.Candidates, used.Name) {
+		return undecided.Candidates
+	}
+	return append(undecided.Candidates, used.Name)
+}
+
+// MayBeTotal reports whether threads are a fixed multiple of the ranks, and their name leaves open what they count.
+func MayBeTotal(threads, ranks Column) bool {
+	isStated := heading.IsTotalOfThreads(threads.Name) || strings.Contains(heading.Spaced(threads.Name), " per ")
+	ofThreads, ofRanks := threads.counts(), ranks.counts()
+	if isStated || !ofThreads.varies() || !ofRanks.varies() {
+		return false
+	}
+	perRank := ofThreads.combine(ofRanks, quotient).levels()
+	return len(perRank) == 1 && perRank[0] >= 1
+}
