@@ -46,12 +46,13 @@ func appliedIn(stages []model.Stage) applied {
 		}
 	}
 	var pending []int
-	parents := make(map[int][]int, len(stages))
+	parents, loaders := make(map[int][]int, len(stages)), map[int]bool{}
 	for _, s := range stages {
+		loaders[s.ID] = loadsCheckpoint(s)
 		parents[s.ID] = s.Parents
 		// The advice skips every write before a checkpoint, which unnamed code does not show.
 		assumedSkipped := wrote(s) && s.ID < lastUnnamed
-		if completed[stepOf(s)] || assumedSkipped || onlyReadsCheckpoints(s) {
+		if completed[stepOf(s)] || assumedSkipped || loaders[s.ID] || onlyReadsCheckpoints(s, loaders) {
 			pending = append(pending, s.ID)
 		}
 	}
@@ -96,11 +97,19 @@ func checkpointAt(location string) string {
 
 func wrote(s model.Stage) bool { return s.Outcome == model.OK && s.OutputBytes > 0 }
 
-// onlyReadsCheckpoints reports a shuffle of checkpoints and nothing else. Persisting it would
-// copy them.
-func onlyReadsCheckpoints(s model.Stage) bool {
-	readsOther := slices.ContainsFunc(s.Reads, func(location string) bool { return checkpointAt(location) == "" })
-	return s.ShuffleWriteBytes > 0 && len(s.Parents) == 0 && len(s.Reads) > 0 && !readsOther
+// loadsCheckpoint reports the stage in which a step fills Spark's cache from its own checkpoint.
+func loadsCheckpoint(s model.Stage) bool {
+	name, named := strings.CutPrefix(s.Name, stepPrefix)
+	return named && len(s.Reads) == 1 && strings.HasSuffix(s.Reads[0], "/"+name)
+}
+
+// onlyReadsCheckpoints reports a shuffle of checkpoints and nothing else, from their files or from the
+// caches that loaders filled. Persisting it would copy them.
+func onlyReadsCheckpoints(s model.Stage, loaders map[int]bool) bool {
+	readsOtherFiles := slices.ContainsFunc(s.Reads, func(location string) bool { return checkpointAt(location) == "" })
+	readsOtherCache := slices.ContainsFunc(s.CacheFillers, func(id int) bool { return id != s.ID && !loaders[id] })
+	readsAny := len(s.Reads) > 0 || slices.ContainsFunc(s.CacheFillers, func(id int) bool { return loaders[id] })
+	return s.ShuffleWriteBytes > 0 && len(s.Parents) == 0 && readsAny && !readsOtherFiles && !readsOtherCache
 }
 
 // upgradeAdvice extends a verdict where the job's code may skip a write whose result is gone.

@@ -114,7 +114,7 @@ func newGenerator(language, directory, job string) *generator {
 	name = fmt.Sprintf("%.40s_%x", cmp.Or(name, "job"), hash[:3])
 	g := &generator{data: snippetData{Job: name, Directory: strings.TrimSuffix(cmp.Or(directory, defaultDirectory), "/") + "/" + name}}
 	if language != "" {
-		g.templates, g.err = texttemplate.ParseFS(templateFiles, "templates/common.tmpl", "templates/"+language+".tmpl")
+		g.templates, g.err = texttemplate.ParseFS(templateFiles, "templates/common.tmpl", "templates/"+language+"*.tmpl")
 	}
 	return g
 }

@@ -44,6 +44,11 @@ func TestAdviceOnSpark(t *testing.T) {
 			t.Errorf("%s: %s", job, again.GetVerdict())
 		}
 	}
+	// The cache that a retry fills from a checkpoint needs no checkpoint of its own.
+	retry := adviseLog(t, dir, "loop-retry")
+	if len(retry.GetCuts()) > 0 || !strings.HasPrefix(retry.GetVerdict(), "the job already has checkpoint code") {
+		t.Errorf("after a retry: %s, with the cuts %v", retry.GetVerdict(), retry.GetCuts())
+	}
 }
 
 // adviseLog returns the advice for the only log in a folder of events.

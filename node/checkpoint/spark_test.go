@@ -15,7 +15,8 @@ import (
 // TestCodeOnSpark pastes the generated code into the jobs in testdata, and runs each twice on a
 // real Spark. The first process is killed during a write. The second checks the retry, changed
 // input and code, a rerun, the next day's run, the release of shuffle files and the cleanup.
-// The Python job also imports the module, which must reuse what the code of release 0.9.0 wrote.
+// The Python job also imports the module, which must reuse the steps of release 0.9.0 that are safe,
+// and runs a short form of [TestLawOnSpark].
 // KARASU_DELTA_JARS, a class path with Delta Lake, adds a Delta table.
 func TestCodeOnSpark(t *testing.T) {
 	needSpark(t)
@@ -23,7 +24,8 @@ func TestCodeOnSpark(t *testing.T) {
 		t.Run(tt.file, func(t *testing.T) {
 			dir := t.TempDir()
 			pasteCode(t, dir, tt.file)
-			link(t, "../../scripts/python/karasu", filepath.Join(dir, "karasu"))
+			link(t, "../../scripts/checkpoint/law.py", filepath.Join(dir, "law.py"))
+			link(t, "testdata/trusted.py.txt", filepath.Join(dir, "trusted.py"))
 			link(t, "testdata/checkpoints-0.9.0.txt", filepath.Join(dir, "released.py"))
 			run := func(mode string) string {
 				out, err := runSpark(t, dir, mode, tt.program, tt.flag, tt.file)
@@ -46,13 +48,18 @@ func TestCodeOnSpark(t *testing.T) {
 	}
 }
 
-func link(t *testing.T, target, name string) {
+func absolute(t *testing.T, path string) string {
 	t.Helper()
-	target, err := filepath.Abs(target)
+	path, err := filepath.Abs(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(target, name); err != nil {
+	return path
+}
+
+func link(t *testing.T, target, name string) {
+	t.Helper()
+	if err := os.Symlink(absolute(t, target), name); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -73,10 +80,15 @@ func runSpark(t *testing.T, dir, mode, program string, args ...string) (string, 
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(bin, program),
-		"--master", "local[1]", "--driver-java-options", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
+		"--master", "local[1]", "--driver-java-options", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m -XX:ReservedCodeCacheSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote",
 		"--conf", "spark.ui.enabled=false", "--conf", "spark.driver.bindAddress=127.0.0.1", "--conf", "spark.driver.host=127.0.0.1",
 		"--conf", "spark.local.dir="+filepath.Join(dir, mode),
 		"--conf", "spark.sql.catalogImplementation=in-memory", "--conf", "spark.sql.shuffle.partitions=2",
+		// For tiny data, compiling queries and loading classes for each session take most of the time.
+		"--conf", "spark.sql.codegen.wholeStage=false", "--conf", "spark.sql.artifact.isolation.enabled=false",
+		"--conf", "spark.sql.codegen.cache.maxEntries=2000", "--conf", "spark.buffer.pageSize=1m",
+		"--conf", "spark.python.sql.dataFrameDebugging.enabled=false", "--conf", "spark.broadcast.blockSize=64k",
+		"--conf", "spark.sql.codegen.factoryMode=NO_CODEGEN", "--conf", "spark.sql.ui.explainMode=simple",
 		// The worst case: partial output is visible, and Spark writes no marker.
 		"--conf", "spark.hadoop.mapreduce.fileoutputcommitter.algorithm.version=2",
 		"--conf", "spark.hadoop.mapreduce.fileoutputcommitter.marksuccessfuljobs=false")
@@ -87,6 +99,7 @@ func runSpark(t *testing.T, dir, mode, program string, args ...string) (string, 
 			"--conf", "spark.sql.catalog.spark_catalog=org.apache.spark.sql.delta.catalog.DeltaCatalog")
 	}
 	cmd.Dir, cmd.Env, cmd.WaitDelay = dir, append(os.Environ(), "MODE="+mode, path, "SPARK_LOCAL_IP=127.0.0.1"), time.Second
+	cmd.Env = append(cmd.Env, "PYTHONPATH="+absolute(t, "../../scripts/python"))
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

@@ -28,7 +28,7 @@ func TestTuningOnSpark(t *testing.T) {
 	t.Setenv("SPARK_LOCAL_IP", "127.0.0.1")
 	t.Setenv("SPARK_SCALA_VERSION", "2.13")
 	dir, logs, o := t.TempDir(), t.TempDir(), newHome(t, "acme")
-	const jvm = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+	const jvm = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=512m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
 	unsized := "spark.ui.enabled false\nspark.scheduler.minRegisteredResourcesRatio 1\nspark.scheduler.maxRegisteredResourcesWaitingTime 5m\n" +
 		"spark.executor.extraJavaOptions " + jvm + "\nspark.eventLog.enabled true\nspark.eventLog.dir " + logs
 	for name, text := range map[string]string{

@@ -4,16 +4,21 @@
 job, so the file imports only the standard library and must work inside a function.
 """
 
+import contextlib
 import gc
 import hashlib
+import inspect
+import io
+import pickle
 import re
 import sys
+import sysconfig
 import time
 import uuid
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Iterable, Iterator
 
     import pyspark.sql as _sql
 
@@ -34,7 +39,8 @@ class Checkpoints:
         self.root = f"{directory}/run-{folder}"
         self._spark = spark
         self._context: Any = spark.sparkContext
-        self._path = self._context._jvm.org.apache.hadoop.fs.Path
+        self._cache = _Cache(spark)
+        self._path = self._cache.java("org.apache.hadoop.fs.Path")
         self._fs = self._file_system(self.root)
         self._prefixes: dict[str, str] = {}  # of the marker files, by step
         on_local_disk = directory.startswith("/") and self._fs.getUri().getScheme() == "file"
@@ -42,9 +48,26 @@ class Checkpoints:
             raise ValueError(f"{directory} is on a local disk; use shared storage")
 
     def frame(self, name: str, df: "_sql.DataFrame") -> "_sql.DataFrame":
-        """Return the rows of df from a checkpoint, which is written unless it can be reused."""
-        path = self.once(name, df.write.parquet, df, unchecked=())
-        return self._spark.read.schema(df.schema).parquet(path)
+        """Do what df.cache() does, and fill the cache from a checkpoint that a retry can reuse.
+
+        If df cannot have a checkpoint, it is only cached, and the reason is logged.
+        """
+        path = self._begin(name)
+        fingerprint = self._fingerprint(name, df, unchecked=())
+        obstacle = self._cache.obstacle(fingerprint)
+        if not obstacle:
+            try:
+                was_loaded = self._cache.is_loaded(df)
+                self._run(name, lambda _: self._write_frame(df, path), fingerprint, path)
+                if was_loaded:  # the job may already have used these rows
+                    return df.cache()
+                with self._call_site(name):
+                    self._cache.load(df, path, self._partition_count(path))
+                return self._cache.with_bounded_plan(df)
+            except Exception as error:  # an error of the query itself recurs in the next action
+                obstacle = _summary(error)
+        self._log(f"caching {name} without a checkpoint: {obstacle}")
+        return df.cache()
 
     def output(
         self,
@@ -54,7 +77,7 @@ class Checkpoints:
         df: "_sql.DataFrame | None" = None,
     ) -> None:
         """Call write, unless an earlier attempt wrote df to the path or table and it is intact."""
-        calls = sum(step.split(".")[0] == name for step in self._prefixes)
+        calls = [step.split(".")[0] for step in self._prefixes].count(name)
         step = f"{name}.{calls + 1}" if calls else name  # in a loop, each call has its own marker
         self.once(step, lambda _: write(), df, destination=destination)
 
@@ -71,33 +94,11 @@ class Checkpoints:
         unchecked names what the result depends on besides df. Such a step is reused only with
         spark.karasu.trustRunKey=true.
         """
-        if name in self._prefixes:
-            raise ValueError(
-                f"checkpoint {name} is used twice; in a loop, add the iteration to its name"
-            )
-        path = f"{self.root}/{name}"
-        destination = destination or path
-        fingerprint = _Fingerprint(self._spark, df, unchecked)
-        if fingerprint.unchecked:  # it may depend on any earlier checkpoint
-            fingerprint.inputs += self._prefixes.values()
-        self._prefixes[name] = fingerprint.prefix()
-        before = self._files(destination)
-        reuse, why = self._decide(path, fingerprint, destination, before)
-        self._log(f"{'reusing' if reuse else 'computing'} {name}: {why}")
-        if reuse:
-            return path
-        self._remove(path, path)
-        site = self._context.getLocalProperty("callSite.short")
-        self._context.setLocalProperty("callSite.short", f"karasu step {name}")  # for the event log
-        try:
-            write(path)
-        finally:
-            self._context.setLocalProperty("callSite.short", site)
-        after = self._files(destination)
-        if after and after != before:
-            self._fs.createNewFile(self._path(path, fingerprint.marker(after)))
-        else:
-            self._log(f"found no new file in {destination}, so a retry will repeat {name}")
+        path = self._begin(name)
+        owner = getattr(write, "__self__", None)  # as in rdd.saveAsPickleFile
+        writes_rdd = df is None and hasattr(owner, "saveAsPickleFile")
+        fingerprint = self._fingerprint(name, owner if writes_rdd else df, unchecked)
+        self._run(name, write, fingerprint, destination or path)
         return path
 
     def release(self) -> None:
@@ -109,12 +110,74 @@ class Checkpoints:
 
     def delete(self) -> None:
         """Delete the run's checkpoints. Call this after the job's last action has succeeded."""
+        self._cache.forget(self.root)
         self._remove(self.root, self.root + "/*")
+
+    def _begin(self, name: str) -> str:
+        """Return the path of a new step."""
+        if name in self._prefixes:
+            raise ValueError(
+                f"checkpoint {name} is used twice; in a loop, add the iteration to its name"
+            )
+        path = f"{self.root}/{name}"
+        self._cache.forget(path)  # a notebook makes several attempts in one application
+        return path
+
+    def _fingerprint(self, name: str, data: Any, unchecked: "Iterable[str]") -> "_Fingerprint":
+        fingerprint = _Fingerprint(self._cache, data, unchecked)
+        if fingerprint.unchecked:  # it may depend on any earlier checkpoint
+            fingerprint.inputs += self._prefixes.values()
+        self._prefixes[name] = fingerprint.prefix()
+        return fingerprint
+
+    def _run(
+        self,
+        name: str,
+        write: "Callable[[str], object]",
+        fingerprint: "_Fingerprint",
+        destination: str,
+    ) -> None:
+        """Call write and mark its result as complete, unless the step can be reused."""
+        path = f"{self.root}/{name}"
+        before = self._files(destination)
+        reuse, why = self._decide(path, fingerprint, destination, before)
+        self._log(f"{'reusing' if reuse else 'computing'} {name}: {why}")
+        if reuse:
+            return
+        self._remove(path, path)
+        with self._call_site(name):
+            write(path)
+        after = self._files(destination)
+        if after and after != before:
+            self._fs.createNewFile(self._path(path, fingerprint.marker(after)))
+        else:
+            self._log(f"found no new file in {destination}, so a retry will repeat {name}")
+
+    @contextlib.contextmanager
+    def _call_site(self, name: str) -> "Iterator[None]":
+        """Name a step's stages in the event log."""
+        site = self._context.getLocalProperty("callSite.short")
+        self._context.setLocalProperty("callSite.short", f"karasu step {name}")
+        try:
+            yield
+        finally:
+            self._context.setLocalProperty("callSite.short", site)
+
+    def _write_frame(self, df: Any, path: str) -> None:
+        count = self._cache.save(df, path)
+        # Empty partitions leave no file.
+        self._fs.createNewFile(self._path(path, f"_partitions-{count}"))
+
+    def _partition_count(self, path: str) -> int:
+        found = self._fs.globStatus(self._path(path, "_partitions-*"))
+        return int(found[0].getPath().getName().split("-")[1])
 
     def _decide(
         self, path: str, fingerprint: "_Fingerprint", destination: str, files: "list[str]"
     ) -> "tuple[bool, str]":
         """Return whether a step can be reused, and why."""
+        if fingerprint.failure:
+            return False, fingerprint.failure
         unchecked = ", ".join(sorted(fingerprint.unchecked))
         trusted = str(self._spark.conf.get("spark.karasu.trustRunKey", "")).lower() == "true"
         if unchecked and not trusted:
@@ -166,6 +229,174 @@ class Checkpoints:
         print("karasu:", message, file=sys.stderr)
 
 
+class _Cache:
+    """Makes Spark's cache answer the plan of a frame with the rows of a checkpoint.
+
+    The frame keeps its plan, so its columns and aliases resolve as before.
+    """
+
+    # The versions on which this use of Spark's internals is tested.
+    VERSIONS = r"(3\.5|4\.[0-3])\."
+    LABEL = "karasu checkpoint "
+    # With other values, Parquet rounds timestamps, and shifts or rejects ancient dates.
+    LOSSLESS = (
+        ("spark.sql.parquet.outputTimestampType", "TIMESTAMP_MICROS"),
+        ("spark.sql.parquet.datetimeRebaseModeInWrite", "CORRECTED"),
+    )
+    # A plan is cut if it has this many operators after this many checkpoints.
+    MAX_OPERATORS = 500
+    LOOP_FRAMES = 5
+
+    def __init__(self, spark: Any) -> None:
+        self.session = spark._jsparkSession
+        self.gateway = spark.sparkContext._gateway
+        self.jvm = spark.sparkContext._jvm
+        self.version: str = spark.version
+        self.is_supported = bool(re.match(self.VERSIONS, self.version))
+        self.served: list[Any] = []  # the entries of Spark's cache that read a checkpoint
+        self.frames = 0
+
+    def obstacle(self, fingerprint: "_Fingerprint") -> str:
+        """Return why a frame cannot have a checkpoint, or an empty string."""
+        if not self.is_supported:
+            return f"Spark {self.version} is not supported"
+        if any(name.endswith(".CollectMetrics") for name in fingerprint.kinds):
+            return "a retry would not compute its observed metrics"
+        return fingerprint.failure
+
+    def is_loaded(self, df: Any) -> bool:
+        entry = self.lookup(df)
+        return bool(entry.isDefined() and self.builder(entry.get()).isCachedColumnBuffersLoaded())
+
+    def save(self, df: Any, path: str) -> int:
+        """Write the partitions of df, and return their number."""
+        df.cache()  # Spark partitions a cached query differently from a written one
+        session = df._jdf.sparkSession().cloneSession()
+        for key, value in self.LOSSLESS:
+            session.conf().set(key, value)
+        rows = df._jdf.ofRows(session, df._jdf.queryExecution().analyzed())
+        rows.toDF(self.stored_schema(df).fieldNames()).write().parquet(path)
+        return int(self.builder(self.lookup(df).get()).cachedColumnBuffers().getNumPartitions())
+
+    def load(self, df: Any, path: str, partitions: int) -> None:
+        """Cache df with the rows at path. After an error, its cache computes them as usual."""
+        if self.lookup(df).isEmpty():
+            df.cache()
+        entry = self.lookup(df).get()
+        computed = entry.cachedRepresentation()
+        level = computed.cacheBuilder().storageLevel()
+        reader = df._jdf.sparkSession().read().schema(self.stored_schema(df))
+        reader.option("ignoreCorruptFiles", False).option("ignoreMissingFiles", False)
+        query = reader.parquet(path).queryExecution()
+        relations = self.companion("org.apache.spark.sql.execution.columnar.InMemoryRelation")
+        stored = relations.apply(level, query, self.java("scala.Some")(self.LABEL + path))
+        self.restore_partitions(stored.cachedPlan(), partitions)
+
+        representation = _field(entry, "cachedRepresentation")
+        representation.set(entry, stored)
+        try:
+            computed.cacheBuilder().clearCache(False)
+            df.count()  # Spark replans an unfilled cache when its source is unpersisted
+        except Exception:
+            representation.set(entry, computed)
+            raise
+        self.served.append(entry)
+        self.frames += 1
+
+    def restore_partitions(self, plan: Any, count: int) -> None:
+        """Make task N of a scan read what task N wrote. Spark would pack the files by size."""
+        scan = plan.collectLeaves().head().inputRDD()
+        splits: dict[int, list[tuple[int, int, Any]]] = {}
+        for partition in _items(scan.filePartitions()):
+            for split in partition.files():
+                name = split.toPath().getName()
+                numbers = re.match(r"part-(\d+)-.*c(\d+)\.", name)
+                if not numbers:
+                    raise ValueError(f"the name {name} does not reveal the file's partition")
+                place = int(numbers[2]), split.start(), split
+                splits.setdefault(int(numbers[1]), []).append(place)
+        last = sorted(splits)[-1]
+        if last > 0 and last >= count:  # task 0 writes a file even for a frame without partitions
+            raise ValueError("the write changed the partitions")
+
+        file_class = self.java("org.apache.spark.sql.execution.datasources.PartitionedFile")
+        partition_class = self.java("org.apache.spark.sql.execution.datasources.FilePartition")
+        partitions = []
+        for task in range(count):
+            ordered = sorted(splits.get(task, []))
+            files = self.gateway.new_array(file_class, len(ordered))
+            for i, (_, _, split) in enumerate(ordered):
+                files[i] = split
+            partitions.append(partition_class(task, files))
+        _field(scan, "filePartitions").set(scan, self.vector(partitions))
+        claims_layout = not plan.outputPartitioning().toString().startswith("Unknown")
+        if claims_layout or scan.getNumPartitions() != count:
+            raise ValueError("Spark does not read the partitions as they were written")
+
+    def with_bounded_plan(self, df: Any) -> Any:
+        """Return df, or only its cache if a loop has made the plan too large to extend."""
+        plan = df._jdf.queryExecution().analyzed()
+        if self.frames < self.LOOP_FRAMES or plan.apply(self.MAX_OPERATORS) is None:
+            return df
+        leaf = self.served[-1].cachedRepresentation().withOutput(plan.output())
+        return type(df)(df._jdf.ofRows(df._jdf.sparkSession(), leaf), df.sparkSession)
+
+    def plan_after_checkpoints(self, df: Any) -> Any:
+        """Return the plan of df with checkpoints as leaves. Other caches keep their sources."""
+        query = df._jdf.queryExecution()
+        if not self.served:
+            return query.analyzed().clone()
+        entries = self.entries()
+        self.served = [entry for entry in self.served if entries.contains(entry)]
+        manager = self.java("org.apache.spark.sql.execution.CacheManager")()
+        _field(manager, "cachedData").set(manager, self.vector(self.served))
+        default = "useCachedData$default$2"  # only recent versions have this parameter
+        arguments = [getattr(manager, default)()] if default in dir(manager) else []
+        return manager.useCachedData(query.normalized(), *arguments).clone()
+
+    def forget(self, path: str) -> None:
+        """Unpersist the frames that read checkpoints at or below path."""
+        try:
+            entries = _items(self.entries())
+        except Exception:  # on such a build of Spark, no fingerprint succeeds, so nothing is loaded
+            return
+        for entry in entries if self.is_supported else []:
+            label = self.builder(entry).tableName()
+            if label.isDefined() and f"{label.get()}/".startswith(f"{self.LABEL}{path}/"):
+                self.manager().uncacheQuery(self.session, entry.plan(), False, False)
+
+    def stored_schema(self, df: Any) -> Any:
+        """Name the columns by position, because Parquet needs unique names."""
+        schema = self.java("org.apache.spark.sql.types.StructType")()
+        for i, column in enumerate(df._jdf.schema().fields()):
+            schema = schema.add(f"c{i}", column.dataType())
+        return schema
+
+    def manager(self) -> Any:
+        return self.session.sharedState().cacheManager()
+
+    def entries(self) -> Any:
+        manager = self.manager()
+        return _field(manager, "cachedData").get(manager)
+
+    def lookup(self, df: Any) -> Any:
+        return self.manager().lookupCachedData(df._jdf)
+
+    def vector(self, values: "list[Any]") -> Any:
+        return self.java("org.apache.spark.api.python.PythonUtils").toSeq(values).toVector()
+
+    def java(self, name: str) -> Any:
+        """Look up a class at once. Py4J would search the class path for each of its packages."""
+        return getattr(self.jvm, name)
+
+    def companion(self, name: str) -> Any:
+        return getattr(self.java(name + "$"), "MODULE$")
+
+    @staticmethod
+    def builder(entry: Any) -> Any:
+        return entry.cachedRepresentation().cacheBuilder()
+
+
 class _Fingerprint:
     """What a step's result depends on. Any change to the hashed lists invalidates checkpoints."""
 
@@ -178,101 +409,351 @@ class _Fingerprint:
         r"^(?!org\.apache\.spark\.sql\.)|UD[AT]?F|Python|Pandas|Arrow|Aggregator|ToObject|Typed"
         r"|Groups|CoGroup|Script|Reflect|ApplyFunction"
     )
-    # Identifiers that differ between two applications with the same plan.
-    TEXT_IDS = r"#\d+|\$\$Lambda\S*"
-    JSON_IDS = r'"id":\d+,"jvmId":"[^"]+'
-    OMITTED_FIELDS = '"(options|patterns)":null'
+    # The classes that expand tells apart. The first that an object extends is its kind.
+    KINDS = (
+        "org.apache.spark.sql.catalyst.expressions.AttributeReference",
+        "org.apache.spark.sql.catalyst.expressions.ExprId",
+        "org.apache.spark.sql.catalyst.expressions.NamedExpression",
+        "org.apache.spark.sql.catalyst.plans.logical.LeafNode",
+        "org.apache.spark.sql.catalyst.trees.TreeNode",
+        "org.apache.spark.sql.types.DataType",
+        "org.apache.spark.sql.Encoder",
+        "org.apache.spark.api.python.PythonFunction",
+        "scala.collection.Seq",
+        "scala.collection.Set",
+        "scala.collection.Map",
+        "scala.Product",
+        "java.lang.Object",
+    )
 
-    def __init__(self, spark: Any, df: Any, unchecked: "Iterable[str]") -> None:
-        self.spark = spark
+    def __init__(self, cache: _Cache, data: Any, unchecked: "Iterable[str]") -> None:
+        self.cache = cache
         self.inputs: list[object] = []
         self.plan: list[object] = []
         self.settings: list[object] = []
         self.unchecked = set(unchecked)
+        self.failure = ""
+        self.kinds: dict[str, str] = {}  # by class name
+        self.ids: dict[int, int] = {}  # Spark's IDs differ between applications
+        self.cached_indexes: list[Any] = []
         try:
-            if df is not None:
-                self.add_frame(df)
+            load = cache.java("java.lang.Class").forName
+            self.bases = {name.split(".")[-1]: load(name) for name in self.KINDS}
+            self.serialize = cache.java("org.apache.commons.lang3.SerializationUtils").serialize
+            if hasattr(type(data), "saveAsPickleFile"):
+                self.add_rdd(data._jrdd.rdd())
+            elif data is not None:
+                self.add_frame(data)
         except Exception as error:  # plans are an internal API of Spark
-            self.unchecked.add(f"the plan ({error!r:.200})")
+            self.failure = f"cannot check the plan ({_summary(error)})"
+            self.plan.append(uuid.uuid4())  # no other attempt matches this step or its dependants
 
     def digests(self) -> "dict[str, str]":
         parts = {"inputs": self.inputs, "plan": self.plan, "settings": self.settings}
-        return {name: self.digest(part) for name, part in parts.items()}
+        return {name: _digest(part) for name, part in parts.items()}
 
     def prefix(self) -> str:
         return "_KARASU-" + "-".join(self.digests().values()) + "-"
 
     def marker(self, files: "list[str]") -> str:
         """Return the name of the file that marks a complete result with these files."""
-        return self.prefix() + self.digest(files)
+        return self.prefix() + _digest(files)
 
     def add_frame(self, df: Any) -> None:
         state = df._jdf.sparkSession().sessionState()
         settings = state.conf().getAllConfs().mkString("\0").split("\0")
-        self.settings += [self.spark.version, state.conf().sessionLocalTimeZone()]
+        self.settings += [self.cache.version, state.conf().sessionLocalTimeZone()]
         self.settings += sorted(s for s in settings if re.match(self.SETTINGS, s))
+        for entry in _items(self.cache.entries()):
+            for leaf in _items(entry.plan().collectLeaves().distinct()):
+                if _class(_relation(leaf)) == "HadoopFsRelation":
+                    self.cached_indexes.append(leaf.relation().location())
+        plan = state.optimizer().execute(self.cache.plan_after_checkpoints(df))
+        self.plan += [df._jdf.schema().json(), self.describe(plan)]
 
-        # The analysed plan still has the sources of cached frames.
-        plan = state.optimizer().execute(df._jdf.queryExecution().analyzed().clone())
-        nodes = [plan, *self.items(plan.subqueriesAll())]
-        for query in nodes:
-            for leaf in self.items(query.collectLeaves()):
-                self.add_source(leaf)
-        tree = plan.toJSON()
-        omits_fields = re.search(self.OMITTED_FIELDS, tree)
-        while nodes:
-            self.add_text(nodes[0])
-            if omits_fields:
-                self.add_omitted_fields(nodes[0])
-            nodes = self.items(nodes[0].children()) + nodes[1:]
+    def describe(self, root: Any) -> str:
+        """Hash a JVM object, visiting each field once.
 
-        classes = re.findall('"class":"([^"]+)"', tree)
-        self.unchecked.update(c.split(".")[-1] for c in classes if re.search(self.OPAQUE, c))
-        ids: dict[str, int] = {}
-        renumbered = re.sub(self.JSON_IDS, lambda m: str(ids.setdefault(m.group(), len(ids))), tree)
-        self.plan += [df.schema.json(), renumbered]
+        Spark's own text and JSON omit fields, and the JSON doubles with each nested CASE.
+        """
+        tokens, pending = [], [root]
+        while pending:
+            value = pending.pop()
+            if hasattr(value, "getClass"):
+                parts = self.expand(value)
+                tokens.append(f"({len(parts)}")
+                pending += reversed(parts)
+            else:
+                tokens.append(repr(value))
+        return _digest(tokens)
 
-    def add_source(self, leaf: Any) -> None:
-        source = leaf.relation() if leaf.nodeName() == "LogicalRelation" else leaf
-        if source.getClass().getSimpleName() == "HadoopFsRelation":
-            self.plan.append(sorted(source.options().mkString("\0").split("\0")))
-            source = source.location()
-        kind = source.getClass().getSimpleName()
-        if kind in ("InMemoryFileIndex", "CatalogFileIndex"):  # the listing that Spark will read
-            no_filters = leaf.children()
-            files = source.listFiles(no_filters, no_filters).mkString("\n")
-            self.inputs.append(re.sub(r"; access_time=\d+", "", files))
-            if files.count("modification_time=") < len(source.inputFiles()):
-                self.unchecked.add("file times")
+    def expand(self, value: Any) -> "list[Any]":
+        """Return the parts that identify a JVM object."""
+        name, kind = self.classify(value)
+        if kind == "AttributeReference":
+            return [value.name(), self.number(value.exprId())]
+        if kind == "ExprId":
+            return [self.number(value)]
+        if kind == "NamedExpression":
+            return [name, self.number(value.exprId()), *_product(value)]
+        if kind == "LeafNode":
+            return [name, value.output(), value.schema(), *self.source(value)]
+        if kind in ("TreeNode", "Product"):
+            return [name, *_product(value)]
+        if kind == "DataType":
+            return [value.json()]
+        if kind == "Encoder":
+            return [value.schema()]
+        if kind == "PythonFunction":
+            return [self.python_function(value)]
+        if kind == "Seq":
+            return _items(value)
+        if kind in ("Set", "Map"):
+            return sorted(self.describe(item) for item in _items(value))
+        return [self.serialize(value)]
+
+    def classify(self, value: Any) -> "tuple[str, str]":
+        """Return an object's class name and kind, and note code that cannot be fully checked."""
+        name = value.getClass().getName()
+        if name not in self.kinds:
+            self.kinds[name] = next(k for k, base in self.bases.items() if base.isInstance(value))
+            if re.search(self.OPAQUE, name) and self.bases["TreeNode"].isInstance(value):
+                self.unchecked.add(name.split(".")[-1])
+        return name, self.kinds[name]
+
+    def number(self, expression_id: Any) -> int:
+        return self.ids.setdefault(expression_id.id(), len(self.ids))
+
+    def source(self, leaf: Any) -> "list[Any]":
+        """Add the data of a plan's leaf to the inputs, and return how it is read."""
+        source = _relation(leaf)
+        kind = _class(source)
+        if kind in ("Range", "OneRowRelation"):
+            return _product(source)
+        if kind == "InMemoryRelation":  # an earlier checkpoint
+            self.add_files(source.cachedPlan().collectLeaves().head().relation().location())
+            return []
+        if kind == "HadoopFsRelation":
+            self.add_files(source.location())
+            return [_class(source.fileFormat()), source.dataSchema(), source.options()]
+        if kind == "LocalRelation":
+            self.inputs.append(self.serialize(source.data().toList()))
+            return []
+
+        self.unchecked.add(kind)
+        if kind in ("LogicalRDD", "ExternalRDD"):
+            self.add_rdd(source.rdd())
+            return []
+        if kind == "JDBCRelation":
+            options = source.jdbcOptions()
+            return [options.url(), options.tableOrQuery(), *source.parts()]
+        text, options = leaf.verboseString(2**31 - 1), []
+        if kind == "DataSourceV2ScanRelation":
+            text += source.scan().description()  # has the filters that the source applies
+            options = sorted(source.relation().options().asCaseSensitiveMap().items())
+            if "fileIndex" in dir(source.scan()):
+                self.add_files(source.scan().fileIndex())
+        for column in _items(leaf.output()):
+            text = text.replace(column.toString(), column.name())
+        return [text, options]
+
+    def add_files(self, index: Any) -> None:
+        kind = _class(index)
+        if kind in ("InMemoryFileIndex", "CatalogFileIndex"):
+            # A cached frame may answer the query from an older listing of the same paths.
+            indexes = [index, *(other for other in self.cached_indexes if index.equals(other))]
+            self.inputs.append(list(dict.fromkeys(self.listing(each) for each in indexes)))
         elif kind == "PreparedDeltaFileIndex":
-            self.inputs.append([source.path().toString(), source.metadata().id(), source.version()])
-        elif kind == "LocalRelation":
-            serializer = self.spark.sparkContext._jvm.org.apache.commons.lang3.SerializationUtils
-            self.inputs.append(serializer.serialize(source.data().toList()))
-        elif kind not in ("Range", "OneRowRelation"):
+            self.inputs.append([index.path().toString(), index.metadata().id(), index.version()])
+        else:
             self.unchecked.add(kind)
+            self.inputs.append(sorted(index.inputFiles()))
 
-    def add_text(self, node: Any) -> None:
-        """Add a node's options and long IN lists, which the plan's JSON omits."""
-        text = re.sub(self.TEXT_IDS, "", node.verboseString(2**31 - 1))
-        self.plan.append(text)
-        if "INSET" in text:
-            self.plan += [e.sql() for e in self.items(node.expressions())]
+    def listing(self, index: Any) -> str:
+        no_filters = self.cache.vector([])
+        files = index.listFiles(no_filters, no_filters).mkString("\n")
+        if files.count("modification_time=") < len(index.inputFiles()):
+            self.unchecked.add("file times")
+        return re.sub(r"; access_time=\d+", "", files)
 
-    def add_omitted_fields(self, node: Any) -> None:
-        """Add strings such as "Brand#12", which removing IDs from a node's text shortens."""
-        expressions = self.items(node.expressions())
-        while expressions:
-            expression = expressions.pop()
-            if re.search(self.OMITTED_FIELDS, expression.toJSON()):
-                fields = [name for name in ("options", "patterns") if name in dir(expression)]
-                self.plan += [getattr(expression, name)().toString() for name in fields]
-                expressions += self.items(expression.children())
+    def add_rdd(self, last: Any) -> None:
+        """Add the inline rows, the files and the Python functions of an RDD's lineage."""
+        pending = [last]
+        seen: dict[int, int] = {}
+        while pending:
+            rdd = pending.pop()
+            if rdd.id() in seen:
+                self.plan.append(seen[rdd.id()])
+                continue
+            seen[rdd.id()] = len(seen)
+            kind = _class(rdd)
+            self.plan.append(kind)
+            if kind == "ParallelCollectionRDD":
+                self.inputs += [
+                    _digest(self.serialize(p.values().toList())) for p in rdd.partitions()
+                ]
+            elif kind == "PythonRDD":
+                self.plan.append(self.python_function(_field(rdd, "func").get(rdd)))
+            elif kind == "FileScanRDD":
+                self.add_paths(f.toPath() for p in _items(rdd.filePartitions()) for f in p.files())
+            elif kind == "HadoopRDD":
+                splits = [p.inputSplit().value() for p in rdd.partitions()]
+                self.add_paths(s.getPath() for s in splits if _class(s) == "FileSplit")
+            pending += [dependency.rdd() for dependency in _items(rdd.dependencies())]
 
-    @staticmethod
-    def items(scala_seq: Any) -> "list[Any]":
-        return [scala_seq.apply(i) for i in range(scala_seq.size())]
+    def add_paths(self, paths: "Iterable[Any]") -> None:
+        settings = self.cache.session.sessionState().newHadoopConf()
+        for name, path in sorted({path.toString(): path for path in paths}.items()):
+            file = path.getFileSystem(settings).getFileStatus(path)
+            self.inputs.append([name, file.getLen(), file.getModificationTime()])
 
-    @staticmethod
-    def digest(value: object) -> str:
-        return hashlib.sha256(repr(value).encode()).hexdigest()[:32]
+    def python_function(self, function: Any) -> str:
+        broadcasts = {b.id(): b.value().path() for b in function.broadcastVars()}
+        command = function.command().toArray(self.cache.companion("scala.reflect.ClassTag").Byte())
+        return _Pickle(command, broadcasts).digest()
+
+
+class _Pickle(pickle._Unpickler):
+    """Hashes a pickled function with the values and modules that it uses, without running it.
+
+    The bytes themselves differ between attempts: they contain the script's path, line numbers,
+    random IDs of classes, and sets in any order.
+    """
+
+    MAX_PARSED_BYTES = 2**24  # larger broadcasts are compared byte by byte
+
+    def __init__(self, data: bytes, broadcasts: "dict[int, str]") -> None:
+        super().__init__(io.BytesIO(data))
+        self.broadcasts = broadcasts  # their files, by ID
+        self.modules: set[str] = set()
+        self.described: dict[int, str] = {}
+
+    def digest(self) -> str:
+        return _digest([self.describe(self.load()), self.sources()])
+
+    def find_class(self, module: str, name: str) -> "_Pickled":
+        self.modules.add(module)
+        return _Pickled(self, name if module.startswith("pyspark.") else "", [module, name])
+
+    def stable_arguments(self, function: str, args: "tuple[Any, ...]") -> "list[Any]":
+        """Return what identifies a call by which PySpark rebuilds an object."""
+        if function == "CodeType":  # omit the file, the names, the first line and the line table
+            types = [type(arg) for arg in args]
+            file = types.index(str)
+            return [*args[:file], *args[types.index(bytes, file) + 1 :]]
+        if function in ("_make_skeleton_class", "_make_skeleton_enum"):
+            return list(args[:-2])
+        if function == "_from_id":
+            return [self.broadcast(self.broadcasts[args[0]])]
+        if function == "subimport":
+            self.modules.add(args[0])
+        return list(args)
+
+    def broadcast(self, path: str) -> str:
+        with open(path, "rb") as file:
+            head = file.read(self.MAX_PARSED_BYTES)
+            if len(head) < self.MAX_PARSED_BYTES:
+                return _Pickle(head, self.broadcasts).digest()
+            digest = hashlib.sha256(head)
+            while block := file.read(self.MAX_PARSED_BYTES):
+                digest.update(block)
+            return digest.hexdigest()
+
+    def describe(self, value: Any) -> str:
+        if not isinstance(value, (_Pickled, dict, list, tuple, set, frozenset)):
+            return repr(value)
+        if id(value) in self.described:
+            return self.described[id(value)]
+        self.described[id(value)] = f"cycle {len(self.described)}"
+        if isinstance(value, dict):
+            keys = [key for key in value if key not in ("__file__", "__path__", "__firstlineno__")]
+            parts = [self.describe(part) for key in keys for part in (key, value[key])]
+        elif isinstance(value, (set, frozenset)):
+            parts = sorted(self.describe(item) for item in value)
+        elif isinstance(value, _Pickled):
+            parts = [self.describe(part) for part in value.parts]
+        else:
+            parts = [self.describe(item) for item in value]
+        self.described[id(value)] = _digest([type(value).__name__, parts])
+        return self.described[id(value)]
+
+    def sources(self) -> "list[tuple[str, str]]":
+        """Return the code of the modules in the pickle, and of those that the job's own import."""
+        installed = tuple(sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib"))
+        sources: dict[str, str] = {}
+        pending = list(self.modules)
+        while pending:
+            name = pending.pop()
+            module = sys.modules.get(name)
+            file = getattr(module, "__file__", None)
+            if name in sources or not file or name.split(".")[0] in ("pyspark", "__main__"):
+                continue
+            loader: Any = getattr(module, "__loader__", None)
+            has_data = hasattr(loader, "get_data")  # frozen modules are part of the interpreter
+            sources[name] = hashlib.sha256(loader.get_data(file) if has_data else b"").hexdigest()
+            if file.startswith(installed):
+                continue
+            for key, value in vars(module).items():
+                if inspect.ismodule(value):
+                    pending.append(value.__name__)
+                elif inspect.isfunction(value) or inspect.isclass(value):
+                    pending.append(value.__module__)
+                elif isinstance(value, (int, float, str)) and key.isupper():
+                    sources[f"{name}:{key}"] = repr(value)  # a constant may be imported by name
+        return sorted(sources.items())
+
+
+class _Pickled:
+    """Stands in for an object of a pickle, and records how it would have been built."""
+
+    def __init__(self, reader: _Pickle, function: str, parts: "list[Any]") -> None:
+        self.reader = reader
+        self.function = function  # its name, if it is one of PySpark's
+        self.parts = parts
+        vars(self)["__new__"] = lambda _, *args, **keywords: self(args, keywords)
+
+    def __call__(self, *args: Any) -> "_Pickled":
+        function = args[0] if self.function == "_builtin_type" else ""
+        parts = [self, *self.reader.stable_arguments(self.function, args)]
+        result = _Pickled(self.reader, function, parts)
+        may_set_state = len(args) == 2 and isinstance(args[0], _Pickled)
+        if may_set_state:  # the pickle discards the result of such a call
+            args[0].append(result)
+        return result
+
+    def append(self, *values: Any) -> None:
+        self.parts.append(values)
+
+    __setstate__ = __setitem__ = add = append
+
+
+def _items(collection: Any) -> "list[Any]":
+    indexed = collection.toIndexedSeq()
+    return [indexed.apply(i) for i in range(indexed.size())]
+
+
+def _product(value: Any) -> "list[Any]":
+    """Return the fields of a Scala case class."""
+    return [value.productElement(i) for i in range(value.productArity())]
+
+
+def _relation(leaf: Any) -> Any:
+    return leaf.relation() if _class(leaf) == "LogicalRelation" else leaf
+
+
+def _class(value: Any) -> str:
+    return str(value.getClass().getSimpleName())
+
+
+def _field(value: Any, name: str) -> Any:
+    field = value.getClass().getDeclaredField(name)
+    field.setAccessible(True)
+    return field
+
+
+def _digest(value: object) -> str:
+    return hashlib.sha256(repr(value).encode()).hexdigest()[:32]
+
+
+def _summary(error: Exception) -> str:
+    return f"{type(error).__name__}: {' '.join(str(error).split()):.300}"

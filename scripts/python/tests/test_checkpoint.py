@@ -5,7 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from karasu.checkpoint import _Fingerprint
+from karasu.checkpoint import _Cache, _Fingerprint
 
 
 def test_imports_without_pyspark(tmp_path: Path) -> None:
@@ -18,5 +18,4 @@ def test_checks_the_same_as_the_scala_class() -> None:
     scala = dict(re.findall(r'{{define "(\w+)"}}(.*){{end}}', template.read_text()))
     assert scala["settings"] == _Fingerprint.SETTINGS
     assert scala["opaque"] == _Fingerprint.OPAQUE
-    assert scala["textIDs"] == _Fingerprint.TEXT_IDS
-    assert scala["jsonIDs"] == _Fingerprint.JSON_IDS
+    assert scala["versions"] == _Cache.VERSIONS
