@@ -6,8 +6,12 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
+
+// EarlierVersion is the [karasuv1.Run.Ignored] of a run from before its job changed.
+const EarlierVersion = string(history.EarlierVersion)
 
 // VersionBegins is the line that tells a user of a job's new version. evidence is a clause.
 func VersionBegins(number int, evidence string) string {

@@ -141,7 +141,9 @@ func (j *Job) noteRanksOnGPUs(kind command, c *karasuv1.Configuration) {
 func (j *Job) noteRanksAsNodes(kind command, c *karasuv1.Configuration) {
 	_, onSlurm := kind.(*slurmCommand)
 	part, _ := catalog.ParsePart(c.GetMachineType())
-	countsRanks := c.GetMachineType() == "rank" || c.GetMachineType() == "core" || part.CPUs == 1 && part.GPUs == 0 && !onSlurm
+	isStandIn := c.GetMachineType() == "rank" || c.GetMachineType() == "core"
+	isOneCPU := part.CPUs == 1 && part.GPUs == 0
+	countsRanks := isStandIn || isOneCPU && !onSlurm
 	if words := template(j.Command); countsRanks && words.has(nodesPlaceholder) && words.has(ranksPlaceholder) {
 		j.Note("warning: the job's size counts ranks, so %s is %d too; if that asks for whole nodes, use only %s", nodesPlaceholder, c.GetScaleOut(), ranksPlaceholder)
 	}

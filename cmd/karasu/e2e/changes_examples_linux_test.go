@@ -105,6 +105,30 @@ var changeExamples = map[string]func(*changingJob){
 		j.types("search run --job md -- sh md.sh {nodes}", "", 0, "so they still count", "Best: 24x")
 		j.types("jobs show md", "", 0, "Publication: published")
 	},
+	"workloads stay apart": func(j *changingJob) {
+		j.search("")
+		j.line("search delete --job md")
+		j.infrastructure, j.machineType = "gcp-gce", "n2-standard-4"
+		j.search("")
+		j.search("--restart")
+		j.types("jobs set md --infrastructure aws-ec2 --machine-type m5.xlarge", "", 2, "--make-current")
+		j.line("jobs set md --make-current --infrastructure aws-ec2")
+		j.types(produceMD, "", 0, "md on 32xm5.xlarge")
+	},
+	"a stated version keeps a searched job running": func(j *changingJob) {
+		j.search("")
+		j.line("jobs set md --new-version")
+		j.types(produceMD, "", 0, "md on 32x", "largest tried size")
+		j.types("export --job md", "", 0, "earlier versions")
+	},
+	"an extended study keeps its reference in a new version": func(j *changingJob) {
+		j.search("--nodes 1,2,4,8")
+		j.search("--nodes 16,24")
+		j.become(jobWork{serial: 1600, parallel: 12000})
+		j.editScript()
+		j.search("--nodes 16,24 --max-runs 20")
+		j.answers(4)
+	},
 	"deleted runs use up no trial": func(j *changingJob) {
 		j.search("--max-runs 2")
 		j.line("runs delete --job md --yes")

@@ -19,6 +19,8 @@ func jobOnEightNodes(t *testing.T, change func(*workingJob)) *workingJob {
 func TestAResultThatLosesItsFirstRunIsGivenUpUntilTuningIsResumed(t *testing.T) {
 	j := jobOnEightNodes(t, func(j *workingJob) { j.peakMiB = 130000 })
 	j.importBenchmark()
+	j.line("catalog slurm") // the study would check a table without labels, and find the failure itself
+	j.line("import csv md.csv --job md --infrastructure slurm --framework mpi --algorithm gromacs --machine-type main")
 	j.types(studyOfMD+submitMD, "", 0, "Best: 4x", "only 60% of the total memory")
 	j.types(optionsOfMD, "", 0, "--mem=28800M", "only 60% of the total memory")
 	j.types("run --job md --rerun"+submitMD, "", 0, "md on 4x", "returns to 8x", "md on 8x", "run succeeded")
@@ -83,7 +85,7 @@ func TestAStudyOnALaptop(t *testing.T) {
 
 	w.types(study+"later --max-runs 1"+needing+"1", "", 0)
 	w.types("run --job later --no-detached"+needing+"1", "", 0, "later on 1x")
-	out := w.types(study+"later"+needing+"1", "", 0, "Best: 4x", "The job stays private")
+	out := w.types(study+"later"+needing+"1", "", 0, "Best: 4x", "Not published now: it lacks labels")
 	if strings.Contains(out, "To move it") {
 		t.Errorf("the user has stated no size:\n%s", out)
 	}

@@ -191,7 +191,7 @@ func TestAChangedScriptIsNoticedInAnotherContainer(t *testing.T) {
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), "echo $((60 + 2400 / $1)) >$KARASU_RUNTIME_FILE").atSite()
 	w.line(cloudStudy + "--max-runs 2 -- sh md.sh {nodes} --password hunter2")
 	writeFile(t, w.folder, "md.sh", "echo $((84 + 3360 / $1)) >$KARASU_RUNTIME_FILE")
-	w.elsewhere().types(cloudStudy+"-- sh md.sh {nodes} --password hunter2", "", 0, "script has changed", "held from publication")
+	w.elsewhere().types(cloudStudy+"-- sh md.sh {nodes} --password hunter2", "", 0, "script has changed", "version 2 begins")
 	if out := w.elsewhere().types(cloudStudy+"-- sh md.sh {nodes}", "", 0, "another command"); strings.Contains(out, "--password") {
 		t.Errorf("the daemon has stored the arguments:\n%s", out)
 	}

@@ -34,7 +34,7 @@ func (s Service) move(ctx context.Context, j stored, newName string, from, wante
 	if wasPrivate := !wire.ToLabels("", from).Topic().IsLabelled(); wasPrivate {
 		m.Doubt = doubt.AdoptedLabels
 	}
-	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), s.checkMovedRuns(j, m)); err != nil {
+	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkStaysApart(j, m), s.checkMovedRuns(j, m)); err != nil {
 		return err
 	}
 	return s.Sharing.MoveJob(ctx, m)
@@ -112,6 +112,21 @@ func (s Service) checkMovedRuns(j stored, m *karasuv1.StoredMove) error {
 		if _, err := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType); err != nil {
 			return fmt.Errorf("a run on %s cannot move: %w", r.Configuration, err)
 		}
+	}
+	return nil
+}
+
+// checkStaysApart refuses to merge the runs of two datasets or infrastructures, which could not be undone. Two
+// spellings of one program may be merged.
+func checkStaysApart(j stored, m *karasuv1.StoredMove) error {
+	sources := map[string]model.Workload{}
+	for _, r := range j.Runs {
+		target := private.Moved(r, m).Workload.Identity()
+		other, isShared := sources[target]
+		if differs := other.Dataset != r.Workload.Dataset || other.Infrastructure != r.Workload.Infrastructure; isShared && differs {
+			return api.Invalid("job %q already has a workload with these labels, and workloads cannot be merged; to make it the current one, add --make-current", j.name)
+		}
+		sources[target] = r.Workload
 	}
 	return nil
 }

@@ -87,7 +87,8 @@ func (l *ledger) latestOnStandIn() *model.Run {
 		return nil // a partition may be called gpu too
 	}
 	for i, r := range slices.Backward(l.runs) {
-		if r.Configuration.MachineType == unit && catalog.IsStandIn(r.Workload.Infrastructure, unit) {
+		isOnStandIn := r.Configuration.MachineType == unit && catalog.IsStandIn(r.Workload.Infrastructure, unit)
+		if isOnStandIn && l.stored.MayBeCurrent(&r) {
 			return &l.runs[i]
 		}
 	}

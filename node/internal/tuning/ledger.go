@@ -290,6 +290,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	if err := l.relaxBaseline(ctx, r); err != nil {
 		return err
 	}
+	l.fallBackOnLargestTrial(r)
 	if latest := l.latest(); l.status.GetBaseline() == nil && latest != nil && !latest.Trial {
 		// spark-submit sets executors, so a number of machines is no baseline for it.
 		if _, executors := model.ParseExecutorShape(latest.Configuration.MachineType); executors || r.GetFramework() != "spark" {

@@ -129,6 +129,9 @@ func (l *ledger) searchResult(ctx context.Context) (*karasuv1.SearchSettings, *k
 	if errors.Is(err, advisor.ErrMachinesGone) {
 		return nil, nil, nil // karasu search status reports it
 	}
+	if ofSearch := (model.Run{Workload: wire.ToLabels("", searched.GetWorkload())}); !l.stored.MayBeCurrent(&ofSearch) {
+		return nil, nil, err
+	}
 	return searched, size, err
 }
 

@@ -153,7 +153,8 @@ func (c Check) hasSurprise(sizes []model.Configuration) bool {
 // Next returns the size that a pending check measures, if any is open to a trial. result is the search's best
 // size so far, or zero.
 //
-// The first is the nearest to the result. A study's second is far above it, where a laptop has run out of cores.
+// The first is the nearest to the result. A study's second is the farthest from it, which shows most of the curve's
+// shape. For borrowed labels it is far above the result, where a laptop has run out of cores.
 func (c Check) Next(result model.Configuration, isOpen func(model.Configuration) bool) (_ model.Configuration, found bool) {
 	sizes := c.sizes()
 	isSecond := c.trialsAmong(sizes) > 0
@@ -162,14 +163,18 @@ func (c Check) Next(result model.Configuration, isOpen func(model.Configuration)
 		return model.Configuration{}, false
 	}
 	wanted := float64(result.ScaleOut)
-	if isSecond && c.IsStudy {
+	direction := 1.0
+	switch checksShape := isSecond && c.IsStudy; {
+	case checksShape && c.AreBorrowed:
 		wanted *= study.MaxGrowth
+	case checksShape:
+		direction = -1
 	}
 	distance := func(size model.Configuration) float64 {
 		if size.MachineType != result.MachineType {
 			return math.Inf(1)
 		}
-		return math.Abs(math.Log(float64(size.ScaleOut) / wanted))
+		return direction * math.Abs(math.Log(float64(size.ScaleOut)/wanted))
 	}
 	return slices.MinFunc(open, func(a, b model.Configuration) int {
 		return cmp.Or(c.TrialsOn(a)-c.TrialsOn(b), cmp.Compare(distance(a), distance(b)))

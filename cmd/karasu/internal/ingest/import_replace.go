@@ -95,8 +95,8 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 		return err
 	}
 	benchmarks, err := c.benchmarksOfStoredJobs(staged)
-	if err == nil && c.Replace {
-		err = benchmarks.correctLabels(a, daemon)
+	if err == nil {
+		err = benchmarks.correctLabels(a, daemon, c.Replace)
 	}
 	if err != nil {
 		return err

@@ -71,6 +71,7 @@ func (b benchmarks) review(a *cmdutil.App, r *importResult) error {
 		}
 		if notice := res.Msg.GetNotice(); notice != "" {
 			line := fmt.Sprintf("%s: %s; to count all runs: karasu jobs set %s --undo-version", job, notice, terminal.ShellWord(job))
+			r.Corrections = slices.DeleteFunc(r.Corrections, func(c correction) bool { return c.Resolution == keptAsRepeat && c.Stored.Job == job })
 			r.Notes = append(r.Notes, line)
 			a.Note("%s", report.Clean(line))
 		}
@@ -78,8 +79,9 @@ func (b benchmarks) review(a *cmdutil.App, r *importResult) error {
 	return nil
 }
 
-// correctLabels relabels each job that has the same undated table under another program. Dated rows identify their runs singly.
-func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon) error {
+// correctLabels relabels each job that has the same undated table under another program, or without --replace
+// warns of it. Dated rows identify their runs singly.
+func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon, replaces bool) error {
 	changes, err := cmdutil.Service(a, karasuv1connect.NewJobServiceClient)
 	if err != nil {
 		return err
@@ -91,6 +93,11 @@ func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon) error {
 			return err
 		}
 		if former == nil {
+			continue
+		}
+		if !replaces {
+			a.Note("warning: %s also has these rows as %s/%s; to keep them only once, import the table with the right labels and --replace",
+				report.Clean(job), former.GetFramework(), former.GetAlgorithm())
 			continue
 		}
 		request := &karasuv1.UpdateJobRequest{Job: job, Workload: former, Labels: &karasuv1.JobLabels{Framework: wanted.Framework, Algorithm: wanted.Algorithm}}

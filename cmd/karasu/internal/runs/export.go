@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/client"
@@ -52,12 +53,18 @@ func (c ExportCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	skip := 0
+	warnOfVersions := sync.OnceFunc(func() {
+		a.Note("warning: some runs belong to earlier versions of their jobs, and would count again if you import this table; karasu backup keeps versions")
+	})
 	for page, err := range pages {
 		if err != nil {
 			return err
 		}
 		if added := newColumns(columns, studies, page); len(added) > 0 {
 			return fmt.Errorf("runs with the new column %q were imported during the export; run it again", added[0])
+		}
+		if slices.ContainsFunc(page.GetRuns(), func(r *karasuv1.Run) bool { return r.GetIgnored() == report.EarlierVersion }) {
+			warnOfVersions()
 		}
 		var out bytes.Buffer
 		if err := write(&out, columns, page.GetRuns()); err != nil {

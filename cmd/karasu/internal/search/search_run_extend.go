@@ -29,11 +29,17 @@ func (c searchRunCmd) extendsStudy(state *karasuv1.SearchState) bool {
 	return listsLargerSize && slices.Equal(changedFlags(c.asked, settings), []string{"--nodes"})
 }
 
-// extendStudy continues a study with the command's sizes. It keeps its trials, its limits and its reference size.
-func (c searchRunCmd) extendStudy(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, begun *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
+// extendStudy continues a study with the command's sizes. It keeps its trials, its limits and its smaller candidates.
+func (c searchRunCmd) extendStudy(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, state *karasuv1.SearchState) (*karasuv1.SearchState, error) {
+	begun, sizes := state.GetSettings(), slices.Clone(c.asked.GetScaleOuts())
+	for _, point := range state.GetScaling().GetPoints() {
+		if point.GetNodes() < slices.Min(c.asked.GetScaleOuts()) {
+			sizes = append(sizes, point.GetNodes())
+		}
+	}
 	settings := proto.CloneOf(begun)
 	settings.MachineTypes, _ = dimensions(begun)
-	settings.Configurations, settings.ScaleOuts, settings.ScaleOutsAssumed = nil, c.asked.GetScaleOuts(), false
+	settings.Configurations, settings.ScaleOuts, settings.ScaleOutsAssumed = nil, distinct(sizes), false
 	if err := checkCandidates(settings, launcher); err != nil {
 		return nil, cmdutil.Usagef("%w", err)
 	}
@@ -88,4 +94,11 @@ func withoutFlag(words []string, name string) (kept []string) {
 		}
 	}
 	return kept
+}
+
+// listsLargestSizes reports whether a command lists only the largest of a study's sizes, as the one that extended it does.
+func listsLargestSizes(asked, stored *karasuv1.SearchSettings) bool {
+	_, listed := dimensions(asked)
+	_, all := dimensions(stored)
+	return isStudy(stored) && slices.Equal(listed, all[max(len(all)-len(listed), 0):])
 }

@@ -1,9 +1,12 @@
 package search
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -40,6 +43,9 @@ func (p *progress) starting(description string) {
 func (p *progress) recorded(state *karasuv1.SearchState, index int) {
 	p.wasQuick = p.app.Now().Sub(p.started) < quickTrial
 	measured := describeStep(state, state.GetSteps()[index])
+	if run := state.GetSteps()[index].GetRun(); trials.IsChecking(state) { // the older runs may be no basis for a verdict
+		measured = fmt.Sprintf("%s, %s after %s", report.Configuration(run.GetConfiguration()), report.Outcome(run.GetOutcome()), report.Seconds(run.GetRuntimeSeconds()))
+	}
 	if !p.isBrief {
 		// The final table ranks the runs with hindsight, and could contradict a rank that is stated now.
 		p.app.Note("run %d: %s", index+1, measured)

@@ -59,6 +59,8 @@ func (c searchRunCmd) deleteTrials(a *cmdutil.App, settings *karasuv1.SearchSett
 	if err != nil {
 		return nil, err
 	}
+	isReplaced := isRestarted(settings, existing)
+	runs = slices.DeleteFunc(runs, func(run *karasuv1.Run) bool { return !isReplaced(run) })
 	for batch := range slices.Chunk(runs, private.MaxBatch) {
 		request := new(karasuv1.DeleteRunsRequest)
 		for _, run := range batch {
@@ -72,6 +74,26 @@ func (c searchRunCmd) deleteTrials(a *cmdutil.App, settings *karasuv1.SearchSett
 		a.Note("deleted the runs of %s; to resume the new search later, omit --restart", report.Counted(len(runs), "earlier trial"))
 	}
 	return runs, nil
+}
+
+// isRestarted returns a test for the trials that a restart replaces: the steps of the old search, and those that the
+// new one would begin with. Those of earlier versions stay.
+func isRestarted(settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) func(*karasuv1.Run) bool {
+	return func(run *karasuv1.Run) bool {
+		w := run.GetWorkload()
+		isStep := func(step *karasuv1.SearchStep) bool { return step.GetRun().GetId() == run.GetId() }
+		isSearched := slices.ContainsFunc(existing.GetSteps(), isStep) || isTrialOf(settings.GetWorkload(), w)
+		return isSearched && run.GetIgnored() != report.EarlierVersion
+	}
+}
+
+// isTrialOf reports whether a trial states no other infrastructure and no other input than a search.
+func isTrialOf(searched, trial *karasuv1.Workload) bool {
+	const sameInputFactor = 1.25
+	infrastructure := model.Workload{Infrastructure: searched.GetInfrastructure()}.Normalize().Infrastructure
+	smaller, larger := min(searched.GetInputBytes(), trial.GetInputBytes()), max(searched.GetInputBytes(), trial.GetInputBytes())
+	hasOtherInput := smaller > 0 && larger > sameInputFactor*smaller
+	return !hasOtherInput && slices.Contains([]string{infrastructure, model.Unlabelled}, trial.GetInfrastructure())
 }
 
 // isSearchedDataset returns a test for the workloads of the command's dataset, whether of short trials or of whole runs.

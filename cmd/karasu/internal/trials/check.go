@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // The daemon checks whether the job still does the work of its older runs. These are outcomes of that.
@@ -13,6 +14,11 @@ const (
 	checkSame    = "same"
 	checkChanged = "changed"
 )
+
+// IsChecking reports whether a search has yet to decide if the job's older runs still count.
+func IsChecking(state *karasuv1.SearchState) bool {
+	return state.GetCheck().GetOutcome() == checkPending
+}
 
 // changedCommand returns a hash of the present command and its scripts if earlier trials ran another, and otherwise "".
 func (r *Runner) changedCommand() string {
@@ -25,7 +31,7 @@ func (r *Runner) changedCommand() string {
 // followCheck shows how the check stands. Once it has judged the present command, that is the measured one.
 func (r *Runner) followCheck(ctx context.Context) error {
 	check := r.state.GetCheck()
-	hasEnded := check.GetOutcome() != checkPending // until then, each trial states its reason
+	hasEnded := !IsChecking(r.state) // until then, each trial states its reason
 	if notice := check.GetNotice(); hasEnded && notice != r.checkNotice && notice != "" {
 		r.checkNotice = notice
 		r.Note("%s", report.Clean(notice))
