@@ -21,6 +21,9 @@ import (
 // notes describes the job's last change and the assumptions made for an assessed job.
 func (t *evidence) notes() []string {
 	out := slices.Concat(t.remarks, t.labelNotes, t.peerNotes(), advice.ForecastWarnings(t.job).Notes(), t.effect.notes)
+	if len(t.past.runs) > 0 && t.past.job.AwaitsFirstRun(t.workload) {
+		out = slices.Insert(out, 0, "the job's new version has no run yet, so these runtimes and probabilities are those of the version before, and may not hold")
+	}
 	if changes := t.job.Changes(); len(changes) > 0 {
 		out = append(out, fmt.Sprintf("runtime changed: %s; earlier runs are adjusted by this factor", changes[len(changes)-1]))
 	}

@@ -102,7 +102,11 @@ func (a *Advisor) normalize(ctx context.Context, s *karasuv1.SearchSettings, nee
 	if err != nil {
 		return r, err
 	}
-	stored, err := a.resolve(ctx, j, described)
+	measured := j
+	if !needJob {
+		measured = j.AsLastMeasured(wire.ToLabels("", described))
+	}
+	stored, err := a.resolve(ctx, measured, described)
 	if err != nil {
 		return r, err
 	}

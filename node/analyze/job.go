@@ -149,6 +149,9 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
 	a.JobAnalysis = advice.Analysis(j, a.advice, runs)
+	if awaitsFirstRun := len(h.Runs) > 0 && h.Runs[0].Verdict == history.EarlierVersion; awaitsFirstRun {
+		a.Advice.Reason, a.Advice.Warnings = &karasuv1.AnalysisFinding{Kind: "new-version", Text: "The job's new version has no run yet."}, nil
+	}
 	a.Goal = advice.Goal(wanted)
 	a.Advice.Peers = advice.PeersInAdvice(j, a.advice)
 	a.CostBasis = s.prices.get(priceKey{w.Infrastructure, a.GetMachineType(), j.Billing()}).basis

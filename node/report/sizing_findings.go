@@ -182,7 +182,7 @@ var findingTexts = map[FindingKind]string{
 	FindingShuffleDisk:       "Each worker would hold up to {size} of shuffle files. Check that its disk has the capacity.",
 	FindingMustShrink:        "This saves money only if the cluster scales down too, or other jobs use the capacity.",
 	FindingAssumedSize:       "The runs have no start times, so the current size is assumed, and no saving is stated. To compare with a size, name it in karasu recommend --baseline.",
-	FindingOtherRuns:         "Predictions ignore {runs} on other infrastructure or data.",
+	FindingOtherRuns:         "Predictions ignore {runs} of other infrastructure, data or versions.",
 	FindingInactive:          "The job has not run for {count} days, so monthly totals exclude it.",
 	FindingIncomplete:        "Predictions ignore {runs} that ended without doing the job's usual work, the latest on {date}.",
 	FindingPerStep:           "Runtimes and costs are for a fixed number of steps, so no target applies; for those of a real run, repeat karasu search run with --work.",

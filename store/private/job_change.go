@@ -26,19 +26,9 @@ func (d *DB) InheritedPseudonym(w model.Workload) string { return d.jobs.pseudon
 // that a new name is free, and keeps the job's search and tuning from being changed meanwhile. After an error,
 // either nothing has changed, or [DB.FinishChanges] completes the move.
 func (d *DB) MoveJob(ctx context.Context, m *karasuv1.StoredMove, pseudonyms Pseudonyms) error {
-	hasLogs := false
-	err := d.EachExecutionOf(ctx, Filter{Job: m.GetFromJob()}, func(StoredExecution) error {
-		hasLogs = true
-		return errKeep
-	})
-	if err != nil && !hasLogs {
-		return err
-	}
-	err = d.EditJob(ctx, m.GetFromJob(), func(record *karasuv1.StoredJob) {
+	err := d.EditJob(ctx, m.GetFromJob(), func(record *karasuv1.StoredJob) {
 		record.PendingMove = m
-		if hasLogs || len(record.GetLogMoves()) > 0 {
-			record.LogMoves = append(record.LogMoves, m)
-		}
+		record.LogMoves = append(record.LogMoves, m)
 	})
 	if err != nil {
 		return err

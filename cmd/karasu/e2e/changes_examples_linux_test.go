@@ -118,6 +118,10 @@ var changeExamples = map[string]func(*changingJob){
 	"a stated version keeps a searched job running": func(j *changingJob) {
 		j.search("")
 		j.line("jobs set md --new-version")
+		for _, question := range []string{"recommend", "predict", "analyze"} {
+			j.types(question+" --job md", "", 0, "new version has no run yet")
+		}
+		j.answers(24)
 		j.types(produceMD, "", 0, "md on 32x", "largest tried size")
 		j.types("export --job md", "", 0, "earlier versions")
 	},
@@ -128,6 +132,13 @@ var changeExamples = map[string]func(*changingJob){
 		j.editScript()
 		j.search("--nodes 16,24 --max-runs 20")
 		j.answers(4)
+	},
+	"a moved table is not stored twice": func(j *changingJob) {
+		j.importSizes(j.tableLabels(), true, 4, 4, 8)
+		for _, change := range []string{"--machine-type r5.xlarge", "--name water"} {
+			j.line("jobs set md " + change)
+			j.types("import csv md.csv --job md "+j.tableLabels(), "", 0, "Imported 0 runs")
+		}
 	},
 	"deleted runs use up no trial": func(j *changingJob) {
 		j.search("--max-runs 2")

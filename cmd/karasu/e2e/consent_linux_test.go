@@ -250,7 +250,7 @@ func testMoveToACircle(t *testing.T, public loopbackHome) {
 func testMembersFollowTheirHub(t *testing.T, public loopbackHome) {
 	author, keeper, older := startHome(t, "author", "--bootstrap", public.address), startHome(t, "keeper"), startHome(t, "older", "--bootstrap", public.address)
 	older.stop()
-	writeFile(t, older.organisation.home, "decisions.json", "{}")
+	writeFile(t, older.home, "decisions.json", "{}")
 	older.start()
 	keeper.joins(public, "needs this home's key", "names of all communities", "the hubs exclude")
 	author.studies("wrf", keeper, older)

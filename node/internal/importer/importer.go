@@ -345,7 +345,7 @@ func (im *Importer) ImportRuns(ctx context.Context, runs []model.Run) (added, un
 	if err := im.spellMachineTypes(runs); err != nil {
 		return 0, 0, err
 	}
-	return im.private.AddRuns(ctx, runs)
+	return im.private.AddRuns(ctx, im.asMoved(ctx, runs))
 }
 
 // spellMachineTypes gives the runs' machine types the catalog's spelling.

@@ -1,6 +1,9 @@
 package importer
 
 import (
+	"context"
+	"slices"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -12,6 +15,22 @@ import (
 // afterMoves returns a log's run with the name and the labels that its job has now.
 func (im *Importer) afterMoves(run model.Run, e *model.Execution) model.Run {
 	return im.private.AfterMoves(run, e.Properties[naming.PropertyJob] != "")
+}
+
+// asMoved gives the rows that were stored before their job was renamed or relabelled the names that they have now, so
+// that importing their table again adds nothing. New rows keep what they state.
+func (im *Importer) asMoved(ctx context.Context, rows []model.Run) []model.Run {
+	rows = slices.Clone(rows)
+	for i, row := range rows {
+		moved := im.private.AfterMoves(row, false)
+		if moved.Configuration == row.Configuration && moved.Workload.Identity() == row.Workload.Identity() {
+			continue
+		}
+		if stored, err := im.private.GetRun(ctx, moved.ID()); err == nil {
+			rows[i] = stored
+		}
+	}
+	return rows
 }
 
 // nameInLogs returns the name that a job had before the user renamed it.

@@ -150,3 +150,27 @@ func (l *Loader) UndoVersion(ctx context.Context, j Job, w model.Workload) error
 func (l *Loader) Undoubt(ctx context.Context, job string, ids []string) error {
 	return l.edit(ctx, job, func(*karasuv1.StoredJob) {}, ids...)
 }
+
+// AwaitsFirstRun reports whether a workload has only runs of earlier versions.
+func (j Job) AwaitsFirstRun(w model.Workload) bool {
+	if len(j.versionsOf(w)) == 0 {
+		return false
+	}
+	part, _ := j.Divide(w)
+	return len(part.WithoutEarlierVersions()) == 0
+}
+
+// AsLastMeasured returns the job without the latest version of the workload that a question means, if that version has no
+// run yet. The one before it says more about the job than other jobs do.
+func (j Job) AsLastMeasured(stated model.Workload) Job {
+	if len(j.record.GetVersions()) == 0 {
+		return j
+	}
+	if w, _ := j.Identify(stated); j.AwaitsFirstRun(w) {
+		starts := j.versionsOf(w)
+		j.record = proto.CloneOf(j.record)
+		at := indexOfVersion(j.record, starts[len(starts)-1])
+		j.record.Versions = slices.Delete(j.record.Versions, at, at+1)
+	}
+	return j
+}

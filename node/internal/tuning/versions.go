@@ -94,7 +94,7 @@ func (s *Service) ChangeJob(ctx context.Context, name, newName string, change fu
 	}
 	s.jobs.Forget(name)
 	if err != nil {
-		return nil //nolint:nilerr // the job is not tuned
+		return nil // the job is not tuned
 	}
 	s.jobs.Remember(state)
 	l, err := s.open(ctx, newName)

@@ -96,7 +96,7 @@ func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon, replace
 			continue
 		}
 		if !replaces {
-			a.Note("warning: %s also has these rows as %s/%s; to keep them only once, import the table with the right labels and --replace",
+			a.Note("warning: %s already has these rows as %s/%s; to give them one label, import the table with the right labels and --replace",
 				report.Clean(job), former.GetFramework(), former.GetAlgorithm())
 			continue
 		}

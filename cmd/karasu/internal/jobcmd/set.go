@@ -63,7 +63,10 @@ func (c SetCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	if renames {
-		a.Note("change --job in your scripts too; the name %s now starts a new job", report.Clean(request.GetJob()))
+		a.Note("change --job in your scripts too; the name %s now means a new job, which has no size until you give it one", report.Clean(request.GetJob()))
+	}
+	if request.GetLabels() != nil {
+		a.Note("correct the labels in your scripts and tables too; the job's costs follow its infrastructure and machine type")
 	}
 	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails()) })
 }

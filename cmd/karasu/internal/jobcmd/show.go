@@ -43,10 +43,10 @@ func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails) {
 	line := func(label, text string) { fmt.Fprintf(w, "%-13s%s\n", label+":", report.Clean(text)) }
 	line("Job", d.GetJob()+", "+report.Counted(d.GetRuns(), "run"))
 	if former := d.GetFormerNames(); len(former) > 0 {
-		line("Logs named", strings.Join(former, ", "))
+		line("Formerly", strings.Join(former, ", "))
 	}
 	line("Search", cmp.Or(d.GetSearch(), "none")+withSize("its best size is", d.GetSearchResult()))
-	line("Tuning", cmp.Or(d.GetTuning(), "off")+withSize("the next run gets", d.GetNextRun()))
+	line("Tuning", cmp.Or(d.GetTuning(), "off")+withSize("it last chose", d.GetNextRun()))
 	line("Publication", strings.Join(append([]string{cmp.Or(d.GetPublication(), "none")}, d.GetPublicationReasons()...), "; "))
 	for _, workload := range d.GetWorkloads() {
 		printWorkload(w, workload)

@@ -141,7 +141,7 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if note := state.GetNext().GetFrameworkNote(); note != "" {
 		a.Note("%s", report.Clean(note))
 	}
-	if changed := runner.Changed(); changed != nil {
+	if changed := runner.Changed(); changed != nil && !runner.HasPassedCheck() {
 		a.Note("warning: %s", c.describeChange(changed))
 	}
 	result, err := runner.Run(a.Ctx)

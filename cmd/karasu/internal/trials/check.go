@@ -28,7 +28,16 @@ func (r *Runner) changedCommand() string {
 	return r.present().Fingerprint
 }
 
-// followCheck shows how the check stands. Once it has judged the present command, that is the measured one.
+// hasOutcome reports whether the check of a changed command, given by its fingerprint, has ended in some way.
+func (r *Runner) hasOutcome(fingerprint, outcome string) bool {
+	check := r.state.GetCheck()
+	return fingerprint != "" && check.GetCommand() == fingerprint && check.GetOutcome() == outcome
+}
+
+// HasPassedCheck reports whether the present command has changed, but takes as long as the measured one.
+func (r *Runner) HasPassedCheck() bool { return r.hasOutcome(r.changedCommand(), checkSame) }
+
+// followCheck shows how the check stands. Once the present command has begun a version, it is the measured one.
 func (r *Runner) followCheck(ctx context.Context) error {
 	check := r.state.GetCheck()
 	hasEnded := !IsChecking(r.state) // until then, each trial states its reason
@@ -36,8 +45,7 @@ func (r *Runner) followCheck(ctx context.Context) error {
 		r.checkNotice = notice
 		r.Note("%s", report.Clean(notice))
 	}
-	isDecided := check.GetOutcome() == checkSame || check.GetOutcome() == checkChanged
-	if command := r.changedCommand(); !isDecided || command == "" || command != check.GetCommand() {
+	if !r.hasOutcome(r.changedCommand(), checkChanged) {
 		return nil
 	}
 	r.measured = new(r.present())

@@ -97,6 +97,8 @@ type Result struct {
 	Futility string
 	// Changed is as in [Runner.Changed].
 	Changed *Measured
+	// HasPassedCheck is as in [Runner.HasPassedCheck].
+	HasPassedCheck bool
 	// NeedsShortTrials is true if the futility is that a batch script reaches its time limit.
 	NeedsShortTrials bool
 	// SubmittedJobs are the IDs of the Slurm jobs that came from the nodes of the trials.
@@ -208,7 +210,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	result := Result{
 		State: r.state, End: ends[end], Signal: r.signal, Best: r.review.GetBest(), Spent: r.Spent(),
 		Launcher: r.Launch.Launcher, Futility: futile.reason + futile.pointer, Changed: r.Changed(), SubmittedJobs: r.submittedJobs(),
-		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(),
+		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
 	if r.signal != nil {
 		result.End, end = Interrupted, noEnd
