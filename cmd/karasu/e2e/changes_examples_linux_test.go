@@ -243,3 +243,10 @@ func (j *changingJob) joinNewHub() *organisation {
 	j.start()
 	return hub
 }
+
+func TestASearchOutdatesTheHistoryOfASmallerInput(t *testing.T) {
+	t.Parallel()
+	j := drawChangingJob(t, 1267)
+	j.getLargerInput()
+	j.checkPublication()
+}

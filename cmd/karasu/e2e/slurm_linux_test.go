@@ -72,7 +72,7 @@ func testQueueWait(t *testing.T, u *slurmUser, with launch) {
 	var result struct {
 		Cost float64 `json:"search_cost"`
 	}
-	if err := json.Unmarshal([]byte(u.must("search", "run", "--json", "--job", "md", "--", "sbatch", "md.sh")), &result); err != nil {
+	if err := json.Unmarshal([]byte(u.must("search", "run", "--json", "--job", "md", "--max-runs", "1", "--", "sbatch", "md.sh")), &result); err != nil {
 		t.Fatal(err)
 	}
 	if want := 8 * 64 * run.Seconds / 3600; fmt.Sprintf("%.6f", result.Cost) != fmt.Sprintf("%.6f", want) {

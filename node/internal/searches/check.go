@@ -32,6 +32,12 @@ func (s *Search) SuspectChangedCommand(now time.Time) {
 	if command == "" || isChecked || s.State() == Waiting {
 		return
 	}
+	// A script may add a trial or two each night, with the date in its command. Checks would then use up all of them.
+	lacksTrials := spending(s.logbook).GetTrials()+versions.MaxCheckTrials > s.logbook.GetTerms().GetMaxRuns()
+	variesHarmlessly := s.CheckOutcome() == versions.Same && s.Check.GetState().GetCommand() != ""
+	if lacksTrials || variesHarmlessly && !s.Result.Stopped {
+		return
+	}
 	s.Check = &karasuv1.StoredCheck{Suspicion: string(versions.Command), SinceUnixMillis: wire.FromTime(now), State: &karasuv1.WorkCheck{Command: command}}
 	s.Continue(s.Result.Size)
 }

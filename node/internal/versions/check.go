@@ -49,8 +49,8 @@ const (
 	Undecided Outcome = "undecided"
 )
 
-// maxCheckTrials bounds the trials of one check.
-const maxCheckTrials = 2
+// MaxCheckTrials bounds the trials of one check.
+const MaxCheckTrials = 2
 
 // Check tests whether a search's job still does the work of its older runs.
 type Check struct {
@@ -88,7 +88,7 @@ func (c Check) Decide() (_ Outcome, evidence string) {
 	// One size confirms a search's result. That of a study also depends on the shape of the curve.
 	needed := 1
 	if checksShape := c.IsStudy && isSuspect && len(sizes) > 1; checksShape || !allAgree {
-		needed = maxCheckTrials
+		needed = MaxCheckTrials
 	}
 	switch {
 	case !hasReason, len(sizes) == 0:

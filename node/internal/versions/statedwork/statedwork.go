@@ -61,7 +61,7 @@ func WithWork(runs []model.Run, asked model.Workload) []model.Run {
 }
 
 // OneCurve returns a workload's runs without the curves that were measured with other work than its main one.
-// A history of production is returned whole, since its runtimes are adjusted for their inputs.
+// A history of production is returned whole, since its runtimes are adjusted for their inputs, unless a search has outdated it.
 func OneCurve(runs []model.Run) []model.Run {
 	return slices.DeleteFunc(slices.Clone(runs), offCurve(runs))
 }
@@ -89,6 +89,12 @@ type series struct {
 
 func (s *series) isCurve() bool {
 	return len(s.sizes) > 1 && (s.trials > 1 || s.runs <= maxBenchmarkRepeats*len(s.sizes))
+}
+
+// outdates reports whether a search has measured the series after a run whose input is too different to be adjusted to it.
+func (s *series) outdates(r model.Run) bool {
+	input := model.Workload{InputBytes: s.work.inputBytes}
+	return s.trials > 1 && r.Start.Before(s.latest.Start) && !MayBeSame(r.Workload, input, params.SimilarInput)
 }
 
 func byPreference(a, b *series) int {
@@ -134,11 +140,14 @@ func offCurve(runs []model.Run) func(model.Run) bool {
 			elsewhere += s.runs
 		}
 	}
-	// If the input changes from run to run, a few equal ones are chance.
-	if onCurves < CurveSizes*max(elsewhere, 1) {
+	if len(curves) == 0 {
 		return func(model.Run) bool { return false }
 	}
 	main := slices.MaxFunc(curves, byPreference)
+	// If the input changes from run to run, a few equal ones are chance.
+	if onCurves < CurveSizes*max(elsewhere, 1) {
+		return main.outdates
+	}
 	// A grid of inputs over several machine types, or over the same sizes, favours no size with an easier input.
 	hasOneType := !slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.MachineType != runs[0].Configuration.MachineType })
 	return func(r model.Run) bool {
@@ -146,7 +155,7 @@ func offCurve(runs []model.Run) func(model.Run) bool {
 		if stated == main.work || MayBeSame(r.Workload, main.latest.Workload, params.SameInput) {
 			return false
 		}
-		if r.Trial {
+		if r.Trial || main.outdates(r) {
 			return true
 		}
 		isOtherCurve := own != nil && own.isCurve()
