@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/internal/kv"
 	"github.com/karasu-project/karasu/store/internal/program"
 )
@@ -58,9 +57,7 @@ type DB struct {
 	// writing serialises changes of runs and executions, so that table follows commit order.
 	writing sync.Mutex
 	table   *workloadTable
-	jobs    jobTable
-	// retracts is set by [DB.InterpretRetractions], and guarded by writing.
-	retracts func(model.Workload) bool
+	jobs    *jobTable
 	// unsavedRuns counts the runs behind statistics that are not on disk yet.
 	unsavedRuns atomic.Int64
 	cache       *resultCache
@@ -83,7 +80,7 @@ func Open(ctx context.Context, dir string, opts Options, progress func(done, tot
 		return nil, err
 	}
 	id, _ := program.ID() // a random one matches no stored result
-	d := &DB{kv: k, table: new(workloadTable), cache: &resultCache{program: id, pending: map[cacheSlot][]byte{}}}
+	d := &DB{kv: k, table: new(workloadTable), jobs: new(jobTable), cache: &resultCache{program: id, pending: map[cacheSlot][]byte{}}}
 	if err := errors.Join(k.View(d.table.load), k.View(d.jobs.load)); err != nil {
 		return nil, errors.Join(err, k.Close())
 	}

@@ -77,7 +77,6 @@ type indexTxn struct {
 	upgraded bool
 	jobs     *jobTable
 	edits    jobEdits
-	retracts func(model.Workload) bool
 }
 
 // update runs fn in a transaction, stores the counts that it changed and then makes them
@@ -91,7 +90,7 @@ func (d *DB) update(fn func(*indexTxn) error) error {
 		t = &indexTxn{
 			Txn: txn, table: d.table, state: before, upgraded: d.Upgraded(),
 			changed: map[workloadID]*workloadEntry{}, uncached: map[workloadID]bool{},
-			jobs: &d.jobs, edits: newJobEdits(), retracts: d.retracts,
+			jobs: d.jobs, edits: newJobEdits(),
 		}
 		if err := fn(t); err != nil {
 			return err

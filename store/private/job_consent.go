@@ -16,13 +16,13 @@ import (
 func (d *DB) InterpretRetractions(covers func(model.Workload) bool) {
 	d.writing.Lock()
 	defer d.writing.Unlock()
-	d.retracts = covers
+	d.jobs.retracts = covers
 }
 
 func retractedJobKey(job string) []byte { return append([]byte{retractedPrefix, retractedJob}, job...) }
 
 func (t *indexTxn) isRetracted(w model.Workload) (bool, error) {
-	if t.retracts != nil && t.retracts(w) {
+	if t.jobs.retracts != nil && t.jobs.retracts(w) {
 		return true, nil
 	}
 	return t.Has(retractedJobKey(w.Job))

@@ -35,6 +35,9 @@ type jobTable struct {
 	pseudonyms map[workloadID]string
 	// logMoves are those of all records, by the name that they apply to, oldest first.
 	logMoves map[string][]logMove
+
+	// retracts is set by [DB.InterpretRetractions], and guarded by the lock for writing instead.
+	retracts func(model.Workload) bool
 }
 
 // jobEdits are the changes that a transaction makes to a [jobTable].
