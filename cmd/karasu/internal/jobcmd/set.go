@@ -79,10 +79,11 @@ func (c SetCmd) request() (*karasuv1.UpdateJobRequest, error) {
 	labels := &karasuv1.JobLabels{Infrastructure: c.Infrastructure, Framework: c.Framework, Algorithm: c.Algorithm, Dataset: c.Dataset, MachineType: c.MachineType}
 	r := &karasuv1.UpdateJobRequest{Job: name, Name: c.Name, NewVersion: c.NewVersion, UndoVersion: c.UndoVersion, RestoreLabels: c.RestoreLabels, MakeCurrent: c.MakeCurrent}
 	selects, hasLabels := c.NewVersion || c.UndoVersion || c.MakeCurrent, proto.Size(labels) > 0
+	asksForMove := c.Name != "" || c.MachineType != "" // neither can select a workload
 	switch {
 	case c.Since != nil && !c.NewVersion:
 		return nil, cmdutil.Usagef("--since needs --new-version")
-	case selects && (c.Name != "" || c.MachineType != ""), c.RestoreLabels && (c.Name != "" || hasLabels):
+	case selects && asksForMove, c.RestoreLabels && (asksForMove || hasLabels):
 		return nil, cmdutil.Usagef("rename or relabel the job in a command of its own")
 	case c.MakeCurrent && !hasLabels:
 		return nil, cmdutil.Usagef("--make-current needs a label that selects the workload, such as --dataset or --infrastructure")
