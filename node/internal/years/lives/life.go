@@ -24,6 +24,8 @@ const (
 	latePrice = 2
 	// crashedShare is the share of its runtime after which a run crashes.
 	crashedShare = 0.3
+	// A cold first run takes minColdSlowdown to maxColdSlowdown times as long as usual.
+	minColdSlowdown, maxColdSlowdown = 1.3, 3.0
 	// usualInput is the input of a job that announces it, in bytes.
 	usualInput = 64 << 30
 	usualType  = "m5.xlarge"
@@ -97,10 +99,28 @@ func Formula(seed uint64, own, days int, targetSeconds float64, seconds func(day
 
 // AddFailures makes a share of the runs crash. A run that crashes at one rate also does at every higher one.
 func (l *Life) AddFailures(rate float64) {
-	random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(l.Name))), 2))
+	random := l.randomStream(failureStream)
 	for day := range l.Days {
 		l.Days[day].Crashes = random.Float64() < rate
 	}
+}
+
+// AddColdStart slows down the first run of a share of all lives, as an empty cache or a backlog does on any size.
+func (l *Life) AddColdStart(share float64) {
+	random := l.randomStream(coldStartStream)
+	if random.Float64() < share {
+		l.Days[0].Luck *= minColdSlowdown * math.Pow(maxColdSlowdown/minColdSlowdown, random.Float64())
+	}
+}
+
+// Each addition to a life has its own stream of random numbers, so that it changes nothing else.
+const (
+	failureStream = iota + 2
+	coldStartStream
+)
+
+func (l *Life) randomStream(stream uint64) *rand.Rand {
+	return rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(l.Name))), stream))
 }
 
 // length is the multiple of its typical runtime for which the run lasts.

@@ -25,7 +25,8 @@ type Result struct {
 	// Needless counts the late or lost runs that the clairvoyant avoids.
 	Needless int  `json:"needless"`
 	Stuck    bool `json:"stuck"`
-	// OverBound is true if too many runs were late or lost that would not have been on the baseline.
+	// Harmed counts the late or lost runs that the baseline avoids, and OverBound is true if too many were close together.
+	Harmed    int  `json:"harmed"`
 	OverBound bool `json:"over_bound"`
 	Suspended bool `json:"suspended"`
 	// Reversals counts the changes of direction among the sizes other than the baseline.
@@ -54,6 +55,7 @@ func Score(r *Record) Result {
 	}
 	out.Bill, out.Needless = billUSD/bestUSD, years.WorstWindow(needless, len(needless))
 	out.Stuck = years.WorstWindow(needless, stuckWindow) >= stuckRuns
+	out.Harmed = years.WorstWindow(harmed, len(harmed))
 	out.OverBound = years.WorstWindow(harmed, years.HarmWindow) > years.MaxHarmed
 	for _, status := range r.statements {
 		if wasTuned, isTrue := r.checkSaving(status); wasTuned {

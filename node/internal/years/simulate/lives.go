@@ -48,6 +48,7 @@ func judgeLives(ctx context.Context, o options) error {
 				return err
 			}
 			life.AddFailures(o.failures)
+			life.AddColdStart(o.cold)
 			results[i], err = o.judge(ctx, life)
 			return err
 		})
@@ -154,6 +155,7 @@ func livesSummary(all []judged, earlier map[string]lives.Result) string {
 	for _, goal := range slices.Compact(goals) {
 		row("  target: "+string(goal), func(i int) string { return paired(columns[0], columns[i], goal) })
 	}
+	row("Lives that tuning harms more : less often", func(i int) string { return pairedHarm(columns[0], columns[i]) })
 	return b.String()
 }
 
@@ -167,6 +169,20 @@ func paired(results, others []lives.Result, goal lives.Goal) string {
 	}
 	mean, sd := stat.MeanStdDev(ratios, nil)
 	return fmt.Sprintf("%+.1f ± %.1f", mean, sd/math.Sqrt(float64(len(ratios))))
+}
+
+// pairedHarm counts the lives with more and with fewer harmed runs than among the other results.
+func pairedHarm(results, others []lives.Result) string {
+	var more, fewer int
+	for i, r := range results {
+		switch {
+		case r.Harmed > others[i].Harmed:
+			more++
+		case r.Harmed < others[i].Harmed:
+			fewer++
+		}
+	}
+	return fmt.Sprintf("%d : %d", more, fewer)
 }
 
 type lifeMeasure struct {
@@ -198,6 +214,7 @@ func lifeMeasures() []lifeMeasure {
 		{"Regret, geometric mean, %", regret},
 		{"Runs late or lost needlessly, %", percentage(func(r lives.Result) int { return r.Needless }, runs)},
 		{"Lives with 15 such runs in 20", number(func(r lives.Result) bool { return r.Stuck })},
+		{"Runs late or lost unlike the baseline's, %", percentage(func(r lives.Result) int { return r.Harmed }, runs)},
 		{"Lives over the bound on harm", number(func(r lives.Result) bool { return r.OverBound })},
 		{"Lives with a suspension", number(func(r lives.Result) bool { return r.Suspended })},
 		{"Reversals in 100 runs", percentage(func(r lives.Result) int { return r.Reversals }, runs)},

@@ -45,6 +45,8 @@ type options struct {
 	// lives is the number of seeds, and the rest applies only to lives.
 	lives                     int
 	data, half, kind, against string
+	// cold is the share of the lives whose first run is slow.
+	cold float64
 }
 
 func main() {
@@ -60,6 +62,7 @@ func main() {
 	flag.StringVar(&o.half, "half", string(lives.Development), "half of the measurements: development or held-out")
 	flag.StringVar(&o.kind, "kind", "", "run only lives of this kind")
 	flag.StringVar(&o.against, "against", "", "file with earlier results of the same lives, from -json")
+	flag.Float64Var(&o.cold, "cold", 0, "share of the lives whose first run takes 1.3 to 3 times as long, such as 0.5")
 	flag.Parse()
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "simulate:", err)
@@ -73,6 +76,9 @@ func run(o options) error {
 	}
 	if !(o.failures >= 0 && o.failures < 1) {
 		return fmt.Errorf("-failures must be at least 0 and below 1: %g", o.failures)
+	}
+	if !(o.cold >= 0 && o.cold <= 1) {
+		return fmt.Errorf("-cold must be between 0 and 1: %g", o.cold)
 	}
 	if o.summarise != "" {
 		results, err := readLines[comparison](o.summarise)
