@@ -50,7 +50,9 @@ func (l *ledger) judge(v *view) (standing harm.Standing, changed bool) {
 			e.Result = failed
 		}
 	}
-	standing.Suspension = cmp.Or(l.state.GetSuspension(), standing.Suspension)
+	if legacy := l.state.GetSuspension(); legacy != "" { // only the user ends it
+		standing.Suspension, standing.Leeway = legacy, harm.NoLeeway
+	}
 	return standing, changed
 }
 

@@ -15,11 +15,15 @@ type Standing struct {
 	// Harmed and Excused count the chosen runs among the latest [params.HarmWindow], and Unknown
 	// those that are pending or unverified.
 	Harmed, Excused, Unknown int
+	// LateAnyway counts those of the harmed and excused runs that a late baseline would not have avoided,
+	// and FutileTrials the trials among them.
+	LateAnyway, FutileTrials int
 	// TrialSizes counts the distinct configurations of the trials among those runs.
 	TrialSizes int
 	// Suspension, if set, says why the job must use the user's settings for another SuspendedRuns.
 	Suspension    string
 	SuspendedRuns int
+	Leeway        Leeway
 	// Fallback says why the next run must use the user's settings.
 	Fallback     Fallback
 	TrialPending bool
@@ -86,6 +90,7 @@ func Judge(attempts []*Attempt, before []*history.Run) Standing {
 	if s.Fallback == NoFallback && s.AtRisk() {
 		s.Fallback = TooManyUnknown
 	}
+	s.findLeeway(seq.Last(attempts, params.HarmWindow))
 	return s
 }
 

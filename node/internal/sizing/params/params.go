@@ -321,6 +321,8 @@ const (
 	HarmWindow     = 60
 	MaxHarmed      = 3
 	MaxWithExcused = 5
+	// MaxHarmedIfAlwaysLate replaces MaxHarmed while every run on the baseline misses the target.
+	MaxHarmedIfAlwaysLate = MaxHarmed + 1
 )
 
 // Failures without a known cause.
@@ -407,6 +409,8 @@ const (
 	ControlTolerance = 1.05
 	// SurprisingSpeed is the share of its usual runtime below which a run suggests that the job has changed.
 	SurprisingSpeed = 0.85
+	// MaxColdSlowdown is how many times as long as usual a cold cache or a backlog is assumed to make a run at most.
+	MaxColdSlowdown = 3
 	// MinMeasuredSaving allows for the best of several tried sizes having been lucky.
 	MinMeasuredSaving = 0.05
 )

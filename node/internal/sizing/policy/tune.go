@@ -24,6 +24,8 @@ const Suspended search.TuningState = "suspended"
 // Unmeasured is the obstacle of a job that has not run on its baseline since it last changed.
 const Unmeasured = "measuring the current configuration before any trial"
 
+const recheckingBaseline = "checking whether the late run on the job's own settings was only a slow day"
+
 // Guard is the state and the settings of a tuned job.
 type Guard struct {
 	// Of Tuning, the pin, pause, bounds, budget, horizon and MaxMisses apply.
@@ -141,7 +143,7 @@ func (t tuner) appraise() {
 	if t.holdsBaseline() {
 		d.Candidates = t.heldSizes()
 	}
-	d.Incumbent = t.incumbent(t.withinBounds(d.Candidates), t.guard.Harmed+t.guard.Excused)
+	d.Incumbent = t.incumbent(t.withinBounds(d.Candidates), t.pricedMisses())
 	if usd := t.forecasts.CostUSD(own); usd != nil && t.guard.BudgetUSD > 0 {
 		d.Budget = t.guard.BudgetUSD / *usd
 	}
@@ -180,8 +182,7 @@ func (t tuner) decide(obstacle string) {
 		t.run(g.Pin, search.TuningPinned, "the configuration is pinned")
 	case t.leaveOutgrown(obstacle):
 	case g.Suspension != "":
-		d.Incumbent = baseline
-		t.run(baseline, Suspended, g.Suspension)
+		t.suspend(obstacle)
 	case t.rescueMemory():
 		d.Incumbent = baseline
 	case obstacle == Unmeasured:
@@ -204,7 +205,7 @@ func (t tuner) decide(obstacle string) {
 	case t.unseenInput() && !t.rules.Inadequate(baseline):
 		t.run(baseline, search.TuningBaseline, "the job has never had this much input on its own settings")
 	case t.rules.Inadequate(baseline) && t.job.BaselineInDoubt():
-		t.run(baseline, search.TuningBaseline, "checking whether the late run on the job's own settings was only a slow day")
+		t.run(baseline, search.TuningBaseline, recheckingBaseline)
 	case t.needsControlRun():
 		t.run(baseline, search.TuningBaseline, "a control run, to measure the saving")
 	case t.awaitsSpeedUp():
@@ -213,7 +214,8 @@ func (t tuner) decide(obstacle string) {
 	case t.holds(d.Incumbent) && (!t.isEnlarged() || t.prefersSpeed(d.Incumbent)): // otherwise a smaller size serves the goal
 		t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
 	case t.missesTarget() || t.isEnlarged():
-		t.weighSizes()
+		t.weighSizes(t.trialCandidates(d.Incumbent))
+		t.memoryTrial()
 		t.nameBlockingRun()
 	default:
 		t.sizeTrial()
@@ -226,8 +228,9 @@ func (t tuner) decide(obstacle string) {
 func (t tuner) needsControlRun() bool {
 	j, f := t.job, t.forecasts
 	hasDefaultDeadline := j.Deadline == 0 && !t.rules.OnlyBudgetLimits()
-	mayBeLate := j.Shrinks(j.Current()) && f.Of(j.Current()).Seconds > scaling.MaxSlowdown*f.Of(j.Own()).Typical.Low
-	isDue := j.ControlDue() || hasDefaultDeadline && mayBeLate && f.IsStale(j.Own())
+	staleForecastMayHideMiss := f.IsStale(j.Own()) && f.Of(j.Current()).Seconds > scaling.MaxSlowdown*f.Of(j.Own()).Typical.Low
+	mayBeLate := j.Shrinks(j.Current()) && (staleForecastMayHideMiss || j.HasOutgrownControls())
+	isDue := j.ControlDue() || hasDefaultDeadline && mayBeLate
 	return isDue && !t.guard.BaselineEnlarged && (!t.rules.Inadequate(j.Own()) || j.BaselineMayBeInTime())
 }
 
@@ -258,7 +261,7 @@ func (t tuner) safest() model.Configuration {
 			return baseline
 		}
 		others := seq.Filter(t.withinBounds(t.decision.Candidates), func(c model.Configuration) bool { return c != last.Configuration })
-		incumbent = t.incumbent(others, t.guard.Harmed+t.guard.Excused)
+		incumbent = t.incumbent(others, t.pricedMisses())
 	}
 	if t.rules.Inadequate(baseline) && t.job.Grows(incumbent) && !t.guard.AtRisk() {
 		return incumbent

@@ -21,10 +21,10 @@ func (t tuner) isEnlarged() bool {
 }
 
 // weighSizes completes the decision by the rule of [balance].
-func (t tuner) weighSizes() {
+func (t tuner) weighSizes(candidates []model.Configuration) {
 	d := t.decision
-	candidates := t.worthTheirPrice(t.trialCandidates(d.Incumbent))
-	b := t.weigh(candidates, t.guard.Harmed+t.guard.Excused)
+	candidates = t.worthTheirPrice(candidates)
+	b := t.weigh(candidates, t.pricedMisses())
 	open := seq.Filter(candidates, t.isOpen)
 	ranked := b.rank(seq.Filter(open, t.mayPayFor), d.Incumbent, t.lastingRuns())
 	moves := append(seq.Filter(ranked, func(c model.Configuration) bool { return c == d.Incumbent || !t.job.Proven(c) }), d.Incumbent)
@@ -32,6 +32,9 @@ func (t tuner) weighSizes() {
 	switch next := moves[0]; {
 	case next != d.Incumbent:
 		t.run(next, search.TuningTrial, t.whyTrial(next))
+	case t.staysLateOn(next) && t.job.BaselineMayHaveBeenCold(t.forecasts.Of(next).Seconds):
+		t.run(t.job.Own(), search.TuningBaseline, recheckingBaseline)
+		return // the forecasts that a comparison would quote are in doubt
 	case mayBeFaster:
 		t.run(smaller, search.TuningFallback, fmt.Sprintf("checking whether the job has slowed down only on %s", next))
 	case !seq.All(open, t.mayPayFor) && !seq.All(seq.First(b.rank(open, next, t.lastingRuns()), 1), t.mayPayFor):
@@ -42,7 +45,13 @@ func (t tuner) weighSizes() {
 	if others := slices.DeleteFunc(ranked, func(c model.Configuration) bool { return c == d.Configuration }); len(others) > 0 {
 		d.Reason += "; " + b.compare(d.Configuration, others[0])
 	}
-	t.memoryTrial()
+}
+
+// staysLateOn reports whether a job has just missed its target, and would keep doing so on a chosen size.
+func (t tuner) staysLateOn(c model.Configuration) bool {
+	j := t.job
+	lateRuns := seq.Count(seq.Last(j.On(c), params.UsualRuns), func(r *history.Run) bool { return r.Late })
+	return c != j.Own() && j.Latest.Late && (t.usuallyLate(c) || lateRuns >= params.ConfirmingStreak)
 }
 
 // isOpen reports whether a size works, or may be tried. Once a held job is in time, it only returns towards its search's result.

@@ -5,10 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
-	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
-	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
@@ -45,18 +42,8 @@ type slowSize struct {
 }
 
 func (k *Checker) findSlowSizes() (out []slowSize) {
-	j, baseline := k.job, k.job.RecentBaselineSeconds()
-	if len(baseline) == 0 {
-		return nil
-	}
-	reopened := j.Reopened()
-	for _, size := range j.TriedSizes {
-		runs := seq.Filter(j.On(size), func(r *history.Run) bool { return r.Completed() && !r.Late && !r.Start.Before(reopened) })
-		if len(runs) == 0 {
-			continue
-		}
-		seconds := seq.Median(seq.Last(runs, params.UsualRuns), func(r *history.Run) float64 { return r.RuntimeSeconds })
-		if factor := seconds / stats.Median(baseline); factor*params.SlowdownMargin > scaling.MaxSlowdown {
+	for _, size := range k.job.TriedSizes {
+		if factor := k.job.MeasuredSlowdown(size); factor*params.SlowdownMargin > scaling.MaxSlowdown {
 			out = append(out, slowSize{size, factor})
 		}
 	}
