@@ -31,10 +31,11 @@ type benchJoiningCmd struct {
 func (benchJoiningCmd) Help() string {
 	return `A new node on loopback is asked for a first size, searches, forecasts and studies, alone and in these communities:
 
+  searched-3, searched-8               3 or 8 nodes have searched other inputs of the program and published in turn
   few-similar, many-similar            3 or 100 synthetic members have run the same job
   few-other-inputs, many-other-inputs  they have run other jobs of its program
   agreeing-wrongly                     100 have run one job of another program under its label
-  growing                              8 nodes have searched jobs of the program and published in turn
+  growing                              as searched-8, but a node may have searched the job itself
   other-laboratory                     one node has the runs of --supports
   other-owners                         each owner of --owners has the others' records
 

@@ -57,6 +57,8 @@ type joiningJob struct {
 	// usual is the size of its repeated runs.
 	usual model.Configuration
 	round int
+	// searchers have searched the other inputs of its program.
+	searchers *searchers
 }
 
 func (b Joining) drawJobs() (jobs []joiningJob) {
@@ -74,6 +76,7 @@ func (b Joining) drawJobs() (jobs []joiningJob) {
 			jobs = append(jobs, joiningJob{
 				whole: whole, round: round, usual: offered.completed[random.IntN(len(offered.completed))],
 				cheapest: newBilledJob(b.Table, offered, seed, false), timely: newBilledJob(b.Table, offered, seed, true),
+				searchers: b.Table.newSearchers(b.Table.otherInputsOf(whole), communityRandom(seed)),
 			})
 		}
 	}

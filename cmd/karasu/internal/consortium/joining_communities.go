@@ -2,7 +2,6 @@ package consortium
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 
@@ -22,13 +21,15 @@ const (
 	ManyOtherInputs CommunityKind = "many-other-inputs"
 	AgreeingWrongly CommunityKind = "agreeing-wrongly"
 	Growing         CommunityKind = "growing"
+	SearchedBy3     CommunityKind = "searched-3"
+	SearchedBy8     CommunityKind = "searched-8"
 	OtherLaboratory CommunityKind = "other-laboratory"
 	OtherOwners     CommunityKind = "other-owners"
 )
 
 // CommunityKinds lists the kinds in the order of the table.
 func CommunityKinds() []CommunityKind {
-	return []CommunityKind{FewSimilar, ManySimilar, FewOtherInputs, ManyOtherInputs, AgreeingWrongly, Growing, OtherLaboratory, OtherOwners}
+	return []CommunityKind{SearchedBy3, SearchedBy8, FewSimilar, ManySimilar, FewOtherInputs, ManyOtherInputs, AgreeingWrongly, Growing, OtherLaboratory, OtherOwners}
 }
 
 const fewMembers, manyMembers, growingMembers = 3, 100, 8
@@ -36,10 +37,9 @@ const fewMembers, manyMembers, growingMembers = 3, 100, 8
 // recordsOf returns the envelopes that a community has published about a job's program. There are none if the
 // tables have no data for that community.
 func (b Joining) recordsOf(ctx context.Context, kind CommunityKind, job joiningJob) ([][]byte, error) {
-	const stream = 1 << 62 // the job's noise uses the low streams
-	t, w, random := b.Table, job.whole, rand.New(rand.NewPCG(job.cheapest.seed, stream))
+	t, w, random := b.Table, job.whole, communityRandom(job.cheapest.seed)
 	itself := []*workload{w}
-	otherInputs := slices.DeleteFunc(t.jobsOf(w.program()), func(other *workload) bool { return other == w })
+	otherInputs := t.otherInputsOf(w)
 	switch kind {
 	case FewSimilar:
 		return t.syntheticRecords(w, itself, fewMembers, random)
@@ -54,7 +54,11 @@ func (b Joining) recordsOf(ctx context.Context, kind CommunityKind, job joiningJ
 			return t.syntheticRecords(w, unlike[0].genuine, manyMembers, random)
 		}
 	case Growing:
-		return t.grownRecords(ctx, t.jobsOf(w.program()), random)
+		return t.newSearchers(t.jobsOf(w.program()), random).recordsOf(ctx, growingMembers)
+	case SearchedBy3:
+		return job.searchers.recordsOf(ctx, fewMembers)
+	case SearchedBy8:
+		return job.searchers.recordsOf(ctx, growingMembers)
 	case OtherLaboratory:
 		if b.Foreign != nil {
 			return b.Foreign.laboratoryRecords(ctx, w.program())
@@ -62,6 +66,15 @@ func (b Joining) recordsOf(ctx context.Context, kind CommunityKind, job joiningJ
 	case OtherOwners: // they are asked about their own jobs
 	}
 	return nil, nil
+}
+
+func communityRandom(jobSeed uint64) *rand.Rand {
+	const stream = 1 << 62 // the job's noise uses the low streams
+	return rand.New(rand.NewPCG(jobSeed, stream))
+}
+
+func (t *Table) otherInputsOf(w *workload) []*workload {
+	return slices.DeleteFunc(t.jobsOf(w.program()), func(other *workload) bool { return other == w })
 }
 
 func (t *Table) jobsOf(program string) (jobs []*workload) {
@@ -84,28 +97,6 @@ func (t *Table) syntheticRecords(asked *workload, theirs []*workload, members in
 		return nil, err
 	}
 	return envelopesOf(slices.Concat(c.records...)), nil
-}
-
-// grownRecords lets members join in turn. Each searches one of some jobs with the records of the earlier members,
-// and then publishes whatever its node's default policy allows. Every second one has a deadline.
-func (t *Table) grownRecords(ctx context.Context, jobs []*workload, random *rand.Rand) (records [][]byte, _ error) {
-	for i := range growingMembers {
-		job := newBilledJob(t, jobs[random.IntN(len(jobs))].perturbed(random), random.Uint64(), i%2 == 1)
-		err := t.withNode(ctx, fmt.Sprint("member", i), func(d *daemon) error {
-			if err := d.importEnvelopes(ctx, records); err != nil {
-				return err
-			}
-			return job.search(ctx, d, "", runsToItsEnd, func(*billedSearch) error {
-				published, err := d.export(ctx)
-				records = append(records, published...)
-				return err
-			})
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return records, nil
 }
 
 // laboratoryRecords returns the summaries and the runtime model of one node that has all of a program's runs.

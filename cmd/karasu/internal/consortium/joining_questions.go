@@ -110,10 +110,26 @@ func (j joiningJob) askAfterRepeats(ctx context.Context, d *daemon, sheet answer
 func (s *billedSearch) score() *AnswerScore {
 	j, paid := s.job, s.job.bill(s.trials, s.named)
 	out := &AnswerScore{Loss: paid.after(billedRuns), Trials: paid.trials, Late: paid.late, BestLate: j.lateShare(j.bestSize())}
+	out.Trace = s.trace()
+	for _, trial := range s.trials {
+		if trial.seconds == 0 {
+			out.Failed++
+		}
+	}
 	stated := s.state.GetIncumbent()
 	if c, err := wire.ToConfiguration(stated.GetConfiguration()); err == nil {
 		out.addInterval(stated.GetRuntimeLowSeconds(), stated.GetRuntimeHighSeconds(), j.seconds(c))
 		out.addChance(stated.GetProbabilityOfMeetingTarget(), 1-j.lateShare(c))
+	}
+	return out
+}
+
+func (s *billedSearch) trace() *SearchTrace {
+	j := s.job
+	typicalRun := func(c model.Configuration) TracedRun { return TracedRun{c.String(), j.seconds(c)} }
+	out := &SearchTrace{TargetSeconds: j.target, Named: typicalRun(s.named), Best: typicalRun(j.bestSize()), Advice: s.state.GetNext().GetAdvice()}
+	for _, trial := range s.trials {
+		out.Trials = append(out.Trials, TracedRun{trial.on.String(), trial.seconds})
 	}
 	return out
 }

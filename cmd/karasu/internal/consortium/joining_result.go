@@ -17,6 +17,10 @@ type AnswerScore struct {
 	// answer, it is 1 if that is under half efficient.
 	Loss   float64 `json:"loss"`
 	Trials float64 `json:"trials,omitempty"`
+	// Failed counts the trials that failed.
+	Failed float64 `json:"failed_trials,omitempty"`
+	// Trace is nil unless the answer is a search.
+	Trace *SearchTrace `json:"trace,omitempty"`
 	// Late is the share of runs on a search's size that fail or miss the deadline, and BestLate that on the best size.
 	Late     float64 `json:"late,omitempty"`
 	BestLate float64 `json:"best_late,omitempty"`
@@ -29,6 +33,23 @@ type AnswerScore struct {
 	// number on which a run is.
 	Likely   float64 `json:"likely,omitempty"`
 	CameTrue float64 `json:"came_true,omitempty"`
+}
+
+// SearchTrace shows how a search came to its bill.
+type SearchTrace struct {
+	TargetSeconds float64     `json:"target_seconds,omitempty"`
+	Trials        []TracedRun `json:"trials"`
+	// Named is the size that is recommended afterwards, and Best the one with the lowest bill.
+	Named TracedRun `json:"named"`
+	Best  TracedRun `json:"best"`
+	// Advice is the search's reason to stop.
+	Advice string `json:"advice"`
+}
+
+// TracedRun has no seconds if it failed.
+type TracedRun struct {
+	Size    string  `json:"size"`
+	Seconds float64 `json:"seconds,omitempty"`
 }
 
 func (s *AnswerScore) addInterval(low, high, trueSeconds float64) {
@@ -87,6 +108,7 @@ type AnswerSummary struct {
 	Loss     float64 `json:"loss"`
 	Loss95   float64 `json:"loss_p95"`
 	Trials   float64 `json:"trials,omitempty"`
+	Failed   float64 `json:"failed_trials,omitempty"`
 	Late     float64 `json:"late,omitempty"`
 	BestLate float64 `json:"best_late,omitempty"`
 	// Coverage is the share of runs within their 80% interval, and Width the typical ratio of its ends.
@@ -137,6 +159,7 @@ func summariseAnswers(scores []*AnswerScore) *AnswerSummary {
 	for _, s := range scores {
 		losses = append(losses, s.Loss)
 		sum.Trials += s.Trials
+		sum.Failed += s.Failed
 		sum.Late += s.Late
 		sum.BestLate += s.BestLate
 		sum.Intervals += s.Intervals
@@ -149,7 +172,7 @@ func summariseAnswers(scores []*AnswerScore) *AnswerSummary {
 	n := float64(len(scores))
 	out := &AnswerSummary{
 		Loss: stat.Mean(losses, nil), Loss95: stat.Quantile(0.95, stat.Empirical, losses, nil),
-		Trials: sum.Trials / n, Late: sum.Late / n, BestLate: sum.BestLate / n, Likely: int(sum.Likely),
+		Trials: sum.Trials / n, Failed: sum.Failed / n, Late: sum.Late / n, BestLate: sum.BestLate / n, Likely: int(sum.Likely),
 	}
 	if sum.Intervals > 0 {
 		out.Coverage, out.Width = new(sum.Held/sum.Intervals), new(math.Exp(sum.LogWidth/sum.Intervals))
