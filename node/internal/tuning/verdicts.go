@@ -51,7 +51,7 @@ func (l *ledger) judge(v *view) (standing harm.Standing, changed bool) {
 		}
 	}
 	if legacy := l.state.GetSuspension(); legacy != "" { // only the user ends it
-		standing.Suspension, standing.Leeway = legacy, harm.NoLeeway
+		standing.Suspension, standing.HasLeeway = legacy, false
 	}
 	return standing, changed
 }

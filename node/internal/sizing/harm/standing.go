@@ -23,7 +23,8 @@ type Standing struct {
 	// Suspension, if set, says why the job must use the user's settings for another SuspendedRuns.
 	Suspension    string
 	SuspendedRuns int
-	Leeway        Leeway
+	// HasLeeway is true if the job would be within the bound without the runs that were late anyway.
+	HasLeeway bool
 	// Fallback says why the next run must use the user's settings.
 	Fallback     Fallback
 	TrialPending bool

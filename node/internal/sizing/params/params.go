@@ -321,8 +321,6 @@ const (
 	HarmWindow     = 60
 	MaxHarmed      = 3
 	MaxWithExcused = 5
-	// MaxHarmedIfAlwaysLate replaces MaxHarmed while every run on the baseline misses the target.
-	MaxHarmedIfAlwaysLate = MaxHarmed + 1
 )
 
 // Failures without a known cause.

@@ -1,11 +1,7 @@
 package policy
 
 import (
-	"slices"
-
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/harm"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -17,7 +13,7 @@ import (
 // suspend decides for a job that has reached the bound on harm.
 func (t tuner) suspend(obstacle string) {
 	d, baseline := t.decision, t.job.History.Baseline
-	if obstacle == "" && t.guard.Leeway != harm.NoLeeway && t.baselineIsAlwaysLate() {
+	if obstacle == "" && t.guard.HasLeeway && t.baselineIsAlwaysLate() {
 		t.leaveLateBaseline()
 		if d.Configuration != baseline {
 			d.Reason += "; " + t.guard.Suspension + ", but the job's own settings keep missing the target"
@@ -26,17 +22,17 @@ func (t tuner) suspend(obstacle string) {
 	}
 	d.Incumbent = baseline
 	t.run(baseline, Suspended, t.guard.Suspension)
+	if obstacle == "" && !t.guard.HasLeeway && t.baselineIsAlwaysLate() {
+		d.Reason += "; the job's own settings keep missing the target, so enlarge them or use karasu tune resume"
+	}
 }
 
-// leaveLateBaseline chooses among the sizes that are faster than the baseline, as far as the leeway allows.
+// leaveLateBaseline chooses among the sizes that are faster than the baseline.
 func (t tuner) leaveLateBaseline() {
 	g, d := &t.guard, t.decision
 	d.Incumbent = t.incumbent(seq.Filter(t.withinBounds(d.Candidates), t.mayStandIn), t.pricedMisses())
-	// A job that lost its runs while it was shrunk may have no faster size yet.
-	hasLostOnLargerSize := slices.ContainsFunc(t.rules.BlockingLosses(), func(r *history.Run) bool { return t.job.Grows(r.Configuration) })
-	needsFirstStepUp := d.Incumbent == t.job.Own() && !hasLostOnLargerSize
 	isFree := !g.Paused && !g.Rerun && !g.TrialPending
-	if isFree && (g.Leeway == harm.AnySize || needsFirstStepUp) {
+	if isFree {
 		t.weighSizes(seq.Filter(t.trialCandidates(d.Incumbent), t.mayStandIn))
 		return
 	}
@@ -44,14 +40,8 @@ func (t tuner) leaveLateBaseline() {
 }
 
 // mayStandIn reports whether a suspended job may run on a size. It must be no slower than the baseline.
-// A safe size must also usually be in time, and must not have lost a recent run.
 func (t tuner) mayStandIn(c model.Configuration) bool {
-	own := t.job.Own()
-	if c == own || t.guard.Leeway == harm.AnySize {
-		return t.forecasts.Of(c).Seconds <= t.forecasts.Of(own).Seconds
-	}
-	hasLostRun := slices.ContainsFunc(seq.Last(t.job.On(c), params.RecentRuns), (*history.Run).LostUnderTuning)
-	return !hasLostRun && !t.usuallyLate(c)
+	return t.forecasts.Of(c).Seconds <= t.forecasts.Of(t.job.Own()).Seconds
 }
 
 // baselineIsAlwaysLate reports whether the baseline's latest runs all missed the target, and the next one probably would.

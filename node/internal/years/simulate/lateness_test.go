@@ -54,10 +54,6 @@ func lateAtEnd(r *lives.Record) (count int) {
 
 func TestATunedJobDoesNotStayLate(t *testing.T) {
 	fasterOnFewerNodes := lives.Formula(1, 10, 30, 2500, func(_ int, n float64) float64 { return 3600 * math.Pow(n/10, 0.3) })
-	tighterTarget := lives.Formula(1, 16, 42, 3000, func(_ int, n float64) float64 { return 800 + 16000/n })
-	for day := 24; day < len(tighterTarget.Days); day++ {
-		tighterTarget.Days[day].TargetSeconds = 1550
-	}
 	for _, c := range []struct {
 		name        string
 		life        *lives.Life
@@ -66,8 +62,6 @@ func TestATunedJobDoesNotStayLate(t *testing.T) {
 	}{
 		{"after a cold first run", slowedBy(2, onMPI(fasterOnFewerNodes), 0), false, 7},
 		{"after five slow days", slowedBy(1.5, withInput(slightlyLateJob(50), constantWork), 12, 17, 23, 29, 34), true, 10},
-		{"after three lost runs", failingOffBaseline(slightlyLateJob(35), 12, 15, 18), true, 8},
-		{"after three lost runs and a tighter target", failingOffBaseline(tighterTarget, 8, 9, 10, 11, 12, 13, 14, 15), true, 9},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -120,7 +114,7 @@ func TestSlowDaysKeepNoJobLate(t *testing.T) {
 	})
 }
 
-func TestLeavingALateBaselineLosesAtMostOneMoreRun(t *testing.T) {
+func TestALateBaselineDoesNotRaiseTheBoundOnLostRuns(t *testing.T) {
 	forSeeds(t, 8, func(t *testing.T, seed uint64, random *rand.Rand) {
 		l := slightlyLateJob(45)
 		for day := 4 + random.IntN(8); day < len(l.Days); day++ {
@@ -134,7 +128,7 @@ func TestLeavingALateBaselineLosesAtMostOneMoreRun(t *testing.T) {
 				lost++
 			}
 		}
-		if lost < years.MaxHarmed || lost > years.MaxHarmed+1 {
+		if lost != years.MaxHarmed {
 			t.Errorf("%d runs are lost:\n%s", lost, traceLife(r))
 		}
 	})
