@@ -77,6 +77,8 @@ type Run struct {
 	Doubt string
 	// Timing says whether RuntimeSeconds covers the whole run.
 	Timing Timing
+	// LackedMemory is true if the run's source states that as the cause of its failure. It is private, and no part of the ID.
+	LackedMemory bool
 }
 
 // MeanScaleOut is the average number of nodes or executors held: what the run is billed for.

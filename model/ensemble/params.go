@@ -128,8 +128,8 @@ type Params struct {
 	// relevant workload has a weight of 1. A value of 0 means no limit.
 	OwnerWorkloads float64
 	// FailureShare is the prior probability that a job fails below some amount of memory. If it is 0, the
-	// search does not predict failures. It then handles a failed run by a fixed rule, as the published
-	// search methods do.
+	// search does not predict failures. It then expects none until a run has failed, and ignores those of
+	// other jobs, as the published search methods do.
 	FailureShare float64
 	// NoisyIncumbent makes the search treat the incumbent as uncertain, because a noisy run may have met
 	// the deadline only by chance.
@@ -293,7 +293,7 @@ func Default() Params {
 	// Jobs of any program show which machine families are fast. They do not show how the target scales.
 	p.PopulationMass, p.PopulationSlopeSD, p.PopulationFamilySD = 6, 0, .15
 	p.RelevanceScale, p.OwnerWorkloads = 1, 4
-	p.FailureShare, p.NoisyIncumbent = .15, true
+	p.FailureShare, p.NoisyIncumbent = .3, true
 	return p
 }
 

@@ -38,6 +38,8 @@ func rankLimitOf(j *pooledJob, vote float64) rankLimit {
 // be split that far. It is the share of the votes of the pool's jobs that failed on that many ranks or fewer,
 // and on all their larger clusters. It is 0 for other programs, and up to the size of any of the clusters
 // on which the job itself has completed.
+//
+// Deprecated: Searches use package failure, which weighs this cause against the others.
 func (p *Pool) TooManyRanks(inputBytes float64, clusters, completed []Cluster) []float64 {
 	risks := make([]float64, len(clusters))
 	if p.params.Style != model.ComputeBound || p.options.Class {

@@ -19,18 +19,24 @@ func stateWord(s string) string {
 	return withoutSeparators.Replace(word)
 }
 
+// IsOutOfMemory reports whether a final state names a lack of memory.
+func IsOutOfMemory(state string) bool {
+	word := stateWord(state)
+	return word == "oom" || word == "oomkilled" || word == "outofmemory"
+}
+
 // ParseOutcome parses the final states of Spark, YARN, EMR, Dataproc, Databricks, Airflow,
 // Slurm and Kubernetes, in any letter case. States of unfinished runs are errors. An
 // [Interruption] is a failure.
 func ParseOutcome(s string) (model.Outcome, error) {
-	if _, interrupted := ParseInterruption(s); interrupted {
+	if _, interrupted := ParseInterruption(s); interrupted || IsOutOfMemory(s) {
 		return model.Failed, nil
 	}
 	switch stateWord(s) {
 	case "ok", "success", "successful", "succeeded", "finished", "complete", "completed", "done", "pass", "passed":
 		return model.OK, nil
 	case "failed", "fail", "failure", "error", "errored", "internalerror", "crashed", "dead", "lost",
-		"killed", "aborted", "interrupted", "stopped", "oom", "oomkilled", "outofmemory", "terminatedwitherrors":
+		"killed", "aborted", "interrupted", "stopped", "terminatedwitherrors":
 		return model.Failed, nil
 	case "timeout", "timedout", "deadline", "deadlineexceeded":
 		return model.Timeout, nil

@@ -154,7 +154,7 @@ func TestASearchRepeatsAnEarlyExit(t *testing.T) {
 		}
 		return f.amdahl(c), ok
 	})
-	if usd := state.GetIncumbent().GetCostUsd(); usd < 1.3 || usd > 1.5 || tried[2] != tried[1] {
+	if usd := state.GetIncumbent().GetCostUsd(); usd < 1.3 || usd > 1.5 || !slices.Contains(tried[2:4], tried[1]) {
 		t.Errorf("the search tried %v and ends on %s for $%.3f; the optimum costs $1.34", tried, nameOf(state.GetIncumbent()), usd)
 	}
 }

@@ -110,11 +110,11 @@ func TestASearchStaysAboveTwoFailures(t *testing.T) {
 		pagerank("new", "r7i.4xlarge", 16, model.OK, 707),
 	})
 	next := succeeded(f.Start(t.Context(), newJob("pagerank", 100e9, 2400))).GetNext()
-	_, memory := f.totals(next.GetPrediction().GetConfiguration())
-	if memory <= 384 || memory > 1024 {
-		t.Errorf("%g GiB after failures on 384 and 1024, of which the second may have been chance", memory)
+	vcpus, memory := f.totals(next.GetPrediction().GetConfiguration())
+	if hasNoMore := memory <= 384 && memory/vcpus <= 2; hasNoMore || memory > 1024 {
+		t.Errorf("%g GiB on %g vCPUs after failures on 384 with 192 and on 1024, of which the second may have been chance", memory, vcpus)
 	}
-	if notes := strings.Join(next.GetNotes(), "\n"); !strings.Contains(notes, "failed on 8xr7i.4xlarge") {
+	if notes := strings.Join(next.GetNotes(), "\n"); !strings.Contains(notes, "which has about as much memory or more") {
 		t.Errorf("no warning of the failure: %s", notes)
 	}
 }

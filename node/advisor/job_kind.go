@@ -1,5 +1,11 @@
 package advisor
 
+import (
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+)
+
 // jobKind says how much is known of a job, which decides how it is answered.
 type jobKind int
 
@@ -25,6 +31,11 @@ func (t *evidence) classify() jobKind {
 
 // neverCompleted reports whether the job has runs, all of which failed or timed out.
 func (t *evidence) neverCompleted() bool { return len(t.job.Counted) > 0 && t.job.Runs() == 0 }
+
+// hasOnlyFailed reports whether the job has runs, all of which failed.
+func (t *evidence) hasOnlyFailed() bool {
+	return len(t.counted) > 0 && !slices.ContainsFunc(t.counted, func(r model.Run) bool { return r.Outcome != model.Failed })
+}
 
 // usesFirstRunRule reports whether the method's rule for a first run ranks the candidates. Advice
 // still uses it after runs that did not complete, whereas a search learns from those runs.

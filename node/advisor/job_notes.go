@@ -75,15 +75,30 @@ func (t *evidence) retryNotes() []string {
 		largest := slices.MaxFunc(t.job.AttemptedSizes(), by(t.job.Cores))
 		return []string{fmt.Sprintf("the job timed out on %s, so the next size has twice its vCPUs, or as many as possible", largest)}
 	}
+	if !t.advising() {
+		return []string{fmt.Sprintf("the job failed on %s, so the next size is among the likeliest to complete; if its size was not the cause, fix the job and run that size again", failed[len(failed)-1])}
+	}
 	smallest, largest := slices.MinFunc(failed, by(t.job.MemoryGiB)), slices.MaxFunc(failed, by(t.job.MemoryGiB))
 	if t.job.MemoryGiB(largest) >= doubtfulGrowth*t.job.MemoryGiB(smallest) {
 		return []string{fmt.Sprintf("the job failed on sizes from %s to %s, so memory is probably not the cause; read its logs before you pay for a larger cluster", smallest, largest)}
 	}
-	more := "twice its memory, or as much as possible"
-	if len(failed) == 1 && !t.advising() {
-		more = "twice its memory in total or per vCPU, or as much as possible"
+	return []string{fmt.Sprintf("the job failed on %s, so the next size has twice its memory, or as much as possible; if memory was not the cause, fix the job and run that size again", largest)}
+}
+
+// failureNotes say what the failures of a job and of its peers suggest about the sizes that it can use.
+// Logs and tuning explain a job's failures themselves.
+func (ev *evaluation) failureNotes() []string {
+	if ev.job.Logged() || ev.job.Tuned() {
+		return nil
 	}
-	return []string{fmt.Sprintf("the job failed on %s, so the next size has %s; if memory was not the cause, fix the job and run that size again", largest, more)}
+	return ev.problem.Failures.Explain()
+}
+
+// probablyFails reports whether a job without runs is more likely to fail on a candidate than not, given its peers' failures.
+func (ev *evaluation) probablyFails(c model.Configuration) bool {
+	p := ev.problem
+	i := candidateIndex(p, c)
+	return i >= 0 && len(ev.runs) == 0 && p.Failures.PeersFailed() && p.Failures.Risk(p.Candidates[i].Size()).OfSize() >= likelierThanNot
 }
 
 // doubtfulGrowth is the range of memory over which failures suggest another cause.

@@ -290,7 +290,8 @@ func TestClaimsAreDistinctAndAvoidTheJobsFailures(t *testing.T) {
 				failedVCPUs, failedMemory := f.totals(wire.FromConfiguration(r.Configuration))
 				const amongTheLargest = 512
 				hasMore := memory >= min(2*failedMemory, amongTheLargest) || memory/vcpus >= 1.8*failedMemory/failedVCPUs
-				if r.Outcome == model.Failed && !hasMore {
+				hasLargerNodes := memory/float64(claimed.GetConfiguration().GetScaleOut()) >= 2*failedMemory/float64(r.Configuration.ScaleOut)
+				if r.Outcome == model.Failed && !hasMore && !hasLargerNodes {
 					t.Errorf("%s is claimed after a failure on %s", nameOf(claimed), r.Configuration)
 				}
 			}

@@ -80,11 +80,21 @@ func haveOneType(candidates []search.Candidate) bool {
 // It returns nil if there is no curve.
 func (a *Advisor) scaling(ctx context.Context, ev *evaluation, chosen model.Configuration) (*karasuv1.Scaling, error) {
 	curve := ev.curveOf(ev.problem, ev.result.Predictions)
+	curve = ev.withoutRejected(curve, chosen)
 	out := ev.ownScaling(curve, chosen)
 	if out == nil || ev.settings.GetSolo() {
 		return out, nil
 	}
 	return out, a.addPeersSpeedUp(ctx, out, curve, ev.workload)
+}
+
+// withoutRejected omits the forecasts for the numbers of ranks that the job's program probably rejects.
+func (t *evidence) withoutRejected(curve scalingCurve, chosen model.Configuration) scalingCurve {
+	curve.Curve = slices.DeleteFunc(slices.Clone(curve.Curve), func(size study.Size) bool {
+		c := model.Configuration{MachineType: curve.name, ScaleOut: size.Nodes}
+		return c != chosen && t.job.Runs() > 0 && t.job.Option(c).Rejected()
+	})
+	return curve
 }
 
 // ownScaling is [Advisor.scaling] without the peers' curve.

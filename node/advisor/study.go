@@ -105,6 +105,9 @@ func (t *evidence) study(p *search.Problem, forecasts []search.Prediction) study
 	curve := t.curveOf(p, forecasts)
 	var offCurve study.Curve
 	for _, c := range t.job.AttemptedSizes() {
+		if !t.job.Option(c).BoundsStudy() {
+			continue
+		}
 		if size := t.measuredOn(c); c.MachineType == curve.name && !slices.Contains(curve.Curve, size) {
 			offCurve = append(offCurve, size)
 		}
@@ -168,9 +171,17 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	cannotStart := ev.job.CannotStart // a search's own evaluation does not know it
 	ev = cmp.Or(concluded, ev)
 	s := ev.study(ev.problem, ev.result.Predictions)
-	sizes, caveats := ev.justifiedSizes(s)
+	nodesAlone, err := a.nodesAlone(ctx, q, ev, s)
+	if err != nil {
+		return nil, err
+	}
+	sizes, caveats := ev.justifiedSizes(s, nodesAlone)
 	isExcluded := func(c model.Configuration) bool {
 		return cannotStart(c) || s.HasResult() && c != s.Result() && ev.ruledOut(c)
+	}
+	if !s.HasResult() { // only peers can warn of a size
+		mayWork := slices.DeleteFunc(slices.Clone(sizes), ev.probablyFails)
+		sizes = append(mayWork, without(sizes, mayWork)...)
 	}
 	var ranked ranking
 	for _, c := range slices.DeleteFunc(sizes, isExcluded) {

@@ -2,6 +2,7 @@ package advisor
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -13,7 +14,7 @@ import (
 )
 
 // justifiedSizes ranks a study's sizes, without those that are larger than any measurement justifies.
-func (ev *evaluation) justifiedSizes(s study.Study) (sizes []model.Configuration, caveats []string) {
+func (ev *evaluation) justifiedSizes(s study.Study, nodesAlone int) (sizes []model.Configuration, caveats []string) {
 	all := s.Ranked()
 	if len(all) == 0 {
 		return nil, nil
@@ -27,7 +28,7 @@ func (ev *evaluation) justifiedSizes(s study.Study) (sizes []model.Configuration
 		sizes = upTo(s.Justified)
 		caveat = fmt.Sprintf("the job's curve extends to %s, but its runs justify at most %d times its largest efficient size", all[0], study.MaxGrowth)
 	case len(precedents) > 0:
-		sizes = upTo(s.Vouched(precedents))
+		sizes = upTo(s.Vouched(precedents, nodesAlone))
 		caveat = fmt.Sprintf("a fitted curve suggests that the program's other jobs scale to %s, but this problem may be smaller; a size above %s needs runs on two sizes, "+
 			"or several organisations that measured it as efficient with no more than this job's --input", all[0], sizes[0])
 	default:
@@ -38,6 +39,19 @@ func (ev *evaluation) justifiedSizes(s study.Study) (sizes []model.Configuration
 		caveats = []string{caveat}
 	}
 	return sizes, caveats
+}
+
+// nodesAlone returns a study's answer without other jobs, or 0 if they do not limit it.
+func (a *Advisor) nodesAlone(ctx context.Context, q question, ev *evaluation, s study.Study) (int, error) {
+	if s.OwnCurve || q.settings.GetSolo() || len(ev.precedents()) == 0 {
+		return 0, nil
+	}
+	q.firstOnly = false
+	alone, err := a.soloAnswer(ctx, q, ev)
+	if alone == nil {
+		return 0, err
+	}
+	return alone.Configuration.ScaleOut, nil
 }
 
 // precedents returns the measured curves of the other jobs with a study's label, on its kind of machine.

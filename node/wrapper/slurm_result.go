@@ -82,7 +82,7 @@ func endingOf(id string, s slurm.Status) Ending {
 		}
 		return end
 	}
-	end := Ending{Note: fmt.Sprintf("Slurm job %s ended as %s", id, s.State), Confirmed: true}
+	end := Ending{Note: fmt.Sprintf("Slurm job %s ended as %s", id, s.State), Confirmed: true, LackedMemory: units.IsOutOfMemory(string(s.State))}
 	outcome, err := units.ParseOutcome(string(s.State))
 	switch {
 	case err != nil:

@@ -269,6 +269,8 @@ type Ending struct {
 	// ending, so that it is not the job's own exit code.
 	JobID     string
 	Confirmed bool
+	// LackedMemory is true if that cause is a lack of memory.
+	LackedMemory bool `json:",omitempty"`
 	// FailedStep is true if the script of a Slurm job succeeded, but one of its steps did not.
 	FailedStep bool
 	// Slurm is the record of a Slurm job that has run, or nil. It is for the methods of [Launcher].

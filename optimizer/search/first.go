@@ -12,6 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/ensemble"
+	"github.com/karasu-project/karasu/model/failure"
 	predict "github.com/karasu-project/karasu/model/runtime"
 )
 
@@ -51,7 +52,7 @@ func (m *Evidence) firstRun(p *Problem) (*Evaluation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("first run: %w", err)
 	}
-	e, ranks, err := s.forecastFirstRun(&m.params, pool)
+	e, ranks, err := s.forecastFirstRun(&m.params, pool, m.failuresOf(p, nil))
 	if err == nil && p.Predicted != nil {
 		err = s.applyPrediction(e, ranks)
 	}
@@ -171,7 +172,7 @@ func (s *state) logRate(candidate int) (mean float64) {
 }
 
 // forecastFirstRun returns the predictions and weights, and what the candidates are ranked by.
-func (s *state) forecastFirstRun(params *ensemble.Params, pool *Pool) (e *Evaluation, ranks *firstRanks, err error) {
+func (s *state) forecastFirstRun(params *ensemble.Params, pool *Pool, failures *failure.Model) (e *Evaluation, ranks *firstRanks, err error) {
 	p := s.problem
 	// Nothing tells the scale of a compute-bound job, and a small size reveals it for the price of about one run.
 	startsSmall := p.FirstIsTrial && p.Style == model.ComputeBound
@@ -191,6 +192,7 @@ func (s *state) forecastFirstRun(params *ensemble.Params, pool *Pool) (e *Evalua
 	}
 	e, ranks = &Evaluation{Incumbent: -1, Next: -1, Sources: &pool.sources, NeededGiB: forecast.NeededGiB}, &firstRanks{excess: forecast.Excess}
 	ranks.excess[forecast.Choice] = floats.Min(ranks.excess) - tieBreak
+	p.addFailureRisks(forecast, failures)
 	runSD := p.runSD(params.NoiseSD)
 	for i := range p.Candidates {
 		sd := math.Sqrt(levelSD*levelSD + forecast.Variance[i] + runSD*runSD)

@@ -19,10 +19,6 @@ const (
 	// configurations beyond which it is cut: e^4 = 55 times. Memory cliffs in the
 	// public tables reach a factor of 25, so they pass untouched.
 	outlierBound = 4
-	// failureFactor is the probability that a candidate succeeds that has at most
-	// the memory of one that failed. Most failures of a profiling run that
-	// concern the configuration are for memory.
-	failureFactor = 0.3
 )
 
 // history is what the observations say, one entry a configuration.
@@ -31,13 +27,20 @@ type history struct {
 	points []point
 	// tried has one entry a candidate: it was observed, whatever the outcome.
 	tried []bool
-	// success has one entry a candidate: the factor in (0, 1] by which failures
-	// of configurations with more memory make it less likely to finish.
+	// success has one entry a candidate: the probability that a run does not fail.
 	success []float64
 	// tallies count the failures of every observed configuration.
 	tallies []tally
 	// runs counts observations, configurations outside the candidates included.
 	runs int
+}
+
+// timedRuns counts the runs that have a runtime.
+func (h *history) timedRuns() (count int) {
+	for _, t := range h.tallies {
+		count += t.runs - t.failed
+	}
+	return count
 }
 
 // point aggregates the runs of one configuration that have a runtime.
@@ -103,18 +106,16 @@ func newHistory(p *Problem, observed []Observation) (*history, error) {
 		}
 	}
 
-	h := &history{tried: make([]bool, len(p.Candidates)), success: make([]float64, len(p.Candidates)), runs: len(observed)}
+	h := &history{tried: make([]bool, len(p.Candidates)), runs: len(observed)}
 	noise := p.noiseSD(runNoiseSD)
-	var failed, succeeded []*point
 	for _, g := range order {
 		if g.candidate >= 0 {
 			h.tried[g.candidate] = true
 		}
 		g.runs = len(g.completed) + len(g.stopped)
-		h.tallies = append(h.tallies, tally{g.candidate, memoryOf(g.configuration, g.resources), g.failed, g.failed + g.runs})
+		h.tallies = append(h.tallies, tally{g.candidate, g.configuration, float64(g.configuration.ScaleOut) * g.resources.MemoryGiB, g.failed, g.failed + g.runs})
 		outcome := model.PrevailingOutcome(len(g.completed), g.failed, len(g.stopped))
 		if outcome == model.Failed {
-			failed = append(failed, &g.point)
 			continue
 		}
 		g.logRuntime, g.noiseVar = model.TypicalRuntime(g.completed, g.stopped), noise*noise
@@ -122,15 +123,9 @@ func newHistory(p *Problem, observed []Observation) (*history, error) {
 			g.noiseVar = varianceOfMedian(g.completed, noise)
 		}
 		g.timedOut = outcome == model.Timeout
-		if !g.timedOut {
-			succeeded = append(succeeded, &g.point)
-		}
 		h.points = append(h.points, g.point)
 	}
 	boundOutliers(h.points)
-	for i := range p.Candidates {
-		h.success[i] = successFactor(&p.Candidates[i], failed, succeeded)
-	}
 	return h, nil
 }
 
@@ -185,26 +180,4 @@ func boundOutliers(points []point) {
 		p.logRuntime = m + math.Copysign(outlierBound, p.logRuntime-m)
 		p.noiseVar += min(cut*cut, outlierBound*outlierBound)
 	}
-}
-
-// successFactor multiplies failureFactor for every failed configuration that has
-// at least the candidate's memory, a node and in total, unless one that succeeded
-// shows that less is enough.
-func successFactor(c *Candidate, failed, succeeded []*point) float64 {
-	holds := func(p *point, nodes, gib float64) bool { // p has at most this much memory
-		return p.resources.MemoryGiB <= gib && p.resources.MemoryGiB*float64(p.configuration.ScaleOut) <= gib*nodes
-	}
-	nodes, gib := float64(c.Configuration.ScaleOut), c.Resources.MemoryGiB
-	for _, s := range succeeded {
-		if holds(s, nodes, gib) {
-			return 1
-		}
-	}
-	f := 1.0
-	for _, p := range failed {
-		if gib <= p.resources.MemoryGiB && gib*nodes <= p.resources.MemoryGiB*float64(p.configuration.ScaleOut) {
-			f *= failureFactor
-		}
-	}
-	return max(f, 1e-6)
 }

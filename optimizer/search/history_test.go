@@ -73,18 +73,9 @@ func TestHistoryFailures(t *testing.T) {
 	if !h.tried[1] || len(h.points) != 0 {
 		t.Errorf("a failed run: tried %v, points %v", h.tried[1], h.points)
 	}
-	for i, want := range []float64{failureFactor, failureFactor, 1, 1, 1, 1} {
-		if h.success[i] != want {
-			t.Errorf("%s: success factor %g, want %g", c[i].Configuration, h.success[i], want)
-		}
-	}
-	// The same memory works on one node of it: the failure was not for memory.
-	h, err = newHistory(p, []Observation{ran(c[1], 0, model.Failed), ran(c[0], 80, model.OK)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if h.success[1] != 1 {
-		t.Errorf("success factor %g after less memory was enough, want 1", h.success[1])
+	h.expectFailures(p, []Observation{ran(c[1], 0, model.Failed)}, nil)
+	if less, more := h.success[0], h.success[5]; less > 0.3 || more < 2*less {
+		t.Errorf("after a failure, less memory has a chance of %.2f, and far more has %.2f", less, more)
 	}
 	// One failure among results does not exclude.
 	h, err = newHistory(p, []Observation{ran(c[1], 0, model.Failed), ran(c[1], 80, model.OK)})

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -49,29 +50,37 @@ func (s *state) anyKeeps(m *ensemble.Mixture, noiseSD float64) float64 {
 	return min(p, 1)
 }
 
-// maxFailedRuns is the number of failures, without any other result, after which a job is taken to be
-// broken even if it has not tried the candidates' maximum memory.
-const maxFailedRuns = 10
+const (
+	// minTimedRuns is the number of runs with a runtime that a search needs before it calls its limits hopeless.
+	minTimedRuns = 2
+	// rescueChancePerFailure, times the failures of a job that has only failed, is the probability of success that
+	// some open candidate needs.
+	rescueChancePerFailure = 0.02
+	// maxFailedRuns limits the cost of a job that only fails, whatever sizes are left.
+	maxFailedRuns = 10
+)
 
-// giveUpIfBroken advises to stop if every run has failed, and more memory is unlikely to help. It
+// giveUpIfBroken advises to stop if every run has failed, and no open candidate is likely to do better. It
 // reports whether it did.
 func (s *state) giveUpIfBroken(e *Evaluation) bool {
-	h, failedGiB, availableGiB := s.history, 0.0, 0.0
+	h, bestChance := s.history, 0.0
 	for _, t := range h.tallies {
 		if t.failed < t.runs {
 			return false
 		}
-		failedGiB = max(failedGiB, t.memory[0])
 	}
-	for _, c := range s.problem.Candidates {
-		availableGiB = max(availableGiB, memoryOf(c.Configuration, c.Resources)[0])
+	for i, isOpen := range s.open {
+		if isOpen {
+			bestChance = max(bestChance, h.success[i])
+		}
 	}
-	triedMaximum := h.runs >= minRuns && failedGiB >= availableGiB
-	if !triedMaximum && h.runs < maxFailedRuns {
+	isHopeless := h.runs >= minRuns && bestChance < rescueChancePerFailure*float64(h.runs)
+	if !isHopeless && h.runs < maxFailedRuns {
 		return false
 	}
 	e.Stop = true
-	e.Reason = fmt.Sprintf("all %d runs failed, with up to %.0f GiB of memory; read the job's logs and fix it, or add larger candidates", h.runs, failedGiB)
+	largest := slices.MaxFunc(h.tallies, func(a, b tally) int { return cmp.Compare(a.memoryGiB, b.memoryGiB) })
+	e.Reason = fmt.Sprintf("all %d runs failed, on sizes up to %s; read the job's logs and fix it, or list only sizes that suit it", h.runs, largest.configuration)
 	return true
 }
 
@@ -81,7 +90,7 @@ func (s *state) giveUp(e *Evaluation, m *ensemble.Mixture, noiseSD float64) {
 	if e.Next < 0 || e.Incumbent >= 0 || s.history.runs < minRuns {
 		return
 	}
-	if s.giveUpIfBroken(e) {
+	if s.giveUpIfBroken(e) || s.history.timedRuns() < minTimedRuns { // failures say nothing about the runtime
 		return
 	}
 	anyKeeps := s.anyKeeps(m, noiseSD)

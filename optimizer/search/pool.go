@@ -218,8 +218,8 @@ func (m *Evidence) poolOf(p *Problem) (*Pool, error) {
 }
 
 // addPool gives an ensemble what the pool expects of the candidates and of the other configurations with runs.
-// The supports with the pool's label are credited. It returns the pool, or nil if there is no such support.
-func (m *Evidence) addPool(s *state, config *ensembleConfig) (*Pool, error) {
+// The supports with the pool's label are credited.
+func (m *Evidence) addPool(s *state, config *ensembleConfig) error {
 	p := s.problem
 	var origin []int
 	for k, i := range config.supports {
@@ -228,11 +228,11 @@ func (m *Evidence) addPool(s *state, config *ensembleConfig) (*Pool, error) {
 		}
 	}
 	if m.params.FirstRun == nil || len(origin) == 0 {
-		return nil, nil
+		return nil
 	}
 	pool, err := m.poolOf(p)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	clusters := p.clusters()
 	for i := range s.history.points {
@@ -244,7 +244,7 @@ func (m *Evidence) addPool(s *state, config *ensembleConfig) (*Pool, error) {
 	if config.Pooled != nil {
 		config.Pooled.Origin = origin
 	}
-	return pool, nil
+	return nil
 }
 
 // poolKey identifies what a pool was fitted from.

@@ -67,8 +67,9 @@ func TestFailuresLowerTheOdds(t *testing.T) {
 		if after.Predictions[0].Acquisition >= before.Predictions[0].Acquisition {
 			t.Errorf("%s: 1 x small is as attractive after 2 x small failed", m.Name())
 		}
-		if after.Predictions[4].Acquisition != before.Predictions[4].Acquisition {
-			t.Errorf("%s: 2 x large suffers from the failure of 2 x small", m.Name())
+		kept := func(i int) float64 { return after.Predictions[i].Acquisition / before.Predictions[i].Acquisition }
+		if kept(4) < 0.7 || kept(4) < 2*kept(0) {
+			t.Errorf("%s: after 2 x small failed, 2 x large keeps %.2f of its value, and 1 x small %.2f", m.Name(), kept(4), kept(0))
 		}
 	}
 }

@@ -3,6 +3,8 @@ package search
 import (
 	"math"
 	"slices"
+
+	"github.com/karasu-project/karasu/model/failure"
 )
 
 // The streams of random numbers that are drawn from a problem's seed.
@@ -34,6 +36,11 @@ type state struct {
 
 // newState validates the problem and aggregates the observations.
 func newState(p *Problem, observed []Observation) (*state, error) {
+	return newStateWith(p, observed, nil)
+}
+
+// newStateWith is [newState] with a model of failures, which may be nil.
+func newStateWith(p *Problem, observed []Observation, failures *failure.Model) (*state, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
@@ -49,6 +56,7 @@ func newState(p *Problem, observed []Observation) (*state, error) {
 	if s.history, err = newHistory(p, observed); err != nil {
 		return nil, err
 	}
+	s.history.expectFailures(p, observed, failures)
 	s.open = make([]bool, len(p.Candidates))
 	for i := range s.open {
 		s.open[i] = s.known[i] && !s.history.tried[i] && !slices.Contains(p.Deferred, p.Candidates[i].Configuration)

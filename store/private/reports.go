@@ -37,6 +37,7 @@ func mergeReport(s *karasuv1.Search, i int, imported *model.Run) bool {
 		return false
 	}
 	imported.Timing = inheritedTiming(&reported, imported)
+	imported.LackedMemory = imported.LackedMemory || reported.LackedMemory
 	s.Runs[i], s.ImportedRuns = wire.FromRun(*imported), append(s.ImportedRuns, id)
 	return true
 }

@@ -65,8 +65,8 @@ func validate(runs []model.Run) ([]model.Run, error) {
 }
 
 // mayAmend reports whether a run may state more than a stored one with its ID: a second source may know that
-// the runtime is partial, or what was billed.
-func mayAmend(r model.Run) bool { return r.Timing.Partial() || statesBill(r) }
+// the runtime is partial, why it failed, or what was billed.
+func mayAmend(r model.Run) bool { return r.Timing.Partial() || r.LackedMemory || statesBill(r) }
 
 // statesBill reports whether a row of a table says more of its cost than its size does.
 func statesBill(r model.Run) bool {
@@ -77,6 +77,7 @@ func amendFrom(stored *model.Run, r model.Run) {
 	if r.Timing.Partial() {
 		stored.Timing = r.Timing
 	}
+	stored.LackedMemory = stored.LackedMemory || r.LackedMemory
 	if !statesBill(r) {
 		return
 	}

@@ -33,6 +33,7 @@ func FromRun(r model.Run) *karasuv1.Run {
 		Trial:           r.Trial,
 		Doubt:           r.Doubt,
 		Timing:          karasuv1.Timing(r.Timing),
+		LackedMemory:    r.LackedMemory,
 	}
 }
 
@@ -74,7 +75,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Workload: w, Configuration: c, RuntimeSeconds: m.GetRuntimeSeconds(),
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
-		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()),
+		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
 	}
 	if err := r.Validate(); err != nil {
 		return model.Run{}, err

@@ -52,7 +52,12 @@ func (a *Assessment) FailureBelowReference() *history.Run {
 		return nil
 	}
 	r := a.On(below[len(below)-1])[0]
-	if !r.Trial || r.Outcome != model.Failed || r.ExplainsLoss(r.RuntimeSeconds, r.Log) {
+	if !r.Trial || r.Outcome != model.Failed || r.LackedMemory || r.ExplainsLoss(r.RuntimeSeconds, r.Log) {
+		return nil
+	}
+	// Failures before the job's first completed run may share a cause that has passed. A later one confirms them.
+	followedSuccess := slices.Index(a.Counted, r) > slices.IndexFunc(a.Counted, (*history.Run).Completed)
+	if followedSuccess && len(below) > 1 {
 		return nil
 	}
 	return r

@@ -8,8 +8,11 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
-// Inform adds the job's noise and input to a search problem.
+// Inform adds the job's noise, input and failures to a search problem.
 func (a *Assessment) Inform(p *search.Problem) {
+	if len(a.Counted) > 0 {
+		p.Failures = a.forecasts.Failures()
+	}
 	if a.Runs() == 0 {
 		p.InputBytes = cmp.Or(p.InputBytes, a.Latest.Input())
 		return

@@ -53,6 +53,8 @@ type Request struct {
 	Effect facts.ArgumentEffect
 	// Related are other jobs of the same algorithm. An own job's pseudonym is its name.
 	Related []search.Support
+	// OnlyTheirFailures is true if their runtimes must not be used.
+	OnlyTheirFailures bool
 	// Labels may be nil, if the job's framework has its usual spelling.
 	Labels Labels
 	// Models may be nil.
@@ -116,7 +118,10 @@ func Judge(r Request) []history.Run {
 
 func assess(r Request) *Assessment {
 	j := facts.New(r.History, r.Goal, r.Machines, r.Effect)
-	known := forecast.Knowledge{Related: r.Related, Framework: r.frameworkOf(j.Latest.Workload.Topic())}
+	known := forecast.Knowledge{Siblings: r.Related, Framework: r.frameworkOf(j.Latest.Workload.Topic())}
+	if !r.OnlyTheirFailures {
+		known.Related = r.Related
+	}
 	if r.Models != nil {
 		known.Parametric = r.Models.Parametric(j)
 	}

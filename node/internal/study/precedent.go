@@ -30,17 +30,19 @@ type Precedent struct {
 }
 
 // Vouched returns the most nodes that some precedents justify: what two thirds of the organisations have measured
-// as efficient. A step beyond [MaxGrowth] must be confirmed on a comparable input. The study must
-// have a curve.
-func (s Study) Vouched(precedents []Precedent) int {
-	growth, isConfirmed := s.agreedGrowth(precedents)
+// as efficient. A step beyond [MaxGrowth] must be confirmed on a comparable input. Only a size that they measured
+// as inefficient takes the result below nodesAlone, the answer without them. The study must have a curve.
+func (s Study) Vouched(precedents []Precedent, nodesAlone int) int {
+	growthAlone := float64(nodesAlone) / float64(s.Curve[0].Nodes)
+	growth, isConfirmed := s.agreedGrowth(precedents, growthAlone)
+	limit := float64(MaxGrowth)
 	if !isConfirmed {
-		growth = min(growth, cautiousGrowth)
+		limit = cautiousGrowth
 	}
-	growth = min(growth, MaxGrowth)
+	growth = min(growth, max(limit, growthAlone))
 
 	alike := slices.DeleteFunc(slices.Clone(precedents), func(p Precedent) bool { return !p.ComparableInput })
-	if theirs, isConfirmed := s.agreedGrowth(alike); isConfirmed {
+	if theirs, isConfirmed := s.agreedGrowth(alike, growthAlone); isConfirmed {
 		growth = max(growth, theirs)
 	}
 	return int(min(growth*float64(s.Curve[0].Nodes)+roundingError, model.MaxScaleOut))
@@ -49,10 +51,10 @@ func (s Study) Vouched(precedents []Precedent) int {
 // agreedGrowth returns the multiple of the reference that two thirds of the organisations reach.
 // Each votes with the lower median of its jobs. Without any, the multiple is infinite. It is confirmed if they are
 // several, or if the job's own is among them.
-func (s Study) agreedGrowth(precedents []Precedent) (growth float64, isConfirmed bool) {
+func (s Study) agreedGrowth(precedents []Precedent, growthAlone float64) (growth float64, isConfirmed bool) {
 	byOwner := map[string][]float64{}
 	for _, p := range precedents {
-		if measured, found := s.efficientGrowth(p); found {
+		if measured, found := s.efficientGrowth(p, growthAlone); found {
 			byOwner[p.Owner] = append(byOwner[p.Owner], measured)
 		}
 	}
@@ -70,11 +72,16 @@ func (s Study) agreedGrowth(precedents []Precedent) (growth float64, isConfirmed
 
 // efficientGrowth returns how far a precedent stayed efficient from its size that is nearest to the reference. It
 // vouches neither for a larger step nor for a larger size than it has measured, and for nothing if its curve ends there.
-func (s Study) efficientGrowth(p Precedent) (growth float64, found bool) {
+// A curve that is efficient to its end does not speak against growthAlone.
+func (s Study) efficientGrowth(p Precedent, growthAlone float64) (growth float64, found bool) {
 	reference := float64(s.Curve[0].Nodes) / p.Width
 	distance := func(size Size) float64 { return math.Abs(math.Log(float64(size.Nodes) / reference)) }
 	start := slices.MinFunc(p.Curve, func(a, b Size) int { return cmp.Compare(distance(a), distance(b)) })
 	onward := p.Curve.where(func(size Size) bool { return size.Nodes >= start.Nodes })
 	largest := New("", onward, nil, s.minEfficiency).result
-	return max(1, float64(largest.Nodes)/max(float64(start.Nodes), reference)), len(onward) > 1
+	growth = max(1, float64(largest.Nodes)/max(float64(start.Nodes), reference))
+	if largest == onward[len(onward)-1] {
+		growth = max(growth, growthAlone)
+	}
+	return growth, len(onward) > 1
 }

@@ -320,7 +320,9 @@ type Run struct {
 	Timing Timing `protobuf:"varint,13,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	// Why the run does not count, such as too-fast, disturbed or restarted; empty if it counts. The daemon sets it in
 	// lists of runs and in the steps of a search. More reasons may be added.
-	Ignored       string `protobuf:"bytes,14,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	Ignored string `protobuf:"bytes,14,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	// The run's source states that it failed for a lack of memory. This is never published.
+	LackedMemory  bool `protobuf:"varint,15,opt,name=lacked_memory,json=lackedMemory,proto3" json:"lacked_memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -458,6 +460,13 @@ func (x *Run) GetIgnored() string {
 		return x.Ignored
 	}
 	return ""
+}
+
+func (x *Run) GetLackedMemory() bool {
+	if x != nil {
+		return x.LackedMemory
+	}
+	return false
 }
 
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
@@ -1787,6 +1796,8 @@ type Suggestion struct {
 	ChecksRelated bool `protobuf:"varint,17,opt,name=checks_related,json=checksRelated,proto3" json:"checks_related,omitempty"`
 	// What is assumed of a new job whose framework is unknown, or empty.
 	FrameworkNote string `protobuf:"bytes,110,opt,name=framework_note,json=frameworkNote,proto3" json:"framework_note,omitempty"`
+	// What the failures of the job and of its program's other jobs suggest about the sizes that it can use.
+	FailureNotes  []string `protobuf:"bytes,111,rep,name=failure_notes,json=failureNotes,proto3" json:"failure_notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1945,6 +1956,13 @@ func (x *Suggestion) GetFrameworkNote() string {
 		return x.FrameworkNote
 	}
 	return ""
+}
+
+func (x *Suggestion) GetFailureNotes() []string {
+	if x != nil {
+		return x.FailureNotes
+	}
+	return nil
 }
 
 type SearchStep struct {
@@ -2702,6 +2720,7 @@ type ReportRunRequest struct {
 	// As in Run.
 	Doubt         string `protobuf:"bytes,8,opt,name=doubt,proto3" json:"doubt,omitempty"`
 	Timing        Timing `protobuf:"varint,9,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
+	LackedMemory  bool   `protobuf:"varint,10,opt,name=lacked_memory,json=lackedMemory,proto3" json:"lacked_memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2797,6 +2816,13 @@ func (x *ReportRunRequest) GetTiming() Timing {
 		return x.Timing
 	}
 	return Timing_TIMING_UNSPECIFIED
+}
+
+func (x *ReportRunRequest) GetLackedMemory() bool {
+	if x != nil {
+		return x.LackedMemory
+	}
+	return false
 }
 
 type ReportRunResponse struct {
@@ -5259,7 +5285,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xb7\x04\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xdc\x04\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -5278,7 +5304,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05trial\x18\v \x01(\bR\x05trial\x12\x14\n" +
 	"\x05doubt\x18\f \x01(\tR\x05doubt\x12)\n" +
 	"\x06timing\x18\r \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12\x18\n" +
-	"\aignored\x18\x0e \x01(\tR\aignored\"\x96\x03\n" +
+	"\aignored\x18\x0e \x01(\tR\aignored\x12#\n" +
+	"\rlacked_memory\x18\x0f \x01(\bR\flackedMemory\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +
@@ -5416,7 +5443,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x06 \x01(\x01R\x05share\x12'\n" +
 	"\x0forganisation_id\x18\a \x01(\tR\x0eorganisationId\x12,\n" +
-	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xb3\x05\n" +
+	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xd8\x05\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -5441,7 +5468,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"stop_notes\x18\x0f \x03(\tR\tstopNotes\x12,\n" +
 	"\x12lost_after_seconds\x18\x10 \x01(\x01R\x10lostAfterSeconds\x12%\n" +
 	"\x0echecks_related\x18\x11 \x01(\bR\rchecksRelated\x12%\n" +
-	"\x0eframework_note\x18n \x01(\tR\rframeworkNote\"\xbd\x04\n" +
+	"\x0eframework_note\x18n \x01(\tR\rframeworkNote\x12#\n" +
+	"\rfailure_notes\x18o \x03(\tR\ffailureNotes\"\xbd\x04\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +
@@ -5519,7 +5547,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x19NextConfigurationResponse\x125\n" +
 	"\n" +
 	"suggestion\x18\x01 \x01(\v2\x15.karasu.v1.SuggestionR\n" +
-	"suggestion\"\xcf\x02\n" +
+	"suggestion\"\xf4\x02\n" +
 	"\x10ReportRunRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -5530,7 +5558,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\vinput_bytes\x18\a \x01(\x01R\n" +
 	"inputBytes\x12\x14\n" +
 	"\x05doubt\x18\b \x01(\tR\x05doubt\x12)\n" +
-	"\x06timing\x18\t \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\"t\n" +
+	"\x06timing\x18\t \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12#\n" +
+	"\rlacked_memory\x18\n" +
+	" \x01(\bR\flackedMemory\"t\n" +
 	"\x11ReportRunResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x121\n" +
 	"\bexpected\x18\x02 \x01(\v2\x15.karasu.v1.PredictionR\bexpected\"%\n" +

@@ -98,6 +98,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 		},
 		Configuration: model.Configuration{MachineType: get("machine_type")},
 		Outcome:       outcome, Origin: p.get(record, "execution_origin"),
+		LackedMemory: outcome == model.Failed && p.statesLackOfMemory(record),
 	}
 	if r.Workload.Arguments, err = p.args(record); err != nil {
 		return r, err

@@ -79,6 +79,11 @@ func (p *plan) outcome(record []string) (model.Outcome, error) {
 	return outcome, err
 }
 
+func (p *plan) statesLackOfMemory(record []string) bool {
+	statesIt := func(c stateColumn) bool { return units.IsOutOfMemory(value(record, c.at)) }
+	return units.IsOutOfMemory(p.get(record, "outcome")) || slices.ContainsFunc(p.states, statesIt)
+}
+
 // doubtedSuccess returns a doubt if a column calls a successful row failed or stopped, and otherwise "".
 func (p *plan) doubtedSuccess(record []string, outcome model.Outcome) string {
 	for _, c := range p.states {

@@ -12,7 +12,7 @@ import (
 
 // undo takes the last reported run of a search back.
 func (c searchReportCmd) undo(a *cmdutil.App) error {
-	if c.Config.MachineType != "" || c.Runtime != nil || c.Input != 0 || c.Failed || c.Timeout || c.Repeat {
+	if c.Config.MachineType != "" || c.Runtime != nil || c.Input != 0 || c.Failed || c.OutOfMemory || c.Timeout || c.Repeat {
 		return cmdutil.Usagef("--undo deletes the last reported run; use it with --job only")
 	}
 	res, err := cmdutil.Call(a, cmdutil.Daemon.UndoReport, &karasuv1.UndoReportRequest{Job: c.Job})

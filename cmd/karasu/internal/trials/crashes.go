@@ -4,11 +4,25 @@ import (
 	"context"
 	"slices"
 
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/failure"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// A crash within the first seconds is not recorded, since the job may not have started. Its size may be beyond
+// A crash within the first seconds is not recorded if the job may not have started. Its size may be beyond
 // a quota, may not suit the program, or may have been unlucky. A study ends there only once a second trial agrees.
+
+// mayHaveRejectedRanks reports whether a quick crash is the program's own, so that the model of failures must see it. A
+// program checks its ranks first of all. The command is known to work, and no quota can have refused the size.
+func (r *Runner) mayHaveRejectedRanks(t *trial) bool {
+	hasRanks := failure.HasRanks(model.FrameworkOf(r.state.GetSettings().GetWorkload().GetFramework()))
+	hasWorked := slices.ContainsFunc(r.presentTrials(), func(other *trial) bool { return other.Outcome == model.OK })
+	if !hasRanks || !hasWorked || t.wasRejected() {
+		return false
+	}
+	gotItsSize := t.IsSlurmJob || r.Launch.Launcher.CountsRanks()
+	return gotItsSize || !r.isTooLarge(t.Configuration, t.Configuration)
+}
 
 // quickCrashes returns a study's unrecorded crashes, smallest first.
 func (r *Runner) quickCrashes() []*trial {

@@ -140,7 +140,11 @@ func (r *Runner) failurePattern() futility {
 		return futility{}
 	}
 	largest := slices.MaxFunc(failed, func(a, b *trial) int { return cmp.Compare(a.Configuration.ScaleOut, b.Configuration.ScaleOut) })
-	if len(completed)+len(failed) < maxFutileTrials && !r.review.GetConcluded() {
+	maxTrials := maxFutileTrials
+	if suspectsCause := len(r.state.GetNext().GetFailureNotes()) > 0; suspectsCause && len(completed) == 1 {
+		maxTrials = maxFailedTrials
+	}
+	if len(completed)+len(failed) < maxTrials && !r.review.GetConcluded() {
 		return futility{}
 	}
 	detail := fmt.Sprintf("on %s, %s", largest.Configuration, largest.ending.Note)

@@ -89,7 +89,7 @@ func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (
 	switch {
 	case failed && logExpected && !wrapper.RanJob(logs):
 		return wrapper.NotStarted, end.Note + " before Spark ran a job"
-	case failed && !trusted && wrapper.FailedAtOnce(end.WallSeconds, shortest):
+	case failed && !trusted && wrapper.FailedAtOnce(end.WallSeconds, shortest) && !r.mayHaveRejectedRanks(t):
 		return wrapper.NotStarted, fmt.Sprintf("%s after only %s; with --no-detached, such a failure counts as the job's", end.Note, report.Seconds(end.WallSeconds))
 	case completed && end.LeftRunning:
 		return wrapper.Unmeasured, "the command left processes running in the background; make it wait for its job"

@@ -43,11 +43,15 @@ func (f *Forecaster) supports() (out []search.Support) {
 	w := j.Latest.Workload
 	w.InputBytes = j.Input()
 	for _, s := range f.known.Related {
-		if itself := s.Author == "" && s.Summary.Pseudonym == w.Job; !itself {
+		if !f.isItself(&s) {
 			out = append(out, s.Predicted(w, j.Own(), j.Machine(j.Own()).Resources))
 		}
 	}
 	return out
+}
+
+func (f *Forecaster) isItself(s *search.Support) bool {
+	return s.Author == "" && s.Summary.Pseudonym == f.job.Latest.Workload.Job
 }
 
 // measurements returns the tried sizes, nearest to the job's own first. One that has only run with

@@ -120,9 +120,6 @@ const (
 	RelievedSD = 0.7
 	// ResizedSD is that of a slowdown, per squared log distance from the node sizes that were tried.
 	ResizedSD = 0.05
-	// ProfilingFailureRisk is the probability that a job fails with as little memory as a profiling run
-	// that failed. It falls to 0 at the minimum memory that has worked.
-	ProfilingFailureRisk = 0.85
 	// Errors follow Student's t, with heavier tails on untried sizes.
 	TriedFreedom   = 10
 	UntriedFreedom = 5
@@ -136,7 +133,7 @@ const (
 const (
 	// DefaultConfidence is the probability with which a proposal must meet its limits.
 	DefaultConfidence = 0.9
-	// MaxUnprovenChance limits that probability for a size that may meet a memory cliff or be rejected by the program.
+	// MaxUnprovenChance limits that probability for a size that may meet a memory cliff.
 	// docs/design/predict.md has the measurement. It is not below DefaultConfidence, so such a size can still be proposed.
 	MaxUnprovenChance = 0.9
 	// MinApplicationShare is the share of a deadline that is left to the application, however long
@@ -174,9 +171,7 @@ const (
 	MaxMemoryStep = 2
 	// RetryGrowth is the factor by which a job that has never completed grows after a failure or a timeout.
 	RetryGrowth = 2
-	// MaxRetryGrowth is the range of node counts over which a compute-bound job may only fail before its search stops.
-	MaxRetryGrowth = 16
-	// ConclusiveFailures is the number of failed profiling runs that keep even a search from as little memory.
+	// ConclusiveFailures is the number of failed runs from which a guard no longer assumes chance.
 	ConclusiveFailures = 2
 	// CliffMargin is the factor by which a tuned size must exceed the memory with which a run met a cliff.
 	CliffMargin = 1.2

@@ -20,6 +20,8 @@ const (
 	minHalf, maxHalf = 0.33, 0.6
 	// minCheckedRuns is the number of production runs from which the check is worth a trial.
 	minCheckedRuns = 10
+	// maxCheckedRisk is the probability of failure from which the job's own failures have answered the question.
+	maxCheckedRisk = 0.5
 	// A job still scales if its runtime falls at least with this power of its vCPUs.
 	stillScalingPower = 0.35
 )
@@ -36,17 +38,46 @@ func (p *Planner) CheckRelated(t Trial, problem *search.Problem, forecasts []sea
 	if p.knowsHalfOf(best, problem.Target.Seconds()) {
 		return t
 	}
-	halves := seq.Filter(open, func(i int) bool { return p.isHalfOf(best, problem.Candidates[i].Configuration) })
+	halves := seq.Filter(open, func(i int) bool {
+		c := problem.Candidates[i].Configuration
+		return p.isHalfOf(best, c) && p.forecasts.ProfilingRisk(c) < maxCheckedRisk
+	})
 	growsInVain := problem.Target > 0 && problem.Style != model.ComputeBound && p.hasGrownBeyond(best)
 	isDue := t.Stop || growsInVain && !slices.Contains(halves, t.Next)
-	if len(halves) == 0 || !isDue {
+	if !isDue {
 		return t
 	}
-	next := seq.MinBy(halves, func(i int) float64 { return -forecasts[i].Acquisition })
-	return Trial{
-		Next: next, RunnerUp: -1, Improvement: forecasts[next].Improvement, IsCheck: true,
-		Reason: fmt.Sprintf("only other jobs suggest that this one needs as much as %s, so about half of that is tried", best),
+	if len(halves) == 0 {
+		return p.checkDouble(t, best, problem, forecasts, open)
 	}
+	return checkAmong(halves, forecasts, fmt.Sprintf("only other jobs suggest that this one needs as much as %s, so about half of that is tried", best))
+}
+
+// checkDouble replaces the check of a job that has failed on small sizes, and has completed on only one number of vCPUs.
+// Its problem is probably larger than those of the related jobs, so it may scale further.
+func (p *Planner) checkDouble(t Trial, best model.Configuration, problem *search.Problem, forecasts []search.Prediction, open []int) Trial {
+	j := p.job
+	isLarger := func(c model.Configuration) bool { return j.Cores(c) > j.Cores(best) }
+	isSmaller := func(c model.Configuration) bool { return j.Cores(c) < j.Cores(best) }
+	knowsScaling := slices.ContainsFunc(p.timedSizes(), isLarger) || slices.ContainsFunc(p.timedSizes(), isSmaller)
+	doubles := seq.Filter(open, func(i int) bool {
+		c := problem.Candidates[i].Configuration
+		return p.isHalfOf(c, best) && p.forecasts.ProfilingRisk(c) < maxCheckedRisk
+	})
+	if knowsScaling || len(doubles) == 0 || !slices.ContainsFunc(p.sizesWith(model.Failed), isSmaller) {
+		return t
+	}
+	return checkAmong(doubles, forecasts, fmt.Sprintf("only other jobs suggest that this one gains nothing from more than %s, so about twice that is tried", best))
+}
+
+func checkAmong(candidates []int, forecasts []search.Prediction, reason string) Trial {
+	next := seq.MinBy(candidates, func(i int) float64 { return -forecasts[i].Acquisition })
+	return Trial{Next: next, RunnerUp: -1, Improvement: forecasts[next].Improvement, IsCheck: true, Reason: reason}
+}
+
+// timedSizes returns the sizes on which the job has completed or been stopped.
+func (p *Planner) timedSizes() []model.Configuration {
+	return slices.Concat(p.job.TriedSizes, p.sizesWith(model.Timeout))
 }
 
 // sizeToCheck returns the incumbent. With a deadline, it is the smallest tried size that is about as fast as that
@@ -71,16 +102,16 @@ func (p *Planner) isHalfOf(whole, c model.Configuration) bool {
 
 // hasGrownBeyond reports whether the job has completed or been stopped on another size with at least as many vCPUs.
 func (p *Planner) hasGrownBeyond(size model.Configuration) bool {
-	return slices.ContainsFunc(slices.Concat(p.job.TriedSizes, p.sizesWith(model.Timeout)), func(c model.Configuration) bool {
+	return slices.ContainsFunc(p.timedSizes(), func(c model.Configuration) bool {
 		return c != size && p.job.Cores(c) >= p.job.Cores(size)
 	})
 }
 
-// knowsHalfOf reports whether the job has run on about half of a size, or still scales so well above it that half
+// knowsHalfOf reports whether the job has a runtime on about half of a size, or still scales so well above it that half
 // would miss a deadline. A deadline of 0 is none.
 func (p *Planner) knowsHalfOf(size model.Configuration, deadline float64) bool {
 	j, seconds := p.job, p.forecasts.Of(size).Seconds
-	if slices.ContainsFunc(j.AttemptedSizes(), func(c model.Configuration) bool { return p.isHalfOf(size, c) }) {
+	if slices.ContainsFunc(p.timedSizes(), func(c model.Configuration) bool { return p.isHalfOf(size, c) }) {
 		return true
 	}
 	showsHalfIsLate := func(larger model.Configuration) bool {

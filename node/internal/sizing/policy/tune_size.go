@@ -36,7 +36,7 @@ func (t tuner) sizeTrial() {
 		t.run(next, search.TuningTrial, t.whyTrial(next))
 	case mayTry && t.needsConfirming(leader): // it looked clearly cheaper, but in too few runs
 		t.run(leader, search.TuningTrial, t.whyTrial(leader))
-	case mayProbe:
+	case mayProbe && !slices.ContainsFunc(candidates, t.rules.RejectsRanks): // or else that is why it has not shrunk
 		t.run(larger, search.TuningTrial, "trial of a larger size: fewer workers save nothing, so the job may be short of memory")
 	default:
 		t.settle(candidates, leader)

@@ -41,7 +41,7 @@ func (k *Checker) WithinBudget(c model.Configuration) float64 {
 		return 1
 	}
 	f := k.forecasts.Of(c)
-	return min(f.Within(f.Estimate, seconds), k.maxChance(c))
+	return k.whileUnproven(c, f.Within(f.Estimate, seconds))
 }
 
 // MissesBudget reports whether a run is not likely enough to meet the budget.

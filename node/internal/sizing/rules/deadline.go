@@ -28,7 +28,7 @@ func (k *Checker) deadline(c model.Configuration) string {
 	}
 	chance := k.InTime(c)
 	if chance >= j.Confidence {
-		chance = min(k.tester.Punctuality(c), k.maxChance(c))
+		chance = min(k.tester.Punctuality(c), k.maxConfidence(c))
 	}
 	if chance >= j.Confidence {
 		return ""
@@ -101,7 +101,7 @@ func (k *Checker) Chance(c model.Configuration) float64 {
 	if !k.pastSlowPeriod(c) {
 		chance = min(chance, k.backtestChance(c, chance))
 	}
-	return min(k.job.SuccessRate(c)*chance, k.maxChance(c))
+	return k.whileUnproven(c, k.job.SuccessRate(c)*chance)
 }
 
 // backtestChance returns the share of stored runs that would be in time. The backtest takes a forecast

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -25,22 +26,38 @@ func (k *Checker) Setback(c model.Configuration) string {
 	return fmt.Sprintf("the job failed on %s, which has about as much memory or more", nearest.Configuration)
 }
 
-// repeatedFailures binds a search too. One failure may be chance, so a search may test it.
-func (k *Checker) repeatedFailures(c model.Configuration) string {
-	failures := seq.Count(k.setbacks(c), func(r *history.Run) bool { return r.Outcome == model.Failed })
-	if failures < params.ConclusiveFailures {
+// Futility says why the job's failures rule a size out even for a search, or returns "".
+// One failure may be chance, so a search may test it. After several, it takes less risk of being too small or too large.
+func (k *Checker) Futility(c model.Configuration) string {
+	j := k.job
+	if j.InProduction() || j.Tried(c) > 0 || !j.HasFailed() {
 		return ""
 	}
-	return fmt.Sprintf("the job failed %d times with about as much memory or more", failures)
+	risk := k.forecasts.OwnFailureRisk(c)
+	failures := seq.Count(j.Counted, func(r *history.Run) bool { return r.Outcome == model.Failed })
+	isTooLarge := risk.TooLarge >= params.ProbableLimit && !j.IsStudyOfOneSize()
+	isBeyondLimit := failures >= params.ConclusiveFailures && (risk.TooSmall >= params.ProbableLimit || isTooLarge)
+	if !isBeyondLimit && risk.OfSize() < params.FutileRisk {
+		return ""
+	}
+	return fmt.Sprintf("the job's failures on other sizes make it %.0f%% likely to fail", math.Floor(100*risk.Total))
+}
+
+// oversizedInProduction is [Checker.oversized] for a job whose every run matters.
+func (k *Checker) oversizedInProduction(c model.Configuration) string {
+	if !k.job.InProduction() {
+		return ""
+	}
+	return k.oversized(c)
 }
 
 // oversized rules out a size that is as large as several on which the job failed, although it has
-// completed only on smaller ones. Its program probably cannot use that many processes.
+// completed only on smaller ones. It guards advice and production, whatever the cause was.
 func (k *Checker) oversized(c model.Configuration) string {
 	if k.job.Tried(c) > 0 {
 		return ""
 	}
-	above := k.FailuresAbove()
+	above := k.failuresAbove()
 	if len(above) < params.ConclusiveFailures {
 		return ""
 	}
@@ -51,9 +68,9 @@ func (k *Checker) oversized(c model.Configuration) string {
 	return fmt.Sprintf("the job failed on %s and on larger sizes, and has completed only on smaller ones", smallest)
 }
 
-// FailuresAbove returns the size of each profiling run that failed with more vCPUs than the job has ever
+// failuresAbove returns the size of each profiling run that failed with more vCPUs than the job has ever
 // completed on, and not for a lack of memory. It needs a job with a completed run.
-func (k *Checker) FailuresAbove() (sizes []model.Configuration) {
+func (k *Checker) failuresAbove() (sizes []model.Configuration) {
 	j := k.job
 	worked, inProduction := slices.Max(seq.Map(j.TriedSizes, j.Cores)), j.InProduction()
 	for _, r := range j.Counted {

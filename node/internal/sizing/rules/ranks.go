@@ -18,6 +18,19 @@ func (k *Checker) fixedRanks(c model.Configuration) string {
 	return "the job may need a fixed number of ranks, since " + Describe(k.rankLosses[len(k.rankLosses)-1])
 }
 
+func (k *Checker) rejectedRanks(c model.Configuration) string {
+	if !k.RejectsRanks(c) {
+		return ""
+	}
+	return "the job's program probably rejects that number of ranks"
+}
+
+// RejectsRanks reports whether the job has not completed on a size, and its program probably rejects that number of ranks.
+func (k *Checker) RejectsRanks(c model.Configuration) bool {
+	applies := k.forecasts.Framework().Style == model.ComputeBound || k.job.HasFailed() && !k.job.Logged()
+	return applies && k.job.Tried(c) == 0 && k.forecasts.FailureRisk(c).Rejected >= params.ProbablyRejected
+}
+
 // NeedsFixedRanks reports whether new numbers of processes have lost more runs than chance explains, or
 // have made the job hang until its time limit.
 func (k *Checker) NeedsFixedRanks() bool {
