@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 const day = 24 * time.Hour
@@ -39,10 +39,10 @@ func DurationUnit(name string) (time.Duration, bool) {
 var (
 	// clockDuration allows days as pandas ("0 days "), Python ("1 day, "), Slurm ("1-"),
 	// .NET ("1.") and Spark ("1 ") write them.
-	clockDuration = regexp.MustCompile(`^(?:(\d+)(?: ?d(?:ays?)?,? |[-. ]))?(\d+):([0-5]?\d):([0-5]?\d(?:[.,]\d+)?)$`)
-	isoDuration   = regexp.MustCompile(`^p(?:(\d+(?:[.,]\d+)?)d)?(?:t(?:(\d+(?:[.,]\d+)?)h)?(?:(\d+(?:[.,]\d+)?)m)?(?:(\d+(?:[.,]\d+)?)s)?)?$`)
-	shortClock    = regexp.MustCompile(`^\d+:[0-5]\d$`)
-	durationTerm  = regexp.MustCompile(`^([\d.][\d.,' ]*(?:e[+-]?\d+)?) *(\pL+)(?:\.$|\. |,? and |,)? *`)
+	clockDuration = lazyregexp.New(`^(?:(\d+)(?: ?d(?:ays?)?,? |[-. ]))?(\d+):([0-5]?\d):([0-5]?\d(?:[.,]\d+)?)$`)
+	isoDuration   = lazyregexp.New(`^p(?:(\d+(?:[.,]\d+)?)d)?(?:t(?:(\d+(?:[.,]\d+)?)h)?(?:(\d+(?:[.,]\d+)?)m)?(?:(\d+(?:[.,]\d+)?)s)?)?$`)
+	shortClock    = lazyregexp.New(`^\d+:[0-5]\d$`)
+	durationTerm  = lazyregexp.New(`^([\d.][\d.,' ]*(?:e[+-]?\d+)?) *(\pL+)(?:\.$|\. |,? and |,)? *`)
 )
 
 // ParseSeconds is [Locale.Seconds] of the zero locale.
@@ -88,7 +88,7 @@ func (l Locale) unsignedSeconds(text string) (float64, error) {
 		return 0, errSyntax
 	}
 	total := 0.0
-	for _, form := range []*regexp.Regexp{clockDuration, isoDuration} {
+	for _, form := range []*lazyregexp.Regexp{clockDuration, isoDuration} {
 		if m := form.FindStringSubmatch(text); m != nil {
 			for i, unit := range []float64{86400, 3600, 60, 1} {
 				v, _ := parseFloat(strings.Replace(m[i+1], ",", ".", 1)) // an absent part is 0

@@ -9,7 +9,6 @@ package units
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // ErrAmbiguous is wrapped by errors about a value that has two plausible meanings.
@@ -50,8 +50,8 @@ const maxValue = 512
 
 var (
 	// The integer part is plain, or in groups of three digits.
-	pointNumber = regexp.MustCompile(`^[+-]?(\d*|[1-9]\d{0,2}([, '’]\d{3})+)(\.\d*)?([eE][+-]?\d+)?$`)
-	commaNumber = regexp.MustCompile(`^[+-]?(\d*|[1-9]\d{0,2}([. '’]\d{3})+)(,\d+)?([eE][+-]?\d+)?$`)
+	pointNumber = lazyregexp.New(`^[+-]?(\d*|[1-9]\d{0,2}([, '’]\d{3})+)(\.\d*)?([eE][+-]?\d+)?$`)
+	commaNumber = lazyregexp.New(`^[+-]?(\d*|[1-9]\d{0,2}([. '’]\d{3})+)(,\d+)?([eE][+-]?\d+)?$`)
 	fromPoint   = strings.NewReplacer(",", "", " ", "", "'", "", "’", "")
 	fromComma   = strings.NewReplacer(".", "", " ", "", "'", "", "’", "", ",", ".")
 )

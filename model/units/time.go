@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // DateOrder says how to read a date such as 03/04/2026. The zero value rejects it.
@@ -24,11 +24,11 @@ const (
 
 var (
 	// dateAndClock captures date, clock, AM or PM, zone, and the year that date(1) puts last.
-	dateAndClock = regexp.MustCompile(`^(.+?)(?:T|,? +|_)(\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?|\d{6}) ?([AaPp][Mm]\b)? *(.*?)( \d{4})?$`)
-	yearLast     = regexp.MustCompile(`^(\d\d?)[/-](\d\d?)[/-](\d{4})\b`)
-	weekday      = regexp.MustCompile(`^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)[a-z]*,? `)
-	zoneOffset   = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?\d)(?::?([0-5]\d))?(?:$| [A-Z(]|\[)`)
-	zoneName     = regexp.MustCompile(`^[A-Z][A-Za-z]+(?:/[A-Za-z_-]+){1,2}$`)
+	dateAndClock = lazyregexp.New(`^(.+?)(?:T|,? +|_)(\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?|\d{6}) ?([AaPp][Mm]\b)? *(.*?)( \d{4})?$`)
+	yearLast     = lazyregexp.New(`^(\d\d?)[/-](\d\d?)[/-](\d{4})\b`)
+	weekday      = lazyregexp.New(`^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)[a-z]*,? `)
+	zoneOffset   = lazyregexp.New(`^(?:UTC|GMT)?([+-])([01]?\d)(?::?([0-5]\d))?(?:$| [A-Z(]|\[)`)
+	zoneName     = lazyregexp.New(`^[A-Z][A-Za-z]+(?:/[A-Za-z_-]+){1,2}$`)
 )
 
 // ParseTime is [Locale.Time] of the zero locale.

@@ -23,7 +23,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Format is the version of the format that is written, and the highest that is read.

@@ -5,12 +5,12 @@ import (
 	"crypto/sha256"
 	"embed"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	texttemplate "text/template"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Kinds of stages, by what writes their output.
@@ -56,10 +56,10 @@ const defaultDirectory = "/tmp/karasu-checkpoints"
 
 var (
 	// validDirectory excludes glob characters, and all that a string literal would have to escape.
-	validDirectory = regexp.MustCompile(`^([a-z][a-z0-9]*:)?/[\pL\pN/_.:@=+~ -]+$`)
-	notIdentifier  = regexp.MustCompile(`[^a-z0-9]+`)
-	validTable     = regexp.MustCompile(`^\w+(\.\w+)*$`)
-	pythonSite     = regexp.MustCompile(`\.py\b|py4j|pyspark`)
+	validDirectory = lazyregexp.New(`^([a-z][a-z0-9]*:)?/[\pL\pN/_.:@=+~ -]+$`)
+	notIdentifier  = lazyregexp.New(`[^a-z0-9]+`)
+	validTable     = lazyregexp.New(`^\w+(\.\w+)*$`)
+	pythonSite     = lazyregexp.New(`\.py\b|py4j|pyspark`)
 )
 
 // language returns the language to generate code in, or "" if there is none, and a note if the

@@ -3,10 +3,10 @@ package checkpoint
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	optimizer "github.com/karasu-project/karasu/optimizer/checkpoint"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -71,7 +71,7 @@ func hasCleanupFlag(e *model.Execution) bool {
 	return slices.Compare([]int{major, minor}, []int{4, 1}) >= 0
 }
 
-var uncheckedOperator = regexp.MustCompile(`Python|Pandas|ExistingRDD|JDBC|BatchScan`)
+var uncheckedOperator = lazyregexp.New(`Python|Pandas|ExistingRDD|JDBC|BatchScan`)
 
 // needsTrust reports whether the log shows that a step depends on code or input that the
 // generated code cannot check, so that a retry repeats it without [trustFlag].

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // WebConfig enables the web page that a team shares through a reverse proxy.

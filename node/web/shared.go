@@ -17,7 +17,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/door"
 	"github.com/karasu-project/karasu/node/internal/onbehalf"

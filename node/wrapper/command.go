@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

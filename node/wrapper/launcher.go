@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/platform"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/spelling"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

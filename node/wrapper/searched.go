@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -84,8 +84,8 @@ func (j *Job) limitWait(ctx context.Context, patience time.Duration) (_ context.
 var (
 	errBadSizing = errors.New("the stored unit of the job's sizes is not valid; repeat its search with --restart")
 	// sizeOption matches the options of sbatch that can follow a size, and plainWord the text that they can have.
-	sizeOption = regexp.MustCompile(`^(nodes|ntasks|cpus|mincpus|gpus|gres)(-per-[a-z]+)?$`)
-	plainWord  = regexp.MustCompile(`^[\pL\pN_.:,+=/@-]*$`)
+	sizeOption = lazyregexp.New(`^(nodes|ntasks|cpus|mincpus|gpus|gres)(-per-[a-z]+)?$`)
+	plainWord  = lazyregexp.New(`^[\pL\pN_.:,+=/@-]*$`)
 )
 
 // decodeSearched validates a sizing, since it comes from the daemon and becomes part of a command line.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/slurm"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/optimizer/catalog"

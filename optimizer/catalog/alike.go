@@ -2,13 +2,14 @@ package catalog
 
 import (
 	"math"
-	"regexp"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // accelerated are the families of machine types with graphics processors or other
 // accelerators, as AWS ("g5.xlarge") and GCP ("a2-highgpu-1g") name them.
-var accelerated = regexp.MustCompile(`^((dl|f|g|gr|inf|p|trn|vt)[0-9][a-z]*\.|(a[2-9]|g[2-9]|ct[0-9][a-z]*)-)`)
+var accelerated = lazyregexp.New(`^((dl|f|g|gr|inf|p|trn|vt)[0-9][a-z]*\.|(a[2-9]|g[2-9]|ct[0-9][a-z]*)-)`)
 
 // namedAccelerated says whether a machine type has accelerators by its name, which tells that
 // on AWS and GCP only: elsewhere a g1.large may be any machine.

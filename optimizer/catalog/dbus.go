@@ -1,8 +1,9 @@
 package catalog
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // The Databricks units per node-hour are based on instance-dbu-rates.csv of
@@ -51,8 +52,8 @@ var typeDBUs = map[string]float64{
 }
 
 var (
-	azureName = regexp.MustCompile(`^Standard_([A-Z])([A-Z]*)\d+([a-z]*)(_v\d+)?$`)
-	gcpName   = regexp.MustCompile(`^([a-z]\d[a-z]?)-([a-z]+)-\d`)
+	azureName = lazyregexp.New(`^Standard_([A-Z])([A-Z]*)\d+([a-z]*)(_v\d+)?$`)
+	gcpName   = lazyregexp.New(`^([a-z]\d[a-z]?)-([a-z]+)-\d`)
 )
 
 // familyOf returns a machine type without its size, and with its class before its generation, so

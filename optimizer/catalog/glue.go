@@ -1,12 +1,12 @@
 package catalog
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 const (
@@ -17,7 +17,7 @@ const (
 )
 
 // glueWorker matches a worker type, with its family and its number of DPUs.
-var glueWorker = regexp.MustCompile(`^([GR])\.(1|2|4|8|12|16)X(?:\.GRAVITON)?$`)
+var glueWorker = lazyregexp.New(`^([GR])\.(1|2|4|8|12|16)X(?:\.GRAVITON)?$`)
 
 // GlueWorker returns the executor that a worker type of AWS Glue runs, such as exec-4c-16g for G.1X.
 func GlueWorker(workerType string) (_ model.ExecutorShape, known bool) {

@@ -2,12 +2,12 @@ package catalog
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Part is a part of a node, such as a task's cores or one GPU. Like an executor shape, it is a machine
@@ -26,7 +26,7 @@ func (p Part) MachineType() string {
 	return fmt.Sprintf("%s-%dcpu-%dgpu", p.Node, p.CPUs, p.GPUs)
 }
 
-var partName = regexp.MustCompile(`^(.+)-([1-9]\d{0,4})cpu(?:-([1-9]\d{0,3})gpu)?$`)
+var partName = lazyregexp.New(`^(.+)-([1-9]\d{0,4})cpu(?:-([1-9]\d{0,3})gpu)?$`)
 
 // IsPart reports whether a machine type has the name of a [Part].
 func IsPart(name string) bool { return partName.MatchString(name) }

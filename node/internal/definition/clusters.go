@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 )
 

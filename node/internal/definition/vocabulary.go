@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // vocabulary lists the settings of a platform that are known not to depend on the workers'

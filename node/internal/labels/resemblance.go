@@ -3,8 +3,8 @@ package labels
 import (
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Resembles reports whether two different programs may be one, which only the user can know. They have

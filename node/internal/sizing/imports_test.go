@@ -19,7 +19,7 @@ var layers = []string{
 
 func TestPackagesImportOnlyDownwards(t *testing.T) {
 	const engine = "github.com/karasu-project/karasu/node/internal/sizing/"
-	pure := regexp.MustCompile(`^(cmp|fmt|iter|maps|math|regexp|slices|strconv|strings|sync|time|gonum.org/.*|github.com/karasu-project/karasu/(model|optimizer|internal/lazyregexp|node/internal/goal|node/internal/money).*)$`)
+	pure := regexp.MustCompile(`^(cmp|fmt|iter|maps|math|regexp|slices|strconv|strings|sync|time|gonum.org/.*|github.com/karasu-project/karasu/(model|optimizer|model/lazyregexp|node/internal/goal|node/internal/money).*)$`)
 	for i, layer := range layers {
 		for _, imported := range load(t, layer).Imports {
 			lower, inEngine := strings.CutPrefix(imported, engine)

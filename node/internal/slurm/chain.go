@@ -2,17 +2,18 @@ package slurm
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // A long job often runs as a chain, in which each job continues the one before. Slurm runs them one at a time if they
 // have one name and --dependency=singleton, or if they are an array with %1. A stand-in is no part of that chain.
 
 // serialArray matches an array that runs one task at a time. Its group is the first index.
-var serialArray = regexp.MustCompile(`^(\d+)[-,:\d]*%1$`)
+var serialArray = lazyregexp.New(`^(\d+)[-,:\d]*%1$`)
 
 // IsSerialArray reports whether the job is an array that runs one task at a time.
 func (c *Command) IsSerialArray() bool { return serialArray.MatchString(c.value("array")) }
@@ -27,7 +28,7 @@ func (c *Command) AllowingSerialArray() *Command {
 func (c *Command) isSingleton() bool { return strings.Contains(c.value("dependency"), "singleton") }
 
 // continuesItself matches a command that queues its own script again.
-var continuesItself = regexp.MustCompile(`(?m)^[^#\n]*(\bscontrol +requeue\b|\bsbatch .*\$\{?0)`)
+var continuesItself = lazyregexp.New(`(?m)^[^#\n]*(\bscontrol +requeue\b|\bsbatch .*\$\{?0)`)
 
 // IsChain reports whether the job seems to run until its time is over, and to be continued by another.
 func (c *Command) IsChain() bool {
@@ -46,8 +47,8 @@ type Stop struct {
 }
 
 var (
-	maxHours = regexp.MustCompile(`(?m)^(?:[^#\n]*[ \t])?-maxh\s+(\S+)`)
-	resumes  = regexp.MustCompile(`(?m)^[^#\n]*(-cpi\b|\bsbatch )`)
+	maxHours = lazyregexp.New(`(?m)^(?:[^#\n]*[ \t])?-maxh\s+(\S+)`)
+	resumes  = lazyregexp.New(`(?m)^[^#\n]*(-cpi\b|\bsbatch )`)
 )
 
 // Stop reads the script's -maxh. A value that the script computes is assumed to be its time limit.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 var (

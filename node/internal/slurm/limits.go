@@ -5,10 +5,11 @@ import (
 	"context"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Slurm looks for each resource's limit in this order, and uses the first that it finds: the partition's quality of
@@ -21,17 +22,17 @@ const maxAccountDepth = 16
 // resourceLimit is a kind of limit that a job may wait for.
 type resourceLimit struct {
 	// reason matches the pending reasons, and field is the column of sacctmgr.
-	reason *regexp.Regexp
+	reason *lazyregexp.Regexp
 	field  string
 	// associations is false if only a quality of service has such a limit.
 	associations, isOfGroup bool
 }
 
 var resourceLimits = []resourceLimit{
-	{reason: regexp.MustCompile(`^QOSMax\w+PerUser`), field: "MaxTRESPU"},
-	{reason: regexp.MustCompile(`^Max\w+PerAccount`), field: "MaxTRESPA"},
-	{reason: regexp.MustCompile(`^(QOS|Assoc)Max\w+PerJob`), field: "MaxTRES", associations: true},
-	{reason: regexp.MustCompile(`^(QOS|Assoc)Grp`), field: "GrpTRES", associations: true, isOfGroup: true},
+	{reason: lazyregexp.New(`^QOSMax\w+PerUser`), field: "MaxTRESPU"},
+	{reason: lazyregexp.New(`^Max\w+PerAccount`), field: "MaxTRESPA"},
+	{reason: lazyregexp.New(`^(QOS|Assoc)Max\w+PerJob`), field: "MaxTRES", associations: true},
+	{reason: lazyregexp.New(`^(QOS|Assoc)Grp`), field: "GrpTRES", associations: true, isOfGroup: true},
 }
 
 // amounts are resources or their limits, by name. Memory is in MiB.
@@ -175,7 +176,7 @@ func exceeds(requested string, limits amounts) bool {
 	return false
 }
 
-var resourceAmount = regexp.MustCompile(`^([^=]+)=(\d{1,12}(?:\.\d{1,6})?)([MGTP]?)$`)
+var resourceAmount = lazyregexp.New(`^([^=]+)=(\d{1,12}(?:\.\d{1,6})?)([MGTP]?)$`)
 
 // parseResources reads a list such as "cpu=16,mem=64G".
 func parseResources(list string) amounts {

@@ -2,10 +2,11 @@ package slurm
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // MemoryScope is what an amount of memory is granted for.
@@ -58,7 +59,7 @@ func (c *Command) Memory() Memory {
 // WithMemory returns the command with another amount of memory.
 func (c *Command) WithMemory(m Memory) *Command { return c.with(m.Per.Option(), m.Value()) }
 
-var memoryAmount = regexp.MustCompile(`^(\d{1,9})(?:([KMGT])B?)?$`)
+var memoryAmount = lazyregexp.New(`^(\d{1,9})(?:([KMGT])B?)?$`)
 
 // parseMiB returns 0 for a value that Slurm rejects.
 func parseMiB(text string) int {

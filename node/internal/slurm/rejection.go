@@ -3,7 +3,7 @@ package slurm
 import (
 	"context"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // submissionLimit matches what Slurm prints if a user, account or group has too many jobs in the queue.

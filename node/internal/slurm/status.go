@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // State is a job's state, as squeue(1) lists them.

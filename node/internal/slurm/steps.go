@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 const (

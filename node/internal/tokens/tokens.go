@@ -13,7 +13,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/jsonfile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/percentile"
 	"github.com/karasu-project/karasu/store/ingest/internal/text"
 )

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/text"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // variantMark separates a shared name from what tells one of its jobs apart, as in stock@dev.

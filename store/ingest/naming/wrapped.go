@@ -1,8 +1,8 @@
 package naming
 
 import (
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Spark properties that karasu run sets, so that a log belongs to the same job and run

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // sacctHint has the command of the guide to imports. Without --duplicates, a requeued job shows only its last attempt.
@@ -18,8 +18,8 @@ const sacctHint = "export it with sacct --allocations --duplicates --parsable2 -
 
 var (
 	// ruler matches the line below a header of fixed width, which has a run of dashes for each column.
-	ruler  = regexp.MustCompile(`^-+( -+)+\s*$`)
-	dashes = regexp.MustCompile(`-+`)
+	ruler  = lazyregexp.New(`^-+( -+)+\s*$`)
+	dashes = lazyregexp.New(`-+`)
 )
 
 // cutStates are Slurm's states that do not fit sacct's default width.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
@@ -113,7 +113,7 @@ func unitInName(name, column string) string {
 }
 
 // bracketed matches a word in round or square brackets.
-var bracketed = regexp.MustCompile(`[(\[] *([^\s()\[\]]+) *[)\]]`)
+var bracketed = lazyregexp.New(`[(\[] *([^\s()\[\]]+) *[)\]]`)
 
 // applyUnitInName applies and reports the unit in the name of a column that the user mapped.
 func (p *plan) applyUnitInName(name, column string) {

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/stream"
 )
 
@@ -87,7 +87,7 @@ func (j *jsonRows) listColumns() []string { return slices.Sorted(maps.Keys(j.lis
 func (j *jsonRows) next() ([]string, int, error) { return j.ahead.next() }
 
 // documentStart matches a list of objects, or an indented object.
-var documentStart = regexp.MustCompile(`^\s*(\[\s*[{\]]|\{\s*\n\s+")`)
+var documentStart = lazyregexp.New(`^\s*(\[\s*[{\]]|\{\s*\n\s+")`)
 
 // documentReader returns the objects of a list, or a sequence of indented objects, one by one.
 func documentReader(in io.Reader, list bool) func() ([]byte, error) {
@@ -224,7 +224,7 @@ func (j *jsonRows) record(object map[string]any) ([]string, error) {
 }
 
 // notANumber finds what some programs write for numbers that are none, as a value.
-var notANumber = regexp.MustCompile(`[:\[,]\s*[-+]?(NaN|Infinity|Inf)\s*[,}\]]`)
+var notANumber = lazyregexp.New(`[:\[,]\s*[-+]?(NaN|Infinity|Inf)\s*[,}\]]`)
 
 // repeatedKey returns a key that an object of a line, which is valid JSON, has twice.
 func repeatedKey(line []byte) (string, bool) {

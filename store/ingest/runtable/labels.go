@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
@@ -46,7 +46,7 @@ func (t *Table) completeLabels(named *plan, records [][]string) error {
 	return nil
 }
 
-var digits = regexp.MustCompile(`\d+`)
+var digits = lazyregexp.New(`\d+`)
 
 // namesEachSize reports whether the jobs of a table are one study whose runs were numbered, as md_1 and md_2.
 func (t *Table) namesEachSize(named *plan, records [][]string) bool {
@@ -176,9 +176,9 @@ func (p *plan) isOnStandIns() bool {
 }
 
 var (
-	extension = regexp.MustCompile(`(\.[a-z]+)?(\.(gz|bz2|zst))?$`)
+	extension = lazyregexp.New(`(\.[a-z]+)?(\.(gz|bz2|zst))?$`)
 	// notInJobName matches what would need quotes in a command, or be taken for a template.
-	notInJobName = regexp.MustCompile(`[^\pL\pM\pN._+-]+`)
+	notInJobName = lazyregexp.New(`[^\pL\pM\pN._+-]+`)
 )
 
 // jobOfFile returns "" for a stream, whose name says nothing about its job.

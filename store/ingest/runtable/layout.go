@@ -2,13 +2,13 @@ package runtable
 
 import (
 	"fmt"
-	"regexp"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // layout matches a count as scaling studies write it: 2x36 is 2 nodes with 36 processes each.
-var layout = regexp.MustCompile(`^([1-9]\d*) *[xX×] *([1-9]\d*)$`)
+var layout = lazyregexp.New(`^([1-9]\d*) *[xX×] *([1-9]\d*)$`)
 
 // splitLayout returns the nodes of a count, and the processes per node if it has them.
 func splitLayout(count string) (nodes, perNode string) {

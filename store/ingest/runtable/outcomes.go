@@ -3,11 +3,11 @@ package runtable
 import (
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
 )
 
@@ -50,7 +50,7 @@ var recentOutcomeKeys = []string{"trialstatus", "trialstate"}
 
 // outcomeName matches the names of the unused Parquet columns that are searched for outcomes.
 // Other formats decode every column anyway.
-var outcomeName = regexp.MustCompile(`status|state|result|outcome`)
+var outcomeName = lazyregexp.New(`status|state|result|outcome`)
 
 // wantOutcomeCandidates must be called before the sample is read.
 func wantOutcomeCandidates(p *plan, in *partitioned) {

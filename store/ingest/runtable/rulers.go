@@ -1,9 +1,10 @@
 package runtable
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // isRuler reports whether a row is only a horizontal line, as Markdown, JUBE and database shells draw them.
@@ -13,7 +14,7 @@ func isRuler(cells []string) bool {
 }
 
 // boxedRow matches a line that begins with a vertical border.
-var boxedRow = regexp.MustCompile(`(?m)^ *[│┃║]`)
+var boxedRow = lazyregexp.New(`(?m)^ *[│┃║]`)
 
 // withPlainBorders redraws a table that has Unicode's box-drawing characters with pipes and hyphens.
 func withPlainBorders(text string) (_ string, ok bool) {

@@ -1,13 +1,14 @@
 package runtable
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // wideGap separates the names of a header, if those have single spaces themselves.
-var wideGap = regexp.MustCompile(` {2,}`)
+var wideGap = lazyregexp.New(` {2,}`)
 
 // withTabs converts a table whose columns are separated by spaces, as programs print them and gnuplot reads them.
 // Lines keep their numbers. It returns false unless a header, which may be a comment, and all rows below it have

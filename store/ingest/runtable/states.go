@@ -3,12 +3,12 @@ package runtable
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
 )
 
@@ -27,9 +27,9 @@ const stepsExitKey = "derivedexitcode"
 
 var (
 	// runState matches the names that refer to the run itself, as FinalStatus does and notify_status does not.
-	runState = regexp.MustCompile(`(^|job|run|task|step|(^|spark|yarn)app|application|solver|result|final|exit|(^|job|run|task|step)end|completion|execution|batch|query|dag|pipeline|workflow|slurm|spark|training)(state|status)$`)
+	runState = lazyregexp.New(`(^|job|run|task|step|(^|spark|yarn)app|application|solver|result|final|exit|(^|job|run|task|step)end|completion|execution|batch|query|dag|pipeline|workflow|slurm|spark|training)(state|status)$`)
 	// earlierRun matches the names of columns that describe another run than their row's.
-	earlierRun = regexp.MustCompile(`^(prev|prior|last|upstream|parent)`)
+	earlierRun = lazyregexp.New(`^(prev|prior|last|upstream|parent)`)
 )
 
 // namesOwnState reports whether a column of states describes the runs, unlike a cluster_state that is always RUNNING.
@@ -62,7 +62,7 @@ func (c stateColumn) outcome(record []string) (model.Outcome, error) {
 }
 
 // stepFailure matches CODE:SIGNAL for an exit code, a crash or a lack of memory. Other signals also end a script's monitors.
-var stepFailure = regexp.MustCompile(`^([1-9]\d*:\d+|0:(4|6|7|8|11|125))$`)
+var stepFailure = lazyregexp.New(`^([1-9]\d*:\d+|0:(4|6|7|8|11|125))$`)
 
 func interruptedRow(how units.Interruption) error {
 	return &skipError{fmt.Sprintf("the run was %s, which says nothing about its size", how), how}

@@ -2,12 +2,12 @@ package runtable
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/equalwork"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
@@ -110,7 +110,7 @@ func (c *unusedColumn) asArgument() string {
 }
 
 // notInArgumentName matches what the name of an argument cannot contain.
-var notInArgumentName = regexp.MustCompile(`[^a-z0-9._-]+`)
+var notInArgumentName = lazyregexp.New(`[^a-z0-9._-]+`)
 
 // argumentName derives a valid name of an argument from that of a column.
 func argumentName(column string) string {

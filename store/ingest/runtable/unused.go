@@ -1,10 +1,10 @@
 package runtable
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/store/ingest/internal/equalwork"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
@@ -151,7 +151,7 @@ func (p *plan) isStateOrTime(text string) bool {
 }
 
 // grid matches the extents of a problem, such as 128x128x64.
-var grid = regexp.MustCompile(`^\d+( *[xX×] *\d+){1,3}$`)
+var grid = lazyregexp.New(`^\d+( *[xX×] *\d+){1,3}$`)
 
 // amount returns the positive number, size or product of extents in a cell, or 0.
 func (p *plan) amount(text string) float64 {

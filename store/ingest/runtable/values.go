@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
 )
 
@@ -211,7 +211,7 @@ func plainName(s string) string {
 }
 
 // timeOfDay matches the clock in a start, or a Unix time.
-var timeOfDay = regexp.MustCompile(`\d:\d\d|\dT\d{4}|^\d{9}`)
+var timeOfDay = lazyregexp.New(`\d:\d\d|\dT\d{4}|^\d{9}`)
 
 // mayBeDate reports whether a start states no time of day. Formats with typed cells store a date as its midnight.
 func (t *Table) mayBeDate(start string) bool {

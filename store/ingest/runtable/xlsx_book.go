@@ -8,12 +8,12 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/stream"
 )
 
@@ -120,7 +120,7 @@ func (p *xmlPart) element() (xml.StartElement, error) {
 }
 
 // escapedCharacter is how workbooks write characters that XML lacks.
-var escapedCharacter = regexp.MustCompile(`_x[0-9A-F]{4}_`)
+var escapedCharacter = lazyregexp.New(`_x[0-9A-F]{4}_`)
 
 // content reads the value of a cell or shared string up to its end tag, without phonetic hints.
 func (p *xmlPart) content(end string) (text string, formula bool, err error) {
@@ -268,7 +268,7 @@ func builtinStyle(id string) numberStyle {
 }
 
 // formatLiterals matches quoted text, escapes, colours and locales, but not [h], [mm] or [ss].
-var formatLiterals = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]{3,}\]`)
+var formatLiterals = lazyregexp.New(`"[^"]*"|[\\_*].|\[[^\]]{3,}\]`)
 
 func customStyle(code string) numberStyle {
 	switch bare := strings.ToLower(formatLiterals.ReplaceAllString(code, "")); {

@@ -3,7 +3,7 @@ package spark
 import (
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // exceptionName matches JVM classes, and Python's at the start of a line.

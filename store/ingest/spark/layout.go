@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Layout is how a log lies on disk.

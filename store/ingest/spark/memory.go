@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // memory returns what was requested for an executor of a resource profile (Spark

@@ -3,7 +3,7 @@ package spark
 import (
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 type nodeKind int

@@ -4,8 +4,8 @@ import (
 	"math"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // program collects what stages and plans reveal about the user's code.

@@ -6,15 +6,16 @@ import (
 	"io"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 var (
-	errorLine = regexp.MustCompile(`(?i)error ?[:(]|^error\b|exception:|\bfatal\b|out of memory|segmentation fault|not found$|no such file|permission denied|quota exceeded|no space left`)
+	errorLine = lazyregexp.New(`(?i)error ?[:(]|^error\b|exception:|\bfatal\b|out of memory|segmentation fault|not found$|no such file|permission denied|quota exceeded|no space left`)
 	// launcherLine matches what Slurm, MPI and torchrun add to a program's error, and lines without words.
-	launcherLine = regexp.MustCompile(`(?i)^(srun|slurmstepd|\[[\dT:.-]+\] error)|MPI_ABORT|ChildFailedError|CalledProcessError|distributed.elastic|^(\[\w+\]:)?\s*raise |^[^a-z]*$`)
+	launcherLine = lazyregexp.New(`(?i)^(srun|slurmstepd|\[[\dT:.-]+\] error)|MPI_ABORT|ChildFailedError|CalledProcessError|distributed.elastic|^(\[\w+\]:)?\s*raise |^[^a-z]*$`)
 )
 
 // OwnError returns the message of a program that has crashed, or "". That is the first error near the end of
@@ -38,10 +39,10 @@ func OwnError(paths ...string) string {
 }
 
 // crashLine matches errors that a program which has done its work is unlikely to print.
-var crashLine = regexp.MustCompile(`(?i)out ?of ?memory|segmentation fault|^[\w.]+(Error|Exception): |\bfatal error\b|command not found$`)
+var crashLine = lazyregexp.New(`(?i)out ?of ?memory|segmentation fault|^[\w.]+(Error|Exception): |\bfatal error\b|command not found$`)
 
 // varying matches the words of a line that can differ between sizes: those with a digit, and paths.
-var varying = regexp.MustCompile(`\S*[\d/]\S*`)
+var varying = lazyregexp.New(`\S*[\d/]\S*`)
 
 const (
 	// tailBytes is the end of a file, and headBytes the beginning in which a program reports its start.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Exits are the lines of a job that may lead out of a copy of its folder. Each is quoted with its place, and no path is cut.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/wrapper"
 )
 

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/wrapper"
 )
 

@@ -1,7 +1,7 @@
 package batch
 
 import (
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // sizeIndex has the sizes and the variables of a job's shell scripts. It is built once, since

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // class is what a token is.

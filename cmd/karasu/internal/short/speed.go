@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sort"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/report"
 )
 

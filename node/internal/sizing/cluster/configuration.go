@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // InExecutors reports whether a configuration counts executors rather than machines.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/karasu-project/karasu/internal/lazyregexp"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )

@@ -3,12 +3,12 @@ package guess
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"slices"
 
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
@@ -130,7 +130,7 @@ func namedCounts(columns []Column) (counts []Size) {
 }
 
 // processesPerNode matches the end of a count such as 2x36.
-var processesPerNode = regexp.MustCompile(` *[xX×] *\d+$`)
+var processesPerNode = lazyregexp.New(` *[xX×] *\d+$`)
 
 // counts returns nil unless a column holds whole numbers that can be sizes.
 func (c Column) counts() numbers {

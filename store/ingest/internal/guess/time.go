@@ -1,10 +1,10 @@
 package guess
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
@@ -99,7 +99,7 @@ func IsMinimum(name string, columns []Column) bool {
 }
 
 // minutesAndSeconds matches a duration such as 12:30, which may also be hours and minutes.
-var minutesAndSeconds = regexp.MustCompile(`^\d+:\d\d(\.\d+)?$`)
+var minutesAndSeconds = lazyregexp.New(`^\d+:\d\d(\.\d+)?$`)
 
 // Times returns values in proportion to the runs' times, or nil if the column holds neither durations nor rates.
 func (c Column) Times() []float64 {
@@ -121,8 +121,8 @@ func (c Column) Times() []float64 {
 }
 
 var (
-	clockTime = regexp.MustCompile(`^([01]?\d|2[0-3]):[0-5]\d(:[0-5]\d(\.\d+)?)?$`)
-	unixTime  = regexp.MustCompile(`^[12]\d{9}(\d{3})?(\.\d+)?$`)
+	clockTime = lazyregexp.New(`^([01]?\d|2[0-3]):[0-5]\d(:[0-5]\d(\.\d+)?)?$`)
+	unixTime  = lazyregexp.New(`^[12]\d{9}(\d{3})?(\.\d+)?$`)
 )
 
 // isTimeOfDay reports whether a column that is only called "time" says when the runs took place: it has the form
@@ -153,7 +153,7 @@ func (c Column) isEfficiency() bool {
 	return heading.Spaced(c.Name) == "e" && (slices.Contains(values, 1) || slices.Contains(values, 100))
 }
 
-func (c Column) mostlyMatches(pattern *regexp.Regexp) bool {
+func (c Column) mostlyMatches(pattern *lazyregexp.Regexp) bool {
 	matchLength := func(cell string) float64 { return float64(len(pattern.FindString(cell))) }
 	return c.parse(matchLength) != nil
 }

@@ -1,10 +1,11 @@
 package heading
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Unit is what a column counts.
@@ -57,7 +58,7 @@ func PerNodeOf(name string) Unit {
 }
 
 // clusterSize matches the words of names such as "4 nodes", "n=4" and "time_32_cores".
-var clusterSize = regexp.MustCompile(`^n ?\d+$|(^| )\d+ ?(node|core|rank|gpu|worker|proc)s?( |$)|(^| )(node|core|rank|gpu|worker|proc)s ?\d+$`)
+var clusterSize = lazyregexp.New(`^n ?\d+$|(^| )\d+ ?(node|core|rank|gpu|worker|proc)s?( |$)|(^| )(node|core|rank|gpu|worker|proc)s ?\d+$`)
 
 // ClusterSizes returns the names in a header that each state one size, if there are several.
 // Bare numbers must be three or more and ascend, since they may be the first row of a table

@@ -4,11 +4,11 @@ package heading
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
 )
 
@@ -128,7 +128,7 @@ func kindOfWords(w []string) Kind {
 }
 
 // camelCase matches the boundary in "gpusPerNode", but not in "nCPUs" or "GiB".
-var camelCase = regexp.MustCompile(`(\p{Ll})(\p{Lu}\p{Ll})`)
+var camelCase = lazyregexp.New(`(\p{Ll})(\p{Lu}\p{Ll})`)
 
 var symbols = strings.NewReplacer("/", " per ", "%", " % ")
 

@@ -1,11 +1,11 @@
 package heading
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
 )
 
@@ -42,13 +42,13 @@ const (
 )
 
 // perSecond matches the abbreviations that end in "per second".
-var perSecond = regexp.MustCompile(`^([kmgtp]?flop)s$|^([mg]f?lup)s$|^([fqt])ps$`)
+var perSecond = lazyregexp.New(`^([kmgtp]?flop)s$|^([mg]f?lup)s$|^([fqt])ps$`)
 
 // abbreviatedWork spells out the units of work that perSecond abbreviates to a letter.
 var abbreviatedWork = map[string]string{"f": "frames", "q": "queries", "t": "transactions"}
 
 // bracketedRatio matches a slash inside brackets.
-var bracketedRatio = regexp.MustCompile(`[(\[][^)\]]*[^\s(\[/] */`)
+var bracketedRatio = lazyregexp.New(`[(\[][^)\]]*[^\s(\[/] */`)
 
 // RateOf reads the unit of a name such as "Performance (ns/day)" or "images_per_sec".
 // A quantity that is divided by its unit, as in "Time/s" or "Solver/min", is no rate.

@@ -1,8 +1,9 @@
 package heading
 
 import (
-	"regexp"
 	"slices"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // The further units of a [Count].
@@ -24,7 +25,7 @@ type Count struct {
 // unitStems match the words that name each unit, with a prefix or suffix as in "nprocs" and "cpucount".
 var unitStems = []struct {
 	unit Unit
-	word *regexp.Regexp
+	word *lazyregexp.Regexp
 }{
 	{Threads, countWord(`thread|thr|omp|openmp|ompthread|nt|ntomp`)},
 	{Ranks, countWord(`rank|proc|process|processe|task|mpi|mpirank|mpiproc|mpitask|p|pe|world|worldsize|comm`)},
@@ -34,8 +35,8 @@ var unitStems = []struct {
 	{Workers, countWord(`worker|executor|slave|replica|pod|parallelism`)},
 }
 
-func countWord(stems string) *regexp.Regexp {
-	return regexp.MustCompile(`^(n|nb|nr|no|num|numberof|total|alloc)?(` + stems + `)s?(count|num)?$`)
+func countWord(stems string) *lazyregexp.Regexp {
+	return lazyregexp.New(`^(n|nb|nr|no|num|numberof|total|alloc)?(` + stems + `)s?(count|num)?$`)
 }
 
 // sizeFillers add nothing to the name of a count.

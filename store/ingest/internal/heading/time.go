@@ -1,9 +1,10 @@
 package heading
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // Timer says how well a name fits the time of a whole run.
@@ -41,7 +42,7 @@ const (
 )
 
 // gluedTime matches words such as "walltime" and "timesec".
-var gluedTime = regexp.MustCompile(`^(\pL*?)(?:time|timing)(?:s|(.*))$`)
+var gluedTime = lazyregexp.New(`^(\pL*?)(?:time|timing)(?:s|(.*))$`)
 
 // TimerOf rates a name as that of a run's time.
 func TimerOf(name string) Timer {
