@@ -42,7 +42,12 @@ func OfCurve(points []model.Point, style model.Style) (doubts []Doubt) {
 			return c.flat()
 		}
 	}
-	superlinear := func(c curve) (Doubt, bool) { return c.superlinear(style) }
+	superlinear := func(c curve) (Doubt, bool) {
+		if countsRanks := points[0].Configuration.MachineType == "rank"; countsRanks { // whatever its labels, it is no data framework
+			return c.superlinear(model.ComputeBound)
+		}
+		return c.superlinear(style)
+	}
 	return slices.Concat(ofHalf(doubling, flat), ofHalf(curves, superlinear), oneSize(points, style), unfinished(points, style))
 }
 

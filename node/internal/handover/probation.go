@@ -25,6 +25,17 @@ func (p Production) IsOnProbation(run *karasuv1.TunedRun) bool {
 	})
 }
 
+// FailsAgain reports whether a run and the one before it both failed on one size. That reopens its probation, because
+// the job may have outgrown it.
+func (p Production) FailsAgain(run *karasuv1.TunedRun) bool {
+	failedThere := func(other *karasuv1.TunedRun) bool {
+		hasSameSize := proto.Equal(other.GetConfiguration(), run.GetConfiguration())
+		return hasSameSize && other.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED && p.IsLost(other)
+	}
+	at := slices.Index(p, run)
+	return at > 0 && failedThere(run) && failedThere(p[at-1])
+}
+
 // ShowsCrash reports whether a run's output ends with errors that no completed run has printed.
 func (p Production) ShowsCrash(run *karasuv1.TunedRun) bool {
 	printedThemToo := func(other *karasuv1.TunedRun) bool {

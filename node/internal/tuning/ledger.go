@@ -53,6 +53,8 @@ type ledger struct {
 	relabelled []private.Replacement
 	// remark is a clause on how this request has chosen the baseline, or "".
 	remark string
+	// searchBaseline is the size that the user named for the job's search. It is nil unless the job may have to return there.
+	searchBaseline *karasuv1.Configuration
 }
 
 // open reads a job's ledger, or starts an empty one.
@@ -72,6 +74,11 @@ func (s *Service) open(ctx context.Context, job string) (*ledger, error) {
 	l.followRuns()
 	l.followVersion()
 	l.followCorrectedInputs()
+	if state.GetBaselineFromSearch() && state.GetSettings().GetBaseline() == nil {
+		if err := l.loadSearchBaseline(ctx, l.status.GetBaseline()); err != nil {
+			return nil, err
+		}
+	}
 	if err := l.dropDeleted(ctx); err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ const crashNote = "its output ends with signs of a crash"
 func (l *ledger) production() handover.Production { return l.status.GetHistory() }
 
 // ownSize returns the size in the job's script or defaults, or else the latest other baseline on which it has
-// completed. It is nil if there is neither.
+// completed, or else the baseline of its search. It is nil if there is none.
 func (l *ledger) ownSize() *karasuv1.Configuration {
 	if own, err := l.spelled(l.state.GetSettings().GetBaseline()); own != nil && err == nil {
 		return own
@@ -32,7 +32,16 @@ func (l *ledger) ownSize() *karasuv1.Configuration {
 			return e.GetConfiguration()
 		}
 	}
-	return nil
+	return l.searchBaseline
+}
+
+// loadSearchBaseline ignores a size of another machine type than the search's result, which the command may be unable to apply.
+func (l *ledger) loadSearchBaseline(ctx context.Context, result *karasuv1.Configuration) error {
+	logbook, err := l.db.GetLogbook(ctx, l.status.GetJob())
+	if named := logbook.GetTerms().GetBaseline(); named.GetMachineType() == result.GetMachineType() {
+		l.searchBaseline = named
+	}
+	return err
 }
 
 // isOnProbation reports whether the job returns to its own size if a run is lost.
@@ -48,6 +57,9 @@ func (l *ledger) isOnProbation(e *karasuv1.TunedRun) bool {
 	// A size below the result is slower, and unless a script asks for it, the job may never have worked there.
 	wasShrunk := cluster.Smaller(jobs.Configuration(e.GetConfiguration()), jobs.Configuration(own))
 	mayNeedOwnRanks := e.GetScriptDigest() != "" && !e.GetTimedOut()
+	if wasShrunk && l.production().FailsAgain(e) {
+		return true
+	}
 	return (wasShrunk || mayNeedOwnRanks) && l.production().IsOnProbation(e)
 }
 

@@ -32,13 +32,17 @@ func (l *ledger) adoptSearch(ctx context.Context, r *karasuv1.BeginRunRequest, r
 	if keepsOwnSize || !canApply(r, size) {
 		return nil
 	}
-	if hasBaseline {
+	if err := l.loadSearchBaseline(ctx, size); err != nil {
+		return err
+	}
+	if own := cmp.Or(l.status.GetBaseline(), l.searchBaseline); own != nil {
 		objection, err := l.objectionToSearch(ctx)
 		if err != nil {
 			return err
 		}
-		if objection != handover.None {
-			l.remark = string(objection) + ", so it keeps its own size"
+		// A command without a size follows an unfinished study, and moves on with it.
+		if objection == handover.Doubtful || hasBaseline && objection != handover.None {
+			l.status.Baseline, l.remark = own, string(objection)+", so it keeps its own size"
 			return nil
 		}
 	}

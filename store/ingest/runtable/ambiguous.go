@@ -20,6 +20,9 @@ func (t *Table) reviewNames(p *plan, s *sample, header []string) {
 		used := columnOf(header, records, p.at["runtime_s"])
 		if rivals := guess.RivalTimes(used, columns); len(rivals) > 0 {
 			t.ask(doubtOf(used.Name, "may not be their runtime"), whichColumn("time", rivals, timeUnits))
+		} else if wait := guess.IncludedWait(used, columns); wait != "" {
+			question := fmt.Sprintf("%q may include %q; subtract that in the table, or if it does not, add --time %s", model.Clip(used.Name), model.Clip(wait), shellQuoted(used.Name))
+			t.ask(doubtOf(used.Name, "may include the wait in a queue"), question)
 		}
 	}
 	if p.counted == nil || p.isStated("nodes") {
@@ -46,7 +49,14 @@ func (t *Table) ask(doubt, question string) {
 }
 
 // tableTag ends the doubt of an open question, so that the import which answers it finds the runs. It is stored.
-func (a Account) tableTag() string { return fmt.Sprintf(" (table checksum %08x)", a.Checksum) }
+func (a Account) tableTag() string { return fmt.Sprintf("%s%08x)", tableTagStart, a.Checksum) }
+
+const tableTagStart = " (table checksum "
+
+// HasOpenQuestion reports whether a run is in doubt until a flag says how to read its table.
+func HasOpenQuestion(r model.Run) bool {
+	return HasAmbiguousCount(r) || strings.Contains(r.Doubt, tableTagStart)
+}
 
 // WasInQuestion reports whether a stored run is a row of this table whose time or size was ambiguous.
 func (a Account) WasInQuestion(r model.Run) bool { return strings.HasSuffix(r.Doubt, a.tableTag()) }

@@ -23,7 +23,7 @@ func (t tuner) suspend(obstacle string) {
 	d.Incumbent = baseline
 	t.run(baseline, Suspended, t.guard.Suspension)
 	if obstacle == "" && !t.guard.HasLeeway && t.baselineIsAlwaysLate() {
-		d.Reason += "; the job's own settings keep missing the target, so enlarge them or use karasu tune resume"
+		d.Reason += "; the job's own settings keep missing the target, and may need to be larger"
 	}
 }
 

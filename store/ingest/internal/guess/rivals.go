@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
@@ -22,6 +23,26 @@ func RivalTimes(used Column, columns []Column) []string {
 		return nil
 	}
 	return []string{name, used.Name}
+}
+
+var (
+	totalName = lazyregexp.New(`\b(total|turnaround)\b`)
+	waitName  = lazyregexp.New(`^(time )?(in )?(queue|queued|wait|waiting|pending)\b`)
+)
+
+// IncludedWait returns the name of a column of waits that a total time may include, or "". No wait exceeds such a total.
+func IncludedWait(used Column, columns []Column) string {
+	totals := used.Times()
+	if totals == nil || !totalName.MatchString(heading.Spaced(used.Name)) {
+		return ""
+	}
+	fitsWithin := func(wait, total float64) bool { return !(wait > total) }
+	for _, c := range columns {
+		if waitName.MatchString(heading.Spaced(c.Name)) && slices.EqualFunc(c.Times(), totals, fitsWithin) {
+			return c.Name
+		}
+	}
+	return ""
 }
 
 // RivalSizes returns the columns among which [SizeOf] cannot decide, together with used, or else nil.

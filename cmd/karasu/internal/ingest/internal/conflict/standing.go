@@ -29,7 +29,7 @@ func (s *standings) addStored(run model.Run, content uint64) {
 	if s.partial[content] && !run.Timing.Partial() {
 		s.demoted++
 	}
-	if run.Timing == model.TimingAmbiguous || runtable.HasAmbiguousCount(run) {
+	if run.Timing == model.TimingAmbiguous || runtable.HasOpenQuestion(run) {
 		s.ambiguous[content] = run
 	}
 }
@@ -40,15 +40,15 @@ func (s *standings) addRow(row model.Run, content uint64) {
 		return
 	}
 	settlesTime := run.Timing == model.TimingAmbiguous && !row.Timing.Partial()
-	settlesCount := runtable.HasAmbiguousCount(run) && !runtable.HasAmbiguousCount(row)
-	if !settlesTime && !settlesCount {
+	answersQuestion := runtable.HasOpenQuestion(run) && !runtable.HasOpenQuestion(row)
+	if !settlesTime && !answersQuestion {
 		return
 	}
 	// What else is known against the run still holds.
 	if !settlesTime && run.Timing.Partial() {
 		row.Timing = run.Timing
 	}
-	if !settlesCount && run.Doubt != "" {
+	if !answersQuestion && run.Doubt != "" {
 		row.Doubt = run.Doubt
 	}
 	s.settled = append(s.settled, Conflict{Evidence: Remapped, Stored: []model.Run{run}, Rows: []model.Run{row}})
