@@ -104,6 +104,9 @@ func (s *Service) control(ctx context.Context, job string, r *karasuv1.UpdateTun
 			for _, e := range t.GetHistory() {
 				e.Forgiven = true
 			}
+			if err := l.reopenProbation(ctx); err != nil {
+				return err
+			}
 		}
 		t.Paused = r.GetPaused()
 	}

@@ -141,6 +141,15 @@ func (l *ledger) followSearch(ctx context.Context, r *karasuv1.BeginRunRequest, 
 	return nil
 }
 
+// reopenProbation returns a resumed job to its search's result at once, so that its status names the size of its next run.
+func (l *ledger) reopenProbation(ctx context.Context) error {
+	if l.failedProbation() == nil {
+		return nil
+	}
+	given := l.state.GetSettings()
+	return l.followSearch(ctx, given, given.GetPossibleSizes())
+}
+
 // adoptAgain starts from the present result of the job's search, unless there is an objection to it. A job
 // that seeks the lowest cost is moved only after a failed probation or for a new version, because tuning itself uses its new trials.
 func (l *ledger) adoptAgain(ctx context.Context, r *karasuv1.BeginRunRequest) error {

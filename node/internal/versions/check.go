@@ -78,6 +78,10 @@ func (c Check) Decide() (_ Outcome, evidence string) {
 	if shown, found := compared.change(standingOf(isSuspect, c.AreBorrowed)); found {
 		return Changed, shown.String()
 	}
+	// An edited command that works on one size and fails on another has new needs, even if it is as fast as before.
+	if failed := compared.where(pair.hasFailed); c.Suspicion == Command && compared.works && len(failed) > 0 {
+		return Changed, failed[0].String()
+	}
 	disagreeing := compared.where(pair.disagrees)
 	if len(disagreeing) > 0 {
 		evidence = disagreeing[0].String()
@@ -154,7 +158,8 @@ func (c Check) hasSurprise(sizes []model.Configuration) bool {
 // size so far, or zero.
 //
 // The first is the nearest to the result. A study's second is the farthest from it, which shows most of the curve's
-// shape. For borrowed labels it is far above the result, where a laptop has run out of cores.
+// shape. For borrowed labels it is far above the result, where a laptop has run out of cores. After a failure it is
+// the largest, which tells a job that needs more memory from a broken one.
 func (c Check) Next(result model.Configuration, isOpen func(model.Configuration) bool) (_ model.Configuration, found bool) {
 	sizes := c.sizes()
 	isSecond := c.trialsAmong(sizes) > 0
@@ -165,6 +170,8 @@ func (c Check) Next(result model.Configuration, isOpen func(model.Configuration)
 	wanted := float64(result.ScaleOut)
 	direction := 1.0
 	switch checksShape := isSecond && c.IsStudy; {
+	case checksShape && len(compare(c.Older, c.Trials).where(pair.hasFailed)) > 0:
+		wanted = model.MaxScaleOut
 	case checksShape && c.AreBorrowed:
 		wanted *= study.MaxGrowth
 	case checksShape:

@@ -55,6 +55,8 @@ type pair struct {
 
 func (p pair) disagrees() bool { return p.difference != unknown && p.difference != same }
 
+func (p pair) hasFailed() bool { return p.difference == failing && p.run.Outcome == model.Failed }
+
 // isClear reports whether noise alone hardly explains the difference.
 func (p pair) isClear() bool {
 	seconds := p.run.RuntimeSeconds

@@ -104,10 +104,14 @@ func (c RecommendCmd) searched(a *cmdutil.App) (wrapper.Searched, error) {
 	return a.Spool().WithPresentScript(a.Ctx, searched, c.Job, a.Getenv).After(tuning), nil
 }
 
-// handOver replaces the answer for a job that was searched on Slurm by what production may get of it.
+// handOver replaces the answer for a job that was searched by what production may get of it.
 func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse) (isReplaced bool) {
 	if !searched.IsKnown() {
-		return false
+		fallback := c.fallbackFrom(a, r)
+		if fallback != nil {
+			r.Predictions = []*karasuv1.Prediction{{Configuration: fallback}}
+		}
+		return fallback != nil
 	}
 	answer, handed := c.handed(a, searched, r)
 	if handed.Objection != "" {
@@ -134,10 +138,14 @@ func (c RecommendCmd) handed(a *cmdutil.App, searched wrapper.Searched, r *karas
 	return answer, searched.HandOver(answer, search.GetState(), r.GetDoubts())
 }
 
-// noteOtherSize says why a job that was searched on Slurm would not get the recommended size in production.
+// noteOtherSize says why a job that was searched would not get the recommended size in production.
 func (c RecommendCmd) noteOtherSize(a *cmdutil.App, r *karasuv1.RecommendResponse) {
 	searched, err := c.searched(a)
-	if err != nil || !searched.IsKnown() { // the answer does not depend on it
+	if err != nil { // the answer does not depend on it
+		return
+	}
+	if !searched.IsKnown() {
+		c.fallbackFrom(a, r)
 		return
 	}
 	answer, handed := c.handed(a, searched, r)
