@@ -29,7 +29,7 @@ var (
 // neededForInput is the total memory below which a data job fails. That is typically half of its input, if that is known.
 func neededForInput(bytes float64) threshold {
 	if !(bytes > 0) {
-		return threshold{median: 6.5, scale: 1.3, from: -1, to: 18}
+		return threshold{median: 6, scale: 1.2, from: -1, to: 18}
 	}
 	const log2GiB = 30
 	median := math.Log2(bytes/2) - log2GiB
