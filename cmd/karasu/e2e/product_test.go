@@ -56,7 +56,7 @@ func dependOnProduct(t *testing.T) {
 }
 
 var listProduct = sync.OnceValue(func() error {
-	for _, name := range []string{"go.mod", "go.sum", "cmd", "internal", "model", "node", "optimizer", "proto", "scripts", "store"} {
+	for _, name := range []string{"go.mod", "go.sum", "cmd", "model", "node", "optimizer", "proto", "scripts", "store"} {
 		err := filepath.WalkDir(filepath.Join(manualRoot, name), func(_ string, _ fs.DirEntry, err error) error { return err })
 		if err != nil {
 			return err
