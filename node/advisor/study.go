@@ -181,7 +181,7 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	}
 	if !s.HasResult() { // only peers can warn of a size
 		mayWork := slices.DeleteFunc(slices.Clone(sizes), ev.probablyFails)
-		sizes = append(mayWork, without(sizes, mayWork)...)
+		sizes = slices.Concat(mayWork, without(sizes, mayWork))
 	}
 	var ranked ranking
 	for _, c := range slices.DeleteFunc(sizes, isExcluded) {

@@ -49,19 +49,19 @@ func TestSlurmAtACentre(t *testing.T) {
 		})
 	}
 	for name, s := range map[string]struct {
-		body, cause string
-		code        int
+		body, cause   string
+		code, maxJobs int
 	}{
-		"fixed":   {"srun -N1 -n2 sleep 15", "longest step has 2 tasks on any size", 0},
-		"masked":  {"sleep 2; srun test $SLURM_NNODES = 1; date", "ran only on 1xbatch", 0},
-		"missing": {"sleep 2; srun no-such-program; date", "failed on every size", 1},
+		"fixed":   {"srun -N1 -n2 sleep 15", "longest step has 2 tasks on any size", 0, 3},
+		"masked":  {"sleep 2; srun test $SLURM_NNODES = 1; date", "ran only on 1xbatch", 0, 4}, // 4 nodes would be a square
+		"missing": {"sleep 2; srun no-such-program; date", "failed on every size", 1, 3},
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) {
 			u.script(wholeNodes+" --output=slurm-%J.out", s.body)
 			if out := u.search(plainStudy).ends(s.code, s.cause, "see "+u.dir+"/slurm-", "If you correct it, start again"); strings.Contains(out, "%J") {
 				t.Errorf("the output file is not named:\n%s", out)
 			}
-			if jobs, records := len(u.slurm.ended(name)), u.status().OwnRecords; jobs > 3 || records > 0 {
+			if jobs, records := len(u.slurm.ended(name)), u.status().OwnRecords; jobs > s.maxJobs || records > 0 {
 				t.Errorf("the study took %d jobs and published %d records", jobs, records)
 			}
 		})
