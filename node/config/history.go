@@ -65,10 +65,11 @@ func (h Home) readHistory() (remembered history, wasUsed bool) {
 
 // CheckHistory returns an [ErrHistoryMissing] that says where the history was, and what to do.
 func (h Home) CheckHistory() error {
-	if h.hasPrivateDB() || h.isPurgedAndUnpublished() {
+	remembered, wasUsed := h.readHistory()
+	// The database is looked for last, because another command's daemon may be creating it.
+	if h.isPurgedAndUnpublished() || h.hasPrivateDB() {
 		return nil
 	}
-	remembered, wasUsed := h.readHistory()
 	const startAgain = "to start an empty one, run: karasu daemon"
 	switch remembered.DataDir {
 	case "":
