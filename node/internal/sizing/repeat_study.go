@@ -52,7 +52,8 @@ func (a *Assessment) FailureBelowReference() *history.Run {
 		return nil
 	}
 	r := a.On(below[len(below)-1])[0]
-	if !r.Trial || r.Outcome != model.Failed || r.LackedMemory || r.ExplainsLoss(r.RuntimeSeconds, r.Log) {
+	isFailedTrial := r.Trial && r.Outcome == model.Failed
+	if !isFailedTrial || hasKnownCause(r) {
 		return nil
 	}
 	// Failures before the job's first completed run may share a cause that has passed. A later one confirms them.

@@ -21,5 +21,7 @@ func (s *Standing) findLeeway(recent []*Attempt) {
 // isLateAnyway reports whether a late run was excused, or replaced a slower baseline that was expected to be late too.
 func (a *Attempt) isLateAnyway() bool {
 	replacedLateBaseline := a.Deadline > 0 && a.Expected.BaselineSeconds > max(a.Deadline, a.Expected.Seconds)
-	return a.Verdict == Excused && a.succeeded() || a.Verdict == Late && replacedLateBaseline
+	excusedSuccess := a.Verdict == Excused && a.succeeded()
+	lateLikeBaseline := a.Verdict == Late && replacedLateBaseline
+	return excusedSuccess || lateLikeBaseline
 }
