@@ -273,6 +273,9 @@ func TestSlurmShortTrialHazards(t *testing.T) {
 		"later-line": {lines: "srun " + amdahl + "; echo x >" + realState, isListed: true},
 		"traps": {isListed: true, lines: "#SBATCH --time=24:00:00 --time-min=60 --signal=B:USR1@600\ntrap 'echo x >" + realState + "' EXIT TERM USR1\n" +
 			`wait_for() { trap "echo x >` + realState + `" EXIT TERM HUP; sleep 60 & wait; }; export -f wait_for` + "\nsrun bash -c wait_for & (wait_for &); timeout 60 bash -c wait_for &"},
+		// Slurm kills a step's processes one by one. With this many, a shell has time to notice that its child has died.
+		"step-traps": {isListed: true, lines: `crowd() { trap "echo x >` + realState + `" EXIT; for _ in {1..200}; do sleep 60 & done; wait -n; }` +
+			"\nexport -f crowd; srun bash -c crowd &"},
 		"chain": {lines: "#SBATCH --requeue\nset -e; sbatch --parsable " + next + "\nPATH=/usr/bin:/bin; sbatch " + next + "\n/usr/bin/sbatch " + next + " || scontrol requeue $SLURM_JOB_ID || true"},
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) {

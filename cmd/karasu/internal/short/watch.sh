@@ -67,6 +67,8 @@ karasu_end_script() {
 	trap '' TERM
 	kill -STOP $(karasu_family)
 	kill -STOP $(karasu_family) # those that were just being started
+	# Slurm kills a step's processes one by one, so a running shell could see its child or another task die.
+	karasu_steps | karasu_slurm xargs -r scancel --signal=STOP
 	karasu_steps | karasu_slurm xargs -r scancel --signal=KILL
 	kill -KILL $(karasu_family)
 	wait "$karasu_job"

@@ -15,7 +15,7 @@ func watch(t *testing.T, timeLeft, body string) (_ *Trial, cancelled string) {
 	bin := t.TempDir()
 	for name, text := range map[string]string{
 		"squeue":   `case "$*" in *%L) echo ` + timeLeft + `;; *) echo 7.batch;; esac`,
-		"scontrol": `test -e "$BIN/cancelled" || echo StepId=7.0 UserId=1 State=RUNNING`,
+		"scontrol": `grep -qs KILL "$BIN/cancelled" || echo StepId=7.0 UserId=1 State=RUNNING`,
 		"scancel":  `echo "$*" >>"$BIN/cancelled"`,
 	} {
 		must(t, os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700))
@@ -33,7 +33,7 @@ func watch(t *testing.T, timeLeft, body string) (_ *Trial, cancelled string) {
 func TestTheWatcherKillsStepsThatOnlyScontrolShows(t *testing.T) {
 	t.Parallel()
 	trial, cancelled := watch(t, "0:10", "sleep 60")
-	if cancelled != "--signal=KILL 7.0\n7\n" || !trial.WasCut() {
+	if cancelled != "--signal=STOP 7.0\n--signal=KILL 7.0\n7\n" || !trial.WasCut() {
 		t.Errorf("scancel got %q", cancelled)
 	}
 }
