@@ -16,6 +16,8 @@ var (
 	errorLine = lazyregexp.New(`(?i)error ?[:(]|^error\b|exception:|\bfatal\b|out of memory|segmentation fault|not found$|no such file|permission denied|quota exceeded|no space left`)
 	// launcherLine matches what Slurm, MPI and torchrun add to a program's error, and lines without words.
 	launcherLine = lazyregexp.New(`(?i)^(srun|slurmstepd|\[[\dT:.-]+\] error)|MPI_ABORT|ChildFailedError|CalledProcessError|distributed.elastic|^(\[\w+\]:)?\s*raise |^[^a-z]*$`)
+	// slurmInterruption matches Slurm's messages about the end of a step. They can land inside a line that the program writes in parts.
+	slurmInterruption = lazyregexp.New(`(srun: (error:|Terminating|Job step aborted|launch/)|(slurmstepd[\w.-]*:|\[\d{4}-[\d-]+T[\d:.]+\]) error:).*\n`)
 )
 
 // OwnError returns the message of a program that has crashed, or "". That is the first error near the end of
@@ -102,7 +104,9 @@ func ownLines(path string, offset, length int64) (lines []string) {
 	}
 	defer func() { _ = f.Close() }() // it is only read
 	section, _ := io.ReadAll(io.NewSectionReader(f, offset, length))
-	for line := range strings.FieldsFuncSeq(strings.ToValidUTF8(string(section), ""), func(r rune) bool { return r == '\n' || r == '\r' }) {
+	text := strings.ToValidUTF8(string(section), "")
+	text = slurmInterruption.ReplaceAllString(text, "")
+	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
 		if line = strings.Join(strings.Fields(line), " "); !launcherLine.MatchString(line) {
 			lines = append(lines, line)
 		}

@@ -15,10 +15,30 @@ func TestOwnError(t *testing.T) {
 		{"MPI_ABORT was invoked\nExit code: 1\n", "[0] --> FOAM FATAL ERROR: \r\n[0] \r\n[0] 2 domains, 4 ranks\r\n", "[0] --> FOAM FATAL ERROR: [0] 2 domains, 4 ranks"},
 		{"the ranks must be even\nsrun: error: n1: task 0: Exited with exit code 1\n", "step 1\n", "the ranks must be even"},
 		{"", "step 1\n", ""},
+		{"job.sh: line 4: srun: command not found\n", "", "job.sh: line 4: srun: command not found"},
+		{"job.sh: line 4: /opt/srun: No such file or directory\n", "", "job.sh: line 4: /opt/srun: No such file or directory"},
 	} {
 		s := newSite(t, map[string]string{"err": c.stderr, "log": c.log})
 		if got := OwnError(s.fill("@/err"), s.fill("@/missing"), s.fill("@/log")); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestSlurmMayInterruptAnErrorAnywhere(t *testing.T) {
+	const own = "cp: error writing 'state': No space left on device"
+	for _, message := range []string{
+		"srun: error: n1: task 0: Exited with exit code 1\n",
+		"srun: Terminating StepId=7.0\n",
+		"slurmstepd-n1: error: *** STEP 7.0 ON n1 CANCELLED ***\n",
+		"[2026-03-01T10:00:00.123] error: *** STEP 7.0 ON n1 CANCELLED ***\n",
+	} {
+		for at := range len(own) + 1 {
+			output := own[:at] + message + own[at:] + "\n"
+			s := newSite(t, map[string]string{"err": output})
+			if got := OwnError(s.fill("@/err")); got != own {
+				t.Fatalf("got %q from %q", got, output)
+			}
 		}
 	}
 }
