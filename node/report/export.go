@@ -28,6 +28,7 @@ const (
 	studyColumn     = "search_study"
 	doubtColumn     = "run_doubt"
 	timingColumn    = "run_timing"
+	memoryColumn    = "run_lacked_memory"
 )
 
 // ExportColumns is [Studies.Columns] without studies.
@@ -45,7 +46,10 @@ func ExportJSON(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
 
 // Columns returns the fixed columns, followed by the optional ones that a run needs.
 func (s Studies) Columns(runs []*karasuv1.Run) []string {
-	optional := map[string]bool{heldShareColumn: false, autoNamedColumn: false, trialColumn: false, studyColumn: false, doubtColumn: false, timingColumn: false}
+	optional := map[string]bool{
+		heldShareColumn: false, autoNamedColumn: false, trialColumn: false, studyColumn: false,
+		doubtColumn: false, timingColumn: false, memoryColumn: false,
+	}
 	var names []string
 	for _, c := range runtable.Columns() {
 		if _, is := optional[c.Name]; !is && !strings.HasPrefix(c.Name, argumentPrefix) {
@@ -59,6 +63,7 @@ func (s Studies) Columns(runs []*karasuv1.Run) []string {
 		optional[studyColumn] = optional[studyColumn] || s.of(r) != ""
 		optional[doubtColumn] = optional[doubtColumn] || r.GetDoubt() != ""
 		optional[timingColumn] = optional[timingColumn] || r.GetTiming() != karasuv1.Timing_TIMING_UNSPECIFIED
+		optional[memoryColumn] = optional[memoryColumn] || r.GetLackedMemory()
 		for _, a := range r.GetWorkload().GetArguments() {
 			optional[argumentPrefix+a.GetName()] = true
 		}
@@ -92,6 +97,9 @@ func (s Studies) row(r *karasuv1.Run) map[string]any {
 	}
 	if r.GetTrial() {
 		row[trialColumn] = true
+	}
+	if r.GetLackedMemory() {
+		row[memoryColumn] = true
 	}
 	if timing := model.Timing(r.GetTiming()); timing != model.TimingMeasured {
 		row[timingColumn] = timing.String()

@@ -38,7 +38,10 @@ func (a *Assessment) Observations() (out []search.Observation) {
 	for i := range a.All {
 		r := &a.All[i]
 		if m := a.Machine(r.Configuration); m.VCPUs > 0 && !r.Ignored() {
-			out = append(out, search.Observation{Configuration: r.Configuration, Resources: m.Resources, Outcome: r.Outcome, RuntimeSeconds: r.Adjusted, Metrics: r.Metrics})
+			out = append(out, search.Observation{
+				Configuration: r.Configuration, Resources: m.Resources, Outcome: r.Outcome, LackedMemory: r.LackedMemory,
+				RuntimeSeconds: r.Adjusted, Metrics: r.Metrics,
+			})
 		}
 	}
 	return out

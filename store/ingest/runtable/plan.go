@@ -58,6 +58,7 @@ func Columns() []Column {
 		Column{"search_trial", false, "true if the run was a trial of a search, and so not the job's size in production"},
 		Column{"search_study", false, "the goal and sizes of the trial's scaling study, which a site's user thus moves to the site"},
 		Column{"run_timing", false, "restarted, ambiguous or clock-gap if the runtime may not cover the whole run; stated or unstated for a trial of search run"},
+		Column{"run_lacked_memory", false, "true if a failed run is known to have run out of memory"},
 		Column{"run_doubt", false, "why the run may not be comparable with the job's others, so that it needs approval before publishing"})
 	return append(cols, Column{argumentPrefix + "<name>", false, "a job argument or input property, such as arg.iterations; empty is unknown"})
 }

@@ -153,6 +153,11 @@ func (p *plan) provenance(record []string, r *model.Run) (err error) {
 			return field("search_trial", err)
 		}
 	}
+	if s := p.get(record, "run_lacked_memory"); !units.IsNull(s) && r.Outcome == model.Failed {
+		if r.LackedMemory, err = parseBool(s); err != nil {
+			return field("run_lacked_memory", err)
+		}
+	}
 	if s := p.get(record, "run_timing"); !units.IsNull(s) {
 		if r.Timing, err = model.ParseTiming(s); err != nil {
 			return field("run_timing", err)
