@@ -25,10 +25,17 @@ func (t *Table) reviewNames(p *plan, s *sample, header []string) {
 			t.ask(doubtOf(used.Name, "may include the wait in a queue"), question)
 		}
 	}
-	if p.counted == nil || p.isStated("nodes") {
+	hasInferredSize := p.counted != nil || p.guessed["nodes"] != ""
+	if !hasInferredSize || p.isStated("nodes") {
 		return
 	}
 	used := columnOf(header, records, p.at["nodes"])
+	if isReadAsNodes := p.counted == nil; isReadAsNodes {
+		if machines := guess.FewerMachines(used, columns); machines != "" {
+			t.ask(doubtOf(used.Name, "may not be their size"), whichColumn("size", []string{machines, used.Name}, sizeUnits))
+		}
+		return
+	}
 	if rivals := guess.RivalSizes(used, columns); len(rivals) > 0 {
 		t.ask(doubtOf(used.Name, "may not be their size"), whichColumn("size", rivals, sizeUnits))
 	}

@@ -51,6 +51,22 @@ func RivalSizes(used Column, columns []Column) []string {
 	return rivalsOf(used, err)
 }
 
+// FewerMachines returns the size that [SizeOf] chooses, if it counts machines and some run has fewer of them than
+// used says. Otherwise it returns "". A larger count proves nothing, since it may include a driver.
+func FewerMachines(used Column, columns []Column) string {
+	size, err := SizeOf(columns, nil)
+	countsMachines := err == nil && size.Unit == heading.Nodes && !size.qualified && len(size.Columns) == 1
+	if !countsMachines {
+		return ""
+	}
+	for row, count := range used.counts() {
+		if machines := size.values[row]; machines > 0 && machines < count {
+			return size.Columns[0]
+		}
+	}
+	return ""
+}
+
 func rivalsOf(used Column, err error) []string {
 	undecided, is := errors.AsType[*UndecidedError](err)
 	if !is || len(undecided.Candidates) < 2 {
