@@ -157,14 +157,25 @@ func curveThrough(points []*karasuv1.ScalingSize) (curve handover.Curve) {
 // Handover is what production gets of an answer for a Slurm job.
 type Handover struct {
 	Size *karasuv1.Configuration
-	// Objection is why the job keeps the size in its script, or "".
+	// Objection is why the job keeps its own size, or "".
 	Objection string
+	// IsBaseline is true if that size is the baseline of karasu run, because no script states one.
+	IsBaseline bool
 	// Notes say how the job's time limit and memory affect the answer.
 	Notes []string
 }
 
+// WasLost reports whether the objection is a production run that was lost on the answer.
+func (h Handover) WasLost() bool { return h.Objection == string(handover.Lost) }
+
+const lostRunNote = "karasu tune status shows the lost run; if its size was not the cause, use karasu tune resume"
+
 // HandOver returns what karasu run would make of an answer, which may be nil. search is nil if the job's has been deleted.
 func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.SearchState, doubts []*karasuv1.Doubt) Handover {
+	hasScriptSize := s.IsKnown() && !s.sizing.HasPlaceholder
+	if fallback := handover.Fallback(answer, search, s.tuning); fallback != nil && !hasScriptSize {
+		return Handover{Size: fallback, Objection: string(handover.Lost), IsBaseline: true, Notes: []string{lostRunNote}}
+	}
 	own, _ := s.OwnSize()
 	if isOtherType := answer != nil && answer.GetMachineType() != own.MachineType; isOtherType || own.MachineType == "" {
 		return Handover{Size: answer}
@@ -177,7 +188,7 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	if objection := handover.ObjectionTo(search, s.tuning.GetHistory(), inDoubt, own.ScaleOut); objection != handover.None && !s.sizing.HasPlaceholder {
 		kept := Handover{Size: sized(own.ScaleOut), Objection: string(objection)}
 		if objection == handover.Lost {
-			kept.Notes = []string{"karasu tune status shows the lost run; if its size was not the cause, use karasu tune resume"}
+			kept.Notes = []string{lostRunNote}
 		}
 		return kept
 	}

@@ -65,3 +65,18 @@ func (p Production) Refutes(search *karasuv1.SearchState) bool {
 		return run.GetFailedProbation() && p.IsLost(run) && run.GetStartUnixMillis() >= firstTrialUnixMillis
 	})
 }
+
+// Fallback returns the baseline to which a tuned job has returned, if a search's result has failed its probation.
+// Otherwise it returns nil.
+func Fallback(result *karasuv1.Configuration, search *karasuv1.SearchState, tuning *karasuv1.TuningStatus) *karasuv1.Configuration {
+	var onResult Production
+	for _, run := range tuning.GetHistory() {
+		if proto.Equal(run.GetConfiguration(), result) {
+			onResult = append(onResult, run)
+		}
+	}
+	if !onResult.Refutes(search) || proto.Equal(tuning.GetBaseline(), result) {
+		return nil
+	}
+	return tuning.GetBaseline()
+}

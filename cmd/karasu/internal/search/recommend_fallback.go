@@ -1,13 +1,9 @@
 package search
 
 import (
-	"cmp"
-	"slices"
-
-	"google.golang.org/protobuf/proto"
-
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -21,14 +17,11 @@ func (c RecommendCmd) fallbackFrom(a *cmdutil.App, r *karasuv1.RecommendResponse
 	if err != nil { // most jobs are not tuned, and the answer does not depend on it
 		return nil
 	}
-	answer := cmp.Or(r.GetPredictions()...).GetConfiguration()
-	wasGivenUp := slices.ContainsFunc(tuning.GetHistory(), func(run *karasuv1.TunedRun) bool {
-		return run.GetFailedProbation() && !run.GetForgiven() && proto.Equal(run.GetConfiguration(), answer)
-	})
-	if !wasGivenUp || proto.Equal(tuning.GetBaseline(), answer) {
+	answer, handed := c.handed(a, wrapper.Searched{}.After(tuning), r)
+	if !handed.WasLost() {
 		return nil
 	}
 	a.Note("warning: a production run on %s was lost, so karasu run and --format use %s; if the job has changed, repeat its search with --restart",
-		report.Configuration(answer), report.Configuration(tuning.GetBaseline()))
-	return tuning.GetBaseline()
+		report.Configuration(answer), report.Configuration(handed.Size))
+	return handed.Size
 }

@@ -115,7 +115,11 @@ func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *kar
 	}
 	answer, handed := c.handed(a, searched, r)
 	if handed.Objection != "" {
-		a.Note("warning: %s, so this is the size in its script; repeat karasu search run to see why", handed.Objection)
+		kept := "the size in its script"
+		if handed.IsBaseline {
+			kept = "its baseline"
+		}
+		a.Note("warning: %s, so this is %s; repeat karasu search run to see why", handed.Objection, kept)
 	}
 	for _, note := range handed.Notes {
 		a.Note("%s", note)

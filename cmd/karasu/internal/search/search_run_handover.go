@@ -71,7 +71,11 @@ func (out *conclusion) printCommand(w *bytes.Buffer) {
 		fmt.Fprintf(w, "Note: %s.\n", note)
 	}
 	if out.Applied != out.Best && out.handed.Objection != "" {
-		fmt.Fprintf(w, "karasu run and recommend --format keep the script's own size, %s, because %s.\n", out.Applied, out.handed.Objection)
+		kept := "the script's own size"
+		if out.handed.IsBaseline {
+			kept = "the job's baseline"
+		}
+		fmt.Fprintf(w, "karasu run and recommend --format keep %s, %s, because %s.\n", kept, out.Applied, out.handed.Objection)
 	}
 }
 

@@ -12,7 +12,9 @@ import (
 
 // undo takes the last reported run of a search back.
 func (c searchReportCmd) undo(a *cmdutil.App) error {
-	if c.Config.MachineType != "" || c.Runtime != nil || c.Input != 0 || c.Failed || c.OutOfMemory || c.Timeout || c.Repeat {
+	statesOutcome := c.Failed || c.OutOfMemory || c.Timeout
+	describesRun := c.Config.MachineType != "" || c.Runtime != nil || c.Input != 0 || c.Repeat
+	if statesOutcome || describesRun {
 		return cmdutil.Usagef("--undo deletes the last reported run; use it with --job only")
 	}
 	res, err := cmdutil.Call(a, cmdutil.Daemon.UndoReport, &karasuv1.UndoReportRequest{Job: c.Job})
