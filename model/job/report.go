@@ -46,10 +46,14 @@ func SameRun(reported, imported *model.Run) bool {
 	if reported.Timing == model.TimingExtrapolated && imported.Timing != model.TimingExtrapolated { // no real run took that time
 		return false
 	}
+	isReportedByHand := reported.Timing == model.TimingMeasured
+	if !isReportedByHand && IsProduction(imported.Origin) { // the search has started its own run
+		return false
+	}
 	difference := math.Abs(reported.RuntimeSeconds - imported.RuntimeSeconds)
 	unknown := reported.RuntimeSeconds == 0 || imported.RuntimeSeconds == 0
 	if imported.Start.IsZero() {
-		isReportedByHand := reported.Timing == model.TimingMeasured // nobody copies into a table what a search has timed
+		// Nobody copies into a table what a search has timed.
 		return isReportedByHand && (difference < 1 || unknown && reported.Outcome == imported.Outcome)
 	}
 	sinceStart := reported.Start.Sub(imported.Start)

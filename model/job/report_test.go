@@ -2,6 +2,7 @@ package job
 
 import (
 	"testing"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 )
@@ -36,5 +37,19 @@ func TestNoUndatedRunReplacesATrialThatASearchHasTimed(t *testing.T) {
 	reported.Timing = model.TimingUnstated
 	if SameRun(&reported, &imported) {
 		t.Error("a row with the trial's runtime is taken for that trial")
+	}
+}
+
+func TestNoProductionRunIsATrialThatASearchHasTimed(t *testing.T) {
+	start := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
+	production := model.Run{Outcome: model.OK, RuntimeSeconds: 600, Start: start, Origin: ProductionOrigin + "1"}
+	for delay := time.Minute; delay < sameWeek; delay *= 2 {
+		for _, timing := range []model.Timing{model.TimingMeasured, model.TimingStated, model.TimingUnstated} {
+			reported := model.Run{Outcome: model.OK, RuntimeSeconds: 600, Start: start.Add(delay), Timing: timing}
+			isByHand := timing == model.TimingMeasured
+			if got := SameRun(&reported, &production); got != isByHand {
+				t.Errorf("a report with the timing %s after %s: got %t", timing, delay, got)
+			}
+		}
 	}
 }

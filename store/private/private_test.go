@@ -394,3 +394,20 @@ func TestAnImportKeepsTheTimingOfItsReport(t *testing.T) {
 		}
 	}
 }
+
+func TestARunFromBeforeASearchIsNoneOfTheTrialsThatItStarts(t *testing.T) {
+	db, earlier := open(t, t.TempDir()), run("a", 1)
+	add(t, db, 1, 0, earlier)
+	created := earlier.Start.Add(2 * earlier.Runtime())
+	trial := earlier
+	trial.Start, trial.Trial, trial.Timing = created.Add(earlier.Runtime()), true, model.TimingUnstated
+	s := search("a")
+	s.CreatedUnixMillis, s.Runs = wire.FromTime(created), []*karasuv1.Run{wire.FromRun(trial)}
+	if err := db.PutSearch(t.Context(), s, trial); err != nil {
+		t.Fatal(err)
+	}
+	runs, err := db.Runs(t.Context(), private.Filter{Job: "a"})
+	if err != nil || len(runs) != 2 || runs[0].Trial {
+		t.Errorf("stored %+v, want the earlier run and the trial: %v", runs, err)
+	}
+}

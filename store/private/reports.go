@@ -32,6 +32,9 @@ func mergeReport(s *karasuv1.Search, i int, imported *model.Run) bool {
 	if err != nil || !job.SameRun(&reported, imported) {
 		return false
 	}
+	if wasStartedBySearch := reported.Timing != model.TimingMeasured; wasStartedBySearch && endedBefore(s, imported) {
+		return false
+	}
 	id := imported.ID()
 	if indexOfRun(s, id) >= 0 {
 		return false
@@ -40,6 +43,11 @@ func mergeReport(s *karasuv1.Search, i int, imported *model.Run) bool {
 	imported.LackedMemory = imported.LackedMemory || reported.LackedMemory
 	s.Runs[i], s.ImportedRuns = wire.FromRun(*imported), append(s.ImportedRuns, id)
 	return true
+}
+
+// endedBefore reports whether a run had ended when a search was created.
+func endedBefore(s *karasuv1.Search, r *model.Run) bool {
+	return !r.Start.IsZero() && wire.FromTime(r.Start.Add(r.Runtime())) < s.GetCreatedUnixMillis()
 }
 
 func indexOfRun(s *karasuv1.Search, id string) int {

@@ -78,9 +78,8 @@ func answersClaim(s *karasuv1.Search, imported *model.Run) bool {
 	size := wire.FromConfiguration(imported.Configuration)
 	claims := slices.Concat(s.GetClaims(), s.GetRepeatClaims(), s.GetResult().GetSpareClaims())
 	isClaimed := slices.ContainsFunc(claims, func(c *karasuv1.Configuration) bool { return proto.Equal(c, size) })
-	endedBefore := !imported.Start.IsZero() && wire.FromTime(imported.Start.Add(imported.Runtime())) < s.GetCreatedUnixMillis()
 	isProduction := job.IsProduction(imported.Origin)
-	return isClaimed && !isProduction && !endedBefore
+	return isClaimed && !isProduction && !endedBefore(s, imported)
 }
 
 // touchJob gives a job's workloads new revisions, because its search and its tuning help to decide which runs count.
