@@ -50,6 +50,25 @@ func TestASearchFindsAWorkingSizeAndRetriesRejectedRanksAtMostOnce(t *testing.T)
 	}
 }
 
+func TestASearchOfOneMachineTypeFindsAnyNeedForMemoryThatItsSizesMeet(t *testing.T) {
+	sizes := []uint32{1, 2, 3, 4, 6, 8, 12, 16}
+	for _, machineType := range []string{"c5.large", "c5.4xlarge", "r5.4xlarge"} {
+		for _, needed := range sizes {
+			s := smoothSearch(0)
+			s.MachineTypes, s.ScaleOuts = []string{machineType}, sizes
+			state, tried := newFixture(t).follow(t, s, 10, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) {
+				if c.GetScaleOut() < needed {
+					return 60, failed
+				}
+				return 60 + 4000/float64(c.GetScaleOut()), ok
+			})
+			if state.GetIncumbent() == nil {
+				t.Errorf("the job needs %d nodes, but its search gives up after %v", needed, tried)
+			}
+		}
+	}
+}
+
 func TestANewcomerLearnsFromPeersThatAProgramNeedsASquare(t *testing.T) {
 	c := newCommunity()
 	for i := range 2 {

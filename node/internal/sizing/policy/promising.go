@@ -19,6 +19,8 @@ const (
 	nearlyAsPromising = 0.85
 	// minRemedy is the probability below which more memory is not considered a remedy.
 	minRemedy = 0.001
+	// maxFailingGrowth is the ratio of the most to the fewest failed nodes from which only the model decides whether to add nodes.
+	maxFailingGrowth = 16
 )
 
 // Promising returns the open sizes that a search should choose from, given the model of the job's failures.
@@ -99,6 +101,23 @@ func (p *Planner) TooFarAfterFailure(open []model.Configuration) []model.Configu
 	}
 	maxCores := scaling.MaxFactor * slices.Max(seq.Map(reached, j.Cores))
 	return seq.Filter(open, func(c model.Configuration) bool { return c.ScaleOut > maxNodes && j.Cores(c) > maxCores })
+}
+
+// LargestBeforeGivingUp returns the open size with the most memory, if a job that has only failed should still try it.
+// The prior makes a large need unlikely, but does not know that the user expects one of the sizes to work.
+func (p *Planner) LargestBeforeGivingUp(open []model.Configuration) (_ model.Configuration, found bool) {
+	j, failed := p.job, p.sizesWith(model.Failed)
+	if len(failed) == 0 {
+		return model.Configuration{}, false
+	}
+	failedGiB := slices.Max(seq.Map(failed, j.MemoryGiB))
+	nodes := seq.Map(failed, nodesOf)
+	mayAddNodes := slices.Max(nodes) < maxFailingGrowth*slices.Min(nodes)
+	larger := seq.Filter(open, func(c model.Configuration) bool {
+		isWithinReach := mayAddNodes || c.ScaleOut <= slices.Max(nodes)
+		return isWithinReach && j.MemoryGiB(c) > failedGiB
+	})
+	return seq.MinBy(larger, func(c model.Configuration) float64 { return -j.MemoryGiB(c) }), len(larger) > 0
 }
 
 func nodesOf(c model.Configuration) int { return c.ScaleOut }
