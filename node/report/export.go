@@ -61,7 +61,7 @@ func (s Studies) Columns(runs []*karasuv1.Run) []string {
 		optional[autoNamedColumn] = optional[autoNamedColumn] || r.GetAutoNamed()
 		optional[trialColumn] = optional[trialColumn] || r.GetTrial()
 		optional[studyColumn] = optional[studyColumn] || s.of(r) != ""
-		optional[doubtColumn] = optional[doubtColumn] || r.GetDoubt() != ""
+		optional[doubtColumn] = optional[doubtColumn] || exportedDoubt(r) != ""
 		optional[timingColumn] = optional[timingColumn] || r.GetTiming() != karasuv1.Timing_TIMING_UNSPECIFIED
 		optional[memoryColumn] = optional[memoryColumn] || r.GetLackedMemory()
 		for _, a := range r.GetWorkload().GetArguments() {
@@ -70,6 +70,14 @@ func (s Studies) Columns(runs []*karasuv1.Run) []string {
 	}
 	maps.DeleteFunc(optional, func(_ string, needed bool) bool { return !needed })
 	return append(names, slices.Sorted(maps.Keys(optional))...)
+}
+
+// exportedDoubt keeps another home from publishing the versions of a job as one curve, since a table has no versions.
+func exportedDoubt(r *karasuv1.Run) string {
+	if r.GetDoubt() == "" && r.GetIgnored() == EarlierVersion {
+		return "some runs belong to an earlier version of the job"
+	}
+	return r.GetDoubt()
 }
 
 // row has the values of a run by column; what is unknown is absent.
@@ -84,7 +92,7 @@ func (s Studies) row(r *karasuv1.Run) map[string]any {
 			row[name] = v
 		}
 	}
-	for name, v := range map[string]string{"dataset": w.GetDataset(), "execution_origin": r.GetOrigin(), doubtColumn: r.GetDoubt(), studyColumn: s.of(r)} {
+	for name, v := range map[string]string{"dataset": w.GetDataset(), "execution_origin": r.GetOrigin(), doubtColumn: exportedDoubt(r), studyColumn: s.of(r)} {
 		if v != "" {
 			row[name] = v
 		}

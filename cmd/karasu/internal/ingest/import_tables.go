@@ -50,6 +50,8 @@ type importResult struct {
 	workloads int
 	topics    []model.Topic
 	jobs      map[string]bool
+	// hasAutoNamed is true if the labels of a run were inferred, so that its job needs approval.
+	hasAutoNamed bool
 }
 
 // run imports the files one by one. A file with a mistake is left out whole.
@@ -111,6 +113,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		all.Skipped += r.Skipped
 		all.topics = append(all.topics, r.topics...)
 		maps.Copy(all.jobs, r.jobs)
+		all.hasAutoNamed = all.hasAutoNamed || r.hasAutoNamed
 		all.Conflicts += r.Conflicts
 		all.Replaced += r.Replaced
 		all.Demoted += r.Demoted
@@ -190,7 +193,7 @@ func (c importTable) print(a *cmdutil.App, r importResult, files []importResult)
 		r.Reading.print(w)
 		isPrivate := r.isUnconfirmed() || slices.ContainsFunc(files, importResult.isUnconfirmed)
 		storedRuns := r.Imported > 0 && !r.DryRun
-		isHeld := isPrivate || len(r.Doubts) > 0
+		isHeld := isPrivate || r.hasAutoNamed || len(r.Doubts) > 0
 		if storedRuns && !isHeld && !a.Unnamed() {
 			fmt.Fprintln(w, "Summaries of these runs need no approval; karasu share preview shows what is published.")
 		}

@@ -23,7 +23,7 @@ type ExportCmd struct {
 // Help implements kong's interface for examples.
 func (ExportCmd) Help() string {
 	return `Writes runs to standard output, oldest first, in the form that karasu import reads.
-The table contains private names but no stages or billing details; karasu backup keeps everything.
+The table contains private names but no stages, billing details or retractions; karasu backup keeps everything.
 In CSV, text that starts with =, +, - or @ gets an apostrophe so that spreadsheets do not
 evaluate it; importing removes it.
 
