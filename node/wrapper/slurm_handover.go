@@ -178,7 +178,7 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	}
 	own, _ := s.OwnSize()
 	if isOtherType := answer != nil && answer.GetMachineType() != own.MachineType; isOtherType || own.MachineType == "" {
-		return Handover{Size: answer}
+		return Handover{Size: answer, Notes: s.notesOfLoss(answer)}
 	}
 	sized := func(n int) *karasuv1.Configuration {
 		return &karasuv1.Configuration{MachineType: own.MachineType, ScaleOut: uint32(n)}
@@ -197,11 +197,19 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	}
 	r, result := s.resourcesOn(own.MachineType), int(answer.GetScaleOut())
 	size := r.limit.Size(result)
-	notes := r.describe(result, size)
+	notes := slices.Concat(r.describe(result, size), s.notesOfLoss(sized(size)))
 	if size < own.ScaleOut {
 		notes = append(notes, s.caveatsOfShrinking(search, own.ScaleOut)...)
 	}
 	return Handover{Size: sized(size), Notes: notes}
+}
+
+// notesOfLoss warns of a size that the job keeps although it has just failed there, which a study's curve does not show.
+func (s Searched) notesOfLoss(size *karasuv1.Configuration) []string {
+	if !handover.Production(s.tuning.GetHistory()).EndsWithLossOn(size) {
+		return nil
+	}
+	return []string{fmt.Sprintf("the job's latest production run, on %s, was lost; if the job has changed since its search, repeat that with --restart", report.Configuration(size))}
 }
 
 // caveatsOfShrinking says what is unknown about the job's own size and its script.

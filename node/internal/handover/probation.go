@@ -52,6 +52,15 @@ func (p Production) IsLost(run *karasuv1.TunedRun) bool {
 	return run.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || run.GetTimedOut() || p.ShowsCrash(run)
 }
 
+// EndsWithLossOn reports whether the job's latest run had a size, and was lost.
+func (p Production) EndsWithLossOn(size *karasuv1.Configuration) bool {
+	if len(p) == 0 {
+		return false
+	}
+	latest := p[len(p)-1]
+	return proto.Equal(latest.GetConfiguration(), size) && p.IsLost(latest)
+}
+
 // Refutes reports whether a result of a search has failed its probation. A search that was restarted since has
 // another chance. It is nil if it has been deleted.
 func (p Production) Refutes(search *karasuv1.SearchState) bool {

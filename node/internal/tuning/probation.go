@@ -151,13 +151,14 @@ func (l *ledger) reopenProbation(ctx context.Context) error {
 }
 
 // adoptAgain starts from the present result of the job's search, unless there is an objection to it. A job
-// that seeks the lowest cost is moved only after a failed probation or for a new version, because tuning itself uses its new trials.
+// that seeks the lowest cost is moved only after a lost run or for a new version, because tuning itself uses its new trials.
 func (l *ledger) adoptAgain(ctx context.Context, r *karasuv1.BeginRunRequest) error {
 	searched, result, err := l.searchResult(ctx)
 	if result == nil || !canApply(r, result) {
 		return err
 	}
-	if isStudy := searched.GetMinEfficiency() > 0; !isStudy && l.failedProbation() == nil && !l.hasSearchedNewVersion() {
+	hasLostRun := l.failedProbation() != nil || l.production().EndsWithLossOn(l.status.GetBaseline())
+	if isStudy := searched.GetMinEfficiency() > 0; !isStudy && !hasLostRun && !l.hasSearchedNewVersion() {
 		return nil
 	}
 	objection, err := l.objectionToSearch(ctx)

@@ -19,6 +19,9 @@ func (c RecommendCmd) fallbackFrom(a *cmdutil.App, r *karasuv1.RecommendResponse
 	}
 	answer, handed := c.handed(a, wrapper.Searched{}.After(tuning), r)
 	if !handed.WasLost() {
+		for _, note := range handed.Notes {
+			a.Note("%s", note)
+		}
 		return nil
 	}
 	a.Note("warning: a production run on %s was lost, so karasu run and --format use %s; if the job has changed, repeat its search with --restart",
