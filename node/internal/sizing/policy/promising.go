@@ -19,7 +19,7 @@ const (
 	nearlyAsPromising = 0.85
 	// minRemedy is the probability below which more memory is not considered a remedy.
 	minRemedy = 0.001
-	// maxFailingGrowth is the ratio of the most to the fewest failed nodes from which only the model decides whether to add nodes.
+	// maxFailingGrowth limits the nodes of a trial that is unlikely to work, as a multiple of the fewest that have failed.
 	maxFailingGrowth = 16
 )
 
@@ -111,11 +111,9 @@ func (p *Planner) LargestBeforeGivingUp(open []model.Configuration) (_ model.Con
 		return model.Configuration{}, false
 	}
 	failedGiB := slices.Max(seq.Map(failed, j.MemoryGiB))
-	nodes := seq.Map(failed, nodesOf)
-	mayAddNodes := slices.Max(nodes) < maxFailingGrowth*slices.Min(nodes)
+	maxNodes := maxFailingGrowth * slices.Min(seq.Map(failed, nodesOf))
 	larger := seq.Filter(open, func(c model.Configuration) bool {
-		isWithinReach := mayAddNodes || c.ScaleOut <= slices.Max(nodes)
-		return isWithinReach && j.MemoryGiB(c) > failedGiB
+		return c.ScaleOut <= maxNodes && j.MemoryGiB(c) > failedGiB
 	})
 	return seq.MinBy(larger, func(c model.Configuration) float64 { return -j.MemoryGiB(c) }), len(larger) > 0
 }
