@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/model/job"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
@@ -72,10 +73,9 @@ func (s Studies) Columns(runs []*karasuv1.Run) []string {
 	return append(names, slices.Sorted(maps.Keys(optional))...)
 }
 
-// exportedDoubt keeps another home from publishing the versions of a job as one curve, since a table has no versions.
 func exportedDoubt(r *karasuv1.Run) string {
 	if r.GetDoubt() == "" && r.GetIgnored() == EarlierVersion {
-		return "some runs belong to an earlier version of the job"
+		return job.EarlierVersionDoubt
 	}
 	return r.GetDoubt()
 }
