@@ -68,8 +68,10 @@ func validate(runs []model.Run) ([]model.Run, error) {
 // mayAmend reports whether a run may state more than a stored one with its ID: a second source may know that
 // the runtime is partial, why it failed, what was billed, or that the job has changed since.
 func mayAmend(r model.Run) bool {
-	return r.Timing.Partial() || r.LackedMemory || statesBill(r) || r.Doubt == job.EarlierVersionDoubt
+	return r.Timing.Partial() || r.LackedMemory || statesBill(r) || statesEarlierVersion(r)
 }
+
+func statesEarlierVersion(r model.Run) bool { return r.Doubt == job.EarlierVersionDoubt }
 
 // statesBill reports whether a row of a table says more of its cost than its size does.
 func statesBill(r model.Run) bool {
@@ -81,7 +83,7 @@ func amendFrom(stored *model.Run, r model.Run) {
 		stored.Timing = r.Timing
 	}
 	stored.LackedMemory = stored.LackedMemory || r.LackedMemory
-	if r.Doubt == job.EarlierVersionDoubt {
+	if statesEarlierVersion(r) {
 		stored.Doubt = cmp.Or(stored.Doubt, r.Doubt)
 	}
 	if !statesBill(r) {

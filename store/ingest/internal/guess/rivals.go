@@ -55,8 +55,11 @@ func RivalSizes(used Column, columns []Column) []string {
 // used says. Otherwise it returns "". A larger count proves nothing, since it may include a driver.
 func FewerMachines(used Column, columns []Column) string {
 	size, err := SizeOf(columns, nil)
-	countsMachines := err == nil && size.Unit == heading.Nodes && !size.qualified && len(size.Columns) == 1
-	if !countsMachines {
+	if err != nil {
+		return ""
+	}
+	isPlainColumn := !size.qualified && len(size.Columns) == 1
+	if size.Unit != heading.Nodes || !isPlainColumn {
 		return ""
 	}
 	for row, count := range used.counts() {
