@@ -75,6 +75,7 @@ func (c ExportCmd) Run(a *cmdutil.App) error {
 		}
 		skip = header.Len()
 	}
+	c.warnOfRetractions(a)
 	return nil
 }
 
