@@ -3,8 +3,10 @@ package admin
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/report"
@@ -12,13 +14,54 @@ import (
 )
 
 // StatusCmd is the command karasu status.
-type StatusCmd struct{ cmdutil.JSONFlag }
+type StatusCmd struct {
+	Wait    time.Duration `help:"Wait up to this long for the daemon to start, such as 1m." placeholder:"TIME"`
+	Address bool          `help:"Print only an address that others can give to karasu join."`
+	cmdutil.JSONFlag
+}
+
+// Help implements kong's interface for examples.
+func (StatusCmd) Help() string {
+	return `Of several addresses, --address prefers a public one, then one of the local network.
+
+Example:
+
+  karasu daemon &
+  HUB=$(karasu status --wait 1m --address)`
+}
+
+// awaitStatus asks until the daemon answers, or the time of --wait is over.
+func (c StatusCmd) awaitStatus(a *cmdutil.App) (*karasuv1.StatusResponse, error) {
+	const pollInterval = 100 * time.Millisecond
+	deadline := a.Now().Add(c.Wait)
+	for {
+		s, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
+		mayYetStart := errors.As(err, new(*cmdutil.UnreachableError)) && !a.StartsDaemon()
+		if !mayYetStart || !a.Now().Before(deadline) {
+			return s, err
+		}
+		select {
+		case <-a.Ctx.Done():
+			return nil, a.Ctx.Err()
+		case <-time.After(pollInterval):
+		}
+	}
+}
 
 // Run prints what the daemon is and holds.
 func (c StatusCmd) Run(a *cmdutil.App) error {
-	s, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
+	if c.Wait < 0 {
+		return cmdutil.Usagef("--wait must not be negative")
+	}
+	if c.Address && c.JSON {
+		return cmdutil.Usagef("--address prints plain text; --json alone lists all addresses")
+	}
+	s, err := c.awaitStatus(a)
 	if err != nil {
 		return err
+	}
+	if c.Address {
+		return printAddress(a, s.GetAddresses())
 	}
 	return c.Show(a, s, func(w *bytes.Buffer) {
 		fmt.Fprintf(w, "organisation  %s\n", cmp.Or(report.Clean(s.GetOrganisation()), "none; this personal home publishes nothing"))
