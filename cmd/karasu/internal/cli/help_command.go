@@ -71,6 +71,9 @@ func printCommandHelp(options kong.HelpOptions, ctx *kong.Context) error {
 
 	command.Flags, command.Detail = other, detail
 	command.Help, command.Positional, command.Children = "", nil, nil
+	for group := command.Parent; group != nil; group = group.Parent {
+		group.Flags = nil // the first part has listed them
+	}
 	options.NoAppSummary = true
 	if err := kong.DefaultHelpPrinter(options, ctx); err != nil {
 		return err

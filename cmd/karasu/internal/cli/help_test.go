@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -67,6 +68,19 @@ func TestHelpShowsEveryFlag(t *testing.T) {
 			if flag != flagNamed(root, "help") && !strings.Contains(help, " --"+flag.Name) {
 				t.Errorf("the help of %s lacks --%s", name, flag.Name)
 			}
+		}
+	}
+}
+
+func TestHelpListsNoFlagTwice(t *testing.T) {
+	entry := regexp.MustCompile(`(?m)^  (?:-\w, |    )?(--\S+)(?:  |$)`)
+	for name := range commandsByName(t) {
+		listed := map[string]bool{}
+		for _, e := range entry.FindAllStringSubmatch(helpOf(t, name+" --help"), -1) {
+			if listed[e[1]] {
+				t.Errorf("the help of %s lists %s twice", name, e[1])
+			}
+			listed[e[1]] = true
 		}
 	}
 }
