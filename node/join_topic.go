@@ -31,6 +31,18 @@ func (a *App) join(ctx context.Context, t model.Topic) {
 	}
 }
 
+// awaitRecords lets a query of the stored records wait briefly for the first exchange since the node's start.
+// Joining restarts the node, so the next command would otherwise find an empty community.
+func (a *App) awaitRecords(ctx context.Context) {
+	if len(a.config.Network.Bootstrap) == 0 || a.exchange.CaughtUp() {
+		return
+	}
+	a.awaitFirstPeer(ctx)
+	ctx, cancel := context.WithTimeout(ctx, joinWait)
+	defer cancel()
+	a.catchUp(ctx)
+}
+
 func (a *App) isAnnounced(t model.Topic) bool {
 	return slices.ContainsFunc(a.exchange.Known(), func(known exchange.KnownTopic) bool { return known.Topic == t && known.Nodes > 0 })
 }

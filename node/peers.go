@@ -112,7 +112,8 @@ func (a *App) CloneWarning() string { return a.exchange.CloneWarning() }
 
 // Topics lists topics with what is known under each: those of which records are held,
 // and with all those that others announce, too.
-func (a *App) Topics(_ context.Context, all bool) ([]*karasuv1.Topic, error) {
+func (a *App) Topics(ctx context.Context, all bool) ([]*karasuv1.Topic, error) {
+	a.awaitRecords(ctx)
 	known := make(map[model.Topic]exchange.KnownTopic)
 	for _, k := range a.exchange.Known() {
 		known[k.Topic] = k

@@ -49,6 +49,7 @@ func (a *App) Retract(ctx context.Context, req *karasuv1.RetractShareRequest) (*
 
 // Records describes the records of the commons that a request asks for.
 func (a *App) Records(ctx context.Context, req *karasuv1.ListRecordsRequest) (*karasuv1.ListRecordsResponse, error) {
+	a.awaitRecords(ctx)
 	return a.sharing.Records(ctx, req)
 }
 

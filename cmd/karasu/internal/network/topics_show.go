@@ -65,7 +65,7 @@ func printNewest(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
 		newest = max(newest, c.GetPublished())
 	}
 	if newest > 0 {
-		fmt.Fprintf(w, "\nThe newest study of the listed organisations was published on %s.\n", report.Day(newest))
+		fmt.Fprintf(w, "\nThe newest record of the listed organisations was published on %s.\n", report.Day(newest))
 	}
 }
 

@@ -70,7 +70,7 @@ func (c *checks) expiry(records []commons.Held, now time.Time) {
 	}
 	if len(studies) > 0 {
 		c.warn("expiry", "ask the authors to set lasting = true under [share] in config.toml, and to run their daemons once",
-			"%s of %s will expire, the first on %s", english.Plural(len(studies), "study", "studies"), some(slices.Sorted(maps.Keys(authors))), first.Format(time.DateOnly))
+			"%s of %s will expire, the first on %s", english.Plural(len(studies), "summary", "summaries"), some(slices.Sorted(maps.Keys(authors))), first.Format(time.DateOnly))
 	}
 }
 

@@ -13,7 +13,7 @@ func TestHubIsWarnedOfExpiry(t *testing.T) {
 	for _, c := range []struct {
 		lifetime, day int
 		want          string
-	}{{180, 100, ""}, {180, 175, "1 study of ada will expire, the first on 2027-06-30"}, {1827, 175, ""}, {10, 4, ""}} {
+	}{{180, 100, ""}, {180, 175, "1 summary of ada will expire, the first on 2027-06-30"}, {1827, 175, ""}, {10, 4, ""}} {
 		summary := commons.Held{
 			Organisation: "ada", Key: "x/summary", Kind: karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY, State: commons.Counts,
 			Created: created, NotAfter: created.AddDate(0, 0, c.lifetime),

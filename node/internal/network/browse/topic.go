@@ -31,6 +31,8 @@ type Topics struct {
 	Signer  *commons.Signer
 	Advisor *advisor.Advisor
 	Labels  labels.Rule
+	// AwaitRecords waits briefly for records that are still arriving. It must not be nil.
+	AwaitRecords func(context.Context)
 }
 
 // contribution is what one organisation has published in some topics.
@@ -50,6 +52,7 @@ func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1
 	if err != nil {
 		return nil, api.Invalid("give a topic such as aws-emr/spark/kmeans, a program such as spark/kmeans, or an algorithm such as kmeans: %v", err)
 	}
+	t.AwaitRecords(ctx)
 	records := t.evidence(t.matcher(pattern))
 	contributions, err := t.read(ctx, records)
 	if err != nil {
