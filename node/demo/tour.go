@@ -14,6 +14,10 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
+// MaxCostRatio caps a run's cost over the optimum. A late or failed run counts as that much, as in the
+// evaluation of the Karasu paper.
+const MaxCostRatio = 3.0
+
 // Story follows one new job from a peer's summary to a recommended cluster.
 type Story struct {
 	Workload      model.Workload
@@ -31,6 +35,8 @@ type Story struct {
 	Candidates int
 	// Of the newcomer's Jobs, peers made the first size of some Better, and of some Worse.
 	Jobs, Better, Worse int
+	// ExcessAlone and ExcessWithPeers are the mean cost of those first sizes above the optimum, as a fraction of it.
+	ExcessAlone, ExcessWithPeers float64
 	// Forecast is nil if the search has tried every size of its best machine type.
 	Forecast *Forecast
 	// Checkpoint and Training are nil unless the runs are simulated.
@@ -51,6 +57,14 @@ func (t Trial) loss() float64 {
 		return math.Inf(1)
 	}
 	return t.USD
+}
+
+// excess returns how much more a trial costs than the optimum, as a fraction of that.
+func (t Trial) excess(optimumUSD float64) float64 {
+	if !t.InTime {
+		return MaxCostRatio - 1
+	}
+	return min(t.USD/optimumUSD, MaxCostRatio) - 1
 }
 
 // Tour is the short form of [Run]. It compares the first sizes of all new jobs, but searches only the first
@@ -121,6 +135,8 @@ func (m *member) compareFirstSizes(ctx context.Context, jobs []share.Group) (_ *
 		if err != nil {
 			return nil, nil, err
 		}
+		s.ExcessAlone += alone.excess(truth.optimum) / float64(s.Jobs)
+		s.ExcessWithPeers += withPeers.excess(truth.optimum) / float64(s.Jobs)
 		isBetter := withPeers.loss() < alone.loss()
 		isFirstBetter := isBetter && s.Better == 0
 		if followed == nil || isFirstBetter {

@@ -11,7 +11,7 @@ import (
 )
 
 // notYet counts a search without a valid run, as the Karasu evaluation's protocol does.
-const notYet = 3.0
+const notYet = demo.MaxCostRatio
 
 // printDemo tells what the organisations publish, and then what the newcomer gains with each method.
 func printDemo(w *bytes.Buffer, r demoReport) {

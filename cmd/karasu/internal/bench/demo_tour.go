@@ -23,7 +23,7 @@ func tour(a *cmdutil.App, options demo.Options) error {
 			fmt.Fprintf(w, "%s\n\n", simulator.Notice)
 		}
 		printStory(w, story)
-		fmt.Fprintf(w, "\nPeers do not always help: of %s, %d started better and %d worse.\n\n", report.Counted(story.Jobs, "new job"), story.Better, story.Worse)
+		printGain(w, story)
 		printOtherMethods(w, story)
 		fmt.Fprintln(w, "\n--details shows every job, and --ui the nodes in a browser.")
 		fmt.Fprintln(w, "Your turn: karasu search run --job x --efficiency 70% -- ./job {ranks}")
@@ -50,6 +50,12 @@ func printStory(w *bytes.Buffer, s *demo.Story) {
 		printTrial(w, "It recommends", *s.Best)
 	}
 	fmt.Fprintf(w, "   The cheapest of all sizes that are in time costs %s per run.\n", report.Dollars(s.OptimumUSD))
+}
+
+func printGain(w *bytes.Buffer, s *demo.Story) {
+	fmt.Fprintf(w, "\nOn average, a first size costs %s too much alone, and %s with peers.\n", report.Percent(s.ExcessAlone), report.Percent(s.ExcessWithPeers))
+	fmt.Fprintf(w, "A late or failed run counts as %s too much.\n", report.Percent(demo.MaxCostRatio-1))
+	fmt.Fprintf(w, "Peers do not always help: of %s, %d started better and %d worse.\n\n", report.Counted(s.Jobs, "new job"), s.Better, s.Worse)
 }
 
 func printTrial(w *bytes.Buffer, label string, t demo.Trial) {
