@@ -86,7 +86,7 @@ func (s *session) run(t *testing.T) (home string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { stopPersonalDaemons(home) })
-	const stopJobs = "trap 'for job in $(jobs -p); do kill $job; done; wait' EXIT\n"
+	const stopJobs = "trap 'for job in $(jobs -p); do kill $job || true; done; wait' EXIT\n"
 	shell := exec.CommandContext(untilTestTimeout(t), "bash", "-ec", stopJobs+s.script.String())
 	shell.Dir = manualRoot
 	shell.Env = []string{"HOME=" + home, "TMPDIR=" + filepath.Dir(home), "PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH")}
@@ -201,9 +201,14 @@ func guideSession(t *testing.T, name string, blocks []example) *session {
 // stopPersonalDaemons stops the daemons of a user's own home, and of the temporary homes beside it.
 func stopPersonalDaemons(userHome string) {
 	temporary, _ := filepath.Glob(filepath.Join(filepath.Dir(userHome), "tmp.*", "*"))
-	for _, home := range append(temporary, "") {
+	folders, _ := filepath.Glob(filepath.Join(filepath.Dir(userHome), "tmp.*"))
+	homes := slices.DeleteFunc(append(temporary, folders...), func(path string) bool {
+		_, err := os.Stat(filepath.Join(path, "config.toml"))
+		return err != nil
+	})
+	for _, home := range append(homes, "") {
 		stop := exec.Command(binary, "daemon", "--stop")
 		stop.Env = []string{"HOME=" + userHome, "KARASU_HOME=" + home}
-		_ = stop.Run() // not every path is a personal home
+		_ = stop.Run() // not every home is a personal one
 	}
 }
