@@ -1,7 +1,3 @@
-# These need a name server and hubs.
-skip karasu join
-skip karasu leave
-
 personal acme
 shoppers
 karasu records export acme.karasu --org acme --yes
@@ -11,16 +7,16 @@ karasu records export university.karasu --org university --yes
 organisation hub-a --hub
 karasu records import acme.karasu
 karasu records import university.karasu
+COMMUNITY=$(karasu status --address)
+
+personal globex
+karasu import csv scripts/examples/orders.csv
+block karasu join
+block karasu join
 block karasu topics show
-
-# A workload's name is a keyed hash, which differs from home to home.
-workload=$(karasu topics show kmeans | awk '$1 == "university" && $3 == "m5.xlarge" {print $2}')
-karasu() { command karasu "${@/3f2a17c8/$workload}"; }
 block karasu peers ignore
-unset -f karasu
-
-organisation north
-shoppers
 block karasu records export
-personal south
+personal partner
 block karasu records import
+export KARASU_HOME=$TMPDIR/tmp.homes/globex
+block karasu leave

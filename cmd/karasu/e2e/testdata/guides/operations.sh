@@ -1,3 +1,2 @@
 organisation acme
-block karasu doctor
 block karasu backup

@@ -1,0 +1,2 @@
+organisation acme
+block karasu doctor
