@@ -29,7 +29,7 @@ var remedies = map[Verdict]string{
 	Replaced:       "None is needed. A row counts again if you import its table with `--replace`.",
 	Unchecked:      "Repeat `karasu search run`, which completes the check.",
 	Forgiven:       "None is needed. `karasu tune resume` has set the run aside, so that its size can be tried again.",
-	Restarted:      "Measure the size in a run that is not requeued or resized, and that reuses no [checkpoint](../guides/checkpoint.md#a-job-that-already-has-the-code).",
+	Restarted:      "Measure the size in a run that is not requeued or resized, and that reuses no [checkpoint](checkpoint.md#a-job-that-already-has-the-code).",
 	Ambiguous:      "Delete the run, and import it with its runtime or with times that state their offset from UTC.",
 	ClockGap:       "Repeat the run from a computer that stays awake.",
 	Unstated:       "Make the script write `$KARASU_RUNTIME_FILE` on every size, and repeat the trial.",
