@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 )
 
 const repository = "../../../.."
@@ -71,6 +73,26 @@ func commandSection(command *kong.Node, describedBy map[string]string) string {
 	return strings.TrimRight(fmt.Sprintf("\n## karasu %s\n\n%s\n\n%s", name, summary, entries.String()), "\n") + "\n"
 }
 
+// conventions describes what all commands have in common.
+func conventions() string {
+	var text strings.Builder
+	text.WriteString("\n## Exit codes\n\n| Code | Meaning |\n|--:|---|\n")
+	for code, meaning := range []string{
+		cmdutil.ExitOK:          "The command succeeded",
+		cmdutil.ExitFailed:      "It failed, or a check such as `doctor` or `fsck` found a fault",
+		cmdutil.ExitUsage:       "Its flags or arguments are wrong",
+		cmdutil.ExitUnreachable: "The daemon is unreachable, or could not be started",
+		cmdutil.ExitInUse:       "A running daemon is using the home, which the command needs for itself",
+		cmdutil.ExitBadHome:     "The daemon's home is missing, misconfigured or corrupt, so a restart does not help",
+	} {
+		fmt.Fprintf(&text, "| %d | %s |\n", code, meaning)
+	}
+	text.WriteString("\nOnce `karasu run` has started its job, it exits with that job's code. For `karasu search run`, see [trials](trials.md).\n")
+	text.WriteString("\n## Output in a terminal\n\nKarasu fits its text and tables to a terminal, but a pipe or a file gets everything, so `| cat` shows any hidden columns.\n" +
+		"`NO_COLOR=1` or `TERM=dumb` turns the styles off. `COLUMNS` overrides the terminal's width.\n")
+	return text.String()
+}
+
 // TestReference compares docs/reference/cli.md with the command tree; make reference rewrites it.
 func TestReference(t *testing.T) {
 	var page strings.Builder
@@ -79,6 +101,7 @@ func TestReference(t *testing.T) {
 	for _, f := range visibleFlags(root) {
 		page.WriteString(flagEntry(f))
 	}
+	page.WriteString(conventions())
 	for _, command := range root.Leaves(true) {
 		page.WriteString(commandSection(command, describedBy))
 	}
@@ -148,7 +171,7 @@ func TestManualLinks(t *testing.T) {
 		}
 	}
 	for name := range pages {
-		if strings.HasPrefix(name, "docs/") && !indexed[name] {
+		if strings.HasPrefix(name, "docs/") && !indexed[name] && !slices.Contains(movedPages, name) {
 			t.Errorf("docs/README.md does not list %s", name)
 		}
 	}
