@@ -48,6 +48,25 @@ var templateFiles embed.FS
 // pythonModule is a generated copy of karasu.checkpoint, because a package can embed only files below
 // its own directory. Edit the original.
 //
+// Users paste this class or its Scala twin into their jobs, so the design that both share is described here.
+//
+// A plan's hash comes from one walk over the fields of its operators and expressions, with column IDs numbered in
+// order of appearance. Spark's canonical plans would not do, since they order operands by hash codes that differ
+// between JVMs. The walk ends at earlier checkpoints, and hashes their files.
+//
+// A new scan of Parquet has new column IDs, and packs files into partitions by size. frame therefore returns the
+// original frame, and changes how Spark's cache computes it:
+//
+//  1. Unless the checkpoint is reused, it caches the frame, writes each cached partition, and records their number.
+//  2. It plans a scan in which task N reads what task N wrote. The scan claims no partitioning, because a retry may
+//     use another number of shuffle partitions.
+//  3. It puts that scan into the frame's entry in the cache manager. Nothing refers to the frame's shuffles any more,
+//     so Spark can delete them.
+//  4. It fills the cache, which Spark would otherwise plan again from its sources.
+//
+// With coalesce, it then unpersists the cache's RDD. Spark still regards the entry as filled, and reads the files for
+// each query. The storage level NONE cannot replace this, because Spark 3.5.8 then returns no rows.
+//
 //go:generate cp ../../scripts/python/karasu/checkpoint.py checkpoint.py.txt
 //go:embed checkpoint.py.txt
 var pythonModule string

@@ -26,4 +26,24 @@
 //     join the circle.
 //   - An advert is a DHT provider record, with which a node lists itself under a
 //     topic or under the rendezvous name that all nodes share.
+//
+// # Departures from the defaults of libp2p
+//
+//   - All networks share the DHT prefix and topic names, so that older members stay connected. Package boundary
+//     separates them.
+//   - A hub allows 24 relayed connections per peer, without a data limit, since gossip ignores limited connections.
+//   - A public hub dials private addresses only for configured peers and local neighbours. No node remembers the
+//     private addresses of a peer on the internet, or routes DHT queries to a peer that has no others.
+//   - Remembered peers expire 30 days after the last contact. Of a peer's addresses, the one that worked is kept
+//     first.
+//   - Adverts are renewed hourly instead of every 22 hours, because a hub loses them when it restarts. A node that is
+//     looking for peers renews its general advert with each search.
+//   - The pause between lookups of a topic doubles from two minutes to an hour, since a small community never has
+//     enough peers.
+//   - Gossip protects its peers from being trimmed, so the limit on connections that binds is the hard one: 256, or
+//     2,048 at a hub.
+//   - Most topics have little traffic, so silence and restarts cost a peer no score. Only invalid records and floods
+//     of requests to join a mesh do.
+//
+// A clock that is an hour ahead makes relay reservations look expired, and karasu doctor then names the clock.
 package p2p

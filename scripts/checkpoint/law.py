@@ -4,6 +4,7 @@
 
 Each job runs without and with frame() in the first application, and again in the retry. Run
 both in one empty folder. TestLawOnSpark in node/checkpoint does so, also for the Scala class.
+Run it in both languages before adding a version of Spark to the supported ones.
 """
 
 import argparse

@@ -264,7 +264,7 @@ func TestExamplesOfMeasuringAgain(t *testing.T) {
 	}
 }
 
-// TestHarmlessEditsWithNoise logs the figures of docs/reference/jobs.md.
+// TestHarmlessEditsWithNoise logs the figures of docs/benchmarks/search.md.
 func TestHarmlessEditsWithNoise(t *testing.T) {
 	t.Parallel()
 	j := drawChangingJob(t, *againSeed)

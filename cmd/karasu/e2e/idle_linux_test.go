@@ -26,7 +26,7 @@ func (n *internet) traffic(host int) float64 {
 	return received + sent
 }
 
-// TestMeasureIdleTraffic is the benchmark of idle members in docs/benchmarks/network.md.
+// TestMeasureIdleTraffic is the benchmark of idle members in docs/benchmarks/footprint.md.
 func TestMeasureIdleTraffic(t *testing.T) {
 	if *idleMembers == 0 {
 		t.Skip("needs -idle-members")

@@ -1,5 +1,5 @@
 // Package replay measures package scaling on applications that ran at several cluster
-// sizes, beside simple baselines. The protocol is in docs/benchmarks/scaling.md.
+// sizes, beside simple baselines. The protocol is in docs/benchmarks/predict.md.
 package replay
 
 import (

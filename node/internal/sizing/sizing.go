@@ -22,6 +22,22 @@
 //
 // None has I/O, a clock or protobuf messages. Package jobs loads histories, and package advice
 // presents the results. The method is described in docs/design/scaling.md.
+//
+// # The path of a request
+//
+// karasu run takes these steps, and other commands start at the third:
+//
+//  1. Package wrapper reads the job's own size from the command line, and calls BeginRun.
+//  2. Package tuning opens the job's ledger and links new logs. Package harm judges each earlier run against its
+//     stored expectation, and applies the bound on harm.
+//  3. Package jobs joins the stored runs, a sample of their logs and the ledger into a history, of which package
+//     calendar picks this run's class. Package advisor adds the related jobs, and both go to [Assess].
+//  4. The stages from facts to rules describe each configuration. Only model/ensemble reads the runtimes of related
+//     jobs.
+//  5. Package policy picks a candidate: Tune for a run, Advise for analyze, recommend and the pages, and Explore for
+//     a search. Advise first asks followup whether the job's last change did harm.
+//  6. Package advice turns the result into messages. The wrapper applies the size, runs the job, and reports with
+//     FinishRun.
 package sizing
 
 import (
