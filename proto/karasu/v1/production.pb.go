@@ -33,6 +33,8 @@ const (
 	UsageEnding_USAGE_ENDING_OUT_OF_MEMORY UsageEnding = 2
 	// The job got SIGKILL, and Slurm does not say why.
 	UsageEnding_USAGE_ENDING_KILLED UsageEnding = 3
+	// The job reached its --time.
+	UsageEnding_USAGE_ENDING_TIMED_OUT UsageEnding = 4
 )
 
 // Enum value maps for UsageEnding.
@@ -42,12 +44,14 @@ var (
 		1: "USAGE_ENDING_COMPLETED",
 		2: "USAGE_ENDING_OUT_OF_MEMORY",
 		3: "USAGE_ENDING_KILLED",
+		4: "USAGE_ENDING_TIMED_OUT",
 	}
 	UsageEnding_value = map[string]int32{
 		"USAGE_ENDING_UNSPECIFIED":   0,
 		"USAGE_ENDING_COMPLETED":     1,
 		"USAGE_ENDING_OUT_OF_MEMORY": 2,
 		"USAGE_ENDING_KILLED":        3,
+		"USAGE_ENDING_TIMED_OUT":     4,
 	}
 )
 
@@ -187,8 +191,15 @@ type ResourceUsage struct {
 	UnevenNodes bool `protobuf:"varint,10,opt,name=uneven_nodes,json=unevenNodes,proto3" json:"uneven_nodes,omitempty"`
 	// The job is a chain, or its program stops after a fixed time.
 	RunsUntilLimit bool `protobuf:"varint,11,opt,name=runs_until_limit,json=runsUntilLimit,proto3" json:"runs_until_limit,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The time limit that the job had, and the longest that it could ask for.
+	GrantedSeconds uint32 `protobuf:"varint,12,opt,name=granted_seconds,json=grantedSeconds,proto3" json:"granted_seconds,omitempty"`
+	MaxSeconds     uint32 `protobuf:"varint,13,opt,name=max_seconds,json=maxSeconds,proto3" json:"max_seconds,omitempty"`
+	// The largest requests that the job's script has had, including those of runs that are no longer kept.
+	// 2147483647 stands for a script without a limit.
+	LargestScriptMib     uint32 `protobuf:"varint,14,opt,name=largest_script_mib,json=largestScriptMib,proto3" json:"largest_script_mib,omitempty"`
+	LargestScriptSeconds uint32 `protobuf:"varint,15,opt,name=largest_script_seconds,json=largestScriptSeconds,proto3" json:"largest_script_seconds,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ResourceUsage) Reset() {
@@ -298,6 +309,34 @@ func (x *ResourceUsage) GetRunsUntilLimit() bool {
 	return false
 }
 
+func (x *ResourceUsage) GetGrantedSeconds() uint32 {
+	if x != nil {
+		return x.GrantedSeconds
+	}
+	return 0
+}
+
+func (x *ResourceUsage) GetMaxSeconds() uint32 {
+	if x != nil {
+		return x.MaxSeconds
+	}
+	return 0
+}
+
+func (x *ResourceUsage) GetLargestScriptMib() uint32 {
+	if x != nil {
+		return x.LargestScriptMib
+	}
+	return 0
+}
+
+func (x *ResourceUsage) GetLargestScriptSeconds() uint32 {
+	if x != nil {
+		return x.LargestScriptSeconds
+	}
+	return 0
+}
+
 // RequestAdvice is the memory and the time that a Slurm job should ask for. Karasu does not apply it. 0 is unknown.
 type RequestAdvice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -308,7 +347,7 @@ type RequestAdvice struct {
 	TimeSeconds uint32 `protobuf:"varint,3,opt,name=time_seconds,json=timeSeconds,proto3" json:"time_seconds,omitempty"`
 	// The advice with its evidence and its condition.
 	Text string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
-	// The job has run out of memory, or the advice would at least halve a request.
+	// The job has run out of memory or time or is growing close to that, or the advice clearly raises or at least halves a request.
 	Notable       bool `protobuf:"varint,5,opt,name=notable,proto3" json:"notable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -390,7 +429,7 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"\x06origin\x18\x03 \x01(\tR\x06origin\x12\x1c\n" +
 	"\tobjection\x18\x04 \x01(\tR\tobjection\x12\x1c\n" +
 	"\toverrides\x18\x05 \x01(\bR\toverrides\x12$\n" +
-	"\x0eafter_lost_run\x18\x06 \x01(\bR\fafterLostRun\"\x9c\x03\n" +
+	"\x0eafter_lost_run\x18\x06 \x01(\bR\fafterLostRun\"\xca\x04\n" +
 	"\rResourceUsage\x12.\n" +
 	"\x06ending\x18\x01 \x01(\x0e2\x16.karasu.v1.UsageEndingR\x06ending\x12\x19\n" +
 	"\bpeak_mib\x18\x02 \x01(\rR\apeakMib\x12\x1f\n" +
@@ -405,19 +444,25 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"\x0ememory_per_gpu\x18\t \x01(\bR\fmemoryPerGpu\x12!\n" +
 	"\funeven_nodes\x18\n" +
 	" \x01(\bR\vunevenNodes\x12(\n" +
-	"\x10runs_until_limit\x18\v \x01(\bR\x0erunsUntilLimit\"\x9a\x01\n" +
+	"\x10runs_until_limit\x18\v \x01(\bR\x0erunsUntilLimit\x12'\n" +
+	"\x0fgranted_seconds\x18\f \x01(\rR\x0egrantedSeconds\x12\x1f\n" +
+	"\vmax_seconds\x18\r \x01(\rR\n" +
+	"maxSeconds\x12,\n" +
+	"\x12largest_script_mib\x18\x0e \x01(\rR\x10largestScriptMib\x124\n" +
+	"\x16largest_script_seconds\x18\x0f \x01(\rR\x14largestScriptSeconds\"\x9a\x01\n" +
 	"\rRequestAdvice\x12\x19\n" +
 	"\bpeak_mib\x18\x01 \x01(\rR\apeakMib\x12\x1d\n" +
 	"\n" +
 	"memory_mib\x18\x02 \x01(\rR\tmemoryMib\x12!\n" +
 	"\ftime_seconds\x18\x03 \x01(\rR\vtimeSeconds\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x18\n" +
-	"\anotable\x18\x05 \x01(\bR\anotable*\x80\x01\n" +
+	"\anotable\x18\x05 \x01(\bR\anotable*\x9c\x01\n" +
 	"\vUsageEnding\x12\x1c\n" +
 	"\x18USAGE_ENDING_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16USAGE_ENDING_COMPLETED\x10\x01\x12\x1e\n" +
 	"\x1aUSAGE_ENDING_OUT_OF_MEMORY\x10\x02\x12\x17\n" +
-	"\x13USAGE_ENDING_KILLED\x10\x03B;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x13USAGE_ENDING_KILLED\x10\x03\x12\x1a\n" +
+	"\x16USAGE_ENDING_TIMED_OUT\x10\x04B;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_production_proto_rawDescOnce sync.Once
