@@ -145,6 +145,62 @@ func (Timing) EnumDescriptor() ([]byte, []int) {
 	return file_karasu_v1_api_proto_rawDescGZIP(), []int{1}
 }
 
+// CloseCallKind says what a CloseCall compares.
+type CloseCallKind int32
+
+const (
+	CloseCallKind_CLOSE_CALL_KIND_UNSPECIFIED CloseCallKind = 0
+	// The size's parallel efficiency may be on either side of the minimum.
+	CloseCallKind_CLOSE_CALL_KIND_EFFICIENCY CloseCallKind = 1
+	// Its typical runtime in seconds may be on either side of what the target and the budget allow.
+	CloseCallKind_CLOSE_CALL_KIND_LIMIT CloseCallKind = 2
+	// Its objective, divided by that of the result, may be on either side of 1.
+	CloseCallKind_CLOSE_CALL_KIND_OBJECTIVE CloseCallKind = 3
+)
+
+// Enum value maps for CloseCallKind.
+var (
+	CloseCallKind_name = map[int32]string{
+		0: "CLOSE_CALL_KIND_UNSPECIFIED",
+		1: "CLOSE_CALL_KIND_EFFICIENCY",
+		2: "CLOSE_CALL_KIND_LIMIT",
+		3: "CLOSE_CALL_KIND_OBJECTIVE",
+	}
+	CloseCallKind_value = map[string]int32{
+		"CLOSE_CALL_KIND_UNSPECIFIED": 0,
+		"CLOSE_CALL_KIND_EFFICIENCY":  1,
+		"CLOSE_CALL_KIND_LIMIT":       2,
+		"CLOSE_CALL_KIND_OBJECTIVE":   3,
+	}
+)
+
+func (x CloseCallKind) Enum() *CloseCallKind {
+	p := new(CloseCallKind)
+	*p = x
+	return p
+}
+
+func (x CloseCallKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CloseCallKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_api_proto_enumTypes[2].Descriptor()
+}
+
+func (CloseCallKind) Type() protoreflect.EnumType {
+	return &file_karasu_v1_api_proto_enumTypes[2]
+}
+
+func (x CloseCallKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CloseCallKind.Descriptor instead.
+func (CloseCallKind) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{2}
+}
+
 type Workload struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Infrastructure string                 `protobuf:"bytes,1,opt,name=infrastructure,proto3" json:"infrastructure,omitempty"`
@@ -2177,10 +2233,16 @@ type SearchState struct {
 	// Absent unless the search has had a reason to suspect the runs from before it.
 	Check *WorkCheck `protobuf:"bytes,80,opt,name=check,proto3" json:"check,omitempty"`
 	// Only GetSearch sets these. Either may be absent.
-	Production    *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
-	Request       *RequestAdvice  `protobuf:"bytes,111,opt,name=request,proto3" json:"request,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Production *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
+	Request    *RequestAdvice  `protobuf:"bytes,111,opt,name=request,proto3" json:"request,omitempty"`
+	// Absent unless the noise between runs could change the best size so far.
+	CloseCall *CloseCall `protobuf:"bytes,130,opt,name=close_call,json=closeCall,proto3" json:"close_call,omitempty"`
+	// In a search for the fastest size, those next to the best one that have no run, and may be faster.
+	UnmeasuredNeighbours []*Configuration `protobuf:"bytes,131,rep,name=unmeasured_neighbours,json=unmeasuredNeighbours,proto3" json:"unmeasured_neighbours,omitempty"`
+	// The latest command of karasu search run was edited, and the result is not based on its runs alone.
+	UnmeasuredCommand bool `protobuf:"varint,132,opt,name=unmeasured_command,json=unmeasuredCommand,proto3" json:"unmeasured_command,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SearchState) Reset() {
@@ -2381,6 +2443,107 @@ func (x *SearchState) GetRequest() *RequestAdvice {
 	return nil
 }
 
+func (x *SearchState) GetCloseCall() *CloseCall {
+	if x != nil {
+		return x.CloseCall
+	}
+	return nil
+}
+
+func (x *SearchState) GetUnmeasuredNeighbours() []*Configuration {
+	if x != nil {
+		return x.UnmeasuredNeighbours
+	}
+	return nil
+}
+
+func (x *SearchState) GetUnmeasuredCommand() bool {
+	if x != nil {
+		return x.UnmeasuredCommand
+	}
+	return false
+}
+
+// CloseCall is a comparison that decides a search's result, and is within the noise between runs.
+type CloseCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  CloseCallKind          `protobuf:"varint,1,opt,name=kind,proto3,enum=karasu.v1.CloseCallKind" json:"kind,omitempty"`
+	// The size in question, which may be the result.
+	Configuration *Configuration `protobuf:"bytes,2,opt,name=configuration,proto3" json:"configuration,omitempty"`
+	// The 90% interval of the quantity that the kind names.
+	Low  float64 `protobuf:"fixed64,3,opt,name=low,proto3" json:"low,omitempty"`
+	High float64 `protobuf:"fixed64,4,opt,name=high,proto3" json:"high,omitempty"`
+	// A value for karasu search run --repeats that would narrow the interval.
+	Repeats       uint32 `protobuf:"varint,5,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseCall) Reset() {
+	*x = CloseCall{}
+	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseCall) ProtoMessage() {}
+
+func (x *CloseCall) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseCall.ProtoReflect.Descriptor instead.
+func (*CloseCall) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *CloseCall) GetKind() CloseCallKind {
+	if x != nil {
+		return x.Kind
+	}
+	return CloseCallKind_CLOSE_CALL_KIND_UNSPECIFIED
+}
+
+func (x *CloseCall) GetConfiguration() *Configuration {
+	if x != nil {
+		return x.Configuration
+	}
+	return nil
+}
+
+func (x *CloseCall) GetLow() float64 {
+	if x != nil {
+		return x.Low
+	}
+	return 0
+}
+
+func (x *CloseCall) GetHigh() float64 {
+	if x != nil {
+		return x.High
+	}
+	return 0
+}
+
+func (x *CloseCall) GetRepeats() uint32 {
+	if x != nil {
+		return x.Repeats
+	}
+	return 0
+}
+
 // WarmStart is how other organisations' records changed the first trial of a search.
 type WarmStart struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2405,7 +2568,7 @@ type WarmStart struct {
 
 func (x *WarmStart) Reset() {
 	*x = WarmStart{}
-	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2580,7 @@ func (x *WarmStart) String() string {
 func (*WarmStart) ProtoMessage() {}
 
 func (x *WarmStart) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2593,7 @@ func (x *WarmStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmStart.ProtoReflect.Descriptor instead.
 func (*WarmStart) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{18}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WarmStart) GetFirst() *Configuration {
@@ -2511,7 +2674,7 @@ type TrialSpending struct {
 
 func (x *TrialSpending) Reset() {
 	*x = TrialSpending{}
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2686,7 @@ func (x *TrialSpending) String() string {
 func (*TrialSpending) ProtoMessage() {}
 
 func (x *TrialSpending) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2699,7 @@ func (x *TrialSpending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialSpending.ProtoReflect.Descriptor instead.
 func (*TrialSpending) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TrialSpending) GetTrials() uint32 {
@@ -2585,7 +2748,7 @@ type WorkCheck struct {
 
 func (x *WorkCheck) Reset() {
 	*x = WorkCheck{}
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2760,7 @@ func (x *WorkCheck) String() string {
 func (*WorkCheck) ProtoMessage() {}
 
 func (x *WorkCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2773,7 @@ func (x *WorkCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkCheck.ProtoReflect.Descriptor instead.
 func (*WorkCheck) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WorkCheck) GetOutcome() string {
@@ -2656,7 +2819,7 @@ type StartSearchRequest struct {
 
 func (x *StartSearchRequest) Reset() {
 	*x = StartSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2668,7 +2831,7 @@ func (x *StartSearchRequest) String() string {
 func (*StartSearchRequest) ProtoMessage() {}
 
 func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2681,7 +2844,7 @@ func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchRequest.ProtoReflect.Descriptor instead.
 func (*StartSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StartSearchRequest) GetSettings() *SearchSettings {
@@ -2721,7 +2884,7 @@ type StartSearchResponse struct {
 
 func (x *StartSearchResponse) Reset() {
 	*x = StartSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2896,7 @@ func (x *StartSearchResponse) String() string {
 func (*StartSearchResponse) ProtoMessage() {}
 
 func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2909,7 @@ func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchResponse.ProtoReflect.Descriptor instead.
 func (*StartSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StartSearchResponse) GetState() *SearchState {
@@ -2776,7 +2939,7 @@ type NextConfigurationRequest struct {
 
 func (x *NextConfigurationRequest) Reset() {
 	*x = NextConfigurationRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +2951,7 @@ func (x *NextConfigurationRequest) String() string {
 func (*NextConfigurationRequest) ProtoMessage() {}
 
 func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +2964,7 @@ func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*NextConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *NextConfigurationRequest) GetJob() string {
@@ -2848,7 +3011,7 @@ type NextConfigurationResponse struct {
 
 func (x *NextConfigurationResponse) Reset() {
 	*x = NextConfigurationResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +3023,7 @@ func (x *NextConfigurationResponse) String() string {
 func (*NextConfigurationResponse) ProtoMessage() {}
 
 func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +3036,7 @@ func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationResponse.ProtoReflect.Descriptor instead.
 func (*NextConfigurationResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *NextConfigurationResponse) GetSuggestion() *Suggestion {
@@ -2905,7 +3068,7 @@ type ReportRunRequest struct {
 
 func (x *ReportRunRequest) Reset() {
 	*x = ReportRunRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3080,7 @@ func (x *ReportRunRequest) String() string {
 func (*ReportRunRequest) ProtoMessage() {}
 
 func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3093,7 @@ func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunRequest.ProtoReflect.Descriptor instead.
 func (*ReportRunRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportRunRequest) GetJob() string {
@@ -3015,7 +3178,7 @@ type ReportRunResponse struct {
 
 func (x *ReportRunResponse) Reset() {
 	*x = ReportRunResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3190,7 @@ func (x *ReportRunResponse) String() string {
 func (*ReportRunResponse) ProtoMessage() {}
 
 func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3203,7 @@ func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunResponse.ProtoReflect.Descriptor instead.
 func (*ReportRunResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReportRunResponse) GetState() *SearchState {
@@ -3066,7 +3229,7 @@ type UndoReportRequest struct {
 
 func (x *UndoReportRequest) Reset() {
 	*x = UndoReportRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3241,7 @@ func (x *UndoReportRequest) String() string {
 func (*UndoReportRequest) ProtoMessage() {}
 
 func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3254,7 @@ func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportRequest.ProtoReflect.Descriptor instead.
 func (*UndoReportRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UndoReportRequest) GetJob() string {
@@ -3112,7 +3275,7 @@ type UndoReportResponse struct {
 
 func (x *UndoReportResponse) Reset() {
 	*x = UndoReportResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3124,7 +3287,7 @@ func (x *UndoReportResponse) String() string {
 func (*UndoReportResponse) ProtoMessage() {}
 
 func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3137,7 +3300,7 @@ func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportResponse.ProtoReflect.Descriptor instead.
 func (*UndoReportResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UndoReportResponse) GetState() *SearchState {
@@ -3169,7 +3332,7 @@ type GetSearchRequest struct {
 
 func (x *GetSearchRequest) Reset() {
 	*x = GetSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3181,7 +3344,7 @@ func (x *GetSearchRequest) String() string {
 func (*GetSearchRequest) ProtoMessage() {}
 
 func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3194,7 +3357,7 @@ func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchRequest.ProtoReflect.Descriptor instead.
 func (*GetSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetSearchRequest) GetJob() string {
@@ -3234,7 +3397,7 @@ type GetSearchResponse struct {
 
 func (x *GetSearchResponse) Reset() {
 	*x = GetSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3409,7 @@ func (x *GetSearchResponse) String() string {
 func (*GetSearchResponse) ProtoMessage() {}
 
 func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3422,7 @@ func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchResponse.ProtoReflect.Descriptor instead.
 func (*GetSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetSearchResponse) GetState() *SearchState {
@@ -3277,7 +3440,7 @@ type ListSearchesRequest struct {
 
 func (x *ListSearchesRequest) Reset() {
 	*x = ListSearchesRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3452,7 @@ func (x *ListSearchesRequest) String() string {
 func (*ListSearchesRequest) ProtoMessage() {}
 
 func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3465,7 @@ func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesRequest.ProtoReflect.Descriptor instead.
 func (*ListSearchesRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 type ListSearchesResponse struct {
@@ -3314,7 +3477,7 @@ type ListSearchesResponse struct {
 
 func (x *ListSearchesResponse) Reset() {
 	*x = ListSearchesResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3489,7 @@ func (x *ListSearchesResponse) String() string {
 func (*ListSearchesResponse) ProtoMessage() {}
 
 func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3502,7 @@ func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesResponse.ProtoReflect.Descriptor instead.
 func (*ListSearchesResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListSearchesResponse) GetSearches() []*SearchState {
@@ -3358,7 +3521,7 @@ type DeleteSearchRequest struct {
 
 func (x *DeleteSearchRequest) Reset() {
 	*x = DeleteSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3533,7 @@ func (x *DeleteSearchRequest) String() string {
 func (*DeleteSearchRequest) ProtoMessage() {}
 
 func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3546,7 @@ func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteSearchRequest) GetJob() string {
@@ -3401,7 +3564,7 @@ type DeleteSearchResponse struct {
 
 func (x *DeleteSearchResponse) Reset() {
 	*x = DeleteSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3413,7 +3576,7 @@ func (x *DeleteSearchResponse) String() string {
 func (*DeleteSearchResponse) ProtoMessage() {}
 
 func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3426,7 +3589,7 @@ func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 type RecommendRequest struct {
@@ -3443,7 +3606,7 @@ type RecommendRequest struct {
 
 func (x *RecommendRequest) Reset() {
 	*x = RecommendRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3455,7 +3618,7 @@ func (x *RecommendRequest) String() string {
 func (*RecommendRequest) ProtoMessage() {}
 
 func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3468,7 +3631,7 @@ func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendRequest.ProtoReflect.Descriptor instead.
 func (*RecommendRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RecommendRequest) GetSettings() *SearchSettings {
@@ -3568,14 +3731,16 @@ type RecommendResponse struct {
 	// The home has joined a network, but has not yet received all of its records.
 	FirstExchangeUnfinished bool `protobuf:"varint,92,opt,name=first_exchange_unfinished,json=firstExchangeUnfinished,proto3" json:"first_exchange_unfinished,omitempty"`
 	// Absent unless the job has a search. After a lost run, an overriding size is also the first prediction.
-	Production    *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Production *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
+	// The latest command of karasu search run was edited, and the answer is based on the runs of an earlier one.
+	UnmeasuredCommand bool `protobuf:"varint,130,opt,name=unmeasured_command,json=unmeasuredCommand,proto3" json:"unmeasured_command,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RecommendResponse) Reset() {
 	*x = RecommendResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3587,7 +3752,7 @@ func (x *RecommendResponse) String() string {
 func (*RecommendResponse) ProtoMessage() {}
 
 func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3600,7 +3765,7 @@ func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendResponse.ProtoReflect.Descriptor instead.
 func (*RecommendResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RecommendResponse) GetPredictions() []*Prediction {
@@ -3862,6 +4027,13 @@ func (x *RecommendResponse) GetProduction() *ProductionSize {
 	return nil
 }
 
+func (x *RecommendResponse) GetUnmeasuredCommand() bool {
+	if x != nil {
+		return x.UnmeasuredCommand
+	}
+	return false
+}
+
 // Sources describes the jobs in the pooled model of a program, the organisation's own included.
 type Sources struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3879,7 +4051,7 @@ type Sources struct {
 
 func (x *Sources) Reset() {
 	*x = Sources{}
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3891,7 +4063,7 @@ func (x *Sources) String() string {
 func (*Sources) ProtoMessage() {}
 
 func (x *Sources) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3904,7 +4076,7 @@ func (x *Sources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources.ProtoReflect.Descriptor instead.
 func (*Sources) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Sources) GetOrganisations() uint32 {
@@ -3950,7 +4122,7 @@ type ListPeersRequest struct {
 
 func (x *ListPeersRequest) Reset() {
 	*x = ListPeersRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3962,7 +4134,7 @@ func (x *ListPeersRequest) String() string {
 func (*ListPeersRequest) ProtoMessage() {}
 
 func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3975,7 +4147,7 @@ func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListPeersRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 type Peer struct {
@@ -4026,7 +4198,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4210,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4223,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Peer) GetPeerId() string {
@@ -4212,7 +4384,7 @@ type ListPeersResponse struct {
 
 func (x *ListPeersResponse) Reset() {
 	*x = ListPeersResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4224,7 +4396,7 @@ func (x *ListPeersResponse) String() string {
 func (*ListPeersResponse) ProtoMessage() {}
 
 func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4237,7 +4409,7 @@ func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListPeersResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListPeersResponse) GetPeers() []*Peer {
@@ -4264,7 +4436,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4276,7 +4448,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4289,7 +4461,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListTopicsRequest) GetAll() bool {
@@ -4323,7 +4495,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4335,7 +4507,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4348,7 +4520,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Topic) GetName() string {
@@ -4437,7 +4609,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4449,7 +4621,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4462,7 +4634,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -4501,7 +4673,7 @@ type PreviewShareRequest struct {
 
 func (x *PreviewShareRequest) Reset() {
 	*x = PreviewShareRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4513,7 +4685,7 @@ func (x *PreviewShareRequest) String() string {
 func (*PreviewShareRequest) ProtoMessage() {}
 
 func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4526,7 +4698,7 @@ func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareRequest.ProtoReflect.Descriptor instead.
 func (*PreviewShareRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PreviewShareRequest) GetPolicy() string {
@@ -4628,7 +4800,7 @@ type SharePolicy struct {
 
 func (x *SharePolicy) Reset() {
 	*x = SharePolicy{}
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4640,7 +4812,7 @@ func (x *SharePolicy) String() string {
 func (*SharePolicy) ProtoMessage() {}
 
 func (x *SharePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4653,7 +4825,7 @@ func (x *SharePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePolicy.ProtoReflect.Descriptor instead.
 func (*SharePolicy) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SharePolicy) GetMode() string {
@@ -4783,7 +4955,7 @@ type PreviewedRecord struct {
 
 func (x *PreviewedRecord) Reset() {
 	*x = PreviewedRecord{}
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4795,7 +4967,7 @@ func (x *PreviewedRecord) String() string {
 func (*PreviewedRecord) ProtoMessage() {}
 
 func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4808,7 +4980,7 @@ func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewedRecord.ProtoReflect.Descriptor instead.
 func (*PreviewedRecord) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PreviewedRecord) GetRecord() *Record {
@@ -4913,7 +5085,7 @@ type WithheldWorkload struct {
 
 func (x *WithheldWorkload) Reset() {
 	*x = WithheldWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4925,7 +5097,7 @@ func (x *WithheldWorkload) String() string {
 func (*WithheldWorkload) ProtoMessage() {}
 
 func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4938,7 +5110,7 @@ func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithheldWorkload.ProtoReflect.Descriptor instead.
 func (*WithheldWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WithheldWorkload) GetJob() string {
@@ -4993,7 +5165,7 @@ type PreviewShareResponse struct {
 
 func (x *PreviewShareResponse) Reset() {
 	*x = PreviewShareResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5005,7 +5177,7 @@ func (x *PreviewShareResponse) String() string {
 func (*PreviewShareResponse) ProtoMessage() {}
 
 func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5018,7 +5190,7 @@ func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareResponse.ProtoReflect.Descriptor instead.
 func (*PreviewShareResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PreviewShareResponse) GetRecords() []*PreviewedRecord {
@@ -5124,7 +5296,7 @@ type SharedMethod struct {
 
 func (x *SharedMethod) Reset() {
 	*x = SharedMethod{}
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5136,7 +5308,7 @@ func (x *SharedMethod) String() string {
 func (*SharedMethod) ProtoMessage() {}
 
 func (x *SharedMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5149,7 +5321,7 @@ func (x *SharedMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedMethod.ProtoReflect.Descriptor instead.
 func (*SharedMethod) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SharedMethod) GetName() string {
@@ -5205,7 +5377,7 @@ type NoiseBudget struct {
 
 func (x *NoiseBudget) Reset() {
 	*x = NoiseBudget{}
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5389,7 @@ func (x *NoiseBudget) String() string {
 func (*NoiseBudget) ProtoMessage() {}
 
 func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5402,7 @@ func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
 func (*NoiseBudget) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NoiseBudget) GetLimit() float64 {
@@ -5274,7 +5446,7 @@ type ExactWorkload struct {
 
 func (x *ExactWorkload) Reset() {
 	*x = ExactWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5286,7 +5458,7 @@ func (x *ExactWorkload) String() string {
 func (*ExactWorkload) ProtoMessage() {}
 
 func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5299,7 +5471,7 @@ func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExactWorkload.ProtoReflect.Descriptor instead.
 func (*ExactWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ExactWorkload) GetJob() string {
@@ -5339,7 +5511,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5351,7 +5523,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5364,7 +5536,7 @@ func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Contributor.ProtoReflect.Descriptor instead.
 func (*Sources_Contributor) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37, 0}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *Sources_Contributor) GetOrganisation() string {
@@ -5416,7 +5588,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5428,7 +5600,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5441,7 +5613,7 @@ func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Omission.ProtoReflect.Descriptor instead.
 func (*Sources_Omission) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37, 1}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38, 1}
 }
 
 func (x *Sources_Omission) GetReason() string {
@@ -5696,7 +5868,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB\v\n" +
 	"\t_carbon_gB\x14\n" +
 	"\x12_typical_objectiveB\r\n" +
-	"\v_core_hours\"\xa5\b\n" +
+	"\v_core_hours\"\xdb\t\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -5729,7 +5901,17 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
 	"production\x122\n" +
-	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\"\xe9\x02\n" +
+	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\x124\n" +
+	"\n" +
+	"close_call\x18\x82\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
+	"\x15unmeasured_neighbours\x18\x83\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12.\n" +
+	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\"\xb9\x01\n" +
+	"\tCloseCall\x12,\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x18.karasu.v1.CloseCallKindR\x04kind\x12>\n" +
+	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x10\n" +
+	"\x03low\x18\x03 \x01(\x01R\x03low\x12\x12\n" +
+	"\x04high\x18\x04 \x01(\x01R\x04high\x12\x18\n" +
+	"\arepeats\x18\x05 \x01(\rR\arepeats\"\xe9\x02\n" +
 	"\tWarmStart\x12.\n" +
 	"\x05first\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x05first\x12.\n" +
 	"\x05alone\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\x05alone\x12$\n" +
@@ -5806,7 +5988,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
 	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
-	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\x8f\f\n" +
+	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\xbf\f\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -5855,7 +6037,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x19first_exchange_unfinished\x18\\ \x01(\bR\x17firstExchangeUnfinished\x129\n" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
-	"productionB\a\n" +
+	"production\x12.\n" +
+	"\x12unmeasured_command\x18\x82\x01 \x01(\bR\x11unmeasuredCommandB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +
@@ -6027,7 +6210,12 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10TIMING_AMBIGUOUS\x10\x03\x12\x14\n" +
 	"\x10TIMING_CLOCK_GAP\x10\x04\x12\x13\n" +
 	"\x0fTIMING_UNSTATED\x10\x05\x12\x17\n" +
-	"\x13TIMING_EXTRAPOLATED\x10\x062\xf0\x1b\n" +
+	"\x13TIMING_EXTRAPOLATED\x10\x06*\x8a\x01\n" +
+	"\rCloseCallKind\x12\x1f\n" +
+	"\x1bCLOSE_CALL_KIND_UNSPECIFIED\x10\x00\x12\x1e\n" +
+	"\x1aCLOSE_CALL_KIND_EFFICIENCY\x10\x01\x12\x19\n" +
+	"\x15CLOSE_CALL_KIND_LIMIT\x10\x02\x12\x1d\n" +
+	"\x19CLOSE_CALL_KIND_OBJECTIVE\x10\x032\xf0\x1b\n" +
 	"\rKarasuService\x12?\n" +
 	"\x06Status\x12\x18.karasu.v1.StatusRequest\x1a\x19.karasu.v1.StatusResponse\"\x00\x12K\n" +
 	"\n" +
@@ -6091,338 +6279,344 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_api_proto_rawDescData
 }
 
-var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(Timing)(0),                          // 1: karasu.v1.Timing
-	(*Workload)(nil),                     // 2: karasu.v1.Workload
-	(*Configuration)(nil),                // 3: karasu.v1.Configuration
-	(*Run)(nil),                          // 4: karasu.v1.Run
-	(*RunBilling)(nil),                   // 5: karasu.v1.RunBilling
-	(*StatusRequest)(nil),                // 6: karasu.v1.StatusRequest
-	(*StatusResponse)(nil),               // 7: karasu.v1.StatusResponse
-	(*ImportRunsRequest)(nil),            // 8: karasu.v1.ImportRunsRequest
-	(*ImportRunsResponse)(nil),           // 9: karasu.v1.ImportRunsResponse
-	(*ListRunsRequest)(nil),              // 10: karasu.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),             // 11: karasu.v1.ListRunsResponse
-	(*DeleteRunsRequest)(nil),            // 12: karasu.v1.DeleteRunsRequest
-	(*DeleteRunsResponse)(nil),           // 13: karasu.v1.DeleteRunsResponse
-	(*SearchSettings)(nil),               // 14: karasu.v1.SearchSettings
-	(*Prediction)(nil),                   // 15: karasu.v1.Prediction
-	(*Weight)(nil),                       // 16: karasu.v1.Weight
-	(*Suggestion)(nil),                   // 17: karasu.v1.Suggestion
-	(*SearchStep)(nil),                   // 18: karasu.v1.SearchStep
-	(*SearchState)(nil),                  // 19: karasu.v1.SearchState
-	(*WarmStart)(nil),                    // 20: karasu.v1.WarmStart
-	(*TrialSpending)(nil),                // 21: karasu.v1.TrialSpending
-	(*WorkCheck)(nil),                    // 22: karasu.v1.WorkCheck
-	(*StartSearchRequest)(nil),           // 23: karasu.v1.StartSearchRequest
-	(*StartSearchResponse)(nil),          // 24: karasu.v1.StartSearchResponse
-	(*NextConfigurationRequest)(nil),     // 25: karasu.v1.NextConfigurationRequest
-	(*NextConfigurationResponse)(nil),    // 26: karasu.v1.NextConfigurationResponse
-	(*ReportRunRequest)(nil),             // 27: karasu.v1.ReportRunRequest
-	(*ReportRunResponse)(nil),            // 28: karasu.v1.ReportRunResponse
-	(*UndoReportRequest)(nil),            // 29: karasu.v1.UndoReportRequest
-	(*UndoReportResponse)(nil),           // 30: karasu.v1.UndoReportResponse
-	(*GetSearchRequest)(nil),             // 31: karasu.v1.GetSearchRequest
-	(*GetSearchResponse)(nil),            // 32: karasu.v1.GetSearchResponse
-	(*ListSearchesRequest)(nil),          // 33: karasu.v1.ListSearchesRequest
-	(*ListSearchesResponse)(nil),         // 34: karasu.v1.ListSearchesResponse
-	(*DeleteSearchRequest)(nil),          // 35: karasu.v1.DeleteSearchRequest
-	(*DeleteSearchResponse)(nil),         // 36: karasu.v1.DeleteSearchResponse
-	(*RecommendRequest)(nil),             // 37: karasu.v1.RecommendRequest
-	(*RecommendResponse)(nil),            // 38: karasu.v1.RecommendResponse
-	(*Sources)(nil),                      // 39: karasu.v1.Sources
-	(*ListPeersRequest)(nil),             // 40: karasu.v1.ListPeersRequest
-	(*Peer)(nil),                         // 41: karasu.v1.Peer
-	(*ListPeersResponse)(nil),            // 42: karasu.v1.ListPeersResponse
-	(*ListTopicsRequest)(nil),            // 43: karasu.v1.ListTopicsRequest
-	(*Topic)(nil),                        // 44: karasu.v1.Topic
-	(*ListTopicsResponse)(nil),           // 45: karasu.v1.ListTopicsResponse
-	(*PreviewShareRequest)(nil),          // 46: karasu.v1.PreviewShareRequest
-	(*SharePolicy)(nil),                  // 47: karasu.v1.SharePolicy
-	(*PreviewedRecord)(nil),              // 48: karasu.v1.PreviewedRecord
-	(*WithheldWorkload)(nil),             // 49: karasu.v1.WithheldWorkload
-	(*PreviewShareResponse)(nil),         // 50: karasu.v1.PreviewShareResponse
-	(*SharedMethod)(nil),                 // 51: karasu.v1.SharedMethod
-	(*NoiseBudget)(nil),                  // 52: karasu.v1.NoiseBudget
-	(*ExactWorkload)(nil),                // 53: karasu.v1.ExactWorkload
-	(*Sources_Contributor)(nil),          // 54: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 55: karasu.v1.Sources.Omission
-	nil,                                  // 56: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 57: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 58: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 59: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 60: karasu.v1.Pricing
-	(Verdict)(0),                         // 61: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 62: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 63: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 64: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 65: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 66: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 67: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 68: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 69: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 70: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 71: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 72: karasu.v1.Refusal
-	(*Record)(nil),                       // 73: karasu.v1.Record
-	(*RunSummary)(nil),                   // 74: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 75: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 76: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 77: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 78: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 79: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 80: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 81: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 82: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 83: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 84: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 85: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 86: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 87: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 88: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 89: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 90: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 91: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 92: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 93: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 94: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 95: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 96: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 97: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 98: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 99: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 100: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 101: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 102: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 103: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 104: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 105: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 106: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 107: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 108: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 109: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 110: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 111: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 112: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 113: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 114: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 115: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 116: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 117: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 118: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 119: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 120: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 121: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 122: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 123: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 124: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 125: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 126: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 127: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 128: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 129: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 130: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 131: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 132: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 133: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 134: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 135: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 136: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 137: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 138: karasu.v1.BackupResponse
+	(CloseCallKind)(0),                   // 2: karasu.v1.CloseCallKind
+	(*Workload)(nil),                     // 3: karasu.v1.Workload
+	(*Configuration)(nil),                // 4: karasu.v1.Configuration
+	(*Run)(nil),                          // 5: karasu.v1.Run
+	(*RunBilling)(nil),                   // 6: karasu.v1.RunBilling
+	(*StatusRequest)(nil),                // 7: karasu.v1.StatusRequest
+	(*StatusResponse)(nil),               // 8: karasu.v1.StatusResponse
+	(*ImportRunsRequest)(nil),            // 9: karasu.v1.ImportRunsRequest
+	(*ImportRunsResponse)(nil),           // 10: karasu.v1.ImportRunsResponse
+	(*ListRunsRequest)(nil),              // 11: karasu.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),             // 12: karasu.v1.ListRunsResponse
+	(*DeleteRunsRequest)(nil),            // 13: karasu.v1.DeleteRunsRequest
+	(*DeleteRunsResponse)(nil),           // 14: karasu.v1.DeleteRunsResponse
+	(*SearchSettings)(nil),               // 15: karasu.v1.SearchSettings
+	(*Prediction)(nil),                   // 16: karasu.v1.Prediction
+	(*Weight)(nil),                       // 17: karasu.v1.Weight
+	(*Suggestion)(nil),                   // 18: karasu.v1.Suggestion
+	(*SearchStep)(nil),                   // 19: karasu.v1.SearchStep
+	(*SearchState)(nil),                  // 20: karasu.v1.SearchState
+	(*CloseCall)(nil),                    // 21: karasu.v1.CloseCall
+	(*WarmStart)(nil),                    // 22: karasu.v1.WarmStart
+	(*TrialSpending)(nil),                // 23: karasu.v1.TrialSpending
+	(*WorkCheck)(nil),                    // 24: karasu.v1.WorkCheck
+	(*StartSearchRequest)(nil),           // 25: karasu.v1.StartSearchRequest
+	(*StartSearchResponse)(nil),          // 26: karasu.v1.StartSearchResponse
+	(*NextConfigurationRequest)(nil),     // 27: karasu.v1.NextConfigurationRequest
+	(*NextConfigurationResponse)(nil),    // 28: karasu.v1.NextConfigurationResponse
+	(*ReportRunRequest)(nil),             // 29: karasu.v1.ReportRunRequest
+	(*ReportRunResponse)(nil),            // 30: karasu.v1.ReportRunResponse
+	(*UndoReportRequest)(nil),            // 31: karasu.v1.UndoReportRequest
+	(*UndoReportResponse)(nil),           // 32: karasu.v1.UndoReportResponse
+	(*GetSearchRequest)(nil),             // 33: karasu.v1.GetSearchRequest
+	(*GetSearchResponse)(nil),            // 34: karasu.v1.GetSearchResponse
+	(*ListSearchesRequest)(nil),          // 35: karasu.v1.ListSearchesRequest
+	(*ListSearchesResponse)(nil),         // 36: karasu.v1.ListSearchesResponse
+	(*DeleteSearchRequest)(nil),          // 37: karasu.v1.DeleteSearchRequest
+	(*DeleteSearchResponse)(nil),         // 38: karasu.v1.DeleteSearchResponse
+	(*RecommendRequest)(nil),             // 39: karasu.v1.RecommendRequest
+	(*RecommendResponse)(nil),            // 40: karasu.v1.RecommendResponse
+	(*Sources)(nil),                      // 41: karasu.v1.Sources
+	(*ListPeersRequest)(nil),             // 42: karasu.v1.ListPeersRequest
+	(*Peer)(nil),                         // 43: karasu.v1.Peer
+	(*ListPeersResponse)(nil),            // 44: karasu.v1.ListPeersResponse
+	(*ListTopicsRequest)(nil),            // 45: karasu.v1.ListTopicsRequest
+	(*Topic)(nil),                        // 46: karasu.v1.Topic
+	(*ListTopicsResponse)(nil),           // 47: karasu.v1.ListTopicsResponse
+	(*PreviewShareRequest)(nil),          // 48: karasu.v1.PreviewShareRequest
+	(*SharePolicy)(nil),                  // 49: karasu.v1.SharePolicy
+	(*PreviewedRecord)(nil),              // 50: karasu.v1.PreviewedRecord
+	(*WithheldWorkload)(nil),             // 51: karasu.v1.WithheldWorkload
+	(*PreviewShareResponse)(nil),         // 52: karasu.v1.PreviewShareResponse
+	(*SharedMethod)(nil),                 // 53: karasu.v1.SharedMethod
+	(*NoiseBudget)(nil),                  // 54: karasu.v1.NoiseBudget
+	(*ExactWorkload)(nil),                // 55: karasu.v1.ExactWorkload
+	(*Sources_Contributor)(nil),          // 56: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 57: karasu.v1.Sources.Omission
+	nil,                                  // 58: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 59: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 60: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 61: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 62: karasu.v1.Pricing
+	(Verdict)(0),                         // 63: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 64: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 65: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 66: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 67: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 68: karasu.v1.RequestAdvice
+	(*JobAnalysis)(nil),                  // 69: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 70: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 71: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 72: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 73: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 74: karasu.v1.Refusal
+	(*Record)(nil),                       // 75: karasu.v1.Record
+	(*RunSummary)(nil),                   // 76: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 77: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 78: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 79: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 80: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 81: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 82: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 83: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 84: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 85: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 86: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 87: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 88: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 89: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 90: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 91: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 92: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 93: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 94: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 95: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 96: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 97: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 98: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 99: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 100: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 101: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 102: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 103: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 104: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 105: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 106: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 107: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 108: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 109: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 110: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 111: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 112: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 113: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 114: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 115: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 116: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 117: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 118: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 119: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 120: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 121: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 122: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 123: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 124: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 125: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 126: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 127: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 128: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 129: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 130: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 131: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 132: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 133: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 134: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 135: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 136: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 137: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 138: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 139: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 140: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	57,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
-	2,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
-	3,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
+	59,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	3,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
+	4,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	58,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
-	5,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
+	60,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	6,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
 	1,   // 6: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	59,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	4,   // 8: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	4,   // 9: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	2,   // 10: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	3,   // 11: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	60,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	3,   // 13: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	61,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	15,  // 15: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	16,  // 16: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	15,  // 17: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	15,  // 18: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	4,   // 19: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	14,  // 20: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	18,  // 21: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	15,  // 22: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	16,  // 23: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	17,  // 24: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	18,  // 25: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	3,   // 26: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	62,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	15,  // 28: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	63,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	20,  // 30: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	21,  // 31: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	15,  // 32: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	64,  // 33: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	22,  // 34: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	65,  // 35: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	66,  // 36: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	3,   // 37: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	3,   // 38: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	14,  // 39: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	4,   // 40: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	19,  // 41: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	3,   // 42: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	17,  // 43: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	3,   // 44: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 45: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 46: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	19,  // 47: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	15,  // 48: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	19,  // 49: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 50: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	19,  // 51: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	19,  // 52: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	14,  // 53: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	3,   // 54: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	15,  // 55: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	16,  // 56: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	15,  // 57: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	15,  // 58: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	17,  // 59: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	67,  // 60: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	62,  // 61: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	3,   // 62: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	15,  // 63: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	68,  // 64: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	69,  // 65: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	15,  // 66: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	70,  // 67: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	39,  // 68: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	15,  // 69: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	63,  // 70: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	71,  // 71: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	64,  // 72: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	65,  // 73: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	54,  // 74: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	55,  // 75: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	72,  // 76: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	41,  // 77: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	44,  // 78: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	73,  // 79: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	74,  // 80: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	75,  // 81: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	76,  // 82: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	77,  // 83: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	78,  // 84: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	79,  // 85: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	80,  // 86: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	81,  // 87: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	82,  // 88: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	48,  // 89: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	49,  // 90: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	47,  // 91: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	48,  // 92: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	56,  // 93: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	52,  // 94: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	51,  // 95: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	53,  // 96: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	6,   // 97: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	8,   // 98: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	10,  // 99: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	12,  // 100: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	83,  // 101: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	84,  // 102: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	85,  // 103: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	86,  // 104: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	87,  // 105: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	23,  // 106: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	25,  // 107: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	27,  // 108: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	29,  // 109: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	31,  // 110: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	33,  // 111: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	35,  // 112: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	37,  // 113: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	88,  // 114: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	89,  // 115: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	90,  // 116: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	91,  // 117: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	92,  // 118: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	93,  // 119: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	94,  // 120: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	95,  // 121: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	96,  // 122: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	97,  // 123: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	98,  // 124: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	99,  // 125: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	40,  // 126: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	100, // 127: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	101, // 128: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	43,  // 129: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	102, // 130: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	103, // 131: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	104, // 132: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	105, // 133: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	106, // 134: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	46,  // 135: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	107, // 136: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	108, // 137: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	109, // 138: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	110, // 139: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	7,   // 140: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	9,   // 141: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	11,  // 142: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	13,  // 143: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	111, // 144: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	112, // 145: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	113, // 146: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	114, // 147: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	115, // 148: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	24,  // 149: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	26,  // 150: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	28,  // 151: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	30,  // 152: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	32,  // 153: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	34,  // 154: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	36,  // 155: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	38,  // 156: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	116, // 157: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	117, // 158: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	118, // 159: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	119, // 160: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	120, // 161: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	121, // 162: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	122, // 163: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	123, // 164: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	124, // 165: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	125, // 166: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	126, // 167: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	127, // 168: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	42,  // 169: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	128, // 170: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	129, // 171: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	45,  // 172: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	130, // 173: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	131, // 174: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	132, // 175: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	133, // 176: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	134, // 177: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	50,  // 178: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	135, // 179: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	136, // 180: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	137, // 181: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	138, // 182: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	140, // [140:183] is the sub-list for method output_type
-	97,  // [97:140] is the sub-list for method input_type
-	97,  // [97:97] is the sub-list for extension type_name
-	97,  // [97:97] is the sub-list for extension extendee
-	0,   // [0:97] is the sub-list for field type_name
+	61,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	5,   // 8: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	5,   // 9: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	3,   // 10: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	4,   // 11: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	62,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	4,   // 13: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	63,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	16,  // 15: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	17,  // 16: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	16,  // 17: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	16,  // 18: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	5,   // 19: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	15,  // 20: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	19,  // 21: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	16,  // 22: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	17,  // 23: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	18,  // 24: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	19,  // 25: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	4,   // 26: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	64,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	16,  // 28: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	65,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	22,  // 30: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	23,  // 31: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	16,  // 32: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	66,  // 33: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	24,  // 34: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	67,  // 35: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	68,  // 36: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	21,  // 37: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	4,   // 38: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	2,   // 39: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	4,   // 40: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	4,   // 41: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	4,   // 42: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	15,  // 43: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	5,   // 44: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	20,  // 45: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 46: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	18,  // 47: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	4,   // 48: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 49: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 50: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	20,  // 51: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 52: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	20,  // 53: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 54: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	20,  // 55: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 56: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	15,  // 57: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	4,   // 58: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	16,  // 59: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	17,  // 60: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	16,  // 61: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	16,  // 62: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	18,  // 63: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	69,  // 64: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	64,  // 65: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	4,   // 66: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	16,  // 67: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	70,  // 68: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	71,  // 69: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	16,  // 70: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	72,  // 71: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	41,  // 72: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	16,  // 73: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	65,  // 74: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	73,  // 75: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	66,  // 76: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	67,  // 77: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	56,  // 78: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	57,  // 79: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	74,  // 80: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	43,  // 81: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	46,  // 82: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	75,  // 83: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	76,  // 84: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	77,  // 85: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	78,  // 86: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	79,  // 87: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	80,  // 88: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	81,  // 89: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	82,  // 90: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	83,  // 91: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	84,  // 92: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	50,  // 93: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	51,  // 94: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	49,  // 95: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	50,  // 96: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	58,  // 97: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	54,  // 98: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	53,  // 99: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	55,  // 100: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	7,   // 101: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	9,   // 102: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	11,  // 103: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	13,  // 104: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	85,  // 105: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	86,  // 106: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	87,  // 107: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	88,  // 108: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	89,  // 109: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	25,  // 110: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	27,  // 111: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	29,  // 112: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	31,  // 113: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	33,  // 114: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	35,  // 115: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	37,  // 116: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	39,  // 117: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	90,  // 118: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	91,  // 119: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	92,  // 120: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	93,  // 121: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	94,  // 122: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	95,  // 123: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	96,  // 124: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	97,  // 125: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	98,  // 126: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	99,  // 127: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	100, // 128: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	101, // 129: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	42,  // 130: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	102, // 131: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	103, // 132: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	45,  // 133: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	104, // 134: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	105, // 135: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	106, // 136: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	107, // 137: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	108, // 138: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	48,  // 139: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	109, // 140: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	110, // 141: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	111, // 142: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	112, // 143: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	8,   // 144: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	10,  // 145: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	12,  // 146: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	14,  // 147: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	113, // 148: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	114, // 149: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	115, // 150: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	116, // 151: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	117, // 152: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	26,  // 153: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	28,  // 154: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	30,  // 155: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	32,  // 156: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	34,  // 157: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	36,  // 158: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	38,  // 159: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	40,  // 160: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	118, // 161: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	119, // 162: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	120, // 163: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	121, // 164: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	122, // 165: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	123, // 166: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	124, // 167: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	125, // 168: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	126, // 169: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	127, // 170: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	128, // 171: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	129, // 172: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	44,  // 173: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	130, // 174: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	131, // 175: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	47,  // 176: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	132, // 177: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	133, // 178: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	134, // 179: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	135, // 180: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	136, // 181: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	52,  // 182: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	137, // 183: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	138, // 184: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	139, // 185: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	140, // 186: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	144, // [144:187] is the sub-list for method output_type
+	101, // [101:144] is the sub-list for method input_type
+	101, // [101:101] is the sub-list for extension type_name
+	101, // [101:101] is the sub-list for extension extendee
+	0,   // [0:101] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -6451,16 +6645,16 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_api_proto_msgTypes[2].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[13].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[16].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[20].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[36].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[39].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[21].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[37].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   55,
+			NumEnums:      3,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -402,7 +402,7 @@ type StoredRemeasurement struct {
 	OnlyDates bool `protobuf:"varint,6,opt,name=only_dates,json=onlyDates,proto3" json:"only_dates,omitempty"`
 	// It has already begun again for other arguments.
 	BegunAgain bool `protobuf:"varint,7,opt,name=begun_again,json=begunAgain,proto3" json:"begun_again,omitempty"`
-	// A trial has contradicted the older runs.
+	// Only release 0.12.0 uses it.
 	Refuted       bool `protobuf:"varint,8,opt,name=refuted,proto3" json:"refuted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

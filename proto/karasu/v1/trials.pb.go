@@ -322,7 +322,7 @@ type TrialTerms struct {
 	Outline        *CommandOutline `protobuf:"bytes,81,opt,name=outline,proto3,oneof" json:"outline,omitempty"`
 	// The user has stated no cost limit, so each version of the job may spend max_cost_usd.
 	MaxCostPerVersion bool `protobuf:"varint,82,opt,name=max_cost_per_version,json=maxCostPerVersion,proto3" json:"max_cost_per_version,omitempty"`
-	// The user has stated no limit on trials, so an edited script or any new version gets max_runs again.
+	// The user has stated no limit on trials, so an edited command or any new version gets max_runs again.
 	MaxRunsIsDefault bool `protobuf:"varint,83,opt,name=max_runs_is_default,json=maxRunsIsDefault,proto3" json:"max_runs_is_default,omitempty"`
 	// The size that production can get for the search's present result, given the script's time limit and its bill; 0 is unknown.
 	ProductionScaleOut uint32 `protobuf:"varint,111,opt,name=production_scale_out,json=productionScaleOut,proto3" json:"production_scale_out,omitempty"`
@@ -330,8 +330,12 @@ type TrialTerms struct {
 	Usages []*ResourceUsage `protobuf:"bytes,112,rep,name=usages,proto3" json:"usages,omitempty"`
 	// The script has neither a size nor a placeholder, so Slurm would give it the size 1.
 	ScriptHasNoSize bool `protobuf:"varint,113,opt,name=script_has_no_size,json=scriptHasNoSize,proto3" json:"script_has_no_size,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The number of runs that each size which decides the result must have. 0 and 1 ask for no repeat.
+	Repeats uint32 `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	// It takes the place of max_cost_usd in a search without prices. 0 is no limit.
+	MaxCoreHours  float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TrialTerms) Reset() {
@@ -497,13 +501,29 @@ func (x *TrialTerms) GetScriptHasNoSize() bool {
 	return false
 }
 
+func (x *TrialTerms) GetRepeats() uint32 {
+	if x != nil {
+		return x.Repeats
+	}
+	return 0
+}
+
+func (x *TrialTerms) GetMaxCoreHours() float64 {
+	if x != nil {
+		return x.MaxCoreHours
+	}
+	return 0
+}
+
 // CommandOutline tells the kinds of a changed command apart. Its hashes leave out dates and times, and have at most 128 bytes.
 type CommandOutline struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Of the command's words and of the scripts that they name.
 	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	// Of those scripts without generated IDs. It is empty if there are none.
-	Scripts       string `protobuf:"bytes,2,opt,name=scripts,proto3" json:"scripts,omitempty"`
+	Scripts string `protobuf:"bytes,2,opt,name=scripts,proto3" json:"scripts,omitempty"`
+	// Of the words and the scripts without generated IDs. Release 0.12.0 did not send it.
+	Work          string `protobuf:"bytes,3,opt,name=work,proto3" json:"work,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -548,6 +568,13 @@ func (x *CommandOutline) GetText() string {
 func (x *CommandOutline) GetScripts() string {
 	if x != nil {
 		return x.Scripts
+	}
+	return ""
+}
+
+func (x *CommandOutline) GetWork() string {
+	if x != nil {
+		return x.Work
 	}
 	return ""
 }
@@ -1117,8 +1144,11 @@ type ReviewTrialsResponse struct {
 	TimedOut *LoggedTrial `protobuf:"bytes,7,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
 	// After a timeout in a study, sizes below this one wait for a run that shows that they can finish. 0 is none.
 	PostponedBelow uint32 `protobuf:"varint,8,opt,name=postponed_below,json=postponedBelow,proto3" json:"postponed_below,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Those of the terms, if the daemon applies them. Release 0.12.0 and earlier do not.
+	Repeats       uint32  `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	MaxCoreHours  float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReviewTrialsResponse) Reset() {
@@ -1203,6 +1233,20 @@ func (x *ReviewTrialsResponse) GetTimedOut() *LoggedTrial {
 func (x *ReviewTrialsResponse) GetPostponedBelow() uint32 {
 	if x != nil {
 		return x.PostponedBelow
+	}
+	return 0
+}
+
+func (x *ReviewTrialsResponse) GetRepeats() uint32 {
+	if x != nil {
+		return x.Repeats
+	}
+	return 0
+}
+
+func (x *ReviewTrialsResponse) GetMaxCoreHours() float64 {
+	if x != nil {
+		return x.MaxCoreHours
 	}
 	return 0
 }
@@ -1596,7 +1640,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x06sizing\x18\x01 \x01(\fR\x06sizing\x12\x1d\n" +
 	"\n" +
 	"short_plan\x18\x02 \x01(\fR\tshortPlan\x12)\n" +
-	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\xe6\x06\n" +
+	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\xa6\a\n" +
 	"\n" +
 	"TrialTerms\x12\x19\n" +
 	"\bmax_runs\x18\x01 \x01(\rR\amaxRuns\x12\x19\n" +
@@ -1619,12 +1663,15 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x13max_runs_is_default\x18S \x01(\bR\x10maxRunsIsDefault\x120\n" +
 	"\x14production_scale_out\x18o \x01(\rR\x12productionScaleOut\x120\n" +
 	"\x06usages\x18p \x03(\v2\x18.karasu.v1.ResourceUsageR\x06usages\x12+\n" +
-	"\x12script_has_no_size\x18q \x01(\bR\x0fscriptHasNoSizeB\n" +
+	"\x12script_has_no_size\x18q \x01(\bR\x0fscriptHasNoSize\x12\x18\n" +
+	"\arepeats\x18x \x01(\rR\arepeats\x12$\n" +
+	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHoursB\n" +
 	"\n" +
-	"\b_outline\">\n" +
+	"\b_outline\"R\n" +
 	"\x0eCommandOutline\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x18\n" +
-	"\ascripts\x18\x02 \x01(\tR\ascripts\"\x97\x02\n" +
+	"\ascripts\x18\x02 \x01(\tR\ascripts\x12\x12\n" +
+	"\x04work\x18\x03 \x01(\tR\x04work\"\x97\x02\n" +
 	"\rScriptRequest\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +
@@ -1670,7 +1717,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x13ReviewTrialsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12+\n" +
 	"\x05terms\x18\x02 \x01(\v2\x15.karasu.v1.TrialTermsR\x05terms\x12\x18\n" +
-	"\arunning\x18\x03 \x03(\tR\arunning\"\xfb\x03\n" +
+	"\arunning\x18\x03 \x03(\tR\arunning\"\xbb\x04\n" +
 	"\x14ReviewTrialsResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x120\n" +
 	"\x06listed\x18\x02 \x03(\v2\x18.karasu.v1.ConfigurationR\x06listed\x12)\n" +
@@ -1679,7 +1726,9 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\breleased\x18\x05 \x03(\v2\x16.karasu.v1.LoggedTrialR\breleased\x12\x1c\n" +
 	"\tconcluded\x18\x06 \x01(\bR\tconcluded\x123\n" +
 	"\ttimed_out\x18\a \x01(\v2\x16.karasu.v1.LoggedTrialR\btimedOut\x12'\n" +
-	"\x0fpostponed_below\x18\b \x01(\rR\x0epostponedBelow\x1aC\n" +
+	"\x0fpostponed_below\x18\b \x01(\rR\x0epostponedBelow\x12\x18\n" +
+	"\arepeats\x18x \x01(\rR\arepeats\x12$\n" +
+	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHours\x1aC\n" +
 	"\x15StopAfterSecondsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xb9\x01\n" +
