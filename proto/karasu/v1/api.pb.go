@@ -777,9 +777,13 @@ type StatusResponse struct {
 	// What remains to be done of leaving a network; empty if nothing does.
 	UnfinishedDeparture string `protobuf:"bytes,29,opt,name=unfinished_departure,json=unfinishedDeparture,proto3" json:"unfinished_departure,omitempty"`
 	// The home has left a network, and exchanges with nobody.
-	Withdrawn     bool `protobuf:"varint,30,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Withdrawn bool `protobuf:"varint,30,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	// The jobs and topics that the daemon has retracted because a peer returned a retraction of its own
+	// which it did not know. They are listed until the user repeats or undoes the retraction.
+	RetractedAgainJobs   []string `protobuf:"bytes,31,rep,name=retracted_again_jobs,json=retractedAgainJobs,proto3" json:"retracted_again_jobs,omitempty"`
+	RetractedAgainTopics []string `protobuf:"bytes,32,rep,name=retracted_again_topics,json=retractedAgainTopics,proto3" json:"retracted_again_topics,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -1020,6 +1024,20 @@ func (x *StatusResponse) GetWithdrawn() bool {
 		return x.Withdrawn
 	}
 	return false
+}
+
+func (x *StatusResponse) GetRetractedAgainJobs() []string {
+	if x != nil {
+		return x.RetractedAgainJobs
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetRetractedAgainTopics() []string {
+	if x != nil {
+		return x.RetractedAgainTopics
+	}
+	return nil
 }
 
 type ImportRunsRequest struct {
@@ -4666,7 +4684,9 @@ type PreviewShareRequest struct {
 	// Previews share.all_methods, which leaves off what config.toml sets to false.
 	AllMethods bool `protobuf:"varint,9,opt,name=all_methods,json=allMethods,proto3" json:"all_methods,omitempty"`
 	// Preview records that last five years.
-	Lasting       bool `protobuf:"varint,10,opt,name=lasting,proto3" json:"lasting,omitempty"`
+	Lasting bool `protobuf:"varint,10,opt,name=lasting,proto3" json:"lasting,omitempty"`
+	// Previews support models that state their spread.
+	ModelSpreads  bool `protobuf:"varint,11,opt,name=model_spreads,json=modelSpreads,proto3" json:"model_spreads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4771,6 +4791,13 @@ func (x *PreviewShareRequest) GetLasting() bool {
 	return false
 }
 
+func (x *PreviewShareRequest) GetModelSpreads() bool {
+	if x != nil {
+		return x.ModelSpreads
+	}
+	return false
+}
+
 // SharePolicy is what records leave under.
 type SharePolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4793,7 +4820,9 @@ type SharePolicy struct {
 	// Records state the accelerators of each machine type.
 	Accelerators bool `protobuf:"varint,13,opt,name=accelerators,proto3" json:"accelerators,omitempty"`
 	// Records last five years unless they are retracted.
-	Lasting       bool `protobuf:"varint,14,opt,name=lasting,proto3" json:"lasting,omitempty"`
+	Lasting bool `protobuf:"varint,14,opt,name=lasting,proto3" json:"lasting,omitempty"`
+	// A support model that is published without its summary states its spread and its scale of noise.
+	ModelSpreads  bool `protobuf:"varint,15,opt,name=model_spreads,json=modelSpreads,proto3" json:"model_spreads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4922,6 +4951,13 @@ func (x *SharePolicy) GetAccelerators() bool {
 func (x *SharePolicy) GetLasting() bool {
 	if x != nil {
 		return x.Lasting
+	}
+	return false
+}
+
+func (x *SharePolicy) GetModelSpreads() bool {
+	if x != nil {
+		return x.ModelSpreads
 	}
 	return false
 }
@@ -5159,8 +5195,10 @@ type PreviewShareResponse struct {
 	Methods []*SharedMethod `protobuf:"bytes,11,rep,name=methods,proto3" json:"methods,omitempty"`
 	// At a hub: the names, or else the ids, of the other organisations whose records it forwards.
 	ForwardedOrganisations []string `protobuf:"bytes,12,rep,name=forwarded_organisations,json=forwardedOrganisations,proto3" json:"forwarded_organisations,omitempty"`
-	unknownFields          protoimpl.UnknownFields
-	sizeCache              protoimpl.SizeCache
+	// The sizes that have runs, but are left out of their workloads' records. This has private names.
+	OmittedSizes  []*OmittedSize `protobuf:"bytes,13,rep,name=omitted_sizes,json=omittedSizes,proto3" json:"omitted_sizes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PreviewShareResponse) Reset() {
@@ -5277,6 +5315,99 @@ func (x *PreviewShareResponse) GetForwardedOrganisations() []string {
 	return nil
 }
 
+func (x *PreviewShareResponse) GetOmittedSizes() []*OmittedSize {
+	if x != nil {
+		return x.OmittedSizes
+	}
+	return nil
+}
+
+// OmittedSize is a size whose runtime cannot be compared with the published ones.
+type OmittedSize struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Job         string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Dataset     string                 `protobuf:"bytes,2,opt,name=dataset,proto3" json:"dataset,omitempty"`
+	Topic       string                 `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
+	MachineType string                 `protobuf:"bytes,4,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	ScaleOut    uint32                 `protobuf:"varint,5,opt,name=scale_out,json=scaleOut,proto3" json:"scale_out,omitempty"`
+	// other_work, other_period, slow_spell, few_runs, implausible, unknown_machine or record_full.
+	Cause         string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OmittedSize) Reset() {
+	*x = OmittedSize{}
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OmittedSize) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OmittedSize) ProtoMessage() {}
+
+func (x *OmittedSize) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OmittedSize.ProtoReflect.Descriptor instead.
+func (*OmittedSize) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *OmittedSize) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *OmittedSize) GetDataset() string {
+	if x != nil {
+		return x.Dataset
+	}
+	return ""
+}
+
+func (x *OmittedSize) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *OmittedSize) GetMachineType() string {
+	if x != nil {
+		return x.MachineType
+	}
+	return ""
+}
+
+func (x *OmittedSize) GetScaleOut() uint32 {
+	if x != nil {
+		return x.ScaleOut
+	}
+	return 0
+}
+
+func (x *OmittedSize) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 // SharedMethod is what a policy contributes to one of the four methods.
 type SharedMethod struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5296,7 +5427,7 @@ type SharedMethod struct {
 
 func (x *SharedMethod) Reset() {
 	*x = SharedMethod{}
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5308,7 +5439,7 @@ func (x *SharedMethod) String() string {
 func (*SharedMethod) ProtoMessage() {}
 
 func (x *SharedMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5321,7 +5452,7 @@ func (x *SharedMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedMethod.ProtoReflect.Descriptor instead.
 func (*SharedMethod) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SharedMethod) GetName() string {
@@ -5377,7 +5508,7 @@ type NoiseBudget struct {
 
 func (x *NoiseBudget) Reset() {
 	*x = NoiseBudget{}
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5389,7 +5520,7 @@ func (x *NoiseBudget) String() string {
 func (*NoiseBudget) ProtoMessage() {}
 
 func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5402,7 +5533,7 @@ func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
 func (*NoiseBudget) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NoiseBudget) GetLimit() float64 {
@@ -5446,7 +5577,7 @@ type ExactWorkload struct {
 
 func (x *ExactWorkload) Reset() {
 	*x = ExactWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5458,7 +5589,7 @@ func (x *ExactWorkload) String() string {
 func (*ExactWorkload) ProtoMessage() {}
 
 func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5471,7 +5602,7 @@ func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExactWorkload.ProtoReflect.Descriptor instead.
 func (*ExactWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ExactWorkload) GetJob() string {
@@ -5511,7 +5642,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5523,7 +5654,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5588,7 +5719,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5600,7 +5731,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5699,7 +5830,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"spotDriver\x12\x12\n" +
 	"\x04flex\x18\f \x01(\bR\x04flex\x12!\n" +
 	"\fglue_version\x18\r \x01(\rR\vglueVersion\"\x0f\n" +
-	"\rStatusRequest\"\x8d\t\n" +
+	"\rStatusRequest\"\xf5\t\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x17\n" +
@@ -5734,7 +5865,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x19first_exchange_unfinished\x18\x1b \x01(\bR\x17firstExchangeUnfinished\x12+\n" +
 	"\x11indirect_networks\x18\x1c \x03(\tR\x10indirectNetworks\x121\n" +
 	"\x14unfinished_departure\x18\x1d \x01(\tR\x13unfinishedDeparture\x12\x1c\n" +
-	"\twithdrawn\x18\x1e \x01(\bR\twithdrawn\"7\n" +
+	"\twithdrawn\x18\x1e \x01(\bR\twithdrawn\x120\n" +
+	"\x14retracted_again_jobs\x18\x1f \x03(\tR\x12retractedAgainJobs\x124\n" +
+	"\x16retracted_again_topics\x18  \x03(\tR\x14retractedAgainTopics\"7\n" +
 	"\x11ImportRunsRequest\x12\"\n" +
 	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"N\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +
@@ -6107,7 +6240,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\bR\x06joined\x12\x18\n" +
 	"\aprogram\x18\v \x01(\tR\aprogram\">\n" +
 	"\x12ListTopicsResponse\x12(\n" +
-	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\xe2\x02\n" +
+	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\x87\x03\n" +
 	"\x13PreviewShareRequest\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12%\n" +
 	"\x0eruntime_models\x18\x02 \x01(\bR\rruntimeModels\x12\x18\n" +
@@ -6122,7 +6255,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\vall_methods\x18\t \x01(\bR\n" +
 	"allMethods\x12\x18\n" +
 	"\alasting\x18\n" +
-	" \x01(\bR\alasting\"\xec\x03\n" +
+	" \x01(\bR\alasting\x12#\n" +
+	"\rmodel_spreads\x18\v \x01(\bR\fmodelSpreads\"\x91\x04\n" +
 	"\vSharePolicy\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12!\n" +
 	"\fminimum_runs\x18\x02 \x01(\rR\vminimumRuns\x12+\n" +
@@ -6142,7 +6276,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0fbellamy_weights\x18\v \x01(\bR\x0ebellamyWeights\x12'\n" +
 	"\x0ftraining_speeds\x18\f \x01(\bR\x0etrainingSpeeds\x12\"\n" +
 	"\faccelerators\x18\r \x01(\bR\faccelerators\x12\x18\n" +
-	"\alasting\x18\x0e \x01(\bR\alasting\"\xfa\x04\n" +
+	"\alasting\x18\x0e \x01(\bR\alasting\x12#\n" +
+	"\rmodel_spreads\x18\x0f \x01(\bR\fmodelSpreads\"\xfa\x04\n" +
 	"\x0fPreviewedRecord\x12)\n" +
 	"\x06record\x18\x01 \x01(\v2\x11.karasu.v1.RecordR\x06record\x12/\n" +
 	"\asummary\x18\x02 \x01(\v2\x15.karasu.v1.RunSummaryR\asummary\x12-\n" +
@@ -6163,7 +6298,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10WithheldWorkload\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xd3\x05\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x90\x06\n" +
 	"\x14PreviewShareResponse\x124\n" +
 	"\arecords\x18\x01 \x03(\v2\x1a.karasu.v1.PreviewedRecordR\arecords\x127\n" +
 	"\bwithheld\x18\x02 \x03(\v2\x1b.karasu.v1.WithheldWorkloadR\bwithheld\x12.\n" +
@@ -6178,10 +6313,18 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x16accelerators_undecided\x18\n" +
 	" \x01(\bR\x15acceleratorsUndecided\x121\n" +
 	"\amethods\x18\v \x03(\v2\x17.karasu.v1.SharedMethodR\amethods\x127\n" +
-	"\x17forwarded_organisations\x18\f \x03(\tR\x16forwardedOrganisations\x1aB\n" +
+	"\x17forwarded_organisations\x18\f \x03(\tR\x16forwardedOrganisations\x12;\n" +
+	"\romitted_sizes\x18\r \x03(\v2\x16.karasu.v1.OmittedSizeR\fomittedSizes\x1aB\n" +
 	"\x14PrivateJobNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x84\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa5\x01\n" +
+	"\vOmittedSize\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x18\n" +
+	"\adataset\x18\x02 \x01(\tR\adataset\x12\x14\n" +
+	"\x05topic\x18\x03 \x01(\tR\x05topic\x12!\n" +
+	"\fmachine_type\x18\x04 \x01(\tR\vmachineType\x12\x1b\n" +
+	"\tscale_out\x18\x05 \x01(\rR\bscaleOut\x12\x14\n" +
+	"\x05cause\x18\x06 \x01(\tR\x05cause\"\x84\x01\n" +
 	"\fSharedMethod\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x12\x16\n" +
@@ -6280,7 +6423,7 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(Timing)(0),                          // 1: karasu.v1.Timing
@@ -6335,111 +6478,112 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*PreviewedRecord)(nil),              // 50: karasu.v1.PreviewedRecord
 	(*WithheldWorkload)(nil),             // 51: karasu.v1.WithheldWorkload
 	(*PreviewShareResponse)(nil),         // 52: karasu.v1.PreviewShareResponse
-	(*SharedMethod)(nil),                 // 53: karasu.v1.SharedMethod
-	(*NoiseBudget)(nil),                  // 54: karasu.v1.NoiseBudget
-	(*ExactWorkload)(nil),                // 55: karasu.v1.ExactWorkload
-	(*Sources_Contributor)(nil),          // 56: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 57: karasu.v1.Sources.Omission
-	nil,                                  // 58: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 59: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 60: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 61: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 62: karasu.v1.Pricing
-	(Verdict)(0),                         // 63: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 64: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 65: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 66: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 67: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 68: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 69: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 70: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 71: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 72: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 73: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 74: karasu.v1.Refusal
-	(*Record)(nil),                       // 75: karasu.v1.Record
-	(*RunSummary)(nil),                   // 76: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 77: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 78: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 79: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 80: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 81: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 82: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 83: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 84: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 85: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 86: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 87: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 88: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 89: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 90: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 91: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 92: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 93: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 94: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 95: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 96: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 97: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 98: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 99: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 100: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 101: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 102: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 103: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 104: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 105: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 106: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 107: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 108: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 109: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 110: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 111: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 112: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 113: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 114: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 115: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 116: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 117: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 118: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 119: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 120: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 121: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 122: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 123: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 124: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 125: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 126: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 127: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 128: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 129: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 130: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 131: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 132: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 133: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 134: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 135: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 136: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 137: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 138: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 139: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 140: karasu.v1.BackupResponse
+	(*OmittedSize)(nil),                  // 53: karasu.v1.OmittedSize
+	(*SharedMethod)(nil),                 // 54: karasu.v1.SharedMethod
+	(*NoiseBudget)(nil),                  // 55: karasu.v1.NoiseBudget
+	(*ExactWorkload)(nil),                // 56: karasu.v1.ExactWorkload
+	(*Sources_Contributor)(nil),          // 57: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 58: karasu.v1.Sources.Omission
+	nil,                                  // 59: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 60: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 61: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 62: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 63: karasu.v1.Pricing
+	(Verdict)(0),                         // 64: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 65: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 66: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 67: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 68: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 69: karasu.v1.RequestAdvice
+	(*JobAnalysis)(nil),                  // 70: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 71: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 72: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 73: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 74: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 75: karasu.v1.Refusal
+	(*Record)(nil),                       // 76: karasu.v1.Record
+	(*RunSummary)(nil),                   // 77: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 78: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 79: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 80: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 81: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 82: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 83: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 84: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 85: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 86: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 87: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 88: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 89: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 90: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 91: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 92: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 93: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 94: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 95: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 96: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 97: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 98: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 99: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 100: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 101: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 102: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 103: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 104: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 105: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 106: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 107: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 108: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 109: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 110: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 111: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 112: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 113: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 114: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 115: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 116: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 117: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 118: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 119: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 120: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 121: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 122: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 123: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 124: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 125: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 126: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 127: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 128: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 129: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 130: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 131: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 132: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 133: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 134: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 135: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 136: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 137: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 138: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 139: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 140: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 141: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	59,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	60,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
 	3,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
 	4,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	60,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	61,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	6,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
 	1,   // 6: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	61,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	62,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
 	5,   // 8: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
 	5,   // 9: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
 	3,   // 10: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
 	4,   // 11: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	62,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	63,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
 	4,   // 13: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	63,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	64,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
 	16,  // 15: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
 	17,  // 16: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
 	16,  // 17: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
@@ -6452,16 +6596,16 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	18,  // 24: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
 	19,  // 25: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
 	4,   // 26: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	64,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	65,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
 	16,  // 28: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	65,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	66,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
 	22,  // 30: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
 	23,  // 31: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
 	16,  // 32: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	66,  // 33: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	67,  // 33: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
 	24,  // 34: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	67,  // 35: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	68,  // 36: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	68,  // 35: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	69,  // 36: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
 	21,  // 37: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
 	4,   // 38: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
 	2,   // 39: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
@@ -6489,134 +6633,135 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	16,  // 61: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
 	16,  // 62: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
 	18,  // 63: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	69,  // 64: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	64,  // 65: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	70,  // 64: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	65,  // 65: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
 	4,   // 66: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
 	16,  // 67: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	70,  // 68: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	71,  // 69: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	71,  // 68: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	72,  // 69: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
 	16,  // 70: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	72,  // 71: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	73,  // 71: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
 	41,  // 72: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
 	16,  // 73: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	65,  // 74: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	73,  // 75: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	66,  // 76: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	67,  // 77: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	56,  // 78: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	57,  // 79: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	74,  // 80: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	66,  // 74: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	74,  // 75: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	67,  // 76: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	68,  // 77: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	57,  // 78: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	58,  // 79: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	75,  // 80: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
 	43,  // 81: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
 	46,  // 82: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	75,  // 83: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	76,  // 84: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	77,  // 85: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	78,  // 86: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	79,  // 87: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	80,  // 88: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	81,  // 89: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	82,  // 90: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	83,  // 91: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	84,  // 92: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	76,  // 83: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	77,  // 84: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	78,  // 85: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	79,  // 86: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	80,  // 87: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	81,  // 88: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	82,  // 89: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	83,  // 90: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	84,  // 91: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	85,  // 92: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
 	50,  // 93: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
 	51,  // 94: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
 	49,  // 95: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
 	50,  // 96: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	58,  // 97: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	54,  // 98: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	53,  // 99: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	55,  // 100: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	7,   // 101: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	9,   // 102: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	11,  // 103: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	13,  // 104: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	85,  // 105: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	86,  // 106: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	87,  // 107: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	88,  // 108: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	89,  // 109: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	25,  // 110: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	27,  // 111: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	29,  // 112: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	31,  // 113: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	33,  // 114: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	35,  // 115: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	37,  // 116: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	39,  // 117: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	90,  // 118: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	91,  // 119: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	92,  // 120: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	93,  // 121: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	94,  // 122: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	95,  // 123: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	96,  // 124: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	97,  // 125: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	98,  // 126: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	99,  // 127: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	100, // 128: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	101, // 129: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	42,  // 130: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	102, // 131: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	103, // 132: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	45,  // 133: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	104, // 134: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	105, // 135: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	106, // 136: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	107, // 137: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	108, // 138: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	48,  // 139: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	109, // 140: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	110, // 141: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	111, // 142: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	112, // 143: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	8,   // 144: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	10,  // 145: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	12,  // 146: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	14,  // 147: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	113, // 148: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	114, // 149: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	115, // 150: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	116, // 151: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	117, // 152: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	26,  // 153: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	28,  // 154: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	30,  // 155: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	32,  // 156: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	34,  // 157: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	36,  // 158: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	38,  // 159: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	40,  // 160: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	118, // 161: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	119, // 162: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	120, // 163: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	121, // 164: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	122, // 165: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	123, // 166: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	124, // 167: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	125, // 168: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	126, // 169: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	127, // 170: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	128, // 171: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	129, // 172: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	44,  // 173: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	130, // 174: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	131, // 175: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	47,  // 176: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	132, // 177: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	133, // 178: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	134, // 179: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	135, // 180: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	136, // 181: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	52,  // 182: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	137, // 183: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	138, // 184: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	139, // 185: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	140, // 186: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	144, // [144:187] is the sub-list for method output_type
-	101, // [101:144] is the sub-list for method input_type
-	101, // [101:101] is the sub-list for extension type_name
-	101, // [101:101] is the sub-list for extension extendee
-	0,   // [0:101] is the sub-list for field type_name
+	59,  // 97: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	55,  // 98: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	54,  // 99: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	53,  // 100: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	56,  // 101: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	7,   // 102: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	9,   // 103: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	11,  // 104: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	13,  // 105: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	86,  // 106: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	87,  // 107: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	88,  // 108: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	89,  // 109: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	90,  // 110: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	25,  // 111: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	27,  // 112: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	29,  // 113: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	31,  // 114: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	33,  // 115: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	35,  // 116: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	37,  // 117: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	39,  // 118: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	91,  // 119: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	92,  // 120: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	93,  // 121: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	94,  // 122: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	95,  // 123: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	96,  // 124: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	97,  // 125: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	98,  // 126: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	99,  // 127: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	100, // 128: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	101, // 129: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	102, // 130: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	42,  // 131: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	103, // 132: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	104, // 133: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	45,  // 134: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	105, // 135: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	106, // 136: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	107, // 137: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	108, // 138: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	109, // 139: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	48,  // 140: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	110, // 141: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	111, // 142: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	112, // 143: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	113, // 144: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	8,   // 145: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	10,  // 146: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	12,  // 147: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	14,  // 148: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	114, // 149: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	115, // 150: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	116, // 151: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	117, // 152: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	118, // 153: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	26,  // 154: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	28,  // 155: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	30,  // 156: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	32,  // 157: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	34,  // 158: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	36,  // 159: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	38,  // 160: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	40,  // 161: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	119, // 162: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	120, // 163: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	121, // 164: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	122, // 165: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	123, // 166: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	124, // 167: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	125, // 168: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	126, // 169: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	127, // 170: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	128, // 171: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	129, // 172: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	130, // 173: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	44,  // 174: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	131, // 175: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	132, // 176: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	47,  // 177: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	133, // 178: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	134, // 179: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	135, // 180: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	136, // 181: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	137, // 182: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	52,  // 183: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	138, // 184: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	139, // 185: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	140, // 186: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	141, // 187: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	145, // [145:188] is the sub-list for method output_type
+	102, // [102:145] is the sub-list for method input_type
+	102, // [102:102] is the sub-list for extension type_name
+	102, // [102:102] is the sub-list for extension extendee
+	0,   // [0:102] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -6654,7 +6799,7 @@ func file_karasu_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   56,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

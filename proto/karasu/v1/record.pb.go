@@ -696,7 +696,12 @@ type SupportModel struct {
 	// As in RunSummary.
 	InputBytes *float64 `protobuf:"fixed64,10,opt,name=input_bytes,json=inputBytes,proto3,oneof" json:"input_bytes,omitempty"`
 	// Those of every node that the model was trained on. Absent if they are unknown or differ.
-	Accelerators  *Accelerators `protobuf:"bytes,11,opt,name=accelerators,proto3" json:"accelerators,omitempty"`
+	Accelerators *Accelerators `protobuf:"bytes,11,opt,name=accelerators,proto3" json:"accelerators,omitempty"`
+	// The standard deviation of the log runtimes, by which the targets were divided. It is stated only
+	// where the summary is not published. If it is 0 or out of range, the receiver guesses it.
+	Spread float64 `protobuf:"fixed64,12,opt,name=spread,proto3" json:"spread,omitempty"`
+	// As in RunSummary. It is stated together with the spread.
+	NoiseScale    float64 `protobuf:"fixed64,13,opt,name=noise_scale,json=noiseScale,proto3" json:"noise_scale,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -808,6 +813,20 @@ func (x *SupportModel) GetAccelerators() *Accelerators {
 	return nil
 }
 
+func (x *SupportModel) GetSpread() float64 {
+	if x != nil {
+		return x.Spread
+	}
+	return 0
+}
+
+func (x *SupportModel) GetNoiseScale() float64 {
+	if x != nil {
+		return x.NoiseScale
+	}
+	return 0
+}
+
 var File_karasu_v1_record_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_record_proto_rawDesc = "" +
@@ -871,7 +890,7 @@ const file_karasu_v1_record_proto_rawDesc = "" +
 	"\vPercentiles\x12\x10\n" +
 	"\x03p10\x18\x01 \x01(\x01R\x03p10\x12\x10\n" +
 	"\x03p50\x18\x02 \x01(\x01R\x03p50\x12\x10\n" +
-	"\x03p90\x18\x03 \x01(\x01R\x03p90\"\x8c\x03\n" +
+	"\x03p90\x18\x03 \x01(\x01R\x03p90\"\xc5\x03\n" +
 	"\fSupportModel\x12\x1a\n" +
 	"\bworkload\x18\x01 \x01(\tR\bworkload\x12\x16\n" +
 	"\x06family\x18\x02 \x01(\tR\x06family\x12&\n" +
@@ -887,7 +906,10 @@ const file_karasu_v1_record_proto_rawDesc = "" +
 	"\vinput_bytes\x18\n" +
 	" \x01(\x01H\x00R\n" +
 	"inputBytes\x88\x01\x01\x12;\n" +
-	"\faccelerators\x18\v \x01(\v2\x17.karasu.v1.AcceleratorsR\facceleratorsB\x0e\n" +
+	"\faccelerators\x18\v \x01(\v2\x17.karasu.v1.AcceleratorsR\faccelerators\x12\x16\n" +
+	"\x06spread\x18\f \x01(\x01R\x06spread\x12\x1f\n" +
+	"\vnoise_scale\x18\r \x01(\x01R\n" +
+	"noiseScaleB\x0e\n" +
 	"\f_input_bytes*\xd0\x02\n" +
 	"\n" +
 	"RecordKind\x12\x1b\n" +
