@@ -11,23 +11,70 @@ import (
 	"github.com/karasu-project/karasu/model/stats"
 )
 
+// Omission is the reason why a configuration that has a runtime is not on a job's curve.
+type Omission string
+
+// The omissions.
+const (
+	// OtherWork is that of a configuration which ran only with other arguments than those on the curve.
+	OtherWork Omission = "other_work"
+	// OtherPeriod is that of one which no other configuration ran beside, before or after the job changed its speed.
+	OtherPeriod Omission = "other_period"
+	// SlowSpell is that of one which may have run only while the job was unusually slow.
+	SlowSpell Omission = "slow_spell"
+	// FewRuns is that of one with too few runs for a job whose runtime often differs from day to day.
+	FewRuns Omission = "few_runs"
+)
+
 // MeasuredCurve returns ln(runtime in seconds) for the configurations that the runs can compare.
 //
-// Configurations that did the same work have their measured ratio. Work is the same if its input, its arguments and
-// its period are; a period ends when repeated runs change their speed. Other work joins by one factor, through the
-// configurations that both have. Where two disagree, the work with more configurations decides. Only if no equal work
-// connects two configurations does the model convert between their inputs.
+// Configurations that did the same work have the ratio of their medians. Work is the same if its input, its arguments and
+// its period are; a period ends when repeated runs change their speed for good. Other work joins by one factor, through the
+// configurations that both have. Where two disagree, the work with more configurations decides. Only if the input varies
+// from run to run, or no equal work connects two configurations, does the model convert between their inputs.
 //
-// A configuration is left out if nothing connects it to the largest such curve, or if it only ran during a slow spell.
-// The curve's level is that of [Model.Adjusted] on the latest configuration.
+// The result is the largest such curve, at the level of [Model.Adjusted] on the latest configuration.
 func (m *Model) MeasuredCurve(inputBytes float64) map[model.Configuration]float64 {
-	runs := m.measurements(inputBytes)
-	if len(runs) == 0 {
-		return nil
+	measured, _ := m.Measure(inputBytes)
+	return measured
+}
+
+// Measure is [Model.MeasuredCurve], and also says why it leaves out each other configuration that has a runtime.
+func (m *Model) Measure(inputBytes float64) (map[model.Configuration]float64, map[model.Configuration]Omission) {
+	all := m.measurements(inputBytes)
+	if len(all) == 0 {
+		return nil, nil
 	}
-	runs = withoutWeakBounds(inPeriods(runs))
+	markScheduled(all)
+	stretches, threshold := setPeriods(all)
+	usual, omitted := usualRuns(all, stretches, threshold)
+	usual = withoutWeakBounds(usual)
+	measured := m.join(usual, withChosenInputs(usual), inputBytes)
+
+	isOnCurve := func(size model.Configuration) bool { _, found := measured[size]; return found }
+	curveSettings := map[string]bool{}
+	for _, r := range usual {
+		if isOnCurve(r.size()) {
+			curveSettings[r.work.settings] = true
+		}
+	}
+	for _, r := range usual {
+		switch {
+		case isOnCurve(r.size()):
+			delete(omitted, r.size())
+		case curveSettings[r.work.settings]:
+			omitted[r.size()] = OtherPeriod
+		default:
+			omitted[r.size()] = OtherWork
+		}
+	}
+	return measured, omitted
+}
+
+// join returns the largest curve that some runs connect. It compares those of ofEqualInputs without a model first.
+func (m *Model) join(runs, ofEqualInputs []*measurement, inputBytes float64) curve {
 	joined := curves{}
-	for _, s := range slices.Concat(seriesOf(runs, asMeasured), seriesOf(runs, asConverted)) {
+	for _, s := range slices.Concat(seriesOf(ofEqualInputs, asMeasured), seriesOf(runs, asConverted)) {
 		joined.add(s.curve)
 	}
 	largest := joined.largest(runs)

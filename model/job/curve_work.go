@@ -27,6 +27,8 @@ type measurement struct {
 	work  work
 	// measured is ln(runtime in seconds). converted is that for the curve's input and the latest amounts.
 	measured, converted float64
+	// isScheduled is true for a run of a recurring job that has its day to itself; see [markScheduled].
+	isScheduled bool
 }
 
 func (r *measurement) size() model.Configuration { return r.Configuration }

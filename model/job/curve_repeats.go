@@ -13,8 +13,6 @@ import (
 // therefore takes its changes only from repeats: runs of the same work on the same configuration.
 
 const (
-	// recentRepeats is the number of earlier repeats with which a run is compared.
-	recentRepeats = 5
 	// minRepeats is the number of repeats from which their noise and their drift are estimated.
 	minRepeats = 8
 	// clearStep is the difference in ln(runtime) from which a few runs can show a change: 27%.
@@ -65,30 +63,31 @@ type stretch []*measurement
 
 func (s stretch) last() *measurement { return s[len(s)-1] }
 
+func (s stretch) count(matches func(*measurement) bool) (n int) {
+	for _, r := range s {
+		if matches(r) {
+			n++
+		}
+	}
+	return n
+}
+
+// occasions is like [stretch.count], but counts consecutive runs once.
+func (s stretch) occasions(matches func(*measurement) bool) (n int) {
+	for i, r := range s {
+		if matches(r) && (i == 0 || !matches(s[i-1])) {
+			n++
+		}
+	}
+	return n
+}
+
 func (s stretch) level() float64 {
 	logs := make([]float64, len(s))
 	for i, r := range s {
 		logs[i] = r.converted
 	}
 	return stats.Median(logs)
-}
-
-// track is all stretches of one group of repeats, oldest first.
-type track []stretch
-
-func tracksOf(repeats [][]*measurement, threshold float64) (tracks []track) {
-	for _, runs := range repeats {
-		var t track
-		from := 0
-		for i := 1; i < len(runs); i++ {
-			recent := stretch(runs[max(from, i-recentRepeats):i])
-			if runs[i].Start.After(recent.last().Start) && math.Abs(runs[i].converted-recent.level()) > threshold {
-				t, from = append(t, runs[from:i]), i
-			}
-		}
-		tracks = append(tracks, append(t, runs[from:]))
-	}
-	return tracks
 }
 
 // removeDrift takes a steady trend out of the runs, if the stretches show it clearly and it adds up to a change.
@@ -149,67 +148,21 @@ func (w window) mayBeSame(o window) bool {
 	return w.isSlower == o.isSlower && w.from.index < o.to.index && o.from.index < w.to.index
 }
 
-// step is the border between two stretches of a track.
-type step struct {
-	window
-	slow, fast stretch
-	// isWeak is true if one disturbed run explains it better than a change of the job, unless other steps confirm it.
-	isWeak bool
-}
-
-// stepBefore returns the step that leads to a stretch.
-func (t track) stepBefore(i int) step {
-	before, after := t[i-1], t[i]
-	s := step{window: window{before.last(), after[0], after.level() > before.level()}, slow: before, fast: after}
-	if s.isSlower {
-		s.slow, s.fast = after, before
-	}
-	switch {
-	case min(len(before), len(after)) == 1 && s.slow.level()-s.fast.level() < clearStep:
-		s.isWeak = true
-	case len(s.slow) > 1:
-	case s.isSlower && i == len(t)-1: // no later run shows whether it lasted
-		s.isWeak = true
-	case !s.isSlower && i == 1: // the first run, which may be a benchmark's
-		s.isWeak = len(s.fast) == 1
-	default:
-		s.isWeak = s.to.Start.Sub(s.from.Start) > longestSpell
-	}
-	return s
-}
-
-// isConfirmedBy reports whether another configuration shows the same change, or the other end of a slow spell.
-func (s step) isConfirmedBy(o step) bool {
-	endsSpell := !o.isWeak && o.isSlower != s.isSlower && o.slow[0].Start.Sub(s.slow[0].Start).Abs() <= longestSpell
-	return o.from.Configuration != s.from.Configuration && (s.mayBeSame(o.window) || endsSpell)
-}
-
-// stepsOf returns the steps that may be changes of the job, those with the narrowest windows first.
-func stepsOf(tracks []track) []step {
-	var all []step
-	for _, t := range tracks {
-		for i := 1; i < len(t); i++ {
-			all = append(all, t.stepBefore(i))
-		}
-	}
-	slices.SortStableFunc(all, func(a, b step) int { return (a.to.index - a.from.index) - (b.to.index - b.from.index) })
-	return slices.DeleteFunc(slices.Clone(all), func(s step) bool { return s.isWeak && !slices.ContainsFunc(all, s.isConfirmedBy) })
-}
-
-// windowsOf returns one window for each change, narrowed by all steps that show it.
-func windowsOf(steps []step) (windows []window) {
-	for _, s := range steps {
-		i := slices.IndexFunc(windows, s.mayBeSame)
+// narrowed returns one window for each change, narrowed by all windows that show it.
+func narrowed(all []window) (windows []window) {
+	byWidth := func(a, b window) int { return (a.to.index - a.from.index) - (b.to.index - b.from.index) }
+	for _, seen := range slices.SortedStableFunc(slices.Values(all), byWidth) {
+		i := slices.IndexFunc(windows, seen.mayBeSame)
 		if i < 0 {
-			windows = append(windows, s.window)
+			windows = append(windows, seen)
 			continue
 		}
 		w := &windows[i]
-		if s.from.index > w.from.index {
-			w.from = s.from
+		if seen.from.index > w.from.index {
+			w.from = seen.from
 		}
-		if s.to.index < w.to.index {
-			w.to = s.to
+		if seen.to.index < w.to.index {
+			w.to = seen.to
 		}
 	}
 	return windows
