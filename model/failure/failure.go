@@ -34,6 +34,8 @@ type Job struct {
 	MemoryShare float64
 	// InputBytes is 0 if it is unknown.
 	InputBytes float64
+	// IsSearched is true if the model chooses trials, where a failure costs no production run.
+	IsSearched bool
 }
 
 // HasRanks reports whether a framework's programs may need certain numbers of processes.
@@ -69,8 +71,9 @@ type Model struct {
 // Fit returns the posterior given a job's runs, and other jobs of its program. Sizes with unknown resources are ignored.
 func Fit(job Job, runs []Run, peers []Peer) *Model {
 	generic := priorOf(job)
-	witnesses := witnessesOf(job, peers)
-	m := condition(generic.informedBy(witnesses), evidenceOf(runs))
+	own := evidenceOf(runs)
+	witnesses := witnessesOf(job, own, peers)
+	m := condition(generic.informedBy(witnesses), own)
 	m.peersFailed = slices.ContainsFunc(witnesses, func(w witness) bool { return len(w.failed) > 0 })
 	return m
 }

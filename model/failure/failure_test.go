@@ -103,6 +103,31 @@ func TestPeersSetABoundedPrior(t *testing.T) {
 	}
 }
 
+func TestASearchThatWorksFindsItsOwnMinimum(t *testing.T) {
+	for name, c := range map[string]struct {
+		isSearched, knowsInputs, followsPeers bool
+		own                                   []int
+	}{
+		"a first trial":  {true, false, true, nil},
+		"after failures": {true, false, true, []int{-1}},
+		"after a run":    {true, false, false, []int{64}},
+		"equal inputs":   {true, true, true, []int{64}},
+		"advice":         {false, false, true, []int{64}},
+	} {
+		job, peers := mpi, peersWith(3, 3, -4, -16, 32, 64, -256)
+		if job.IsSearched = c.isSearched; c.knowsInputs {
+			job.InputBytes, peers[0].Summary.InputSizeLog2 = 1<<30, 30
+		}
+		joined, alone := failure.Fit(job, runsOn(c.own...), peers), failure.Fit(job, runsOn(c.own...), nil)
+		if added := joined.Risk(on(16, 4)).TooSmall - alone.Risk(on(16, 4)).TooSmall; (added > 0.1) != c.followsPeers {
+			t.Errorf("%s: peers add %.2f to the risk of a small size", name, added)
+		}
+		if risk := joined.Risk(on(256, 4)).TooLarge; risk < 0.5 {
+			t.Errorf("%s: the peers' maximum has a risk of only %.2f", name, risk)
+		}
+	}
+}
+
 func TestAnyRunsGiveProbabilitiesWhateverTheirOrder(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 0))

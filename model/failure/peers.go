@@ -27,11 +27,22 @@ type Peer struct {
 type witness struct {
 	*evidence
 	owner string
-	// hadLessInput is true if the modelled job can probably be divided among more ranks.
-	hadLessInput bool
+	// informs is true for the constraints that the modelled job takes from it.
+	informs [constraints]bool
 }
 
-func witnessesOf(job Job, peers []Peer) (witnesses []witness) {
+// informedConstraints decides which of a peer's constraints say something about a job.
+func informedConstraints(job Job, own *evidence, theirBytes float64) [constraints]bool {
+	// A peer that failed on small sizes may only have had a larger problem. Its minimum chooses where a search starts,
+	// but must not keep a job that works from its cheapest sizes, unless the two inputs can be compared.
+	findsOwnMinimum := job.IsSearched && len(own.survived) > 0
+	knowsBothInputs := job.InputBytes > 0 && theirBytes > 0
+	// A job with more input can probably be divided among more ranks.
+	hasMoreInput := inputGrowth(theirBytes, job.InputBytes) > 1
+	return [constraints]bool{minimum: knowsBothInputs || !findsOwnMinimum, maximum: !hasMoreInput, form: true}
+}
+
+func witnessesOf(job Job, own *evidence, peers []Peer) (witnesses []witness) {
 	for _, peer := range peers {
 		if len(witnesses) == maxPeers {
 			break
@@ -42,7 +53,7 @@ func witnessesOf(job Job, peers []Peer) (witnesses []witness) {
 		growth := inputGrowth(peer.Summary.InputBytes(), job.InputBytes)
 		e := evidenceOfSummary(peer.Summary, growth)
 		if mayBeBroken := len(e.survived) == 0; !mayBeBroken {
-			witnesses = append(witnesses, witness{e, peer.Owner, growth > 1})
+			witnesses = append(witnesses, witness{e, peer.Owner, informedConstraints(job, own, peer.Summary.InputBytes())})
 		}
 	}
 	return witnesses
@@ -88,7 +99,7 @@ func (p *prior) informedBy(witnesses []witness) prior {
 	for _, w := range witnesses {
 		theirs := condition(*p, w.evidence)
 		for c := range constraints {
-			if c != maximum || !w.hadLessInput {
+			if w.informs[c] {
 				p.update(usual[c], c, theirs, 1/jobsOf[w.owner])
 			}
 		}

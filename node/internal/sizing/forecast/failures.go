@@ -54,6 +54,7 @@ func (f *Forecaster) fitFailures(siblings []search.Support) *failure.Model {
 		HasRanks:    failure.HasRanks(f.known.Framework) && !j.Logged(),
 		MemoryShare: ensemble.Default().FailureShare,
 		InputBytes:  cmp.Or(j.Input(), j.Latest.Input()),
+		IsSearched:  j.IsSearched,
 	}
 	return failure.Fit(job, runs, peers)
 }

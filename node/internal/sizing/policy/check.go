@@ -31,10 +31,13 @@ const (
 // deadline. incumbent is -1 if there is none.
 func (p *Planner) CheckRelated(t Trial, problem *search.Problem, forecasts []search.Prediction, incumbent int, open []int) Trial {
 	runsTooRarely := cmp.Or(problem.Horizon, search.DefaultHorizon) < minCheckedRuns
-	if runsTooRarely || problem.Objective == search.Runtime || p.job.Runs() == 0 {
+	if runsTooRarely || p.job.Runs() == 0 {
 		return t
 	}
 	best := p.sizeToCheck(problem, incumbent)
+	if problem.Objective == search.Runtime { // half of the fastest size is no rival
+		return p.checkSecondSize(t, best, problem, forecasts, open)
+	}
 	if p.knowsHalfOf(best, problem.Target.Seconds()) {
 		return t
 	}
@@ -48,26 +51,31 @@ func (p *Planner) CheckRelated(t Trial, problem *search.Problem, forecasts []sea
 		return t
 	}
 	if len(halves) == 0 {
-		return p.checkDouble(t, best, problem, forecasts, open)
+		return p.checkSecondSize(t, best, problem, forecasts, open)
 	}
 	return checkAmong(halves, forecasts, fmt.Sprintf("only other jobs suggest that this one needs as much as %s, so about half of that is tried", best))
 }
 
-// checkDouble replaces the check of a job that has failed on small sizes, and has completed on only one number of vCPUs.
-// Its problem is probably larger than those of the related jobs, so it may scale further.
-func (p *Planner) checkDouble(t Trial, best model.Configuration, problem *search.Problem, forecasts []search.Prediction, open []int) Trial {
-	j := p.job
-	isLarger := func(c model.Configuration) bool { return j.Cores(c) > j.Cores(best) }
-	isSmaller := func(c model.Configuration) bool { return j.Cores(c) < j.Cores(best) }
-	knowsScaling := slices.ContainsFunc(p.timedSizes(), isLarger) || slices.ContainsFunc(p.timedSizes(), isSmaller)
-	doubles := seq.Filter(open, func(i int) bool {
-		c := problem.Candidates[i].Configuration
-		return p.isHalfOf(c, best) && p.forecasts.ProfilingRisk(c) < maxCheckedRisk
-	})
-	if knowsScaling || len(doubles) == 0 || !slices.ContainsFunc(p.sizesWith(model.Failed), isSmaller) {
-		return t
+// checkSecondSize keeps a search from ending before it has measured a ratio. Peers publish only ratios, so one size
+// cannot contradict them, even if it is far below a memory cliff. A job that has failed below its only number of vCPUs
+// is checked too, because its problem is probably larger than theirs, and may scale further.
+func (p *Planner) checkSecondSize(t Trial, best model.Configuration, problem *search.Problem, forecasts []search.Prediction, open []int) Trial {
+	j, sizeOf := p.job, func(i int) model.Configuration { return problem.Candidates[i].Configuration }
+	knowsRatio := slices.ContainsFunc(p.timedSizes(), func(c model.Configuration) bool { return c != best })
+	knowsScaling := slices.ContainsFunc(p.timedSizes(), func(c model.Configuration) bool { return j.Cores(c) != j.Cores(best) })
+	failedBelow := slices.ContainsFunc(p.sizesWith(model.Failed), func(c model.Configuration) bool { return j.Cores(c) < j.Cores(best) })
+	endsWithoutRatio := t.Stop && !knowsRatio
+	mayScaleFurther := failedBelow && !knowsScaling && problem.Objective != search.Runtime
+
+	safe := seq.Filter(open, func(i int) bool { return p.forecasts.ProfilingRisk(sizeOf(i)) < maxCheckedRisk })
+	doubles := seq.Filter(safe, func(i int) bool { return p.isHalfOf(sizeOf(i), best) })
+	switch {
+	case len(doubles) > 0 && (endsWithoutRatio || mayScaleFurther):
+		return checkAmong(doubles, forecasts, fmt.Sprintf("only other jobs suggest that this one gains nothing from more than %s, so about twice that is tried", best))
+	case len(safe) > 0 && endsWithoutRatio:
+		return checkAmong(safe, forecasts, fmt.Sprintf("only other jobs suggest that %s is the best size, so a second one is tried", best))
 	}
-	return checkAmong(doubles, forecasts, fmt.Sprintf("only other jobs suggest that this one gains nothing from more than %s, so about twice that is tried", best))
+	return t
 }
 
 func checkAmong(candidates []int, forecasts []search.Prediction, reason string) Trial {
