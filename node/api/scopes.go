@@ -59,7 +59,7 @@ var procedureScopes = map[string][]Scope{
 	rpc.TrialServiceEndTrialsProcedure:    {ScopeReport, ScopeUser},
 
 	rpc.JobServiceGetJobProcedure:      {ScopeRead, ScopeUser},
-	rpc.JobServiceUpdateJobProcedure:   {ScopeAdmin, ScopeUser},
+	rpc.JobServiceUpdateJobProcedure:   {ScopeAdmin, ScopeReport, ScopeUser}, // see MayChangeJobs
 	rpc.JobServiceDeleteJobProcedure:   {ScopeAdmin, ScopeUser},
 	rpc.JobServiceReviewTableProcedure: {ScopeAdmin, ScopeUser},
 
@@ -147,6 +147,10 @@ type caller struct {
 type callerKey struct{}
 
 func mayListRuns(ctx context.Context) bool { return mayCall(ctx, rpc.KarasuServiceListRunsProcedure) }
+
+// MayChangeJobs reports whether the caller of a request may change a job in every way. A token with only [ScopeReport]
+// may not, but can pass on the retraction of a job whose exported runs it imports.
+func MayChangeJobs(ctx context.Context) bool { return mayCall(ctx, rpc.JobServiceDeleteJobProcedure) }
 
 func mayCall(ctx context.Context, procedure string) bool {
 	who, remote := ctx.Value(callerKey{}).(caller)

@@ -97,3 +97,27 @@ func TestAPIOverTLSWithScopedTokens(t *testing.T) {
 		}
 	}
 }
+
+func TestAReportTokenImportsARetractedJob(t *testing.T) {
+	t.Parallel()
+	source, centre := newLocalHome(t, "source", ""), newLocalHome(t, "centre", "[api]\ntcp = '127.0.0.1:0'\n")
+	source.start()
+	centre.start()
+	source.importSweep("open", "m5.xlarge", 4000)
+	source.importSweep("secret", "m5.xlarge", 5000)
+	source.line("share retract --job secret")
+	token := writeFile(t, t.TempDir(), "token", centre.line("token create copy --scope report"))
+	flags := " --api http://" + centre.listener("serving the API") + " --token-file " + token
+	if _, errs, code := centre.runInput(source.line("export"), strings.Fields("import csv -"+flags)...); code != 0 {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	centre.line("share publish")
+	if s := centre.status(); s.Runs != 10 || s.OwnRecords != 2 || !strings.Contains(centre.line("share retract"), "secret") {
+		t.Errorf("want the runs of both jobs, and the records of one: %+v", s)
+	}
+	for _, command := range []string{"jobs set open --new-version", "jobs set secret --name other", "share retract --job secret --undo"} {
+		if _, errs, code := centre.run(strings.Fields(command + flags)...); code == 0 || !strings.Contains(errs, "scope") {
+			t.Errorf("%s: exit %d, %s", command, code, errs)
+		}
+	}
+}

@@ -96,6 +96,8 @@ type correction struct {
 	Column string `json:"column,omitempty"`
 	// DeletedUtilisation is set if only the replaced run had utilisation.
 	DeletedUtilisation bool `json:"deleted_utilisation,omitempty"`
+	// Outdated is set if the run is still stored beside the rows, but no longer counts.
+	Outdated bool `json:"outdated,omitempty"`
 	// needsChoice is true if --replace alone does not settle what Column means.
 	needsChoice bool
 }
@@ -153,7 +155,7 @@ func logCorrection(m *karasuv1.ImportedExecution) correction {
 // noteCorrections lists the corrections by resolution, each with the way to resolve it.
 func noteCorrections(a *cmdutil.App, prefix string, all []correction) {
 	for _, text := range resolutionTexts {
-		some := slices.DeleteFunc(slices.Clone(all), func(c correction) bool { return c.Resolution != text.resolution || c.onlyRelabels() })
+		some := slices.DeleteFunc(slices.Clone(all), func(c correction) bool { return c.Resolution != text.resolution || c.Outdated || c.onlyRelabels() })
 		if len(some) == 0 {
 			continue
 		}

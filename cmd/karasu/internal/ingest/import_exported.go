@@ -109,19 +109,35 @@ func (all exportedJobs) send(a *cmdutil.App) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		j := all[name]
-		request := &karasuv1.UpdateJobRequest{Job: name, Exported: &karasuv1.ExportedJob{Retracted: j.isRetracted, Versions: j.versions}}
-		_, err := daemon.UpdateJob(a.Ctx, connect.NewRequest(request))
-		switch isRefused := lacksJobService(err) || connect.CodeOf(err) == connect.CodeInvalidArgument; {
-		case isRefused && j.isRetracted:
-			return fmt.Errorf("no run was stored, because the daemon did not accept the retraction of %q; upgrade it, use a token with the admin scope, or remove that job's rows: %w", name, err)
-		case isRefused:
-			a.Note("warning: the daemon did not accept the versions of %s, so its earlier runs count again and hold it from publication: %s", report.Clean(name), cmdutil.OneLine(err.Error()))
-		case err != nil:
+		if err := all[name].send(a, daemon, name); err != nil {
 			return err
-		case j.isRetracted:
-			a.Note("%s was retracted where it was exported, so it is retracted here too", report.Clean(name))
 		}
 	}
 	return nil
+}
+
+// send states the retraction separately, because a token that may not change versions can still pass that on.
+func (j *exportedJob) send(a *cmdutil.App, daemon karasuv1connect.JobServiceClient, name string) error {
+	state := func(exported *karasuv1.ExportedJob) (isRefused bool, err error) {
+		_, err = daemon.UpdateJob(a.Ctx, connect.NewRequest(&karasuv1.UpdateJobRequest{Job: name, Exported: exported}))
+		return lacksJobService(err) || connect.CodeOf(err) == connect.CodeInvalidArgument, err
+	}
+	if j.isRetracted {
+		switch isRefused, err := state(&karasuv1.ExportedJob{Retracted: true}); {
+		case isRefused:
+			return fmt.Errorf("no run was stored, because the daemon did not accept the retraction of %q; upgrade it, use a token with the admin scope, or remove that job's rows: %w", name, err)
+		case err != nil:
+			return err
+		}
+		a.Note("%s was retracted where it was exported, so it is retracted here too", report.Clean(name))
+	}
+	if len(j.versions) == 0 {
+		return nil
+	}
+	isRefused, err := state(&karasuv1.ExportedJob{Versions: j.versions})
+	if isRefused {
+		a.Note("warning: the daemon did not accept the versions of %s, so its earlier runs count again and hold it from publication: %s", report.Clean(name), cmdutil.OneLine(err.Error()))
+		return nil
+	}
+	return err
 }

@@ -12,14 +12,22 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// noteRepeats says if an appended sweep counts as repeats. No row repeats a run that no longer counts.
-func (r *importResult) noteRepeats(a *cmdutil.App, request *karasuv1.ReviewTableRequest) error {
+// noteRepeats says if an appended sweep counts as repeats. No row repeats a run that no longer counts, but
+// the JSON form still lists such a run as a correction if the table was meant to replace it.
+func (r *importResult) noteRepeats(a *cmdutil.App, request *karasuv1.ReviewTableRequest, keepsAllRuns bool) error {
 	outdated, err := outdatedRuns(a, request.GetJob())
 	if err != nil {
 		return err
 	}
-	r.Corrections = slices.DeleteFunc(r.Corrections, func(c correction) bool { return c.Resolution == keptAsRepeat && outdated.ids[c.RunID] })
-	if appendsSweep(request, outdated) {
+	for i, c := range r.Corrections {
+		if c.Resolution == keptAsRepeat && outdated.ids[c.RunID] {
+			r.Corrections[i].Outdated = true
+		}
+	}
+	if !request.GetReplace() {
+		r.Corrections = slices.DeleteFunc(r.Corrections, func(c correction) bool { return c.Outdated })
+	}
+	if keepsAllRuns && appendsSweep(request, outdated) {
 		a.Note("%s: the new rows count as repeats of the file's older ones; if the job has changed, import only the new rows with --replace", report.Clean(request.GetJob()))
 	}
 	return nil

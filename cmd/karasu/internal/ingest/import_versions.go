@@ -96,20 +96,16 @@ func (r *importResult) review(a *cmdutil.App, requests []*karasuv1.ReviewTableRe
 			r.noteOutdated(a, job, fmt.Sprintf("the table counts instead of %s, which karasu runs list still shows", report.Counted(n, "earlier run")))
 		}
 		keepsAllRuns := res.Msg.GetNotice() == "" && res.Msg.GetReplacedRuns() == 0
-		if !keepsAllRuns {
-			continue
-		}
-		if err := r.noteRepeats(a, request); err != nil {
+		if err := r.noteRepeats(a, request, keepsAllRuns); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// noteOutdated says that some of a job's runs no longer count, instead of calling the new rows their repeats.
+// noteOutdated says that some of a job's runs no longer count.
 func (r *importResult) noteOutdated(a *cmdutil.App, job, text string) {
 	line := job + ": " + text
-	r.Corrections = slices.DeleteFunc(r.Corrections, func(c correction) bool { return c.Resolution == keptAsRepeat && c.Stored.Job == job })
 	r.Notes = append(r.Notes, line)
 	a.Note("%s", report.Clean(line))
 }

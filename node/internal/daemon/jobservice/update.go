@@ -3,6 +3,7 @@ package jobservice
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -26,7 +27,7 @@ const statedReason = "begun with karasu jobs set"
 // UpdateJob implements the JobService.
 func (s Service) UpdateJob(ctx context.Context, req *connect.Request[karasuv1.UpdateJobRequest]) (*connect.Response[karasuv1.UpdateJobResponse], error) {
 	r := req.Msg
-	if err := checkOneChange(r); err != nil {
+	if err := cmp.Or(s.checkCaller(ctx, r), checkOneChange(r)); err != nil {
 		return nil, err
 	}
 	name := model.NormalizeName(r.GetJob())
@@ -48,6 +49,21 @@ func (s Service) UpdateJob(ctx context.Context, req *connect.Request[karasuv1.Up
 		return nil, fmt.Errorf("the job is changed, but cannot be described: %w", err)
 	}
 	return connect.NewResponse(&karasuv1.UpdateJobResponse{Details: details}), nil
+}
+
+// checkCaller allows a token that only reports runs to keep them unpublished, and nothing else.
+func (s Service) checkCaller(ctx context.Context, r *karasuv1.UpdateJobRequest) error {
+	if api.MayChangeJobs(ctx) {
+		return nil
+	}
+	// The store has a limit on retractions, which such a token must not be able to use up.
+	const maxRetractedJobs = 10_000
+	retracted, err := s.DB.Retracted(ctx)
+	onlyRetracts := r.GetExported().GetRetracted() && len(r.GetExported().GetVersions()) == 0
+	if !onlyRetracts || len(retracted.Jobs) >= maxRetractedJobs {
+		return connect.NewError(connect.CodePermissionDenied, errors.New("this change of a job needs a token with the scope admin"))
+	}
+	return err
 }
 
 func isMove(r *karasuv1.UpdateJobRequest) bool {
