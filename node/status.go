@@ -25,6 +25,8 @@ func (a *App) Status(ctx context.Context) (*karasuv1.StatusResponse, error) {
 		Networks: position.Joined, UnjoinedNetwork: position.Unjoined, FirstExchangeUnfinished: a.firstExchangeUnfinished(),
 		IndirectNetworks: position.Indirect, UnfinishedDeparture: a.unfinishedDeparture(), Withdrawn: position.Withdrawn,
 	}
+	again := a.sharing.RetractedAgain()
+	out.RetractedAgainJobs, out.RetractedAgainTopics = again.Jobs, again.Topics
 	if a.options.OnDemand {
 		out.IdleExitSeconds = time.Duration(a.config.Daemon.IdleExit).Seconds()
 	}

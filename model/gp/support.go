@@ -22,11 +22,25 @@ const maxSupportPoints = 100
 // the order of the points. Of more than 100 configurations those with most
 // runs count, and among equals an even mix. It wraps [ErrInput] where fewer than [MinSupportPoints] are usable.
 func TrainSupport(points []model.Point) (*Weights, error) {
+	w, err := TrainSupportWithSpread(points)
+	if err == nil {
+		w.Spread = 0
+	}
+	return w, err
+}
+
+// TrainSupportWithSpread is [TrainSupport] for a model that is shared without its summary. It also sets
+// [Weights.Spread], which reveals the ratios of the runtimes.
+func TrainSupportWithSpread(points []model.Point) (*Weights, error) {
 	g, err := FitPoints(points)
 	if err != nil {
 		return nil, err
 	}
 	w := g.Weights()
+	w.Spread = min(g.scale, MaxSpread)
+	if isFlat := slices.Max(w.Targets)-slices.Min(w.Targets) < 1; isFlat { // equal values were not scaled
+		w.Spread = minScale
+	}
 	sortByFeatures(w)
 	return w, nil
 }

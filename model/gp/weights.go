@@ -31,6 +31,9 @@ var (
 	noiseBounds  = bounds{1e-4, 1e2}
 )
 
+// MaxSpread bounds [Weights.Spread]. No published log runtime is further than that from its mean.
+const MaxSpread = 12
+
 // Family names the only model that [Weights] describe, and its feature encoding.
 const Family = "gp-matern52-ard/1"
 
@@ -50,6 +53,9 @@ type Weights struct {
 	LengthScales []float64
 	// SignalSD and NoiseSD are of the standardised log runtime.
 	SignalSD, NoiseSD float64
+	// Spread is the standard deviation of the log runtimes, by which the targets were divided. It is 0 if the
+	// publisher does not state it. The process does not need it, but ratios of runtimes do.
+	Spread float64
 }
 
 // Validate checks shapes and ranges. It wraps [ErrWeights].
@@ -75,6 +81,7 @@ func (w *Weights) Validate() error {
 		{"length scale", w.LengthScales, lengthBounds},
 		{"signal sd", []float64{w.SignalSD}, signalBounds},
 		{"noise sd", []float64{w.NoiseSD}, noiseBounds},
+		{"spread", []float64{w.Spread}, bounds{0, MaxSpread}},
 	} {
 		for _, v := range c.values {
 			if math.IsNaN(v) || v < c.min || v > c.max {

@@ -82,6 +82,10 @@ func (t *evidence) peerNotes(isByEngine bool) (notes []string) {
 	if t.peerGaps.UnknownKind > 0 {
 		notes = append(notes, fmt.Sprintf("the records of %s do not state whether the machines have GPUs; they are taken to be like yours", english.Plural(t.peerGaps.UnknownKind, algorithm+" job", "")))
 	}
+	if t.peerGaps.GuessedSpread > 0 {
+		notes = append(notes, fmt.Sprintf("the model weights of %s do not state how much the sizes differ, so that is guessed and a memory cliff can be missed; "+
+			"their publishers can set model_spreads = true", english.Plural(t.peerGaps.GuessedSpread, algorithm+" job", "")))
+	}
 	if t.job.Runs() == 0 {
 		return notes
 	}

@@ -68,6 +68,9 @@ func reply[T any](msg *T, err error) (*connect.Response[T], error) {
 func (s *Service) Status(ctx context.Context, _ *connect.Request[karasuv1.StatusRequest]) (*connect.Response[karasuv1.StatusResponse], error) {
 	status, err := s.Node.Status(ctx)
 	if who, ok := ctx.Value(callerKey{}).(caller); ok && status != nil {
+		if !mayListRuns(ctx) { // such a token learns no job's name
+			status.RetractedAgainJobs, status.RetractedAgainTopics = nil, nil
+		}
 		status.Token = who.name
 		for _, scope := range who.scopes {
 			status.Scopes = append(status.Scopes, string(scope))
@@ -174,6 +177,6 @@ func (s *Service) PreviewShare(ctx context.Context, req *connect.Request[karasuv
 	return reply(s.Node.PreviewShareAs(ctx, share.Trial{
 		Mode: share.Mode(req.Msg.GetPolicy()), Runtimes: req.Msg.GetRuntimeModels(), Stages: req.Msg.GetStageModels(), Throughput: req.Msg.GetThroughput(),
 		Bellamy: req.Msg.GetBellamyWeights(), TrainingSpeeds: req.Msg.GetTrainingSpeeds(), Accelerators: req.Msg.GetAccelerators(), Epsilon: req.Msg.GetEpsilon(),
-		AllMethods: req.Msg.GetAllMethods(), Lasting: req.Msg.GetLasting(),
+		AllMethods: req.Msg.GetAllMethods(), Lasting: req.Msg.GetLasting(), ModelSpreads: req.Msg.GetModelSpreads(),
 	}))
 }

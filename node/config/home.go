@@ -126,6 +126,9 @@ func (h Home) QuotaFile() string { return filepath.Join(h.DataDir, "quota-users.
 // RecoveredFile lists the home's own studies that only its peers still had.
 func (h Home) RecoveredFile() string { return filepath.Join(h.DataDir, "recovered.json") }
 
+// RetractionsFile lists the retractions that the home has signed, and those that only its peers still had.
+func (h Home) RetractionsFile() string { return filepath.Join(h.DataDir, "retractions.json") }
+
 // LeavingFile holds the records that are retracted for a departure, until they are published again.
 func (h Home) LeavingFile() string { return filepath.Join(h.DataDir, "leaving.json") }
 
@@ -175,6 +178,10 @@ func (h Home) Init(organisation string, o InitOptions) error {
 	if !known {
 		if err := newIdentity(h.IdentityFile()); err != nil {
 			return err
+		}
+		// A key that is kept may have published before, and must not reveal more without being asked.
+		if err := h.decide(func(d *decisions) { d.ModelSpreads = new(true) }); err != nil {
+			return fmt.Errorf("create home: %w", err)
 		}
 	} else if _, err := h.Identity(); err != nil {
 		return err

@@ -64,7 +64,7 @@ func (h Home) moveSettings(target string) error {
 func (h Home) isDataFile(path string) bool {
 	exactNoise := strings.TrimSuffix(h.NoiseFile(), ".json") + "-exact.json"
 	known := []string{h.HoldFile(), h.PeersFile(), h.QuotaFile(), h.NoiseFile(), exactNoise, string(h.Hubs()), string(h.AppointmentsFile())}
-	known = append(known, h.RecoveredFile(), h.LeavingFile(), h.HubExclusionsFile())
+	known = append(known, h.RecoveredFile(), h.RetractionsFile(), h.LeavingFile(), h.HubExclusionsFile())
 	isAuditLog, _ := filepath.Match("audit*.jsonl", filepath.Base(path)) // the pattern is valid
 	return isAuditLog || slices.Contains(known, path) || slices.Contains(h.NetworkFiles(), path)
 }

@@ -233,7 +233,8 @@ func (e *Exchange) announceIfDue(now time.Time) (bool, error) {
 			continue
 		}
 		recent := now.Sub(h.record.Created) < announcementTTL/2 && !commons.DatedAhead(h.record.Created, now)
-		if recent && alike(h.served, served) {
+		isRenamed := e.opts.Organisation != "" && h.record.Organisation != e.opts.Organisation
+		if recent && !isRenamed && alike(h.served, served) {
 			return false, nil
 		}
 		return true, e.announceTopics(now, served)

@@ -140,6 +140,8 @@ type Options struct {
 	// Outside, if set, reports that a connected peer is in another network, so that no session with it can
 	// succeed. It must be safe for concurrent use.
 	Outside func(peer.ID) bool
+	// Organisation, if set, is the display name with which Seal signs. An announcement with another name is replaced.
+	Organisation string
 	// Superseded, if set, is called when a peer sends an outdated revision of one of this node's own
 	// records. The argument is the outdated record. Superseded must be safe for concurrent use.
 	Superseded func(context.Context, *commons.Record)

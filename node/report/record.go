@@ -97,6 +97,9 @@ func printSupport(w *bytes.Buffer, m *karasuv1.SupportModel) {
 		fmt.Fprintf(w, "  length scales %g, signal %g, noise %g\n  inputs %g\n  targets %g\n",
 			m.GetLengthScales(), m.GetSignalSd(), m.GetNoiseSd(), m.GetInputs(), m.GetTargets())
 	}
+	if m.GetSpread() > 0 {
+		fmt.Fprintf(w, "  spread of the log runtimes %g, noise scale %g\n", m.GetSpread(), m.GetNoiseScale())
+	}
 	if m.GetAccelerators() != nil {
 		fmt.Fprintf(w, "  GPUs per node: %s\n", publishedAccelerators(m.GetAccelerators()))
 	}

@@ -48,12 +48,14 @@ type StoredSummary struct {
 	// Runs is the number of runs that were summarised.
 	Runs     int
 	Machines machineSet
+	// Omitted are the sizes that have runs, but are not in the summary.
+	Omitted []OmittedSize
 }
 
 // NewStoredSummary summarises the runs in g. It calls lookup only once per machine type.
 func NewStoredSummary(g Group, p Pseudonymizer, lookup MachineLookup) StoredSummary {
 	s := StoredSummary{Runs: len(g.Runs), Machines: machineSet{}}
-	s.Summary, _ = Summarize(g.OneCurve(), p, func(infrastructure, name string) (model.Resources, bool, bool) {
+	s.Summary, s.Omitted = summarizeWithOmissions(g, p, func(infrastructure, name string) (model.Resources, bool, bool) {
 		m, ok := s.Machines[name]
 		if !ok {
 			m.Resources, m.Public, m.Known = lookup(infrastructure, name)
@@ -78,6 +80,7 @@ type storedDrafts struct {
 	Machines machineSet
 	Workload model.Workload
 	Drafts   []storedDraft
+	Omitted  []OmittedSize
 }
 
 type storedDraft struct {
@@ -104,7 +107,7 @@ func (p *Publisher) prepare(ctx context.Context, in *input, w SourceWorkload, se
 		s = storedDrafts{Settings: settings}
 		drafts, withheld = prepareWith(runs, in.policy, n, lookup, func(g Group) (model.Summary, bool) {
 			made := NewStoredSummary(g, p.Pseudonyms, lookup)
-			s.Machines, err = made.Machines, p.cache(private.CachedSummary, w, made)
+			s.Machines, s.Omitted, err = made.Machines, made.Omitted, p.cache(private.CachedSummary, w, made)
 			return made.Summary, len(made.Summary.Points) > 0
 		})
 		for _, d := range drafts {
@@ -116,7 +119,7 @@ func (p *Publisher) prepare(ctx context.Context, in *input, w SourceWorkload, se
 	}
 	drafts, subject := make([]Draft, len(s.Drafts)), s.Workload
 	for i, d := range s.Drafts {
-		drafts[i] = Draft{Topic: subject.Topic(), Kind: d.Kind, Key: d.Key, Body: d.Body, subject: &subject, basis: d.Basis, configurations: d.Configurations, draws: d.Draws}
+		drafts[i] = Draft{Topic: subject.Topic(), Kind: d.Kind, Key: d.Key, Body: d.Body, subject: &subject, basis: d.Basis, configurations: d.Configurations, draws: d.Draws, omitted: s.Omitted}
 	}
 	return drafts, withheld, err
 }

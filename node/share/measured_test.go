@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/share"
 )
 
@@ -21,6 +22,8 @@ type cliffJob struct {
 	penalty, serial  float64
 	noise            float64
 	k, input, factor float64
+	// firstNight is the factor of the first run after a move, or 0.
+	firstNight float64
 	// sizes are in random order. benchmark has the first few.
 	sizes, benchmark []int
 	now              time.Time
@@ -47,6 +50,9 @@ func (j *cliffJob) seconds(nodes int) float64 {
 
 func (j *cliffJob) runAfter(pause time.Duration, nodes int) {
 	work := j.factor * math.Sqrt(j.k) * j.input / 20e9
+	if j.firstNight > 0 && len(j.runs) > 0 && j.runs[len(j.runs)-1].Configuration.ScaleOut != nodes {
+		work *= j.firstNight
+	}
 	r := run("m4.xlarge", nodes, work*j.seconds(nodes)*math.Exp(j.noise*j.NormFloat64()), model.OK)
 	j.now = j.now.Add(pause)
 	r.Start, r.Workload.InputBytes, r.Workload.Arguments = j.now, j.input, model.Arguments{{Name: "k", Number: j.k}}
@@ -62,6 +68,20 @@ func (j *cliffJob) measure() {
 func (j *cliffJob) nights(count, nodes int) {
 	for range count {
 		j.runAfter(24*time.Hour, nodes)
+	}
+}
+
+func (j *cliffJob) lightWeekends() {
+	j.factor = 1
+	if day := j.now.Weekday(); day == time.Saturday || day == time.Sunday {
+		j.factor = 0.6
+	}
+}
+
+func (j *cliffJob) weeklyLoad() {
+	j.factor = 1
+	if j.now.Weekday() == time.Monday {
+		j.factor = 2.5
 	}
 }
 
@@ -142,11 +162,15 @@ func TestEqualWorkIsPublishedInItsMeasuredRatio(t *testing.T) {
 
 func TestOrdinaryProductionStaysPublished(t *testing.T) {
 	for name, nextDay := range map[string]func(*cliffJob){
-		"noise":         func(*cliffJob) {},
-		"varying input": func(j *cliffJob) { j.input = 20e9 * math.Exp(0.3*j.NormFloat64()) },
-		"growing input": func(j *cliffJob) { j.input *= 1.01 },
-		"drift":         func(j *cliffJob) { j.factor *= 1.01 },
-		"bad days":      func(j *cliffJob) { j.factor = 1 + float64(j.IntN(20)/19) },
+		"noise":             func(*cliffJob) {},
+		"varying input":     func(j *cliffJob) { j.input = 20e9 * math.Exp(0.3*j.NormFloat64()) },
+		"growing input":     func(j *cliffJob) { j.input *= 1.01 },
+		"drift":             func(j *cliffJob) { j.factor *= 1.01 },
+		"bad days":          func(j *cliffJob) { j.factor = 1 + float64(j.IntN(20)/19) },
+		"weekends":          (*cliffJob).lightWeekends,
+		"weekly load":       (*cliffJob).weeklyLoad,
+		"slow first nights": func(j *cliffJob) { j.firstNight = 1.5 },
+		"rounded input":     func(j *cliffJob) { j.input = 1e9 * math.Round(60*math.Exp(0.3*j.NormFloat64())) },
 	} {
 		const jobs = 50
 		ran, published, meanError := 0, 0, 0.0
@@ -190,5 +214,75 @@ func TestOneLuckyRunCostsNoSize(t *testing.T) {
 	j.nights(5, 8)
 	if sizes, worst := j.published(); len(sizes) != 2 || worst > share.LogStep {
 		t.Errorf("sizes %v; a ratio is off by %.2f", sizes, worst)
+	}
+}
+
+// A tuned job tries sizes for a night or two, returns from some, and settles on the last.
+func TestTunedJobsPublishNoOddNightAsARatio(t *testing.T) {
+	for name, nextDay := range map[string]func(*cliffJob){"steady": func(*cliffJob) {}, "weekends": (*cliffJob).lightWeekends, "weekly load": (*cliffJob).weeklyLoad} {
+		const jobs = 50
+		wrong := 0
+		for i := range jobs {
+			j := newCliffJob(i, 0.03)
+			stay := func(nights, nodes int) {
+				for range nights {
+					nextDay(j)
+					j.nights(1, nodes)
+				}
+			}
+			baseline, settled := j.benchmark[0], j.benchmark[len(j.benchmark)-1]
+			stay(8+j.IntN(14), baseline)
+			for _, nodes := range j.benchmark[1:] {
+				stay(1+j.IntN(3), nodes)
+				stay(j.IntN(2), baseline)
+			}
+			stay(30, settled)
+			sizes, worst := j.published()
+			if worst > math.Log(1.25) {
+				wrong++
+			}
+			lostNeedlessly := name == "steady" && len(sizes) < len(j.benchmark)
+			if !slices.Contains(sizes, baseline) || !slices.Contains(sizes, settled) || lostNeedlessly {
+				t.Errorf("%s %d: sizes %v of %v", name, i, sizes, j.benchmark)
+			}
+		}
+		if wrong > 1 {
+			t.Errorf("%s: %d of %d jobs have a ratio that is over 25%% off", name, wrong, jobs)
+		}
+	}
+}
+
+func TestTheNightsBesideAMoveDoNotDecideItsRatio(t *testing.T) {
+	for weekday := range 7 {
+		for name, nextDay := range map[string]func(*cliffJob){"weekends": (*cliffJob).lightWeekends, "slow first night": func(j *cliffJob) { j.firstNight = 1.5 }} {
+			j := newCliffJob(0, 0)
+			j.now = j.now.AddDate(0, 0, weekday)
+			for night := range 42 {
+				nextDay(j)
+				j.nights(1, []int{16, 8}[night/21])
+			}
+			if sizes, worst := j.published(); len(sizes) != 2 || worst > share.LogStep {
+				t.Errorf("%s from day %d: sizes %v; the ratio is off by a factor of %.2f", name, weekday, sizes, math.Exp(worst))
+			}
+		}
+	}
+}
+
+func TestEachSizeIsPublishedOrNamedAsLeftOut(t *testing.T) {
+	causes := map[int]job.Omission{1: job.OtherWork, 4: job.SlowSpell} // by the index of the sequel
+	for i := range 50 {
+		j := newCliffJob(i, 0)
+		j.measure()
+		novel := j.sizes[len(j.benchmark)]
+		sequels[i%len(sequels)](j, j.benchmark[0], novel)
+		s := share.NewStoredSummary(share.GroupRuns(j.runs)[0], pseudonyms, machines)
+		if len(s.Summary.Points)+len(s.Omitted) != len(j.benchmark)+1 {
+			t.Errorf("history %d: of %d sizes, %d are published and %v left out", i, len(j.benchmark)+1, len(s.Summary.Points), s.Omitted)
+		}
+		for _, o := range s.Omitted {
+			if o.Configuration.ScaleOut != novel || o.Cause != causes[i%len(sequels)] {
+				t.Errorf("history %d: %s is left out for %s", i, o.Configuration, o.Cause)
+			}
+		}
 	}
 }

@@ -105,6 +105,9 @@ func quantiseSupport(w *gp.Weights) {
 		w.LengthScales[i] = throughput.Significant(v)
 	}
 	w.SignalSD, w.NoiseSD = throughput.Significant(w.SignalSD), throughput.Significant(w.NoiseSD)
+	if w.Spread > 0 {
+		w.Spread = max(roundTo(w.Spread, weightStep), weightStep)
+	}
 }
 
 // quantiseInputs rounds the input sizes that a runtime model is fitted to.

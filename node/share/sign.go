@@ -3,6 +3,7 @@ package share
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"time"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,6 +14,11 @@ import (
 // not changed. Renewing this early keeps records alive even if the daemon runs only occasionally.
 const renewAfter = 0.5
 
+// retractionLead is the number of revisions that a retraction skips. A snapshot or a clone of the home does not know the
+// retraction, and may sign further revisions while it is offline. Peers of every release refuse those as stale, and
+// return the retraction instead. The lead covers eleven years of daily batches.
+const retractionLead = 1 << 12
+
 // Adopt waits for any running update to finish, and then switches the signer to the delegation d. It
 // returns the error from [commons.Signer.Adopt].
 func (p *Publisher) Adopt(d *commons.Delegation) error {
@@ -21,12 +27,12 @@ func (p *Publisher) Adopt(d *commons.Delegation) error {
 	return p.Signer.Adopt(d)
 }
 
-// outdated reports whether r must be signed again because peers may reject it. This happens in two cases.
-// The first is a record dated in the future, because the clock was ahead when it was signed. The second is
-// a record signed under an earlier delegation, which the organisation could have revoked without this host
-// knowing.
+// outdated reports whether r must be signed again without waiting for a batch. Peers may reject a record that is dated in
+// the future, because the clock was ahead when it was signed. The same goes for one that was signed under an earlier
+// delegation, which the organisation could have revoked without this host knowing. Peers also credit each record to the
+// name in it, which the organisation may have changed.
 func (p *Publisher) outdated(r *commons.Record) bool {
-	if commons.DatedAhead(r.Created, p.Now()) {
+	if commons.DatedAhead(r.Created, p.Now()) || r.Organisation != p.Organisation {
 		return true
 	}
 	d := p.Signer.Delegation()
@@ -109,14 +115,16 @@ func (p *Publisher) sign(signer *commons.Signer, policy Policy, d Draft, previou
 	if !d.expires.IsZero() && d.expires.Before(until) {
 		until = d.expires
 	}
+	revision := p.Commons.SigningRevision(p.Commons.NextRevision(signer.Writer(), d.Topic, d.Key))
 	if d.Kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION {
+		revision += min(retractionLead, math.MaxUint64-revision)
 		// A retraction must outlive the record that it withdraws. Otherwise a peer that missed the
 		// retraction could spread the record again.
 		until = created.Add(maxValidFor)
 	}
 	w := &karasuv1.Record{
 		Topic: d.Topic.String(), Kind: d.Kind, Key: d.Key,
-		Revision: p.Commons.SigningRevision(p.Commons.NextRevision(signer.Writer(), d.Topic, d.Key)),
+		Revision: revision,
 		Created:  created.Unix(), NotAfter: until.Unix(),
 		Organisation: p.Organisation, Body: d.Body,
 	}

@@ -172,6 +172,18 @@ func medianInput(runs []model.Run) float64 {
 //
 // Implausible runs and runs on unknown machine types are skipped. If no run remains, ok is false.
 func Summarize(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
+	return summarizeBy((*job.Model).MeasuredCurve, g, p, lookup)
+}
+
+// SummarizeAsFormerly is [Summarize] with [job.Model.FormerCurve]. It is for checks, and must not be published.
+func SummarizeAsFormerly(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
+	return summarizeBy((*job.Model).FormerCurve, g, p, lookup)
+}
+
+// curveFunc returns the log runtimes of a job's comparable configurations at an input.
+type curveFunc func(m *job.Model, inputBytes float64) map[model.Configuration]float64
+
+func summarizeBy(curveOf curveFunc, g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
 	g = g.plausible(lookup)
 	w := g.Workload
 	s = model.Summary{Topic: w.Topic(), Pseudonym: p.Workload(w), InputSizeLog2: w.InputSizeLog2(), ExactInputBytes: w.InputBytes}
@@ -179,7 +191,7 @@ func Summarize(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary,
 		_, _, isKnown := lookup(w.Infrastructure, r.Configuration.MachineType)
 		return !isKnown
 	})
-	curve := g.fit(lookup, job.Options{}).MeasuredCurve(w.InputBytes)
+	curve := curveOf(g.fit(lookup, job.Options{}), w.InputBytes)
 	for _, pt := range pointsOf(g.Runs, w.Infrastructure, lookup) {
 		logRuntime, isOnCurve := curve[pt.Configuration]
 		if pt.Observed() && !isOnCurve {

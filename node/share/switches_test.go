@@ -36,6 +36,7 @@ var (
 			under("support.accelerators", "present count"),
 		),
 		"lasting":         {}, // It changes a record's expiry, and nothing in its body.
+		"model_spreads":   {}, // It changes nothing beside a summary; see TestOnlyAModelWithoutItsSummaryStatesItsSpread.
 		"runtime_models":  under("runtime", "family arguments.name arguments.text sizes values contexts_log2 runs_log2"),
 		"bellamy_weights": under("bellamy", "family arguments.name sizes values contexts_log2 runs_log2"),
 		"stage_models": slices.Concat(

@@ -14,7 +14,7 @@ import (
 // SummaryOfModel returns s with the points that a workload's support model implies, for use where
 // its summary is not published. The model holds the resources of each configuration and
 // standardised runtimes. So machine types are hidden, those with equal resources are merged,
-// failures are unknown, and the spread of the runtimes is estimated.
+// failures are unknown, and the spread of the runtimes is guessed unless the weights state it.
 // The error wraps [gp.ErrWeights] or [model.ErrInvalid].
 func SummaryOfModel(s model.Summary, w *gp.Weights) (model.Summary, error) {
 	if err := w.Validate(); err != nil {
@@ -40,10 +40,13 @@ func SummaryOfModel(s model.Summary, w *gp.Weights) (model.Summary, error) {
 	if err := s.Validate(); err != nil {
 		return s, err
 	}
-	n := min(len(points), maxOtherPoints)
-	spread, err := ensemble.Spread(ensemble.Default(), points[:n], w.Targets[:n])
-	if err != nil {
-		return s, fmt.Errorf("%w: %w", gp.ErrWeights, err)
+	spread := w.Spread
+	if spread == 0 {
+		n := min(len(points), maxOtherPoints)
+		var err error
+		if spread, err = ensemble.Spread(ensemble.Default(), points[:n], w.Targets[:n]); err != nil {
+			return s, fmt.Errorf("%w: %w", gp.ErrWeights, err)
+		}
 	}
 	for i := range s.Points {
 		s.Points[i].LogRuntime *= spread

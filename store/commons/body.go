@@ -29,6 +29,8 @@ type Model struct {
 	Weights         *gp.Weights
 	// Accelerators are those of every node that the model was trained on, or nil if they are unknown.
 	Accelerators *karasuv1.Accelerators
+	// NoiseScale is as in [model.Summary]. It is 0 unless the weights state their spread.
+	NoiseScale float64
 }
 
 // EncodeAccelerators returns what a record states of a node's accelerators.
@@ -120,7 +122,7 @@ func EncodeModel(pseudonym string, inputSizeLog2 int, inputBytes float64, w *gp.
 		Workload: pseudonym, Family: gp.Family,
 		InputSizeLog2: uint32(inputSizeLog2), Dimensions: uint32(w.Dimensions),
 		Inputs: w.Inputs, Targets: w.Targets, LengthScales: w.LengthScales,
-		SignalSd: w.SignalSD, NoiseSd: w.NoiseSD,
+		SignalSd: w.SignalSD, NoiseSd: w.NoiseSD, Spread: w.Spread,
 	}
 	if inputBytes > 0 {
 		m.InputBytes = proto.Float64(inputBytes)
@@ -156,10 +158,25 @@ func DecodeModel(r *Record) (Model, error) {
 	if err := WithAccelerators(model.Resources{VCPUs: 1, MemoryGiB: 1}, m.GetAccelerators()).Validate(); err != nil {
 		return Model{}, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
-	return Model{
+	out := Model{
 		Topic: r.Topic, Pseudonym: m.GetWorkload(), InputSizeLog2: int(m.GetInputSizeLog2()), ExactInputBytes: m.GetInputBytes(), Weights: w,
 		Accelerators: m.GetAccelerators(),
-	}, nil
+	}
+	w.Spread, out.NoiseScale = statedScales(&m)
+	return out, nil
+}
+
+// statedScales returns zeros if either value is out of range. That must not make the record invalid, because
+// older releases forward these fields unchecked, and would be penalised for it.
+func statedScales(m *karasuv1.SupportModel) (spread, noiseScale float64) {
+	const maxNoiseScale = 10 // as in a summary
+	spread, noiseScale = m.GetSpread(), m.GetNoiseScale()
+	isSpreadValid := spread > 0 && spread <= gp.MaxSpread
+	isNoiseValid := noiseScale >= 0 && noiseScale <= maxNoiseScale
+	if !isSpreadValid || !isNoiseValid {
+		return 0, 0
+	}
+	return spread, noiseScale
 }
 
 // ErrFamily means that this version of Karasu does not know a model's family, that is, its type and

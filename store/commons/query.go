@@ -249,8 +249,7 @@ func (d *DB) Authors() map[peer.ID]AuthorInfo {
 		for _, m := range held {
 			a.Records++
 			a.Bytes += m.size
-			if a.latest == nil || a.latest.created < m.created ||
-				a.latest.created == m.created && bytes.Compare(m.id[:], a.latest.id[:]) < 0 {
+			if a.latest == nil || m.hasNewerNameThan(a.latest) {
 				a.latest = m
 			}
 		}
@@ -267,6 +266,19 @@ func (d *DB) Authors() map[peer.ID]AuthorInfo {
 		out[id] = a.AuthorInfo
 	}
 	return out
+}
+
+// hasNewerNameThan reports whether a record is likelier than another to have its author's present name. Most are dated
+// only to the day. After a change of name, the author signs its records again, but not its retractions.
+func (m *meta) hasNewerNameThan(other *meta) bool {
+	const retraction = karasuv1.RecordKind_RECORD_KIND_RETRACTION
+	switch {
+	case m.created != other.created:
+		return m.created > other.created
+	case (m.kind == retraction) != (other.kind == retraction):
+		return other.kind == retraction
+	}
+	return bytes.Compare(m.id[:], other.id[:]) < 0
 }
 
 // current passes the records of each slot to pickRecords, and returns the combined results in sorted

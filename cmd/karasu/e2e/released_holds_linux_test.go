@@ -21,12 +21,12 @@ func testHoldsOutlastAnUpgrade(t *testing.T, _ release, o *organisation) {
 		return regexp.MustCompile(`(?m)^Job j\d+`).FindAllString(o.must("share", "preview"), -1)
 	}
 	o.start()
-	table := writeFile(t, t.TempDir(), "runs.csv", historiesWithArguments(jobs))
+	table := writeFile(t, t.TempDir(), "runs.csv", historiesWithArguments(jobs)+historiesWithWeeklyLoads(jobs, 35))
 	o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", "mpi", "--algorithm", "solver", "--machine-type", "m5.xlarge")
 	before := published()
 	o.upgrade()
 	after := published()
-	if len(after) == 0 || len(before) == jobs {
+	if len(after) == 0 || len(before) >= jobs {
 		t.Fatalf("%d jobs were published, and now %d; want some of %d", len(before), len(after), jobs)
 	}
 	for _, job := range after {
@@ -55,6 +55,23 @@ func historiesWithArguments(jobs int) string {
 				start += 24 * 3600
 				fmt.Fprintf(&table, "j%d,%g,%g,%.1f,%d\n", job, nodes, work, seconds, start)
 			}
+		}
+	}
+	return table.String()
+}
+
+// historiesWithWeeklyLoads returns further rows of that table. The jobs scale well, but release 0.12.0 compared their sizes
+// by the heavy nights beside a move, and doubted the result.
+func historiesWithWeeklyLoads(first, jobs int) string {
+	var table strings.Builder
+	for job := range jobs {
+		for night := range 42 {
+			nodes := 2 << (night / 14)
+			seconds := 100 + 8000/nodes + night%3
+			if night%7 == job%7 {
+				seconds *= 2 + job/7
+			}
+			fmt.Fprintf(&table, "j%d,%d,,%d,%d\n", first+job, nodes, seconds, 1_790_000_000+night*24*3600)
 		}
 	}
 	return table.String()

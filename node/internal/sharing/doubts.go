@@ -35,6 +35,7 @@ const (
 	ofUncountedRuns
 	ofMixedCurve
 	ofFormerFit
+	ofFormerPeriods
 )
 
 // isLifted reports whether only an earlier release would raise the doubt.
@@ -85,10 +86,12 @@ func (s *Service) inheritHolds(ctx context.Context) error {
 	if err := s.private.InheritOnce(ctx, s.undecided(ctx, finding.isLifted)); err != nil {
 		return err
 	}
-	if err := s.private.InheritOnceFor(ctx, " mixed curves", s.undecided(ctx, func(f finding) bool { return f.rule == ofMixedCurve })); err != nil {
-		return err
+	for name, lifted := range map[string]rule{" mixed curves": ofMixedCurve, " former fit": ofFormerFit, " former periods": ofFormerPeriods} {
+		if err := s.private.InheritOnceFor(ctx, name, s.undecided(ctx, func(f finding) bool { return f.rule == lifted })); err != nil {
+			return err
+		}
 	}
-	return s.private.InheritOnceFor(ctx, " former fit", s.undecided(ctx, func(f finding) bool { return f.rule == ofFormerFit }))
+	return nil
 }
 
 // undecided returns a function that lists the IDs of the selected findings without a decision.
@@ -110,7 +113,7 @@ func (s *Service) allFindingsIn(ctx context.Context, workloads []private.Workloa
 		if err != nil {
 			return nil, err
 		}
-		byRule := [][]doubt.Doubt{presentRule: r.Doubts, ofUncountedRuns: r.Lifted, ofMixedCurve: r.OfMixedCurve, ofFormerFit: r.OfFormerFit}
+		byRule := [][]doubt.Doubt{presentRule: r.Doubts, ofUncountedRuns: r.Lifted, ofMixedCurve: r.OfMixedCurve, ofFormerFit: r.OfFormerFit, ofFormerPeriods: r.OfFormerPeriods}
 		if len(slices.Concat(byRule...)) == 0 {
 			continue
 		}

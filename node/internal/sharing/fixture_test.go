@@ -60,7 +60,7 @@ func (h *home) start(change ...func(*config.Config)) *home {
 	store, machines := jobs.Share(h.db), catalog.Builtin()
 	h.Service = must(New(h.Context(), Options{
 		Config: settings, Private: store, Commons: shared, Signer: signer, Catalog: machines, Lookup: MachineLookup(machines),
-		Hold: OpenHold(filepath.Join(h.TempDir(), "hold")), NoiseFile: filepath.Join(h.TempDir(), "noise.json"), Logger: slog.New(slog.DiscardHandler),
+		Hold: OpenHold(filepath.Join(h.TempDir(), "hold")), NoiseFile: filepath.Join(h.TempDir(), "noise.json"), RetractionsFile: filepath.Join(h.TempDir(), "retractions.json"), Logger: slog.New(slog.DiscardHandler),
 		Ignores:  func(users.User) bool { return false },
 		Finished: func() []elastic.Finished { return nil }, Publish: func(context.Context, []*commons.Record) error { return nil },
 	}))

@@ -10,12 +10,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/exchange"
 	"github.com/karasu-project/karasu/node/internal/base/atomicfile"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/commons"
 )
 
 // Hold stops all sending after a restore, and in a second history under the same key. Either lacks
@@ -49,45 +46,12 @@ func (h *Hold) Warning() string {
 // Active reports whether sharing is on hold.
 func (h *Hold) Active() bool { return h.active.Load() }
 
-// recoverRetractions retracts whatever would overwrite one of this node's own retractions, which
-// peers return after a restore. Jobs come first, since that may remove their topic's records too.
-func (s *Service) recoverRetractions(ctx context.Context) error {
-	type slot struct {
-		topic model.Topic
-		key   string
-	}
-	withdrawn := make(map[slot]bool)
-	for _, h := range s.commons.Held(nil) {
-		if h.Own && h.State == commons.Withdraws && h.Author == s.signer.Writer().Organisation {
-			withdrawn[slot{h.Topic, h.Key}] = true
-		}
-	}
-	for _, wholeTopics := range []bool{false, true} {
-		source, err := s.reloadSource(ctx)
-		if err != nil {
-			return err
-		}
-		preview, err := s.publisher.PreviewSource(ctx, source, share.Trial{})
-		if err != nil {
-			return err
-		}
-		for _, r := range preview.Records {
-			if d := r.Draft; withdrawn[slot{d.Topic, d.Key}] && wholeTopics == (d.Job() == "") {
-				if _, err := s.private.Retract(ctx, d.Job(), exchange.Pattern(d.Topic).String(), false); err != nil {
-					return err
-				}
-			}
-		}
-	}
-	return nil
-}
-
 // Resume recovers retractions and describes what is shared. Unless it is a dry run, it then ends
 // the hold, after updating the stored records so that no retracted one is sent.
 func (s *Service) Resume(ctx context.Context, dryRun bool) (*karasuv1.ResumeSharingResponse, error) {
 	s.refreshing.Lock()
 	defer s.refreshing.Unlock()
-	if err := s.recoverRetractions(ctx); err != nil {
+	if _, err := s.recoverRetractions(ctx, s.withdrawnSlots()); err != nil {
 		return nil, err
 	}
 	source, sourceErr := s.reloadSource(ctx)

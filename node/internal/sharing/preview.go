@@ -57,6 +57,12 @@ func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...st
 	for _, w := range withheld {
 		out.Withheld = append(out.Withheld, &karasuv1.WithheldWorkload{Job: w.Workload.Job, Topic: w.Workload.Topic().String(), Reason: w.Reason})
 	}
+	for _, o := range preview.Omitted {
+		out.OmittedSizes = append(out.OmittedSizes, &karasuv1.OmittedSize{
+			Job: o.Job, Dataset: o.Dataset, Topic: o.Topic.String(),
+			MachineType: o.Configuration.MachineType, ScaleOut: uint32(o.Configuration.ScaleOut), Cause: string(o.Cause),
+		})
+	}
 	for _, r := range preview.Orphaned {
 		p := previewed(r, true)
 		if err := decodeBody(p, r); err != nil {
@@ -157,6 +163,6 @@ func wirePolicy(p share.Policy) *karasuv1.SharePolicy {
 		Mode: string(p.Mode), MinimumRuns: uint32(p.MinimumRuns), AbsoluteRuntimes: p.Absolute, ExactSizes: p.ExactSizes,
 		RuntimeModels: p.Runtimes, StageModels: p.Stages, Throughput: p.Throughput, Epsilon: p.Epsilon, NoiseScale: p.NoiseScale(),
 		BellamyWeights: p.Bellamy, TrainingSpeeds: p.TrainingSpeeds, BatchSeconds: p.BatchInterval.Seconds(),
-		Accelerators: p.Accelerators, Lasting: p.Lasting,
+		Accelerators: p.Accelerators, Lasting: p.Lasting, ModelSpreads: p.ModelSpreads,
 	}
 }

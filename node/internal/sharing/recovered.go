@@ -78,6 +78,9 @@ func keysOf(pseudonym string) []string {
 // study that the node already publishes goes on following its runs.
 func (s *Service) NoteReturned(records []*commons.Record) error {
 	defer s.RefreshSoon() // their jobs may be retracted
+	if err := s.retractions.noteReturned(records); err != nil {
+		return err
+	}
 	published := make(map[string]bool)
 	for _, h := range s.ownInEffect() {
 		published[h.Key] = true

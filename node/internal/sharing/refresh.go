@@ -163,6 +163,19 @@ func (s *Service) refresh(ctx context.Context, trigger share.Trigger) (share.Ref
 // refreshLocked reads and publishes while the caller holds the lock: with two at once, the
 // one that read first could publish last.
 func (s *Service) refreshLocked(ctx context.Context, trigger share.Trigger) (share.Refreshed, error) {
+	done, err := s.refreshOnce(ctx, trigger)
+	if errors.Is(err, errForgottenRetraction) {
+		before := done
+		done, err = s.refreshOnce(ctx, trigger)
+		done.Shared, done.Withdrawn = done.Shared+before.Shared, done.Withdrawn+before.Withdrawn
+	}
+	return done, err
+}
+
+func (s *Service) refreshOnce(ctx context.Context, trigger share.Trigger) (share.Refreshed, error) {
+	if err := s.retractAgain(ctx); err != nil {
+		return share.Refreshed{}, err
+	}
 	source, err := s.reloadSource(ctx)
 	if err != nil || s.hold.Active() {
 		return share.Refreshed{}, err

@@ -145,13 +145,14 @@ func (s *Service) retract(ctx context.Context, job, topic string, undo bool) (sh
 	if _, err := s.private.Retract(context.WithoutCancel(ctx), job, topic, undo); err != nil {
 		return share.Refreshed{}, err
 	}
+	settleErr := s.settleRetraction(context.WithoutCancel(ctx), job, topic) // a failure must not delay the retraction
 	done, err := s.refreshLocked(ctx, share.Flush)
 	s.private.Notify() // a retracted job informs no colleague
 	if err != nil {
 		s.RefreshSoon()
 		return done, fmt.Errorf("the retraction is saved but not yet published; the daemon will retry: %w", err)
 	}
-	return done, nil
+	return done, settleErr
 }
 
 // checkRetraction refuses a job that has no runs, which most likely is misspelt, and to
@@ -168,7 +169,7 @@ func (s *Service) checkRetraction(ctx context.Context, job, topic string, undo b
 		return api.Invalid("job %q is not retracted; karasu share retract lists retractions", model.Clip(job))
 	case undo && job == "" && !slices.Contains(now.Topics, topic):
 		return api.Invalid("topic %q is not retracted; karasu share retract lists retractions", model.Clip(topic))
-	case undo || job == "":
+	case undo || job == "" || slices.Contains(s.RetractedAgain().Jobs, job):
 		return nil
 	}
 	workloads, err := s.private.Workloads(ctx)

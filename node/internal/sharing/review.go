@@ -20,10 +20,21 @@ import (
 const minCachedRuns = 8
 
 // rulesVersion outdates stored reviews. Raise it when the rules or the fields of a doubt change.
-const rulesVersion = 5
+const rulesVersion = 6
 
-// formerFit is the model of releases up to 0.11.0. It differs from the present one only for runs with arguments.
-var formerFit = job.Options{CliffsPerArguments: true}
+// curves says how the two curves that are checked are made.
+type curves struct {
+	summarize func(share.Group, share.Pseudonymizer, share.MachineLookup) (model.Summary, bool)
+	fit       job.Options
+}
+
+var (
+	presentCurves = curves{summarize: share.Summarize}
+	// formerPeriods are those of release 0.12.0. They differ from the present ones only if a size has several runs.
+	formerPeriods = curves{summarize: share.SummarizeAsFormerly}
+	// formerFit has the model of releases up to 0.11.0. It differs from the present one only for runs with arguments.
+	formerFit = curves{summarize: share.SummarizeAsFormerly, fit: job.Options{CliffsPerArguments: true}}
+)
 
 // review is the result of the check for one revision of a workload.
 type review struct {
@@ -37,6 +48,8 @@ type review struct {
 	OfMixedCurve []doubt.Doubt
 	// OfFormerFit are those of releases up to 0.11.0, which judged the curve of [formerFit].
 	OfFormerFit []doubt.Doubt
+	// OfFormerPeriods are those of release 0.12.0, which judged the curve of [formerPeriods].
+	OfFormerPeriods []doubt.Doubt
 }
 
 // reviews holds the latest review of each workload, by its identity.
@@ -79,9 +92,12 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 	}
 	r = review{Basis: basis, Revision: w.Revision, Doubts: s.check(ctx, counted)}
 	isListed := func(old doubt.Doubt) bool {
-		return slices.ContainsFunc(slices.Concat(r.Doubts, r.OfFormerFit, r.OfMixedCurve), func(d doubt.Doubt) bool { return d.ID(w.Workload) == old.ID(w.Workload) })
+		return slices.ContainsFunc(slices.Concat(r.Doubts, r.OfFormerPeriods, r.OfFormerFit, r.OfMixedCurve), func(d doubt.Doubt) bool { return d.ID(w.Workload) == old.ID(w.Workload) })
 	}
 	curve := statedwork.OneCurve(counted)
+	if repeatsASize(curve) {
+		r.OfFormerPeriods = slices.DeleteFunc(s.checkCurve(ctx, curve, formerPeriods), isListed)
+	}
 	if slices.ContainsFunc(curve, func(r model.Run) bool { return len(r.Workload.Arguments) > 0 }) {
 		r.OfFormerFit = slices.DeleteFunc(s.checkCurve(ctx, curve, formerFit), isListed)
 	}
@@ -100,6 +116,14 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 	return r, err
 }
 
+func repeatsASize(runs []model.Run) bool {
+	sizes := map[model.Configuration]bool{}
+	for i := range runs {
+		sizes[runs[i].Configuration] = true
+	}
+	return len(sizes) < len(runs)
+}
+
 // runsOf returns the runs of a workload, and those of them that its records are based on.
 func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted []model.Run, err error) {
 	if stored, err = s.private.Runs(ctx, private.Filter{Workload: &w}); err == nil {
@@ -111,10 +135,10 @@ func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted
 // check judges the runs of one workload by the curve that would be published of them.
 func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
 	curve := statedwork.OneCurve(runs)
-	return slices.Concat(doubt.OfSources(runs), doubt.OfInputs(curve), s.checkCurve(ctx, curve, job.Options{}))
+	return slices.Concat(doubt.OfSources(runs), doubt.OfInputs(curve), s.checkCurve(ctx, curve, presentCurves))
 }
 
-func (s *Service) checkCurve(ctx context.Context, runs []model.Run, fit job.Options) []doubt.Doubt {
+func (s *Service) checkCurve(ctx context.Context, runs []model.Run, by curves) []doubt.Doubt {
 	hasOtherSize := func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut }
 	if !slices.ContainsFunc(runs, hasOtherSize) {
 		return nil
@@ -124,12 +148,12 @@ func (s *Service) checkCurve(ctx context.Context, runs []model.Run, fit job.Opti
 		return resources, true, known
 	}
 	group := share.GroupRuns(runs)[0]
-	summary, _ := share.Summarize(group, s.publisher.Pseudonyms, withOwnNames)
+	summary, _ := by.summarize(group, s.publisher.Pseudonyms, withOwnNames)
 	style := s.labels.StyleOf(summary.Topic)
 	ofCurve := doubt.OfCurve(summary.Points, style)
 	// The fitted curve also has the sizes that the summary leaves out. Releases up to 0.11.0 checked only that one,
 	// and an upgrade must not publish a job that they held.
-	for _, fitted := range doubt.OfCurve(group.FittedPoints(withOwnNames, fit), style) {
+	for _, fitted := range doubt.OfCurve(group.FittedPoints(withOwnNames, by.fit), style) {
 		if !slices.ContainsFunc(ofCurve, func(d doubt.Doubt) bool { return d.Kind == fitted.Kind }) {
 			ofCurve = append(ofCurve, fitted)
 		}

@@ -39,6 +39,8 @@ type Options struct {
 	QuotaFile string
 	// RecoveredFile lists the studies that peers have returned.
 	RecoveredFile string
+	// RetractionsFile lists the retractions that the home has signed, and those that it had forgotten.
+	RetractionsFile string
 	// Ignores reports whether the operator has excluded a site's user.
 	Ignores func(users.User) bool
 	// Publish stores and sends signed records.
@@ -65,12 +67,13 @@ type Service struct {
 	isAnnounced func(model.Topic) bool
 	logger      *slog.Logger
 
-	publisher *share.Publisher
-	retracted retracted
-	recovered *recovered
-	reviews   reviews
-	compared  comparisons
-	hold      *Hold
+	publisher   *share.Publisher
+	retracted   retracted
+	recovered   *recovered
+	retractions *retractionLog
+	reviews     reviews
+	compared    comparisons
+	hold        *Hold
 	// unnamed is the result of [config.Config.Unnamed].
 	unnamed bool
 	// acceleratorsUnset is true if config.toml has no value for share.accelerators.
@@ -126,6 +129,9 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	if s.recovered, err = openRecovered(o.RecoveredFile); err != nil {
 		return nil, err
 	}
+	if s.retractions, err = openRetractionLog(o.RetractionsFile); err != nil {
+		return nil, err
+	}
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
 	s.publisher = &share.Publisher{
 		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private.DB, Ledger: ledger,
@@ -136,7 +142,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 			UsersFile: o.QuotaFile,
 		},
 		Commons: ownRecords{o.Commons}, Held: o.Commons.Held, LastsUntil: o.Commons.LastsUntil, Recovered: s.recovered,
-		Publish: o.Publish, Now: o.Commons.Now, Logger: o.Logger.With("component", "share"),
+		Publish: s.keepingRetractions(o.Publish), Now: o.Commons.Now, Logger: o.Logger.With("component", "share"),
 	}
 	return s, nil
 }

@@ -321,7 +321,7 @@ func (r *replay) hide(supports []search.Support) {
 func asModels(supports []search.Support) (out []search.Support) {
 	for _, s := range supports {
 		var err error
-		if s.Model, err = gp.TrainSupport(s.Summary.Points); err != nil {
+		if s.Model, err = gp.TrainSupportWithSpread(s.Summary.Points); err != nil {
 			continue
 		}
 		if s.Summary, err = search.SummaryOfModel(s.Summary, s.Model); err == nil {

@@ -108,6 +108,9 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 		if n := s.GetUnconfirmedRetractions(); n > 0 {
 			fmt.Fprintf(w, "retractions   %s pending, confirmed by no peer; see karasu share retract\n", report.Number(n))
 		}
+		if again := append(s.GetRetractedAgainJobs(), s.GetRetractedAgainTopics()...); len(again) > 0 {
+			fmt.Fprintf(w, "retracted     %s again, because a peer returned a forgotten retraction; see karasu doctor\n", report.Clean(report.Listed(again)))
+		}
 		if s.GetSharingHeld() {
 			fmt.Fprintln(w, "sharing       on hold after a restore or a lost history; see karasu share resume")
 		}

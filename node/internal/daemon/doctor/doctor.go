@@ -18,6 +18,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/private"
 )
 
 const (
@@ -78,6 +79,8 @@ type Daemon struct {
 	// UnfinishedDeparture is as in [karasuv1.StatusResponse].
 	UnfinishedDeparture string
 	RetractedTopics     []string
+	// RetractedAgain are the jobs and topics whose forgotten retractions peers have returned.
+	RetractedAgain private.Retracted
 	// OverQuota counts the records that the quota keeps from being published.
 	OverQuota int
 	// PendingRetractions counts those that no peer has confirmed.
@@ -101,6 +104,8 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	if d.AcceleratorsUndecided {
 		c.warn("accelerators", report.AcceleratorsAnswer, "%s", report.AcceleratorsQuestion)
 	}
+	c.modelSpreads(d.Config.Share)
+	c.retractedAgain(d.RetractedAgain)
 	if d.PendingRetractions > 0 {
 		c.warn("retractions", "keep the daemon running until a peer connects", "no peer has confirmed %s", english.Plural(d.PendingRetractions, "retraction", ""))
 	}

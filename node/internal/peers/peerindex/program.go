@@ -79,6 +79,8 @@ type Gaps struct {
 	// OneConfiguration counts the jobs that compare no sizes, and UnknownKind the others that may or may not
 	// have run on accelerators.
 	OneConfiguration, UnknownKind int
+	// GuessedSpread counts the jobs whose ratios are guessed from their model weights.
+	GuessedSpread int
 }
 
 func gapsOf(jobs []search.Support, unusable Unusable) Gaps {
@@ -89,6 +91,9 @@ func gapsOf(jobs []search.Support, unusable Unusable) Gaps {
 			gaps.OneConfiguration++
 		case s.HasUnknownAccelerators():
 			gaps.UnknownKind++
+		}
+		if jobs[i].GuessedSpread {
+			gaps.GuessedSpread++
 		}
 	}
 	return gaps

@@ -90,7 +90,7 @@ func impliedBy(d decoded) *search.Support {
 		implied.Points[i].Resources = commons.WithAccelerators(p.Resources, d.accelerators)
 	}
 	s := *d.summary
-	s.Summary = implied.Plausible()
+	s.Summary, s.GuessedSpread = implied.Plausible(), d.model.Spread == 0
 	return &s
 }
 
@@ -106,7 +106,8 @@ func (x *Index) decode(r *commons.Record) decoded {
 		return decoded{isRuntimeModel: true}
 	case karasuv1.RecordKind_RECORD_KIND_SUPPORT_MODEL:
 		if m, err := commons.DecodeModel(r); err == nil {
-			return decoded{summary: support(model.Summary{Topic: m.Topic, Pseudonym: m.Pseudonym, InputSizeLog2: m.InputSizeLog2, ExactInputBytes: m.ExactInputBytes}), model: m.Weights, accelerators: m.Accelerators}
+			described := model.Summary{Topic: m.Topic, Pseudonym: m.Pseudonym, InputSizeLog2: m.InputSizeLog2, ExactInputBytes: m.ExactInputBytes, NoiseScale: m.NoiseScale}
+			return decoded{summary: support(described), model: m.Weights, accelerators: m.Accelerators}
 		}
 		return decoded{isUnreadable: true}
 	case karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY:
