@@ -33,6 +33,7 @@ func (benchJoiningCmd) Help() string {
 	return `A new node on loopback is asked for a first size, searches, forecasts and studies, alone and in these communities:
 
   searched-3, searched-8               3 or 8 nodes have searched other inputs of the program and published in turn
+  weights-3                            as searched-3, but they publish only model weights
   few-similar, many-similar            3 or 100 synthetic members have run the same job
   few-other-inputs, many-other-inputs  they have run other jobs of its program
   agreeing-wrongly                     100 have run one job of another program under its label
@@ -55,6 +56,7 @@ ALONE and JOINED are mean losses, so lower is better. A pair such as 80/75 is al
   study                core hours, in percent of one run on the smallest size
 CHANGE    the paired difference ± one standard error over the programs or owners; ! marks a loss of over two
 P95       the 95th percentile of the loss
+OVER 100  percentage of searches whose loss exceeds 100
 HELD      percentage of runs within their 80% interval; WIDTH is the ratio of that interval's ends
 90% TRUE  percentage of runs in time on the sizes that were called at least 90% likely to be
 LATE      percentage of production runs that fail or are late, and in brackets that on the best size
@@ -134,30 +136,34 @@ func (c benchJoiningCmd) readTables(a *cmdutil.App, b *consortium.Joining) (err 
 }
 
 func printJoining(w *bytes.Buffer, cells []consortium.JoiningCell) {
-	t := report.NewTable("QUESTION", "COMMUNITY", ">N", ">ALONE", ">JOINED", ">CHANGE", ">P95", ">HELD", ">WIDTH", ">90% TRUE", ">TRIALS", ">LATE", ">HOURS")
+	t := report.NewTable("QUESTION", "COMMUNITY", ">N", ">ALONE", ">JOINED", ">CHANGE", ">P95", ">HELD", ">WIDTH", ">90% TRUE", ">TRIALS", ">LATE", ">HOURS", ">OVER 100")
 	for _, cell := range cells {
 		alone, joined := figuresOf(cell.Alone), figuresOf(cell.Joined)
 		late := report.Unknown
 		if cell.Question == consortium.SearchBillInTime {
 			late = fmt.Sprintf("%s (%.0f)", sideBySide(alone.late, joined.late), 100*cell.Joined.BestLate)
 		}
+		over100 := report.Unknown
+		if cell.Question == consortium.SearchBill || cell.Question == consortium.SearchBillInTime {
+			over100 = sideBySide(alone.over100, joined.over100)
+		}
 		t.Add(string(cell.Question), string(cell.Community), fmt.Sprint(cell.Answers), cmp.Or(alone.loss, report.Unknown), joined.loss, changeCell(cell),
 			sideBySide(alone.loss95, joined.loss95), sideBySide(alone.coverage, joined.coverage), sideBySide(alone.width, joined.width),
-			sideBySide(alone.cameTrue, joined.cameTrue), sideBySide(alone.trials, joined.trials), late, sideBySide(alone.hours, joined.hours))
+			sideBySide(alone.cameTrue, joined.cameTrue), sideBySide(alone.trials, joined.trials), late, sideBySide(alone.hours, joined.hours), over100)
 	}
 	t.Print(w, "")
 	w.WriteString(joiningLegend)
 }
 
 // figures is a formatted [consortium.AnswerSummary]. A figure that it lacks is empty.
-type figures struct{ loss, loss95, coverage, width, cameTrue, trials, hours, late string }
+type figures struct{ loss, loss95, coverage, width, cameTrue, trials, hours, late, over100 string }
 
 func figuresOf(s *consortium.AnswerSummary) figures {
 	if s == nil {
 		return figures{}
 	}
 	inPercent := func(share float64) string { return fmt.Sprintf("%.0f", 100*share) }
-	out := figures{loss: inPercent(s.Loss), loss95: inPercent(s.Loss95), late: inPercent(s.Late)}
+	out := figures{loss: inPercent(s.Loss), loss95: inPercent(s.Loss95), late: inPercent(s.Late), over100: fmt.Sprintf("%.1f", 100*s.Over100)}
 	if s.Coverage != nil {
 		out.coverage, out.width = inPercent(*s.Coverage), fmt.Sprintf("%.1f", *s.Width)
 	}

@@ -24,13 +24,14 @@ const (
 	Growing         CommunityKind = "growing"
 	SearchedBy3     CommunityKind = "searched-3"
 	SearchedBy8     CommunityKind = "searched-8"
+	WeightsOf3      CommunityKind = "weights-3"
 	OtherLaboratory CommunityKind = "other-laboratory"
 	OtherOwners     CommunityKind = "other-owners"
 )
 
 // CommunityKinds lists the kinds in the order of the table.
 func CommunityKinds() []CommunityKind {
-	return []CommunityKind{SearchedBy3, SearchedBy8, FewSimilar, ManySimilar, FewOtherInputs, ManyOtherInputs, AgreeingWrongly, Misnamed, Growing, OtherLaboratory, OtherOwners}
+	return []CommunityKind{SearchedBy3, SearchedBy8, WeightsOf3, FewSimilar, ManySimilar, FewOtherInputs, ManyOtherInputs, AgreeingWrongly, Misnamed, Growing, OtherLaboratory, OtherOwners}
 }
 
 const fewMembers, manyMembers, growingMembers = 3, 100, 8
@@ -62,6 +63,8 @@ func (b Joining) recordsOf(ctx context.Context, kind CommunityKind, job joiningJ
 		return job.searchers.recordsOf(ctx, fewMembers)
 	case SearchedBy8:
 		return job.searchers.recordsOf(ctx, growingMembers)
+	case WeightsOf3:
+		return job.searchers.weightsOf(ctx, fewMembers)
 	case OtherLaboratory:
 		if b.Foreign != nil {
 			return b.Foreign.laboratoryRecords(ctx, w.program())

@@ -107,8 +107,10 @@ type JoiningCell struct {
 
 // AnswerSummary has the means of some [AnswerScore] values. A pointer is nil if no answer states such a figure.
 type AnswerSummary struct {
-	Loss     float64 `json:"loss"`
-	Loss95   float64 `json:"loss_p95"`
+	Loss   float64 `json:"loss"`
+	Loss95 float64 `json:"loss_p95"`
+	// Over100 is the share of answers whose loss exceeds 100%.
+	Over100  float64 `json:"over_100"`
 	Trials   float64 `json:"trials,omitempty"`
 	Hours    float64 `json:"hours,omitempty"`
 	Failed   float64 `json:"failed_trials,omitempty"`
@@ -159,7 +161,11 @@ func newJoiningCell(pairs []AnswerPair) JoiningCell {
 func summariseAnswers(scores []*AnswerScore) *AnswerSummary {
 	var sum AnswerScore
 	var losses []float64
+	over100 := 0.0
 	for _, s := range scores {
+		if s.Loss > 1 {
+			over100++
+		}
 		losses = append(losses, s.Loss)
 		sum.Trials += s.Trials
 		sum.Hours += s.Hours
@@ -175,7 +181,7 @@ func summariseAnswers(scores []*AnswerScore) *AnswerSummary {
 	slices.Sort(losses)
 	n := float64(len(scores))
 	out := &AnswerSummary{
-		Loss: stat.Mean(losses, nil), Loss95: stat.Quantile(0.95, stat.Empirical, losses, nil),
+		Loss: stat.Mean(losses, nil), Loss95: stat.Quantile(0.95, stat.Empirical, losses, nil), Over100: over100 / n,
 		Trials: sum.Trials / n, Hours: sum.Hours / n, Failed: sum.Failed / n, Late: sum.Late / n, BestLate: sum.BestLate / n, Likely: int(sum.Likely),
 	}
 	if sum.Intervals > 0 {
