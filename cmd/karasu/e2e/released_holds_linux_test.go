@@ -18,7 +18,7 @@ func TestReleasedHoldsOutlastAnUpgrade(t *testing.T) {
 func testHoldsOutlastAnUpgrade(t *testing.T, _ release, o *organisation) {
 	const jobs = 400
 	published := func() []string {
-		return regexp.MustCompile(`(?m)^Job j\d+`).FindAllString(o.must("share", "preview"), -1)
+		return slices.Compact(regexp.MustCompile(`(?m)^Job j\d+`).FindAllString(o.must("share", "preview"), -1))
 	}
 	o.start()
 	table := writeFile(t, t.TempDir(), "runs.csv", historiesWithArguments(jobs)+historiesWithWeeklyLoads(jobs, 35))

@@ -14,8 +14,10 @@ func testUsageAndChoicesAreKept(t *testing.T, _ release, o *organisation) {
 	peer := startHomeOf(t, o.program, "acme")
 	peer.line(importAcmeRuns)
 	writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,usd_per_hour,public\nlab,icelake,32,128,1,true\nlab,secret,16,64,1,false\n")
-	o.configure("released", peer.bootstrap()+"[catalog]\nfile = 'machines.csv'\n")
 	w := newWorkplace(t, o, "#SBATCH --time=1440\necho 2400 >$ELAPSED")
+	o.stop()
+	o.configure("released", peer.bootstrap()+"[catalog]\nfile = 'machines.csv'\n")
+	o.start()
 	w.line(productionOfMD)
 
 	for _, machineType := range []string{"icelake", "secret"} {
