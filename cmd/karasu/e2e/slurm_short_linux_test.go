@@ -67,7 +67,7 @@ func TestSlurmShortTrials(t *testing.T) {
 		u.shortScript(wholeNodes, amdahl)
 		u.search(shortStudy + threeSizes + "-- sbatch md.sh").ends(0)
 		u.search("--work 30000 --target 50m -- sbatch md.sh").ends(0, "over 3 configurations", "Best: 8xbatch, 39m", "in 3 trials")
-		rows := u.slurm.must("sacct", "-aXP", "--name="+u.name, "--format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,DerivedExitCode")
+		rows := u.slurm.must("sacct", "-aXP", "--name="+u.name, "--format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,NCPUS,DerivedExitCode")
 		if strings.Count(rows, "|CANCELLED") != 3 {
 			u.t.Errorf("an import would take the trials for whole runs:\n%s", rows)
 		}

@@ -48,6 +48,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		t.noteWeakSeries(p, record, r.Workload.Job)
 		t.markTiming(p, record, place, &r)
 		t.reportDoubts(record, r)
+		t.reportOwnState(p, record, place, r)
 		t.reportReread(p, record, r)
 		t.unused.see(p, record, r)
 		return r, nil

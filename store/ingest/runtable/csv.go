@@ -66,7 +66,7 @@ func (c *csvRows) header() []string { return c.in.Header }
 
 func (c *csvRows) next() ([]string, int, error) {
 	record, line, err := c.in.Read()
-	for isRuler(record) {
+	for isRuler(record) || err == nil && c.beginsAppendedCall(record) {
 		record, line, err = c.in.Read()
 	}
 	var syntax *csv.ParseError
@@ -96,8 +96,13 @@ func (c *csvRows) next() ([]string, int, error) {
 const splitBySacct = "has a | or a line break inside a value, which sacct cannot quote: " +
 	"export the table without columns of free text, such as SubmitLine and Comment"
 
+// beginsAppendedCall recognises the header of a further call of sacct in the same file.
+func (c *csvRows) beginsAppendedCall(record []string) bool {
+	return slices.Equal(c.in.Header, record) && isSacctHeader(record)
+}
+
 func (c *csvRows) isFromSacct() bool {
-	return c.in.Separator == '|' && slices.ContainsFunc(c.in.Header, isSacctColumn)
+	return c.in.Separator == '|' && isSacctHeader(c.in.Header)
 }
 
 func csvError(err error) error {

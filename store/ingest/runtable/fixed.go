@@ -14,7 +14,7 @@ import (
 )
 
 // sacctHint has the command of the guide to imports. Without --duplicates, a requeued job shows only its last attempt.
-const sacctHint = "export it with sacct --allocations --duplicates --parsable2 --format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,DerivedExitCode"
+const sacctHint = "export it with sacct --allocations --duplicates --parsable2 --format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,NCPUS,DerivedExitCode"
 
 var (
 	// ruler matches the line below a header of fixed width, which has a run of dashes for each column.
@@ -73,7 +73,9 @@ func (f *fixedRows) header() []string { return f.names }
 func (f *fixedRows) next() ([]string, int, error) {
 	for f.lines.Scan() {
 		f.line++
-		if line := strings.TrimRight(f.lines.Text(), " \t"); line != "" {
+		line := strings.TrimRight(f.lines.Text(), " \t")
+		beginsAppendedCall := ruler.MatchString(line) || slices.Equal(strings.Fields(line), f.names)
+		if line != "" && !beginsAppendedCall {
 			return f.split(line)
 		}
 	}

@@ -231,7 +231,8 @@ func (t *Table) guessSize(named *plan, header []string, columns []guess.Column) 
 			return nil // each row says what is wrong with its value
 		}
 		err := askFor("size", undecided.Candidates, header, sizeUnits)
-		if len(undecided.Candidates) == 0 && named.provides("start") { // a history may have one size
+		mayHaveOneSize := len(undecided.Candidates) == 0 && named.provides("start") // as a history may
+		if mayHaveOneSize && !isSacctHeader(header) {
 			err = fmt.Errorf("%w%s", err, exampleFlags([]string{"machine_type", "nodes"}))
 		}
 		return err
@@ -254,6 +255,8 @@ func askFor(role string, candidates, header []string, units string) error {
 		return err
 	}
 	switch {
+	case len(candidates) == 0 && isSacctHeader(header): // no flag could name a column, so the caller asks for another export
+		return fmt.Errorf("%w: no column has the name and the values of a %s; the header is %s", ErrHeader, role, headerText(header))
 	case len(header) == 1 && hasNoNumber(strings.Fields(header[0])):
 		return fmt.Errorf("%w: there is only one column; the header is %s; separate the columns with commas, semicolons, tabs or pipes", ErrHeader, lower(headerText(header)))
 	case len(candidates) == 0 && !hasNoNumber(header), len(header) == 1:

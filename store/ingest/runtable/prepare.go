@@ -116,9 +116,13 @@ func withHintForFormat(err error, file rows) error {
 	if !errors.Is(err, ErrHeader) {
 		return err
 	}
-	switch file := file.(type) {
-	case *fixedRows:
+	if _, isJSON := file.(*jsonRows); isJSON && isSacctHeader(file.header()) {
+		return fmt.Errorf("%w; Slurm's accounting is read by karasu import csv, so %s", err, sacctHint)
+	}
+	if _, isFixed := file.(*fixedRows); isFixed || isSacctHeader(file.header()) {
 		return fmt.Errorf("%w; for Slurm's accounting, %s", err, sacctHint)
+	}
+	switch file := file.(type) {
 	case *csvRows:
 		if names := file.header(); len(names) == 1 && strings.Contains(names[0], "  ") {
 			return fmt.Errorf("%w; spaces do not separate columns; for Slurm's accounting, %s", err, sacctHint)

@@ -31,6 +31,13 @@ type sampledRow struct {
 	err    error
 }
 
+func (r sampledRow) bytes() (size int) {
+	for _, cell := range r.record {
+		size += len(cell) + 16 // with the string header
+	}
+	return size
+}
+
 func readSample(source func() ([]string, int, error), limit int) *sample {
 	s := &sample{source: source}
 	for size := 0; len(s.rows) < limit && size < sampleBytes; {
@@ -40,9 +47,7 @@ func readSample(source func() ([]string, int, error), limit int) *sample {
 		if err != nil && !errors.As(err, &bad) {
 			break
 		}
-		for _, cell := range record {
-			size += len(cell) + 16 // with the string header
-		}
+		size += s.rows[len(s.rows)-1].bytes()
 	}
 	return s
 }

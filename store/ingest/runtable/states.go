@@ -61,6 +61,9 @@ func (c stateColumn) outcome(record []string) (model.Outcome, error) {
 	return model.OK, nil
 }
 
+// stepOutOfMemory is the exit code that Slurm gives a step which it has killed for memory.
+const stepOutOfMemory = "0:125"
+
 // stepFailure matches CODE:SIGNAL for an exit code, a crash or a lack of memory. Other signals also end a script's monitors.
 var stepFailure = lazyregexp.New(`^([1-9]\d*:\d+|0:(4|6|7|8|11|125))$`)
 
@@ -80,7 +83,10 @@ func (p *plan) outcome(record []string) (model.Outcome, error) {
 }
 
 func (p *plan) statesLackOfMemory(record []string) bool {
-	statesIt := func(c stateColumn) bool { return units.IsOutOfMemory(value(record, c.at)) }
+	statesIt := func(c stateColumn) bool {
+		cell := value(record, c.at)
+		return units.IsOutOfMemory(cell) || c.ofSteps && cell == stepOutOfMemory
+	}
 	return units.IsOutOfMemory(p.get(record, "outcome")) || slices.ContainsFunc(p.states, statesIt)
 }
 

@@ -1,0 +1,80 @@
+package runtable_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
+)
+
+func TestAnImportedJobEndsAsItsSteps(t *testing.T) {
+	for _, c := range []struct {
+		job, step, state string
+		want             model.Outcome
+		lackedMemory     bool
+	}{
+		{"FAILED", "0", "OUT_OF_MEMORY", model.Failed, true},
+		{"COMPLETED", "0", "OUT_OF_MEMORY", model.Failed, true},
+		{"TIMEOUT", "0", "OUT_OF_MEMORY", model.Failed, true},
+		{"FAILED", "0", "TIMEOUT", model.Timeout, false},
+		{"TIMEOUT", "0", "FAILED", model.Timeout, false},
+		{"COMPLETED", "0", "FAILED", model.Failed, false},
+		{"COMPLETED", "0", "CANCELLED", model.OK, false},
+		{"COMPLETED", "extern", "OUT_OF_MEMORY", model.OK, false},
+	} {
+		text := fmt.Sprintf("JobID|State|Elapsed|NNodes\n7|%s|00:10:00|2\n7.batch|COMPLETED|00:10:00|1\n7.%s|%s|00:09:00|2\n8|COMPLETED|00:06:00|4\n", c.job, c.step, c.state)
+		wasStoredAsSuccess := false
+		g := readGuessing(t, text, runtable.Options{OnDoubt: func(d runtable.Doubt) { wasStoredAsSuccess = d.Other == model.OK }})
+		if len(g.runs) != 2 || g.runs[0].Outcome != c.want || g.runs[0].LackedMemory != c.lackedMemory || g.runs[1].Outcome != model.OK {
+			t.Errorf("%+v: got %+v, %v", c, g.runs, g.err)
+		}
+		if wasStoredAsSuccess != (c.job == "COMPLETED" && c.want != model.OK) {
+			t.Errorf("%+v: a success from an earlier import would be replaced: %t", c, wasStoredAsSuccess)
+		}
+	}
+	for code, want := range map[string]bool{"0:125": true, "253:0": false, "125:0": false} {
+		if r := validRuns(t, "JobID|State|Elapsed|NNodes|DerivedExitCode\n7|FAILED|00:10:00|2|"+code)[0]; r.LackedMemory != want {
+			t.Errorf("%s: got %+v", code, r)
+		}
+	}
+}
+
+func TestAppendedCallsOfSacctAreOneTable(t *testing.T) {
+	for _, call := range []string{
+		"JobID|AllocCPUS|Elapsed|State\n50%d|%[1]d|00:%d:00|COMPLETED\n",
+		"JobID AllocCPUS  Elapsed     State\n----- --------- -------- ---------\n50%d           %[1]d 00:%d:00 COMPLETED\n",
+	} {
+		text := fmt.Sprintf(call, 2, 48) + fmt.Sprintf(call, 4, 28) + fmt.Sprintf(call, 8, 18)
+		if g := readGuessing(t, text, runtable.Options{}); len(g.runs) != 3 || g.err != nil {
+			t.Errorf("%s: got %d runs and %v", text, len(g.runs), g.err)
+		}
+	}
+}
+
+func TestTheRemedyForADumpOfSacctWorks(t *testing.T) {
+	for _, dump := range []string{
+		"JobID|JobName|Elapsed|State|AllocTRES\n501|md|00:48:00|COMPLETED|cpu=2,node=1\n502|md|00:28:00|COMPLETED|cpu=4,node=1\n",
+		"JobID|JobName|Elapsed|State\n501|md|00:48:00|COMPLETED\n502|md|00:28:00|COMPLETED\n",
+		"JobID|JobName|AllocCPUS|State|ExitCode\n501|md|2|COMPLETED|0:0\n502|md|4|COMPLETED|0:0\n",
+		`{"meta":{"Slurm":{"release":"22.05.8"}},"errors":[],"jobs":[{"name":"md","allocation_nodes":2,"time":{"elapsed":900}}]}`,
+	} {
+		refusal := fmt.Sprint(readGuessing(t, dump, runtable.Options{}).err)
+		before, columns, found := strings.Cut(refusal, "--format=")
+		if !found || strings.Contains(before, "COLUMN=UNIT") {
+			t.Errorf("%s: got %s", dump, refusal)
+			continue
+		}
+		// The advised export of a study of threads, all of whose jobs have one node.
+		header := strings.ReplaceAll(columns, ",", "|") + "\n"
+		export := header
+		for _, cpus := range []int{2, 4, 8} {
+			export += strings.NewReplacer("JobID", fmt.Sprint(500+cpus), "JobName", "md", "Partition", "batch", "State", "COMPLETED", "DerivedExitCode", "0:0",
+				"Start", fmt.Sprintf("2026-03-0%dT16:00:00", cpus), "Elapsed", fmt.Sprintf("00:%d:00", 8+80/cpus), "NNodes", "1", "NCPUS", fmt.Sprint(cpus)).Replace(header)
+		}
+		if g := readGuessing(t, export, runtable.Options{}); len(g.runs) != 3 || g.runs[2].Configuration.ScaleOut != 8 {
+			t.Errorf("%s: got %+v and %v", export, g.runs, g.err)
+		}
+	}
+}
