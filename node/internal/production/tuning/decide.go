@@ -66,11 +66,12 @@ func (l *ledger) guard(w model.Workload) policy.Guard {
 		MinNodes: int(t.GetBounds().GetMinNodes()), MaxNodes: int(t.GetBounds().GetMaxNodes()), MachineTypes: t.GetBounds().GetMachineTypes(),
 	}, Memory: given.GetCanSetMemory() && given.GetTuneMemory(), MaxMemoryBytes: t.GetBounds().GetMaxMemoryBytes()}
 	g.BaselineFromSearch, g.BaselineEnlarged = l.state.GetBaselineFromSearch(), l.baseline().EnlargedForSeconds > 0
+	g.OnSlurm = l.ranOnSlurm()
 	switch _, err := l.advisor.Catalog.Lookup(w.Infrastructure, t.GetBaseline().GetMachineType()); {
 	case given.GetObserveOnly():
 		g.Obstacle = observedReason
 		g.Pin, g.Memory = model.Configuration{}, false
-	case t.GetBaseline() == nil && l.ranOnSlurm():
+	case t.GetBaseline() == nil && g.OnSlurm:
 		g.Obstacle = "its script states no number of nodes, so it runs as it is written"
 	case t.GetBaseline() == nil:
 		g.Obstacle = "the job's size is unknown until its event log is read or a baseline is given"

@@ -1,6 +1,8 @@
 package facts
 
 import (
+	"cmp"
+
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -17,12 +19,27 @@ func (j *Job) BaselineKeepsMissing() bool {
 	return missed == params.ConfirmingStreak
 }
 
-// BaselineMayHaveBeenCold reports whether the baseline has had only one run, and a cold cache or a backlog could
-// explain why that took longer than a given runtime. Peaks are too rare to spend one on finding out.
-func (j *Job) BaselineMayHaveBeenCold(seconds float64) bool {
-	runs := j.On(j.History.Baseline)
-	if len(runs) != 1 || j.History.Class.AtPeak() {
+// BaselineMissMayBeChance reports whether the job left its baseline after a miss that no later run there has confirmed,
+// and whether a cold cache, a backlog or a slow night could explain why that took longer than a given runtime.
+// Peaks are too rare to spend one on finding out.
+func (j *Job) BaselineMissMayBeChance(seconds float64) bool {
+	runs := j.Finished()
+	var misses []int // the baseline's, since it was last within the target
+	wasInTime := false
+	for i, r := range runs {
+		switch {
+		case r.Configuration != j.History.Baseline:
+		case r.Late || r.RuntimeSeconds > j.ApplicationSeconds(): // the target may have been another
+			misses = append(misses, i)
+		default:
+			misses, wasInTime = nil, true
+		}
+	}
+	// Two slow nights in a row may have one cause, whereas a miss after the job's return is a confirmation.
+	isOneSpell := len(misses) == 1 || wasInTime && len(misses) == 2 && misses[1] == misses[0]+1
+	if !isOneSpell || j.History.Class.AtPeak() {
 		return false
 	}
-	return runs[0].Completed() && runs[0].Late && runs[0].Adjusted < params.MaxColdSlowdown*seconds
+	miss := runs[misses[len(misses)-1]]
+	return miss.Late && cmp.Or(miss.Adjusted, miss.RuntimeSeconds) < params.MaxColdSlowdown*seconds
 }

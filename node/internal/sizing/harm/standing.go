@@ -15,6 +15,8 @@ type Standing struct {
 	// Harmed and Excused count the chosen runs among the latest [params.HarmWindow], and Unknown
 	// those that are pending or unverified.
 	Harmed, Excused, Unknown int
+	// Tolerated counts the late ones that are not held against tuning, because the baseline is expected to be later still.
+	Tolerated int
 	// LateAnyway counts those of the harmed and excused runs that a late baseline would not have avoided,
 	// and FutileTrials the trials among them.
 	LateAnyway, FutileTrials int
@@ -87,6 +89,7 @@ func Judge(attempts []*Attempt, before []*history.Run) Standing {
 		s.Suspension = ""
 	}
 	s.TrialSizes = countTrialSizes(seq.Last(attempts, params.HarmWindow))
+	s.Tolerated = seq.Count(seq.Last(attempts, params.HarmWindow), (*Attempt).isTolerated)
 	s.Fallback = fallbackAfter(attempts)
 	if s.Fallback == NoFallback && s.AtRisk() {
 		s.Fallback = TooManyUnknown
@@ -163,6 +166,10 @@ func (w window) add(a *Attempt, n int) {
 	if a.Chosen && !a.Forgiven {
 		w[a.Verdict] += n
 	}
+}
+
+func (a *Attempt) isTolerated() bool {
+	return a.Chosen && !a.Forgiven && a.succeeded() && a.Late && a.Verdict == Good
 }
 
 func countTrialSizes(attempts []*Attempt) int {

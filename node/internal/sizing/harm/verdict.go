@@ -116,7 +116,7 @@ func (a *Attempt) judge(s setting) Verdict {
 // Such a run neither suspends tuning nor rules out its size, since both would make the job later still.
 func (a *Attempt) lessLateThanBaseline(s setting) bool {
 	wasChosenAsFaster := !a.Baseline && a.Expected.Seconds > 0 && a.Expected.Seconds < a.Expected.BaselineSeconds
-	if !wasChosenAsFaster || a.Deadline == 0 {
+	if !wasChosenAsFaster || a.Deadline == 0 || a.baselineProvedPunctual(s.later) {
 		return false
 	}
 	baselineSeconds := a.Expected.BaselineSeconds
@@ -131,6 +131,26 @@ func (a *Attempt) lessLateThanBaseline(s setting) bool {
 		baselineSeconds = max(baselineSeconds, next.Seconds)
 	}
 	return baselineSeconds > params.ClearlySlower*max(a.Seconds, a.Deadline)
+}
+
+// baselineProvedPunctual reports whether the baseline's next run has refuted the forecast that it would be late.
+func (a *Attempt) baselineProvedPunctual(later []*Attempt) bool {
+	check := a.firstComparable(slices.Values(later))
+	if check == nil || check.Late || check.Seconds > a.Deadline {
+		return false
+	}
+	previous, at := a, slices.Index(later, check)
+	if at > 0 {
+		previous = later[at-1]
+	}
+	if mayHaveHadLessWork := !previous.Late || params.SameInput*check.InputBytes < a.InputBytes; mayHaveHadLessWork {
+		return false
+	}
+	// A baseline that is about as long as its target may pass by luck. A suspension would then keep the job late.
+	missesOnOrdinaryDay := func(other *Attempt) bool {
+		return other.Baseline && other.Late && other.Seconds < params.ClearlySlower*check.Seconds
+	}
+	return !slices.ContainsFunc(seq.First(later[at:], params.UsualRuns), missesOnOrdinaryDay)
 }
 
 // belowBaseline reports whether the attempt had fewer nodes than the last run on the user's own settings.

@@ -402,7 +402,7 @@ const (
 	ControlTolerance = 1.05
 	// SurprisingSpeed is the share of its usual runtime below which a run suggests that the job has changed.
 	SurprisingSpeed = 0.85
-	// MaxColdSlowdown is how many times as long as usual a cold cache or a backlog is assumed to make a run at most.
+	// MaxColdSlowdown is how many times as long as usual a cold cache, a backlog or a slow night is assumed to make a run at most.
 	MaxColdSlowdown = 3
 	// MinMeasuredSaving allows for the best of several tried sizes having been lucky.
 	MinMeasuredSaving = 0.05

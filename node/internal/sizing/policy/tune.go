@@ -38,6 +38,8 @@ type Guard struct {
 	// BaselineEnlarged is true if it is a faster size instead, because that result would have been late. No
 	// goal holds such a baseline, and no saving is measured against it.
 	BaselineEnlarged bool
+	// OnSlurm is true if Slurm has measured a run of the job.
+	OnSlurm bool
 	// Rerun asks for a configuration that is known to work.
 	Rerun bool
 	// SuspectsPeak is true if the run may repeat a peak that was late a week ago.
@@ -189,6 +191,8 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, cmp.Or(t.whyMemoryStays(), t.whyBaselineFails(), obstacle))
 	case obstacle != "":
 		t.run(baseline, search.TuningBaseline, obstacle)
+	case t.needsItsExcuse() && t.job.BaselineMissMayBeChance(t.job.ApplicationSeconds()):
+		t.run(baseline, search.TuningBaseline, recheckingBaseline)
 	case g.Fallback != harm.NoFallback:
 		d.Incumbent = t.safest()
 		t.run(d.Incumbent, search.TuningFallback, cmp.Or(t.whyMemoryStays(), t.whyBaselineFails(), g.Fallback.String()))

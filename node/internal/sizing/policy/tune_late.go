@@ -32,7 +32,7 @@ func (t tuner) weighSizes(candidates []model.Configuration) {
 	switch next := moves[0]; {
 	case next != d.Incumbent:
 		t.run(next, search.TuningTrial, t.whyTrial(next))
-	case t.staysLateOn(next) && t.job.BaselineMayHaveBeenCold(t.forecasts.Of(next).Seconds):
+	case t.staysLateOn(next) && t.job.BaselineMissMayBeChance(t.forecasts.Of(next).Seconds):
 		t.run(t.job.Own(), search.TuningBaseline, recheckingBaseline)
 		return // the forecasts that a comparison would quote are in doubt
 	case mayBeFaster:
@@ -45,6 +45,16 @@ func (t tuner) weighSizes(candidates []model.Configuration) {
 	if others := slices.DeleteFunc(ranked, func(c model.Configuration) bool { return c == d.Configuration }); len(others) > 0 {
 		d.Reason += "; " + b.compare(d.Configuration, others[0])
 	}
+}
+
+// needsItsExcuse reports whether a late job is within the bound on harm only by the forecast that its baseline would be later
+// still. Runs on other sizes cannot refute that forecast: see TestASlowNightKeepsTheBoundOnHarm.
+func (t tuner) needsItsExcuse() bool {
+	g, latest := &t.guard, t.job.Latest
+	if g.Tolerated == 0 || g.Paused || g.Rerun {
+		return false
+	}
+	return latest.Chosen && latest.Late && g.Harmed+g.Tolerated >= params.MaxHarmed
 }
 
 // staysLateOn reports whether a job has just missed its target, and would keep doing so on a chosen size.

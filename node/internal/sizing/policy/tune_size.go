@@ -188,8 +188,8 @@ func (t tuner) lastingRuns() float64 {
 // several times faster. Without logs, nothing else reveals that.
 func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, found bool) {
 	j, from := t.job, t.decision.Incumbent
-	if j.Logged() {
-		return model.Configuration{}, false // its logs would show a lack of memory
+	if j.Logged() || t.guard.OnSlurm {
+		return model.Configuration{}, false // its logs or Slurm would show a lack of memory
 	}
 	if j.Latest.Unconfirmed || t.decision.Misses > 0 {
 		return model.Configuration{}, false // a probe is a gamble, so it waits until the job runs reliably

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -94,6 +95,26 @@ func TestAColdFirstRunKeepsNoJobLate(t *testing.T) {
 		slowedBy(1.3+1.7*random.Float64(), l, 0)
 		if r := mustTune(t, l); lateAtEnd(r) > 3 {
 			t.Errorf("the job stays late:\n%s", traceLife(r))
+		}
+	})
+}
+
+var slowNights = flag.Uint64("slow-nights", 8, "number of lives with a slow night")
+var firstSlowNight = flag.Uint64("first-slow-night", 8, "seed of the first of those")
+
+func TestASlowNightKeepsTheBoundOnHarm(t *testing.T) {
+	forSeeds(t, *slowNights, func(t *testing.T, i uint64, _ *rand.Rand) {
+		seed := *firstSlowNight + i
+		random := rand.New(rand.NewPCG(seed, 3))
+		// The job is in time on its own size, which is at or beyond its fastest.
+		own := 6 + random.IntN(11)
+		fastest := float64(own) * (0.6 + 0.4*random.Float64())
+		seconds := func(_ int, n float64) float64 { return 1500 * (fastest/n + n/fastest) }
+		l := lives.Formula(seed, own, 20, (1.1+0.15*random.Float64())*seconds(0, float64(own)), seconds)
+		l.Framework = []string{"spark", "mpi"}[random.IntN(2)]
+		r := mustTune(t, slowedBy(1.4+random.Float64(), l, int(seed%4)))
+		if score := lives.Score(r); score.OverBound {
+			t.Errorf("tuning made %d runs late:\n%s", score.Harmed, traceLife(r))
 		}
 	})
 }
