@@ -61,7 +61,8 @@ func (j *Job) parse() command {
 		// A job array cannot be followed, but it can be timed like any command that waits.
 		onlyTimed := own.Unsupported() != nil && own.Waits() && hasPlaceholders(j.Command)
 		if !own.IsStep() && !onlyTimed {
-			if j.inSearch {
+			// Without --wait, a loop that submits an array task by task expects each call to return at once.
+			if awaitsOneTask := own.IsTaskOfArray() && own.Waits(); j.inSearch || awaitsOneTask {
 				own = own.ForTrials()
 			}
 			return &slurmCommand{

@@ -124,6 +124,7 @@ func (c *slurmCommand) build(run *karasuv1.FinishRunRequest, _ string) invocatio
 	}
 	prefix, nodes := words[:len(c.prefix)], int(size.GetScaleOut())
 	command := slurm.Parse(words[len(prefix):], c.getenv)
+	var lowered slurm.Memory
 	switch {
 	case c.asWritten:
 		nodes = 0 // its placeholder may count anything
@@ -135,13 +136,16 @@ func (c *slurmCommand) build(run *karasuv1.FinishRunRequest, _ string) invocatio
 		if memory, isRaised := c.resourcesOn(size.GetMachineType()).Memory.RequestOn(int(size.GetScaleOut())); isRaised && !isTrial {
 			command = command.WithMemory(memory)
 		}
+		if memory, isLess := c.memoryOfTrial(command, layout, int(size.GetScaleOut())); isLess && isTrial {
+			command, lowered = command.WithMemory(memory), memory
+		}
 	}
 	id := run.GetRun().GetRunId()
 	if onlyPrinted := id == ""; onlyPrinted || c.onlySubmits {
 		return invocation{Argv: slices.Concat(prefix, command.Words())}
 	}
 	command, job := command.Exporting(ownVariables).Identifiable(c.client(), "karasu:"+id)
-	followed := &slurmJob{Job: *job, Nodes: nodes, Retention: c.site.retention}
+	followed := &slurmJob{Job: *job, Nodes: nodes, LoweredMemory: lowered, Retention: c.site.retention}
 	// A search compares the allocations of its trials instead.
 	if p, isMachineType := c.site.partition(node.Name); node.Name != "" && isMachineType && !c.inSearch {
 		followed.Partitions = c.site.partitionsLike(p)

@@ -31,6 +31,8 @@ type slurmJob struct {
 	// Nodes and Partitions are where the job must run to count for its configuration. Zero is anywhere.
 	Nodes      int
 	Partitions []string
+	// LoweredMemory is zero unless the job is a trial that asks for less memory than its script.
+	LoweredMemory slurm.Memory `json:",omitzero"`
 	// Retention is as in [Site].
 	Retention time.Duration
 	// DoneFile is as in [StandIn], or "".

@@ -107,6 +107,7 @@ func (c *slurmCommand) timedSizing(ctx context.Context, search *karasuv1.SearchS
 		Curve: curve, IsWholeRun: !model.Workload{Dataset: search.GetSettings().GetWorkload().GetDataset()}.IsPerStep(),
 		Result:   cmp.Or(int(search.GetScaling().GetChosenNodes()), int(search.GetIncumbent().GetConfiguration().GetScaleOut()), curve[len(curve)-1].Size),
 		Searched: c.request(sized.MachineType), FitsTime: true, PeakMiB: search.GetRequest().GetPeakMib(),
+		EarlierRequest: sized.largestRequest(),
 	}
 	isStudy := search.GetSettings().GetMinEfficiency() > 0
 	for _, step := range search.GetSteps() {

@@ -136,5 +136,5 @@ func (l *Launcher) Doubt(end Ending, asked model.Configuration) string {
 	case gotLess, gotMore:
 		return fmt.Sprintf("a trial of %s got %s for each; make the job's tasks per node fit that machine type, or start again without it", asked.MachineType, report.Counted(cpus, "CPU"))
 	}
-	return ""
+	return doubtOfAddedCPUs(end.Slurm, got.Layout, asked.ScaleOut)
 }

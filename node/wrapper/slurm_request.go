@@ -21,12 +21,13 @@ func (c *slurmCommand) memoryOn(machineType string) handover.Memory {
 }
 
 // usageOf returns what a job has asked for, got and used on a machine type, which may be "". It is nil unless the job has run.
-func (c *slurmCommand) usageOf(end Ending, machineType string) *karasuv1.ResourceUsage {
+func (c *slurmCommand) usageOf(end Ending, machineType string, limits slurm.Allowance) *karasuv1.ResourceUsage {
 	r := end.Slurm
 	if r == nil || !end.Kind.isRun() {
 		return nil
 	}
 	memory := c.memoryOn(machineType)
+	memory.Allowance = limits
 	memory.Node.MemoryGiB = cmp.Or(r.Node.MemoryGiB, memory.Node.MemoryGiB)
 	scriptMiB := memory.OwnMiB()
 	if ranAsWritten := c.site.sizing == nil && memory.Request.Per != slurm.PerNode; ranAsWritten { // only Slurm knows the default
@@ -34,9 +35,16 @@ func (c *slurmCommand) usageOf(end Ending, machineType string) *karasuv1.Resourc
 	}
 	// Slurm may spread the tasks of the next run differently, unless the script fixes them.
 	maySpread := r.Nodes > 1 || memory.Layout.Own > memory.Layout.PerNode && !memory.Layout.OneNode
+	maxMiB := memory.MaxNodeMiB()
+	if withAllCPUs := limits.MaxMiBPerCPU * r.Node.VCPUs; withAllCPUs > 0 {
+		maxMiB = min(maxMiB, withAllCPUs)
+	}
+	largest := c.site.sizing.largestRequest()
 	return &karasuv1.ResourceUsage{
 		Ending: usageEndingOf(end), ElapsedSeconds: uint32(r.ElapsedSeconds),
-		PeakMib: peakOf(end), GrantedMib: uint32(r.GrantedMiB()), MaxMib: uint32(memory.MaxNodeMiB()),
+		PeakMib: peakOf(end), GrantedMib: uint32(r.GrantedMiB()), MaxMib: uint32(cmp.Or(maxMiB, limits.MaxMiBPerNode)),
+		GrantedSeconds: uint32(r.LimitSeconds), MaxSeconds: uint32(limits.MaxSeconds),
+		LargestScriptMib: uint32(largest.MiB), LargestScriptSeconds: uint32(largest.Seconds),
 		ScriptMib: uint32(scriptMiB), ScriptSeconds: uint32(cmp.Or(c.own.TimeLimitSeconds(), memory.Allowance.DefaultSeconds)),
 		MemoryPerCpu: memory.Request.Per == slurm.PerCPU, MemoryPerGpu: memory.Request.Per == slurm.PerGPU,
 		UnevenNodes: maySpread && !c.own.FixesTasksPerNode(), RunsUntilLimit: c.own.IsChain() || c.own.Stop().Seconds > 0,
@@ -56,8 +64,10 @@ func peakOf(end Ending) uint32 {
 func usageEndingOf(end Ending) karasuv1.UsageEnding {
 	isWhole := end.Timing != model.TimingExtrapolated && end.Timing != model.TimingRestarted
 	switch {
-	case end.LackedMemory:
+	case end.LackedMemory, end.Slurm.StepLackedMemory: // the request was too small even if the script has recovered
 		return karasuv1.UsageEnding_USAGE_ENDING_OUT_OF_MEMORY
+	case end.Slurm.TimedOut:
+		return karasuv1.UsageEnding_USAGE_ENDING_TIMED_OUT
 	case end.Kind == Completed && isWhole:
 		return karasuv1.UsageEnding_USAGE_ENDING_COMPLETED
 	case end.Kind == Failed && (end.Confirmed || end.Slurm.FailedStepCode == exitKilled):
@@ -68,14 +78,14 @@ func usageEndingOf(end Ending) karasuv1.UsageEnding {
 
 // addUsage completes the report of a Slurm job. A part of a chain ends at its time limit on any size, so that is not held
 // against the result of its search.
-func (j *Job) addUsage(a *attempt, end ending) {
+func (j *Job) addUsage(ctx context.Context, a *attempt, end ending) {
 	c, onSlurm := a.command.(*slurmCommand)
 	if !onSlurm || end.onSlurm == nil {
 		return
 	}
 	r := a.report
-	r.Usage = c.usageOf(*end.onSlurm, r.GetConfiguration().GetMachineType())
-	if r.GetUsage() != nil && r.GetCrashDigest() != "" {
+	r.Usage = c.usageOf(*end.onSlurm, r.GetConfiguration().GetMachineType(), c.limitsOfRun(ctx, *end.onSlurm))
+	if r.GetUsage().GetEnding() == karasuv1.UsageEnding_USAGE_ENDING_COMPLETED && r.GetCrashDigest() != "" {
 		r.Usage.Ending = karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED
 	}
 	isOnResult := j.baselineFromSearch && r.GetOnBaseline()
@@ -83,6 +93,37 @@ func (j *Job) addUsage(a *attempt, end ending) {
 	if isOnResult && endsPartOfChain {
 		r.Result, r.TimedOut, r.Note = karasuv1.RunResult_RUN_RESULT_EXCUSED, false, "this part of the chain reached its time limit"
 	}
+}
+
+// limitsOfRun returns those of the partition in which a production run has ended. They are zero if the site hides them.
+func (c *slurmCommand) limitsOfRun(ctx context.Context, end Ending) slurm.Allowance {
+	known := c.site.sizing.knownAllowance()
+	hasRun := end.Slurm != nil && end.Kind.isRun()
+	if isOfPartition := known.Billing.IsKnown && !c.keepsPartition; isOfPartition || !hasRun {
+		return known
+	}
+	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
+	defer cancel()
+	if limits, err := c.client().Allowance(ctx, c.own, end.Slurm.Partition); err == nil {
+		return limits
+	}
+	return known
+}
+
+// largestRequest is the most memory for a node, and the most time, that a script has asked for in its search.
+type largestRequest struct {
+	MiB     int
+	Seconds float64
+}
+
+// largestRequest is zero until the search has a curve. The sizing may be nil.
+func (s *sizing) largestRequest() largestRequest {
+	if s == nil || s.Timing == nil {
+		return largestRequest{}
+	}
+	searched := s.resourcesOf(s.Timing.Searched, s.Layout)
+	earlier := s.Timing.EarlierRequest
+	return largestRequest{max(earlier.MiB, searched.Memory.OwnMiB()), max(earlier.Seconds, searched.Limit.Seconds)}
 }
 
 // knownAllowance is zero if the site's limits have not been read. The sizing may be nil.
@@ -123,9 +164,16 @@ func (l *Launcher) RequestTerms(ctx context.Context, terms *karasuv1.TrialTerms,
 	}
 	for _, t := range trials {
 		mayBeUsed := result == 0 || slices.Contains([]int{result, int(terms.GetProductionScaleOut()), memory.Layout.Own}, t.Size)
-		if u := c.usageOf(t.Ending, machineType); u != nil && mayBeUsed {
-			terms.Usages = append(terms.Usages, u)
+		u := c.usageOf(t.Ending, machineType, memory.Allowance)
+		if u == nil || !mayBeUsed {
+			continue
 		}
+		// Production would get more memory or time on such a size, so the script's request is not at fault.
+		wasTooSmall := t.HadLessMemory || t.Slurm.TimedOut && t.Size < memory.Layout.Own
+		if wasTooSmall {
+			u.Ending = karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED
+		}
+		terms.Usages = append(terms.Usages, u)
 	}
 	const maxUsages = 64
 	terms.Usages = terms.GetUsages()[max(len(terms.GetUsages())-maxUsages, 0):]
@@ -142,7 +190,7 @@ func billingFactors(r handover.Request, listed []*karasuv1.Configuration) map[ui
 	return factors
 }
 
-// HasFixedMemory reports whether a Slurm job gets the same memory on every size.
+// HasFixedMemory reports whether a Slurm job asks for the same memory on every size. A trial may still get less: see [Ending].
 func (l *Launcher) HasFixedMemory() bool {
 	c, onSlurm := l.command.(*slurmCommand)
 	if !onSlurm || !l.StaysOnOneNode() {

@@ -28,6 +28,8 @@ type timing struct {
 	slurm.Allowance
 	// Searched is what the search's command asked for.
 	Searched resourceRequest
+	// EarlierRequest covers the commands of the same search before that one.
+	EarlierRequest largestRequest `json:",omitzero"`
 }
 
 // resourceRequest is what a command says about its time limit and its memory.

@@ -24,15 +24,40 @@ func (f *follower) result() Ending {
 	if signalled || f.cancellation != nil && interruption == units.Cancelled {
 		return f.cancelled()
 	}
-	end := endingOf(f.job.ID, f.status)
-	hasFailedStep := f.record != nil && f.record.FailedStepCode != 0
-	if end.Kind == Completed && hasFailedStep && !f.statesRuntime() {
-		end = Ending{Kind: Failed, FailedStep: true, Note: fmt.Sprintf("a step of Slurm job %s failed with exit code %d", f.job.ID, f.record.FailedStepCode)}
-	}
-	if end.Kind == Failed && f.wasKilled() && f.record.ExceededMemory() {
-		end.LackedMemory, end.Confirmed = true, true
+	end := f.withSteps(endingOf(f.job.ID, f.status))
+	if lowered := f.job.LoweredMemory; end.LackedMemory && lowered.MiB > 0 {
+		end.HadLessMemory = true
+		end.Note += fmt.Sprintf("; the trial had %s, the most that its cores may have", lowered)
 	}
 	return f.measured(end)
+}
+
+// withSteps gives a job the ending that Slurm reports for any of its steps. Slurm marks only the step that it has killed,
+// so the job itself is FAILED, or COMPLETED if its script goes on. The exit code of karasu run remains the script's.
+func (f *follower) withSteps(end Ending) Ending {
+	r := f.record
+	if r == nil {
+		return end
+	}
+	aStep := "a step of Slurm job " + f.job.ID
+	if end.Kind == Completed && r.FailedStepCode != 0 && !f.statesRuntime() {
+		end = Ending{Kind: Failed, FailedStep: true, Note: fmt.Sprintf("%s failed with exit code %d", aStep, r.FailedStepCode)}
+	}
+	// The other ranks of a program may wait for a killed one until the job's time is up.
+	hungAfterKill := r.TimedOut && r.StepLackedMemory
+	needsCause := end.Kind == Failed && !end.LackedMemory || hungAfterKill
+	switch {
+	case !needsCause:
+	case r.StepLackedMemory:
+		end.Kind, end.LackedMemory, end.Confirmed = Failed, true, true
+		end.Note = fmt.Sprintf("%s ended as %s", aStep, slurm.OutOfMemory)
+	case f.wasKilled() && r.ExceededMemory():
+		end.LackedMemory, end.Confirmed = true, true
+	case r.StepTimedOut:
+		end.Kind, end.Confirmed = Stopped, true
+		end.Note = aStep + " reached the --time of its srun"
+	}
+	return end
 }
 
 const exitKilled = exitSignal + int(syscall.SIGKILL)

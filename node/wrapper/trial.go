@@ -79,6 +79,7 @@ func (t *Trial) Start(ctx context.Context, l Launch) error {
 	if err := l.Launcher.job.Site.checkRanks(l.Launcher.Words, l.Configuration); err != nil {
 		return err
 	}
+	l.Launcher.readLimitOfMemory(ctx)
 	if err := writeJSON(t.path(orderFile), t.order(l)); err != nil {
 		return err
 	}
@@ -271,6 +272,8 @@ type Ending struct {
 	Confirmed bool
 	// LackedMemory is true if that cause is a lack of memory.
 	LackedMemory bool `json:",omitempty"`
+	// HadLessMemory is true if such a trial had less than its script asks for, because its cores may have no more.
+	HadLessMemory bool `json:",omitempty"`
 	// FailedStep is true if the script of a Slurm job succeeded, but one of its steps did not.
 	FailedStep bool
 	// Slurm is the record of a Slurm job that has run, or nil. It is for the methods of [Launcher].

@@ -363,7 +363,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 		r.Result, r.Note = karasuv1.RunResult_RUN_RESULT_UNKNOWN, queueInRuntime
 	}
 	j.addDigests(a, end)
-	j.addUsage(a, end)
+	j.addUsage(ctx, a, end)
 	j.excuseRefusal(ctx, e, end)
 	j.finish(ctx, a, e, signals)
 	return end

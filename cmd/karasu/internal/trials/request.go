@@ -47,7 +47,8 @@ func (r *Runner) lackOfMemory() futility {
 	}
 	for _, t := range r.failuresWithoutSuccess() {
 		isPresentScript := t.Fingerprint == launcher.Fingerprint()
-		if t.ending.LackedMemory && isPresentScript && t.Configuration.ScaleOut <= max(launcher.Own.ScaleOut, 1) {
+		lackedScriptsMemory := t.ending.LackedMemory && !t.ending.HadLessMemory
+		if lackedScriptsMemory && isPresentScript && t.Configuration.ScaleOut <= max(launcher.Own.ScaleOut, 1) {
 			return futility{"the job ran out of memory, and no other size would get more; raise its --mem", seeOutput(t)}
 		}
 	}

@@ -171,7 +171,7 @@ func (c *Command) Unsupported() error {
 	case c.unsupported != nil:
 		return c.unsupported
 	case c.has("array") && !c.allowsArray:
-		return errors.New("a job array has no single runtime; give karasu search run one of its tasks, as in sbatch --array=7, and submit the array with karasu recommend --format sbatch")
+		return errors.New("a job array has no single runtime; measure one of its tasks, as in sbatch --wait --array=7, and submit the array with karasu recommend --format sbatch")
 	case c.has("test-only"):
 		return errors.New("--test-only runs no job")
 	case c.Program == Salloc && len(c.operands()) == 0:

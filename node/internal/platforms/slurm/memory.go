@@ -1,6 +1,7 @@
 package slurm
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -58,6 +59,20 @@ func (c *Command) Memory() Memory {
 
 // WithMemory returns the command with another amount of memory.
 func (c *Command) WithMemory(m Memory) *Command { return c.with(m.Per.Option(), m.Value()) }
+
+// MemoryWithinCPUs returns the most memory that the job can have on a number of nodes before Slurm adds CPUs to stay
+// within MaxMemPerCPU, and whether that is less than it asks for.
+func (c *Command) MemoryWithinCPUs(nodes int, a Allowance) (_ Memory, isLess bool) {
+	own, r := cmp.Or(c.Memory(), a.DefaultMemory), c.request()
+	most := Memory{Per: own.Per}
+	switch own.Per {
+	case PerCPU:
+		most.MiB = a.MaxMiBPerCPU
+	case PerNode:
+		most.MiB = a.MaxMiBPerCPU * r.cpusPerTask * max(r.tasks/nodes, 1)
+	}
+	return most, most.MiB > 0 && most.MiB < own.MiB
+}
 
 var memoryAmount = lazyregexp.New(`^(\d{1,9})(?:([KMGT])B?)?$`)
 

@@ -9,22 +9,38 @@ import (
 	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
-// peakMiB returns a job's memory on its fullest node: the highest sum over steps that ran at the same time.
+// peakMiB returns a job's memory on its fullest node: the highest sum over steps that ran on one node at the same time.
 func peakMiB(steps []step) int {
 	// The sum rises only when a step starts, so it is enough to look at those moments.
 	byStart := slices.SortedStableFunc(slices.Values(steps), func(a, b step) int { return a.start.Compare(b.start) })
-	var running []step
+	running := map[string][]*step{}
 	peak := 0.0
-	for _, next := range byStart {
-		running = slices.DeleteFunc(running, func(s step) bool { return s.hasEndedBy(next.start) })
-		running = append(running, next)
-		sum := 0.0
-		for _, s := range running {
-			sum += s.fullestNodeMiB()
+	for i, hosts := range hostsOfSteps(byStart) {
+		next := &byStart[i]
+		for _, host := range hosts {
+			running[host] = append(slices.DeleteFunc(running[host], func(s *step) bool { return s.hasEndedBy(next.start) }), next)
+			sum := 0.0
+			for _, s := range running[host] {
+				sum += s.fullestNodeMiB()
+			}
+			peak = max(peak, sum)
 		}
-		peak = max(peak, sum)
 	}
 	return int(math.Ceil(min(peak, math.MaxInt32)))
+}
+
+// hostsOfSteps returns the nodes of each step. If any are unknown, all steps get the same one, which can only overstate the peak.
+func hostsOfSteps(steps []step) (all [][]string) {
+	const maxPlacements = 1 << 20
+	left := maxPlacements
+	for _, s := range steps {
+		hosts, ok := expandHosts(s.nodeList, left)
+		if !ok {
+			return slices.Repeat([][]string{{""}}, len(steps))
+		}
+		all, left = append(all, hosts), left-len(hosts)
+	}
+	return all
 }
 
 // hasEndedBy treats a step that starts within the second in which this one ends as its successor.

@@ -28,6 +28,13 @@ type Record struct {
 	Tasks, TaskNodes int
 	// FailedStepCode is the exit code of a step that failed, whatever the script returned, or 0.
 	FailedStepCode int
+	// StepLackedMemory and StepTimedOut are true if Slurm has ended a step for that reason, which the job's own state need not show.
+	StepLackedMemory, StepTimedOut bool `json:",omitempty"`
+	// TimedOut is true if the job has reached its own time limit, which was LimitSeconds.
+	TimedOut     bool    `json:",omitempty"`
+	LimitSeconds float64 `json:",omitempty"`
+	// CPUsPerTask is more than the job asked for if Slurm has added CPUs to cover its memory.
+	CPUsPerTask int `json:",omitempty"`
 	// Requeued is true if the job had an attempt before the one whose time Slurm reports.
 	Requeued bool
 	// CPUSeconds is the CPU time of all steps. It lacks processes that Slurm has not started, as with ssh.
@@ -56,6 +63,9 @@ func (j *Job) Record(ctx context.Context, s Status) Record {
 			r.ErrorFile = j.expand(ctx, path, details)
 		}
 	}
+	r.TimedOut = s.State == Timeout && !j.IsStandIn // a stand-in has a limit of Karasu's
+	r.LimitSeconds = parseLimit(attribute(details, "TimeLimit"))
+	r.CPUsPerTask = positive(attribute(details, "CPUs/Task"))
 	r.Requeued = j.wasRequeued(ctx, details)
 	groups, _ := j.Client.nodeGroups(ctx, "--partition="+s.Partition, "--nodes="+s.nodeList)
 	r.addNodes(groups)

@@ -12,13 +12,15 @@ type State string
 
 // The states that callers tell apart.
 const (
-	Pending State = "PENDING"
-	Running State = "RUNNING"
-	Failed  State = "FAILED"
+	Pending     State = "PENDING"
+	Running     State = "RUNNING"
+	Failed      State = "FAILED"
+	Timeout     State = "TIMEOUT"
+	OutOfMemory State = "OUT_OF_MEMORY"
 )
 
 // finalStates are those that a job never leaves. A job that Slurm requeues shows none of them.
-var finalStates = []State{"COMPLETED", "CANCELLED", Failed, "TIMEOUT", "NODE_FAIL", "PREEMPTED", "BOOT_FAIL", "DEADLINE", "OUT_OF_MEMORY"}
+var finalStates = []State{"COMPLETED", "CANCELLED", Failed, Timeout, "NODE_FAIL", "PREEMPTED", "BOOT_FAIL", "DEADLINE", OutOfMemory}
 
 // exitSignal is what a shell adds to the number of the signal that ended a command.
 const exitSignal = 128
@@ -40,7 +42,9 @@ type Status struct {
 	// StepExitCode is the highest exit code of the job's steps, as a shell would report it.
 	StepExitCode int
 
-	nodeList string
+	// stepLackedMemory is true if that code marks a kill for memory, which is all that a site without accounting shows of one.
+	stepLackedMemory bool
+	nodeList         string
 	// resources are what the job has, or asks for while it is pending, as in "cpu=16,mem=64G,node=2".
 	resources    string
 	qos, account string
@@ -77,6 +81,7 @@ func parseStatus(line string) (s Status, ok bool) {
 	s.nodeList = fields[4]
 	if at := len(fields) - further; at >= columns {
 		s.StepExitCode, s.resources, s.qos, s.account = parseExitCode(fields[at]), fields[at+1], fields[at+2], fields[at+3]
+		s.stepLackedMemory = marksLackOfMemory(fields[at])
 		fields = fields[:at]
 	}
 	if reason := strings.Join(fields[6:], "|"); reason != "None" {
@@ -100,6 +105,9 @@ func parseElapsed(text string) (seconds float64, ok bool) {
 	}
 	return seconds, true
 }
+
+// marksLackOfMemory recognises Slurm's SIG_OOM in both forms of [parseExitCode]. A program that exits with 253 has "253:0" or 64768.
+func marksLackOfMemory(exitCode string) bool { return exitCode == "0:125" || exitCode == "253" }
 
 // parseExitCode reads "CODE:SIGNAL", or the status of wait(2), which older versions of squeue print.
 // A job that has none gets 0.

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	stepFormat = "JobID,Elapsed,NTasks,NNodes,ExitCode,TotalCPU,TRESUsageInTot,State,End,Start,MaxRSS"
+	stepFormat = "JobID,Elapsed,NTasks,NNodes,ExitCode,TotalCPU,TRESUsageInTot,State,End,Start,MaxRSS,NodeList"
 	// Accounting hears of a step's end a moment after the controller, so it is asked up to accountingLooks times.
 	accountingLooks = 5
 	accountingPause = time.Second
@@ -43,6 +43,7 @@ type step struct {
 	start, end time.Time
 	// totalMiB is the sum of its tasks' peaks, and taskMiB the highest of them.
 	totalMiB, taskMiB float64
+	nodeList          string
 }
 
 // steps returns nil without accounting.
@@ -87,6 +88,7 @@ func parseSteps(lines []string) (steps []step) {
 		s.start, _ = time.Parse(timeLayout, fields[9])
 		s.totalMiB = parseUsedMiB(attribute(strings.Split(fields[6], ","), "mem"))
 		s.taskMiB = parseUsedMiB(fields[10])
+		s.nodeList = fields[11]
 		steps = append(steps, s)
 	}
 	return steps
@@ -121,6 +123,7 @@ func forgiveKills(steps []step) {
 func (r *Record) addSteps(steps []step, job Status) {
 	var launched []step
 	var jobEnd time.Time
+	r.StepLackedMemory = job.stepLackedMemory
 	for _, s := range steps {
 		if s.kind == wholeJob {
 			jobEnd = s.end
@@ -128,7 +131,9 @@ func (r *Record) addSteps(steps []step, job Status) {
 		}
 		r.CPUSeconds += s.cpuSeconds
 		r.BusyGPUs = max(r.BusyGPUs, s.busyGPUs)
+		r.StepLackedMemory = r.StepLackedMemory || s.state == string(OutOfMemory)
 		if s.kind == launchedStep {
+			r.StepTimedOut = r.StepTimedOut || s.state == string(Timeout)
 			launched = append(launched, s)
 		}
 	}

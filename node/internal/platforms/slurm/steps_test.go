@@ -1,6 +1,9 @@
 package slurm
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestWhichStepsFailAJob(t *testing.T) {
 	const (
@@ -27,7 +30,7 @@ func TestWhichStepsFailAJob(t *testing.T) {
 		job := []string{"7|00:01:00||1|0:0|||COMPLETED|" + atEnd, "7.batch|00:01:00|1|1|0:0|||COMPLETED|" + atEnd}
 		var lines []string
 		for _, line := range append(job, c.steps...) {
-			lines = append(lines, line+"||")
+			lines = append(lines, line+"|||")
 		}
 		r.addSteps(parseSteps(lines), Status{ElapsedSeconds: 60, StepExitCode: c.derived})
 		if hasSolver := len(c.steps) == 2; r.FailedStepCode != c.want || hasSolver != (r.Tasks == 8) {
@@ -48,11 +51,33 @@ func TestARequeueIsFoundInAccounting(t *testing.T) {
 func TestUsageCountsEachStepOnce(t *testing.T) {
 	var r Record
 	r.addSteps(parseSteps([]string{
-		"7|02:00:00||1|0:0|1-00:01:02||COMPLETED|||",
-		"7.batch|02:00:00|1|1|0:0|01:02.345|cpu=00:01:02,gres/gpumem=0,gres/gpuutil=0|COMPLETED|||",
-		"7.0|01:58:00|1|1|0:0|1-00:00:00|cpu=1-00:00:00,fs/disk=17,gres/gpumem=9G,gres/gpuutil=350,mem=12K|COMPLETED|||",
+		"7|02:00:00||1|0:0|1-00:01:02||COMPLETED||||",
+		"7.batch|02:00:00|1|1|0:0|01:02.345|cpu=00:01:02,gres/gpumem=0,gres/gpuutil=0|COMPLETED||||",
+		"7.0|01:58:00|1|1|0:0|1-00:00:00|cpu=1-00:00:00,fs/disk=17,gres/gpumem=9G,gres/gpuutil=350,mem=12K|COMPLETED||||",
 	}), Status{ElapsedSeconds: 7200})
 	if r.CPUSeconds != 86462 || r.BusyGPUs != 3.5 || r.Tasks != 1 {
 		t.Errorf("got %+v", r)
+	}
+}
+
+func TestANodesPeakIsTheSumOfItsSteps(t *testing.T) {
+	for nodes, want := range map[string]int{"n1 n2 n3": 210, "n2 n2 n3": 400, "n[1-2] n[2-3] n4": 400, "n1 ? n3": 610} {
+		lines := []string{"7|00:01:00||4|0:0|||COMPLETED||||n[1-4]", "7.batch|00:01:00|1|1|0:0||mem=10M|COMPLETED|||10M|n1"}
+		for list := range strings.FieldsSeq(nodes) {
+			lines = append(lines, "7.0|00:01:00|1|1|0:0||mem=200M|COMPLETED|||200M|"+list)
+		}
+		if got := peakMiB(parseSteps(lines)); got != want {
+			t.Errorf("steps on %s: got %d MiB, want %d", nodes, got, want)
+		}
+	}
+}
+
+func TestAKillForMemoryIsSeenWithoutAccounting(t *testing.T) {
+	for code, want := range map[string]bool{"0:125": true, "253": true, "253:0": false, "64768": false, "0:9": false} {
+		status, _ := parseStatus("FAILED|01:00|1|batch|n1|1:0|None|" + code + "|cpu=1|normal|lab|")
+		var r Record
+		if r.addSteps(nil, status); r.StepLackedMemory != want {
+			t.Errorf("%s: got %+v", code, r)
+		}
 	}
 }

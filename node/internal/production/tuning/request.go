@@ -13,6 +13,23 @@ func (l *ledger) ranOnSlurm() bool {
 	return slices.ContainsFunc(l.status.GetHistory(), func(e *karasuv1.TunedRun) bool { return e.GetUsage() != nil })
 }
 
+// withLargestRequests returns a run's usage, which may be nil, with the largest requests of all runs and trials so far.
+// The advice can then rise to those after the job has changed its size or version, and after its old runs have been dropped.
+func (l *ledger) withLargestRequests(reported *karasuv1.ResourceUsage) *karasuv1.ResourceUsage {
+	if reported == nil {
+		return nil
+	}
+	all := append(slices.Clone(l.terms.GetUsages()), reported)
+	for _, e := range l.status.GetHistory() {
+		if e.GetUsage() != nil {
+			all = append(all, e.GetUsage())
+		}
+	}
+	stored := proto.CloneOf(reported)
+	stored.LargestScriptMib, stored.LargestScriptSeconds = usage.LargestRequests(all)
+	return stored
+}
+
 // requestAdvice is based on the runs of the job's present version on its latest size and on its own, to which it may return.
 // The trials of its search on those sizes count too. It is nil if Slurm has measured none of them.
 func (l *ledger) requestAdvice() *karasuv1.RequestAdvice {

@@ -304,7 +304,7 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 	e.Killed, e.Overdue = r.GetKilled(), false
 	e.NotStarted = r.GetNotStarted() && r.GetResult() != succeeded
 	e.TimedOut = r.GetTimedOut() && r.GetResult() == cancelled && e.GetRuntimeSeconds() >= model.MinRuntime.Seconds()
-	e.ScriptDigest, e.CrashDigest, e.Usage = r.GetScriptDigest(), r.GetCrashDigest(), r.GetUsage()
+	e.ScriptDigest, e.CrashDigest, e.Usage = r.GetScriptDigest(), r.GetCrashDigest(), l.withLargestRequests(r.GetUsage())
 	l.discountCrash(e)
 	upgradeNote(e)
 	if l.onlySubmitted(e, r) {

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -14,11 +15,30 @@ import (
 
 var histories = flag.String("histories", "", "CSV file for BenchmarkHistories: source,job,cores,requested_mib,peak_mib,limit_s,runtime_s")
 
-// policy returns the memory of a job's next run from its earlier ones, or 0 for the user's own request.
-type policy func(earlier []*karasuv1.ResourceUsage) uint32
+// user returns the script of a job's next run, after the latest one has completed.
+type user func(present script, runs []*karasuv1.ResourceUsage) script
 
-// BenchmarkHistories replays recurring jobs. A killed run costs its whole length, and is repeated on the user's own request.
-// The saving is a mean over the file's sources.
+var users = map[string]user{
+	"each-advice": func(s script, runs []*karasuv1.ResourceUsage) script { return s.taking(Advise(runs)) },
+	"printed-advice": func(s script, runs []*karasuv1.ResourceUsage) script {
+		if advice := Advise(runs); advice.GetNotable() {
+			return s.taking(advice)
+		}
+		return s
+	},
+	"first-advice": func(s script, runs []*karasuv1.ResourceUsage) script {
+		if len(runs) == 1 {
+			return s.taking(Advise(runs))
+		}
+		return s
+	},
+	"last-peak": func(s script, runs []*karasuv1.ResourceUsage) script {
+		return script{min(max(runs[len(runs)-1].GetPeakMib(), 1)*12/10, runs[0].GetScriptMib()), s.seconds}
+	},
+}
+
+// BenchmarkHistories replays recurring jobs whose users edit their scripts. A lost attempt costs the run's whole length, and
+// is repeated with the advice that follows it. The saving is a mean over the file's sources.
 func BenchmarkHistories(b *testing.B) {
 	if *histories == "" {
 		b.Skip("needs -histories")
@@ -31,44 +51,58 @@ func BenchmarkHistories(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	for name, next := range map[string]policy{
-		"followed":      func(earlier []*karasuv1.ResourceUsage) uint32 { return Advise(earlier).GetMemoryMib() },
-		"never-revised": func(earlier []*karasuv1.ResourceUsage) uint32 { return Advise(earlier[:1]).GetMemoryMib() },
-		"last-peak":     func(earlier []*karasuv1.ResourceUsage) uint32 { return earlier[len(earlier)-1].GetPeakMib() * 12 / 10 },
-	} {
+	for name, next := range users {
 		b.Run(name, func(b *testing.B) { replay(b, rows[1:], next, 0) })
 		b.Run(name+"-with-tiny-peaks", func(b *testing.B) { replay(b, rows[1:], next, MinPeakMiB) })
 	}
 }
 
 // replay raises each peak to lowestMiB, as a command does if CPU time shows that Slurm has seen the program.
-func replay(b *testing.B, rows [][]string, next policy, lowestMiB uint32) {
-	earlier := map[string][]*karasuv1.ResourceUsage{}
+func replay(b *testing.B, rows [][]string, next user, lowestMiB uint32) {
+	type job struct {
+		present script
+		runs    []*karasuv1.ResourceUsage
+	}
+	jobs := map[string]*job{}
 	asked, got := map[string]float64{}, map[string]float64{}
-	var runs, kills float64
+	lost, edits := map[karasuv1.UsageEnding]float64{}, 0.0
 	for _, row := range rows {
-		var own, peak, seconds float64
-		if _, err := fmt.Sscan(row[3]+" "+row[4]+" "+row[6], &own, &peak, &seconds); err != nil {
+		var requested, peak, limit, seconds float64
+		if _, err := fmt.Sscan(strings.Join(row[3:], " "), &requested, &peak, &limit, &seconds); err != nil {
 			b.Fatal(err)
 		}
-		source, name, granted := row[0], row[0]+"/"+row[1], own
-		if len(earlier[name]) > 0 {
-			granted = min(own, cmp.Or(float64(next(earlier[name])), own))
+		source, name, own := row[0], row[0]+"/"+row[1], script{uint32(requested), uint32(limit)}
+		j := cmp.Or(jobs[name], &job{present: own})
+		jobs[name] = j
+		// Every recorded run has completed, so it needed no more than its user asked for.
+		neededMiB, neededSeconds := min(max(uint32(peak), lowestMiB), own.mib), min(uint32(seconds), cmp.Or(own.seconds, unlimited))
+		asked[source] += requested * seconds
+		endings := map[karasuv1.UsageEnding]bool{}
+		for !endings[completed] {
+			before, run := j.present, j.present.run(neededMiB, neededSeconds)
+			got[source] += float64(before.mib) * seconds
+			j.runs, endings[run.GetEnding()] = append(j.runs, run), true
+			if endings[completed] {
+				j.present = next(before, j.runs)
+			} else if j.present = before.taking(Advise(j.runs)); j.present == before {
+				b.Fatalf("the advice repeats the request of %v", run)
+			}
+			if j.present != before {
+				edits++
+			}
 		}
-		if granted < min(peak, own) {
-			kills++
-			granted += own
+		for ending := range endings {
+			lost[ending]++
 		}
-		runs++
-		asked[source] += own * seconds
-		got[source] += granted * seconds
-		earlier[name] = append(earlier[name], &karasuv1.ResourceUsage{Ending: completed, PeakMib: max(uint32(peak), lowestMiB), ScriptMib: uint32(own)})
 	}
+	runs := float64(len(rows))
 	saved := 0.0
 	for source := range asked {
 		saved += (1 - got[source]/asked[source]) / float64(len(asked))
 	}
 	b.ReportMetric(100*saved, "%saved")
-	b.ReportMetric(100*kills/runs, "%killed")
+	b.ReportMetric(100*lost[outOfMemory]/runs, "%killed")
+	b.ReportMetric(100*lost[timedOut]/runs, "%timed-out")
+	b.ReportMetric(100*edits/runs, "edits/100-runs")
 	b.ReportMetric(runs, "runs")
 }

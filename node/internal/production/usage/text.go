@@ -30,38 +30,70 @@ func describeSeconds(seconds uint32) string {
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(report.Seconds(float64(max(seconds, 1))))
 }
 
+func timeOption(seconds uint32) string { return "--time=" + slurm.Minutes(float64(seconds)) }
+
 // describeUse names the request too, unless that is unknown or the job had more on a smaller size.
-func describeUse(used, requested uint32, format func(uint32) string) string {
-	if used > requested || requested == 0 {
-		return format(used)
+func (r resource) describeUse(format func(uint32) string) string {
+	if r.highestOfWhole > r.requested || r.requested == 0 {
+		return format(r.highestOfWhole)
 	}
-	return format(used) + " of its " + format(requested)
+	return format(r.highestOfWhole) + " of its " + format(r.requested)
+}
+
+// describeRisks returns sentences on what the completed runs alone do not show.
+func (r resource) describeRisks(name string, advised uint32, format func(uint32) string) (sentences []string) {
+	switch {
+	case r.lacked > r.highestOfWhole:
+		sentences = append(sentences, fmt.Sprintf("Another run ran out of %s at %s.", name, format(r.lacked)))
+	case r.highest > r.highestOfWhole:
+		sentences = append(sentences, fmt.Sprintf("An unfinished run needed at least %s.", format(r.highest)))
+	}
+	switch {
+	case advised == r.allowed && (advised <= r.lacked || r.isRunningOut(advised)):
+		sentences = append(sentences, fmt.Sprintf("It may run out of %s, and its partition allows little more.", name))
+	case r.isRunningOut(advised):
+		sentences = append(sentences, fmt.Sprintf("Its use of %s has grown close to its limit, so raise that before a larger input.", name))
+	case r.rises(advised):
+		sentences = append(sentences, fmt.Sprintf("Its script leaves too little %s to spare.", name))
+	}
+	return sentences
 }
 
 // describe returns "" if there is advice on neither memory nor time.
 func (e evidence) describe(advice *karasuv1.RequestAdvice) string {
-	var uses, options []string
+	var uses, risks, options []string
 	replacement := ""
 	if mib := advice.GetMemoryMib(); mib > 0 {
-		uses = append(uses, describeUse(e.peakMiB, e.latest.GetScriptMib(), describeMiB))
-		if mib != e.latest.GetScriptMib() {
+		uses = append(uses, e.memory.describeUse(describeMiB))
+		risks = append(risks, e.memory.describeRisks("memory", mib, describeMiB)...)
+		if mib != e.memory.requested {
 			options, replacement = append(options, MemoryOption(mib)), e.describeReplacement()
 		}
 	}
 	if seconds := advice.GetTimeSeconds(); seconds > 0 {
-		uses = append(uses, describeUse(e.longestSeconds, e.latest.GetScriptSeconds(), describeSeconds))
-		if seconds != e.latest.GetScriptSeconds() {
-			options = append(options, "--time="+slurm.Minutes(float64(seconds)))
+		uses = append(uses, e.time.describeUse(describeSeconds))
+		risks = append(risks, e.time.describeRisks("time", seconds, describeSeconds)...)
+		if seconds != e.time.requested {
+			options = append(options, timeOption(seconds))
 		}
 	}
 	if len(uses) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("In %s, the job used at most %s.", report.Counted(e.wholeRuns, "run"), strings.Join(uses, ", and "))
-	if len(options) == 0 {
-		return text + " Do not ask for less."
+	sentences := []string{fmt.Sprintf("In %s, the job used at most %s.", report.Counted(e.wholeRuns, "run"), strings.Join(uses, ", and "))}
+	sentences = append(sentences, risks...)
+	if len(options) > 0 {
+		sentences = append(sentences, fmt.Sprintf("For inputs no larger than these, try %s.%s", strings.Join(options, " "), replacement))
 	}
-	return fmt.Sprintf("%s For inputs no larger than these, try %s.%s", text, strings.Join(options, " "), replacement)
+	return strings.Join(sentences, " ")
+}
+
+func (e evidence) describeTimeout(advisedSeconds uint32) string {
+	limit := describeSeconds(e.time.granted)
+	if advisedSeconds == 0 {
+		return fmt.Sprintf("The job ran out of time at %s, and its partition or account allows no more. It needs a faster size, another partition or checkpoints.", limit)
+	}
+	return fmt.Sprintf("The job ran out of time at %s. As a guess, try %s.", limit, timeOption(advisedSeconds))
 }
 
 func (e evidence) describeKill(advisedMiB uint32) string {
