@@ -139,10 +139,17 @@ spark:
 # Searches and tuned runs on real Slurm, in network namespaces. Needs root, and installs Debian's packages.
 # The tests mostly wait for their jobs, so many run at once. They measure real seconds, which more load would distort.
 .PHONY: slurm
+SLURM_TESTS ?= ^TestSlurm
 slurm:
 	scripts/slurm-packages
 	KARASU_SLURM=1 KARASU_REQUIRE_NAMESPACES=1 $(call TOOL,test) gotestsum --format testname --packages ./cmd/karasu/e2e \
-		-- -count=1 -timeout 30m -parallel 16 -run '^TestSlurm'
+		-- -count=1 -timeout 30m -parallel 16 -run '$(SLURM_TESTS)' -args $(SLURM_FLAGS)
+
+# The same on Slurm 24.11, with the cases that CI has no time for.
+.PHONY: slurm-current
+slurm-current:
+	scripts/slurm-packages
+	scripts/slurm-current $(MAKE) slurm SLURM_FLAGS=-all-slurm-cases
 
 # Short trials of real PyTorch Lightning on real Slurm. Needs micromamba too. CI omits it, because PyTorch takes 2 GB.
 .PHONY: lightning

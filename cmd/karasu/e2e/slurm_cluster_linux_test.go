@@ -104,9 +104,13 @@ func startSlurm(t *testing.T, name string, nodes int, settings string, accountin
 		c.startAccounting(name)
 	}
 	c.serve("slurmctld", "-D", "-c")
-	c.serve("slurmd", "-D", "-N", "g1")
+	notice := dir + "/oom_notice.so"
+	if out, err := exec.Command("gcc", "-shared", "-fPIC", "-o", notice, "testdata/oom_notice.c").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	c.serve("env", "LD_PRELOAD="+notice, "slurmd", "-D", "-N", "g1")
 	for n := 1; n <= nodes; n++ {
-		c.serve("slurmd", "-D", "-N", fmt.Sprint("n", n))
+		c.serve("env", "LD_PRELOAD="+notice, "slurmd", "-D", "-N", fmt.Sprint("n", n))
 	}
 	c.await("sh", "-c", fmt.Sprintf(`test "$(sinfo -h -p batch -o '%%D %%t')" = '%d idle'`, nodes))
 	t.Cleanup(func() { // the steps of a job would outlive slurmd

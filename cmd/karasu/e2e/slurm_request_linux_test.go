@@ -56,6 +56,7 @@ func TestSlurmRequests(t *testing.T) {
 	}{
 		"serial":     {"", hold("100"), 100},
 		"at-once":    {"-N1 -n2", "for i in 1 2; do srun --overlap -n1 " + hold("100") + " & done; wait", 200},
+		"two-nodes":  {"-N2 --ntasks-per-node=1", "for i in 1 2; do srun -N1 -n1 -w n$i " + hold("100") + " & done; wait", 100},
 		"in-turn":    {"-N1 -n2", "for i in 1 2; do srun -n1 " + hold("100") + "; done", 100},
 		"first-rank": {"-N2 --ntasks-per-node=2", "srun " + hold("1 if rank else 200"), 201},
 	} {
@@ -68,6 +69,7 @@ func TestSlurmRequests(t *testing.T) {
 		})
 	}
 	c.user("bills", testComputedBills)
+	c.addUsersOfAdvice()
 }
 
 // testLowerBill follows the advice for a job that asks for far more memory than it uses.
