@@ -36,6 +36,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	s = t.withStepEndings(p, s)
 	if err := t.takeUnitsRow(p, s, in.header()); err != nil {
 		return nil, nil, err
 	}

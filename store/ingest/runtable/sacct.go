@@ -7,7 +7,6 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/delimited"
 )
 
 // isSacctHeader recognises a dump of sacct by its columns, even if it lacks a size or is from sacct --json.
@@ -36,15 +35,14 @@ type stepEndings struct {
 	ownStates map[int]string
 }
 
-// readStepEndings returns the rows of a table, which are unchanged unless they are from sacct.
-func (t *Table) readStepEndings(p *plan, source *sample) func() ([]string, int, error) {
+// withStepEndings returns the rows of a table, which are unchanged unless they are from sacct.
+func (t *Table) withStepEndings(p *plan, source *sample) *sample {
 	stateAt, hasOutcome := p.at["outcome"]
-	ignoresSteps := slices.ContainsFunc(t.excluded, func(name string) bool { return delimited.Key(name) == stepsExitKey })
-	if !hasOutcome || ignoresSteps || p.jobIDAt() == absent || !isSacctHeader(t.file.header()) {
-		return source.next
+	if !hasOutcome || t.isDismissed(stepsExitKey) || p.jobIDAt() == absent || !isSacctHeader(t.file.header()) {
+		return source
 	}
 	t.steps = stepEndings{source: source.next, idAt: p.jobIDAt(), stateAt: stateAt, ownStates: map[int]string{}}
-	return t.steps.next
+	return readSample(t.steps.next, len(source.rows))
 }
 
 func (s *stepEndings) read() sampledRow {
@@ -88,6 +86,12 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	if state := endingsByPrecedence[rank]; state != own {
 		job.record[s.stateAt], s.ownStates[job.place] = state, own
 	}
+}
+
+// showsFailedStep reads DerivedExitCode, which [plan.outcome] does not yet know while the table's series are sought.
+func (p *plan) showsFailedStep(record []string) bool {
+	at, has := p.raw[stepsExitKey]
+	return has && stepFailure.MatchString(value(record, at))
 }
 
 // reportOwnState passes on the outcome that a valid row has without its steps, under which an earlier import may have stored it.

@@ -78,3 +78,15 @@ func TestTheRemedyForADumpOfSacctWorks(t *testing.T) {
 		}
 	}
 }
+
+func TestAKilledStepIsNoSeriesOfItsOwn(t *testing.T) {
+	g := readGuessing(t, `JobID|State|Elapsed|NNodes|DerivedExitCode
+1|COMPLETED|00:40:00|2|0:0
+2|COMPLETED|00:22:00|4|0:0
+3|COMPLETED|00:13:00|8|0:0
+4|COMPLETED|00:01:00|2|0:125
+5|COMPLETED|00:01:00|4|0:125`, runtable.Options{})
+	if len(g.runs) != 5 || len(g.held) > 0 {
+		t.Errorf("got %d runs, and these notes: %s", len(g.runs), g.notes)
+	}
+}

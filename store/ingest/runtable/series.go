@@ -70,7 +70,8 @@ func (p *plan) completedRows(s *sample, setupColumns ...string) (rows completedR
 		seconds, _ := p.runtime(record, start, outcome)
 		arguments, _ := p.args(record)
 		hasValidTime := seconds > 0 && seconds <= model.MaxRuntime.Seconds()
-		if outcome != model.OK || size == 0 || !hasValidTime {
+		hasCompleted := outcome == model.OK && !p.showsFailedStep(record)
+		if !hasCompleted || size == 0 || !hasValidTime {
 			continue
 		}
 		job := model.NormalizeName(plainName(p.get(record, "job")))
