@@ -41,11 +41,10 @@ func (a *Advisor) Advise(ctx context.Context, req *karasuv1.AdviseCheckpointRequ
 	if job.price, err = a.priceOf(ctx, e); err != nil {
 		return nil, err
 	}
-	job, s, err := g.solveWithCaches(job)
+	job, s, err := g.bestPlan(job)
 	if err != nil {
 		return nil, err
 	}
-	job.actionable(g, s)
 	out, err := describe(g, job, s, e.called())
 	if err != nil {
 		return nil, err
@@ -196,13 +195,10 @@ func jobOf(x *model.Execution) (stage.Job, error) {
 
 // describe answers with a solution.
 func describe(g *goal, job *jobGraph, s *solution, name string) (*karasuv1.AdviseCheckpointResponse, error) {
-	w, err := newEvaluator(g, job.graph).worth(s.cuts)
+	w, err := g.statedWorth(job, s)
 	if err != nil {
 		return nil, err
 	}
-	repeated := job.repeatedSeconds(s.cuts)
-	w.WriteSeconds += repeated
-	w.WriteSeconds = writeSeconds(w)
 	job.price.apply(w)
 	hotspots := len(g.message.GetHotspots()) > 0
 	out := &karasuv1.AdviseCheckpointResponse{
@@ -220,7 +216,7 @@ func describe(g *goal, job *jobGraph, s *solution, name string) (*karasuv1.Advis
 		return out, nil
 	}
 	out.Notes = notes(g, job, s)
-	if repeated > 0 {
+	if repeated := job.repeatedSeconds(s.cuts); repeated > 0 {
 		out.Notes = append(out.Notes, fmt.Sprintf("the write time includes %s to repeat stages that several checkpoints share", duration(repeated)))
 	}
 	out.Worthwhile, out.Verdict = g.verdict(w, job, s.cuts)
@@ -286,6 +282,9 @@ func notes(g *goal, job *jobGraph, s *solution) (out []string) {
 	}
 	if language != "" && g.message.GetDirectory() == "" {
 		out = append(out, "the code writes to the cluster's default file system; on Kubernetes, or if retries get a new cluster, pass --checkpoint-dir with a bucket")
+	}
+	if s.omitsCuts {
+		out = append(out, "further checkpoints would add more time to every run than they save at this failure rate")
 	}
 	if job.applied.any() {
 		out = append(out, "the estimates do not count what the existing checkpoints save")

@@ -33,6 +33,8 @@ type solution struct {
 	exact    bool
 	// gap is the certified distance to the optimum as a share; nil is not known.
 	gap *float64
+	// omitsCuts is true if the goal allows a solution with more cuts, whose net gain is lower.
+	omitsCuts bool
 }
 
 // solve finds the cuts for a goal in one graph, and what further ones would add.

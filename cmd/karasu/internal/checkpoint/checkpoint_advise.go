@@ -64,7 +64,7 @@ func (c checkpointAdviseCmd) Run(a *cmdutil.App) error {
 			return err
 		}
 	}
-	res, err := c.advise(a)
+	res, other, err := c.advise(a)
 	if err != nil {
 		return err
 	}
@@ -78,10 +78,16 @@ func (c checkpointAdviseCmd) Run(a *cmdutil.App) error {
 			return err
 		}
 	}
-	return c.Show(a, res, func(w *bytes.Buffer) { c.printAdvice(w, res) })
+	return c.Show(a, res, func(w *bytes.Buffer) {
+		c.printAdvice(w, res)
+		if other.GetWorthwhile() {
+			fmt.Fprintf(w, "The verdict differs with --objective %s: %s.\n", other.GetGoal().GetObjective(), report.Clean(other.GetVerdict()))
+		}
+	})
 }
 
-func (c checkpointAdviseCmd) advise(a *cmdutil.App) (*karasuv1.AdviseCheckpointResponse, error) {
+// advise also returns the advice for the other default objective, if a checkpoint is not worth it for this one.
+func (c checkpointAdviseCmd) advise(a *cmdutil.App) (res, other *karasuv1.AdviseCheckpointResponse, err error) {
 	req := &karasuv1.AdviseCheckpointRequest{
 		Target: &karasuv1.CheckpointTarget{App: c.App, Job: c.Job, DataSize: float64(c.Input), Predicted: c.Predicted},
 		Goal:   c.withCode(c.message("storage", c.FailureRate)),
@@ -89,31 +95,29 @@ func (c checkpointAdviseCmd) advise(a *cmdutil.App) (*karasuv1.AdviseCheckpointR
 	ask := func() (*karasuv1.AdviseCheckpointResponse, error) {
 		return cmdutil.Call(a, cmdutil.Daemon.AdviseCheckpoint, req)
 	}
-	otherObjective, otherSource := checkpoint.Restart, "event logs"
+	otherObjective := checkpoint.Restart
 	if len(c.Logs) > 0 {
 		advisor, err := advisorOfLogs(a, c.Logs, req.GetTarget())
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		defer advisor.Close()
 		req.Goal.Objective = cmp.Or(c.Objective, checkpoint.Restart)
 		ask = func() (*karasuv1.AdviseCheckpointResponse, error) { return advisor.Advise(a.Ctx, req) }
-		otherObjective, otherSource = checkpoint.Storage, "stored runs"
+		otherObjective = checkpoint.Storage
 	}
-	res, err := ask()
+	res, err = ask()
 	if errors.Is(err, model.ErrInvalid) {
-		return nil, cmdutil.Usagef("%w", err)
+		return nil, nil, cmdutil.Usagef("%w", err)
 	}
 	if err != nil || res.GetWorthwhile() || c.Objective != "" || c.JSON {
-		return res, err
+		return res, nil, err
 	}
 	// The same runs from the other source would get the other objective. Some flags rule it out, which is no error.
 	req = proto.CloneOf(req)
 	req.Goal.Objective = otherObjective
-	if other, err := ask(); err == nil && other.GetWorthwhile() {
-		a.Note("a checkpoint is worth it with --objective %s, which is the default for %s: %s", otherObjective, otherSource, report.Clean(other.GetVerdict()))
-	}
-	return res, nil
+	other, _ = ask()
+	return res, other, nil
 }
 
 func (c checkpointAdviseCmd) printAdvice(w *bytes.Buffer, m *karasuv1.AdviseCheckpointResponse) {

@@ -1,0 +1,52 @@
+package checkpoint_test
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// netGain is the time in seconds that an average run gains if the user follows the verdict.
+func netGain(m *karasuv1.AdviseCheckpointResponse) float64 {
+	if !m.GetWorthwhile() {
+		return 0
+	}
+	w := m.GetWorth()
+	return w.GetFailureProbability()*(w.GetLostWithoutSeconds()-w.GetLostSeconds()) - w.GetWriteSeconds()
+}
+
+func TestAllowingMoreCutsNeverLowersTheNetGain(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	var executions []model.Execution
+	for n := range 30 {
+		e := chain(n+1, float64(1+random.IntN(10)))
+		for i := range e.Graph.Stages[:4] {
+			e.Graph.Stages[i].ShuffleWriteBytes = math.Pow(10, 8+3*random.Float64())
+			if skipsStage := i < 3 && random.IntN(4) == 0; skipsStage {
+				e.Graph.Stages[i+2].Parents = []int{i, i + 1}
+			}
+		}
+		executions = append(executions, e)
+	}
+	a, rises := over(t, executions...), 0
+	for _, e := range executions {
+		goal, before := wide(), 0.0
+		goal.Objective, goal.FailuresPerHour = "restart", new(math.Pow(10, -2*random.Float64()))
+		for goal.Cuts = 1; goal.Cuts <= 4; goal.Cuts++ {
+			gain := netGain(advise(t, a, app(e.ApplicationID), goal))
+			if gain < before {
+				t.Errorf("%s gains %.1f s with %d cuts, and %.1f s with one fewer", e.ApplicationID, gain, goal.GetCuts(), before)
+			}
+			if goal.GetCuts() > 1 && gain > before {
+				rises++
+			}
+			before = gain
+		}
+	}
+	if rises == 0 {
+		t.Error("a further cut was never taken")
+	}
+}
