@@ -10,6 +10,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -61,9 +62,12 @@ func statedDollars(usd float64) string {
 	return Dollars(usd)
 }
 
-// SizeNoun returns what the sizes of some machine types count: "node", or "unit" if one of them is part of a node.
+// SizeNoun returns what the sizes of some machine types count: "node", or "unit" if one of them may be less than a node.
 func SizeNoun(machineTypes ...string) string {
-	if slices.ContainsFunc(machineTypes, catalog.IsPart) {
+	mayBeLess := func(name string) bool {
+		return catalog.IsPart(name) || name != "node" && catalog.IsStandIn(model.Unlabelled, name)
+	}
+	if slices.ContainsFunc(machineTypes, mayBeLess) {
 		return "unit"
 	}
 	return "node"
@@ -88,8 +92,10 @@ func DescribeCandidates(s *karasuv1.SearchSettings) string {
 		return anyOf(configurations, "configurations")
 	case len(nodes) == 0:
 		return types
+	case types == "" && len(nodes) > maxListedSizes: // without a machine type, the unit is unknown
+		return anyOf(nodes, "sizes")
 	case types == "":
-		return counts
+		return "a size of " + anyOf(nodes, "sizes")
 	default:
 		return counts + " of " + types
 	}

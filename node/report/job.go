@@ -2,10 +2,8 @@ package report
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -40,8 +38,7 @@ func VersionBegins(number int, evidence string) string {
 
 // JobLabels names one of a job's workloads.
 func JobLabels(l *karasuv1.JobLabels) string {
-	text := l.GetInfrastructure() + "/" + l.GetFramework() + "/" + l.GetAlgorithm()
-	text = strings.ReplaceAll(text, model.Unlabelled, "unlabelled")
+	text := Title(l)
 	if l.GetDataset() != "" {
 		text += fmt.Sprintf(", dataset %q", l.GetDataset())
 	}

@@ -170,15 +170,8 @@ func explainsWaste(f *karasuv1.AnalysisFinding) int {
 
 func fleetTable(jobs []*karasuv1.JobAnalysis) *Table {
 	t := NewTable("JOB", "NOTE", ">RUNS", "SIZE", ">RUNTIME", ">COST/RUN", ">SPENT", ">IDLE", "PROPOSED", ">PREDICTED", ">SAVING")
-	shortened := map[string]int{}
 	for _, j := range jobs {
-		shortened[TableName(j.GetJob())]++
-	}
-	for _, j := range jobs {
-		a, name := j.GetAdvice(), TableName(j.GetJob())
-		if shortened[name] > 1 { // tasks of one pipeline differ only at the end
-			name = Clean(j.GetJob())
-		}
+		a, name := j.GetAdvice(), j.GetJob()
 		runtime, predicted, saving := Seconds(j.GetRuntimeSeconds()), Unknown, Unknown
 		if j.GetFailedRuns() == j.GetRuns() {
 			runtime = "failed"

@@ -45,7 +45,7 @@ func PrintAdvice(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	}
 	fmt.Fprintf(w, "Based on:  %s", Counted(j.GetRuns(), "run"))
 	if infrastructure := j.GetInfrastructure(); infrastructure != "" {
-		fmt.Fprintf(w, " (%s)", Clean(infrastructure))
+		fmt.Fprintf(w, " (%s)", TopicTitle(infrastructure))
 	}
 	if n := j.GetFailedRuns(); n > 0 {
 		fmt.Fprintf(w, ", %s failed or stopped", Number(n))

@@ -9,11 +9,11 @@ import (
 	"github.com/karasu-project/karasu/node/terminal"
 )
 
-// MaxNameColumns is how many columns of a terminal a job's name takes in a table that
+// MaxNameColumns is how many columns of a terminal a peer's name takes in a table that
 // lists many; names may have hundreds of bytes.
 const MaxNameColumns = 40
 
-// TableName is a job's name as a table shows it.
+// TableName shortens a name for a table. It is not for one that users must type, such as a job's.
 func TableName(s string) string { return Shorten(Clean(s), MaxNameColumns) }
 
 // columns is how many columns of a terminal a text takes: 2 for a CJK letter or an

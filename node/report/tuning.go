@@ -134,7 +134,7 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 		if noneIsPriced(s) {
 			saved = Unknown
 		}
-		table.Add(TableName(t.GetJob()), t.GetState(), TunedConfiguration(t.GetBaseline()), TunedConfiguration(t.GetNext()),
+		table.Add(t.GetJob(), t.GetState(), TunedConfiguration(t.GetBaseline()), TunedConfiguration(t.GetNext()),
 			Number(s.GetRuns()), Number(s.GetTrials()), Number(s.GetFailures()), Number(s.GetDeadlineMisses()), saved)
 	}
 	fmt.Fprintf(w, "%s\n\n", SavingsHeadline(list.GetTotal()))

@@ -54,7 +54,7 @@ func SweepCurve(s *karasuv1.SweepResponse, machineType string) string {
 		}
 		grid[row(p.GetRuntimeSeconds())][x*step] = '●'
 	}
-	return fmt.Sprintf("runtime on %s, with 80%% intervals\n%s %ss\n\n", report.Clean(machineType), frame(v, grid, nodes, step), report.SizeNoun(machineType))
+	return fmt.Sprintf("runtime on %s, with 80%% intervals\n%s %s\n\n", report.Clean(machineType), frame(v, grid, nodes, step), report.SizeUnits(s.GetTarget().GetInfrastructure(), machineType))
 }
 
 // frame puts axes around a chart.

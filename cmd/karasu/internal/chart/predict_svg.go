@@ -50,11 +50,12 @@ type bars struct {
 }
 
 func sweepPlot(s *karasuv1.SweepResponse, q quantity) *figure {
-	p := &figure{Plot: NewPlot(q.name+" with 80% intervals", "nodes", q.unit)}
+	types := machineTypesOf(s)
+	units := report.SizeUnits(s.GetTarget().GetInfrastructure(), cmp.Or(types...))
+	p := &figure{Plot: NewPlot(q.name+" with 80% intervals", units, q.unit)}
 	p.Title.Text = titled(cmp.Or(s.GetTarget().GetJob(), s.GetTarget().GetAlgorithm()), p.Title.Text)
 	p.Legend.Top, p.Legend.Left = true, q.name != runtime.name // where runtimes and costs are not
-	types := machineTypesOf(s)
-	x := func(r *karasuv1.RuntimePrediction) float64 { // offset by machine type, since intervals overlap
+	x := func(r *karasuv1.RuntimePrediction) float64 {         // offset by machine type, since intervals overlap
 		return float64(r.GetNodes()) * (1 + .02*(float64(max(0, slices.Index(types, r.GetMachineType())))-float64(len(types)-1)/2))
 	}
 	drawn := false

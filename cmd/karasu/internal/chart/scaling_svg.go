@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"fmt"
 	"image/color"
 
 	"gonum.org/v1/plot/plotter"
@@ -9,9 +8,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -63,7 +60,7 @@ func (panel scalingPanel) plot(s *karasuv1.Scaling) *figure {
 			chosen = append(chosen, at(p.GetSpeedUp()))
 		}
 	}
-	f := &figure{Plot: NewPlot(panel.title, unitOf(s.GetMachineType()), panel.unit)}
+	f := &figure{Plot: NewPlot(panel.title, report.SizeUnits("", s.GetMachineType()), panel.unit)}
 	f.Add(Grid())
 	f.line("ideal", ideal, plotter.NoStep, dashed)
 	if len(peers) > 0 {
@@ -75,25 +72,6 @@ func (panel scalingPanel) plot(s *karasuv1.Scaling) *figure {
 	logarithmic(&f.X)
 	f.X.Tick.Marker = nodeTicks(nodes)
 	return f
-}
-
-// unitOf names what the sizes of a machine type count.
-func unitOf(machineType string) string {
-	_, isExecutor := model.ParseExecutorShape(machineType)
-	switch part, isPart := catalog.ParsePart(machineType); {
-	case isExecutor:
-		return "executors"
-	case !isPart:
-		return "nodes"
-	case part.GPUs == 1:
-		return "GPUs"
-	case part.GPUs > 1:
-		return fmt.Sprintf("tasks of %d GPUs", part.GPUs)
-	case part.CPUs == 1:
-		return "cores"
-	default:
-		return fmt.Sprintf("tasks of %d cores", part.CPUs)
-	}
 }
 
 // WithoutAnswer returns a curve on which no size is marked.

@@ -72,7 +72,7 @@ func (c elasticStatusCmd) Run(a *cmdutil.App) error {
 				running, step = report.Number(r.GetWorkers()), fmt.Sprintf("%.0f", r.GetStep())
 			}
 			d := j.GetLastChange()
-			t.Add(report.Shorten(report.Clean(j.GetJob().GetId()), report.MaxNameColumns), j.GetJob().GetTopic().GetFramework()+"/"+j.GetJob().GetTopic().GetAlgorithm(),
+			t.Add(j.GetJob().GetId(), j.GetJob().GetTopic().GetFramework()+"/"+j.GetJob().GetTopic().GetAlgorithm(),
 				running, report.Number(j.GetPlan().GetWorkers().GetReplicas()), servers(j.GetPlan()), step, perSecond(r.GetStepsPerSecond()),
 				report.Number(j.GetReports()), waits(j), timeOf(j.GetFinished()),
 				report.Number(d.GetNumber()), cmp.Or(d.GetKind(), report.Unknown), report.Shorten(report.Clean(d.GetReason()), 60))

@@ -7,7 +7,6 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/jobcmd"
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -90,7 +89,7 @@ func (c workloadsListCmd) Run(a *cmdutil.App) error {
 			if x.GetAutoNamed() {
 				named = "inferred"
 			}
-			t.Add(report.TableName(x.GetJob()), strings.TrimPrefix(x.GetTopic(), model.TopicPrefix), report.Dash(report.TableName(x.GetDataset())), report.Size(x.GetInputBytes()),
+			t.Add(report.Clean(x.GetJob()), report.TopicTitle(x.GetTopic()), report.Dash(report.Clean(x.GetDataset())), report.Size(x.GetInputBytes()),
 				report.Number(x.GetOk()), report.Number(x.GetFailed()), report.Number(x.GetTimeout()), named)
 		}
 		t.Print(w, "No workload has runs.")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -65,7 +66,11 @@ func printWorkload(w *bytes.Buffer, workload *karasuv1.JobWorkload) {
 	if workload.GetCurrent() {
 		title = "Current workload"
 	}
-	fmt.Fprintf(w, "\n%s: %s\n", title, report.Clean(report.JobLabels(labels)+", on "+labels.GetMachineType()))
+	machines := ", on " + labels.GetMachineType()
+	if catalog.IsStandIn(labels.GetInfrastructure(), labels.GetMachineType()) {
+		machines = ", sized in " + report.SizeUnits(labels.GetInfrastructure(), labels.GetMachineType())
+	}
+	fmt.Fprintf(w, "\n%s: %s\n", title, report.Clean(report.JobLabels(labels)+machines))
 	t := report.NewTable(">VERSION", "SINCE", ">RUNS", "COUNTS", "REASON")
 	for _, v := range workload.GetVersions() {
 		counts := "no"

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -138,7 +139,10 @@ func predicted(p *karasuv1.RuntimePrediction) string {
 
 // describeTarget is "spark/grep of 20 GB with line_length=100 on aws-ec2".
 func describeTarget(t *karasuv1.PredictionTarget) string {
-	text := report.Clean(t.GetFramework()) + "/" + report.Clean(t.GetAlgorithm())
+	text, place := report.Clean(t.GetFramework()+"/"+t.GetAlgorithm()), " on "+report.Clean(t.GetInfrastructure())
+	if slices.Contains([]string{t.GetInfrastructure(), t.GetFramework(), t.GetAlgorithm()}, model.Unlabelled) {
+		text, place = report.Title(t), ""
+	}
 	if t.GetJob() != "" {
 		text = report.Clean(t.GetJob()) + ": " + text
 	}
@@ -150,7 +154,7 @@ func describeTarget(t *karasuv1.PredictionTarget) string {
 	for i, x := range arguments {
 		text += map[bool]string{true: " with ", false: ", "}[i == 0] + report.Clean(x.String())
 	}
-	return text + " on " + report.Clean(t.GetInfrastructure())
+	return text + place
 }
 
 // printBasis prints the evidence for a prediction and its caveats.

@@ -65,7 +65,7 @@ func (c runsListCmd) printPage(a *cmdutil.App, runs []*karasuv1.Run, first bool)
 	}
 	t := report.NewTable("ID", "START", "JOB", "DATASET", "TOPIC", ">INPUT", "CONFIGURATION", ">RUNTIME", "OUTCOME")
 	for _, r := range runs {
-		t.Add(report.Short(r.GetId()), startOf(r), report.Dash(report.TableName(r.GetWorkload().GetJob())), report.Dash(report.TableName(r.GetWorkload().GetDataset())), report.TopicOf(r.GetWorkload()),
+		t.Add(report.Short(r.GetId()), startOf(r), report.Dash(report.Clean(r.GetWorkload().GetJob())), report.Dash(report.Clean(r.GetWorkload().GetDataset())), report.Title(r.GetWorkload()),
 			report.Size(r.GetWorkload().GetInputBytes()), report.Configuration(r.GetConfiguration()), report.Seconds(r.GetRuntimeSeconds()), outcomeOf(r))
 	}
 	if isFitted := a.Screen().Width > 0; isFitted { // each page may have other columns

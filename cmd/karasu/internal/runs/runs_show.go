@@ -87,7 +87,7 @@ func (c runsShowCmd) human(w *bytes.Buffer, run *karasuv1.Run, e *karasuv1.Execu
 	if run != nil {
 		line("run", run.GetId())
 		line("job", run.GetWorkload().GetJob())
-		line("topic", report.TopicOf(run.GetWorkload()))
+		line("topic", report.Title(run.GetWorkload()))
 		line("dataset", run.GetWorkload().GetDataset())
 		line("arguments", arguments(run.GetWorkload()))
 		line("configuration", report.Configuration(run.GetConfiguration()))
