@@ -251,8 +251,13 @@ func (a *Advisor) Describe(ctx context.Context, req *karasuv1.GetSearchRequest) 
 	if err != nil || !req.GetForecasts() {
 		return state, err
 	}
+	// Once no trial is to be chosen, the search shows the job's curve, as every other command does.
+	optionOf := ev.trialOption
+	if t.State().HasEnded() {
+		optionOf = ev.option
+	}
 	for i := range ev.problem.Candidates {
-		state.Forecasts = append(state.Forecasts, ev.trialOption(i).message())
+		state.Forecasts = append(state.Forecasts, optionOf(i).message())
 	}
 	return state, nil
 }

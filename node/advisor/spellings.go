@@ -155,7 +155,7 @@ func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bo
 		notes = append(notes, fmt.Sprintf("jobs labelled %s count as %s; to reject a label, add it to labels.separate in config.toml", labels.List(same), ours))
 	}
 	if len(similar) > 0 {
-		notes = append(notes, fmt.Sprintf("peers' jobs labelled %s do not count as %s, because they may run another program; to accept a label, add it to labels.aliases in config.toml",
+		notes = append(notes, fmt.Sprintf("peers' jobs labelled %s do not count as %s, because they may run another program, and can inform it only as other programs do; to accept a label, add it to labels.aliases in config.toml",
 			labels.List(similar), ours))
 	}
 	return notes, nil

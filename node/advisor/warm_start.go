@@ -82,7 +82,7 @@ func (ev *evaluation) contributors(weights []*karasuv1.Weight) (nameOf map[strin
 }
 
 // compareStarts sets the ratios of a warm start: from the job's runs if both sizes have completed, and otherwise from
-// the search's present forecasts. It compares nothing with a size that has only failed.
+// the job's curve. It compares nothing with a size that has only failed.
 func (ev *evaluation) compareStarts(w *karasuv1.WarmStart, steps []*karasuv1.SearchStep) {
 	first, alone := ev.startOn(jobs.Configuration(w.GetFirst()), steps), ev.startOn(jobs.Configuration(w.GetAlone()), steps)
 	w.FirstFailed = first.hasOnlyFailed
@@ -103,7 +103,7 @@ type firstSize struct {
 
 func (ev *evaluation) startOn(c model.Configuration, steps []*karasuv1.SearchStep) (size firstSize) {
 	if i := candidateIndex(ev.problem, c); i >= 0 {
-		forecast := ev.trialOption(i).message()
+		forecast := ev.option(i).message()
 		size.seconds = forecast.GetRuntimeSeconds()
 		size.usdPerSecond = forecast.GetCostUsd() / cmp.Or(size.seconds, 1)
 	}

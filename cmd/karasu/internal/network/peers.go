@@ -87,7 +87,7 @@ func connectedWord(p *karasuv1.Peer) string {
 	case p.GetConnected():
 		return "yes"
 	case p.GetViaOthers():
-		return "no, via others"
+		return "no, only records"
 	}
 	return "no"
 }

@@ -121,7 +121,8 @@ func (o *Outlook) nothing(solo bool) error {
 		return fmt.Errorf("%w: you have no runs of %s/%s, and none of %s of %s can be used (%w); %s", ErrNoModel,
 			o.workload.Framework, o.workload.Algorithm, english.Plural(len(o.peers), "peer model", ""), known, o.peers[0].err, runs)
 	}
-	return fmt.Errorf("%w: you have no runs of %s/%s, and no peer shares a runtime model of %s%s; %s, or connect to peers that share runtime models (karasu peers)",
+	return fmt.Errorf("%w: you have no runs of %s/%s, and no peer shares a runtime model of %s%s; %s, or connect to peers that share runtime models (karasu peers); "+
+		"karasu recommend needs neither, and can use peers' summaries",
 		ErrNoModel, o.workload.Framework, o.workload.Algorithm, known, onElsewhere(o.elsewhere), runs)
 }
 
