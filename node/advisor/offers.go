@@ -91,6 +91,11 @@ func (ev *evaluation) safeBeside(chosen option, ranked ranking) *option {
 	return new(ev.option(safe))
 }
 
+// safeBesideIncumbent is [evaluation.safeBeside] for the best size of a search.
+func (ev *evaluation) safeBesideIncumbent() *option {
+	return ev.safeBeside(ev.option(ev.result.Incumbent), ev.rank())
+}
+
 func indices(n int) []int {
 	out := make([]int, n)
 	for i := range out {

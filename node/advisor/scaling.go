@@ -47,14 +47,19 @@ func (t *evidence) withMeasurements(forecast scalingCurve) scalingCurve {
 
 // measuredOn returns the median of a configuration's adjusted runtimes. It has no runs if the job does not complete there.
 func (t *evidence) measuredOn(c model.Configuration) study.Size {
-	var seconds []float64
-	for _, r := range history.Completed(t.job.On(c)) {
-		seconds = append(seconds, r.Adjusted)
-	}
+	seconds := t.runtimesOn(c)
 	if len(seconds) == 0 || !t.job.Reliable(c) {
 		return study.Size{Nodes: c.ScaleOut}
 	}
 	return study.Size{Nodes: c.ScaleOut, Seconds: stats.Median(seconds), Runs: len(seconds)}
+}
+
+// runtimesOn returns the adjusted runtimes of a configuration's completed runs.
+func (t *evidence) runtimesOn(c model.Configuration) (seconds []float64) {
+	for _, r := range history.Completed(t.job.On(c)) {
+		seconds = append(seconds, r.Adjusted)
+	}
+	return seconds
 }
 
 // curveOf returns the curve over a problem's candidates. It is empty unless they have one machine type.

@@ -116,7 +116,7 @@ func (t *session) remeasure(ev *evaluation) *evaluation {
 	isIdle := len(ev.underWay()) == 0
 	hasDecidingSizes := len(t.Remeasurement().GetDeciding()) > 0
 	isMeasured := hasDecidingSizes && len(awaited) == 0 && isIdle
-	if isMeasured && !t.Remeasurement().GetRefuted() && compared.Confirms(jobs.Configuration(t.Remeasurement().GetResult()), ev.incumbentSize()) {
+	if isMeasured && compared.Confirms(jobs.Configuration(t.Remeasurement().GetResult()), ev.incumbentSize()) {
 		t.keepOlderRuns(sameNotice)
 		return nil
 	}

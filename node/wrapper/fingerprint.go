@@ -42,15 +42,30 @@ var dates = lazyregexp.New(`(^|\D)(20\d\d[-/._]?(0[1-9]|1[0-2])[-/._]?(0[1-9]|[1
 // generatedIDs matches UUIDs, the names that mktemp gives, and numbers such as those of run-7 or BUILD_ID=3f9a.
 var generatedIDs = lazyregexp.New(`(?i)[0-9a-f]{8}-[0-9a-f-]{27}|\btmp\.\w+|(\b|_)(id|run|job|build|seed)[-_=: #"']*[a-f]*\d[0-9a-f]*`)
 
-// Outline lets the daemon tell an edited script from a command that varies by itself.
+// Outline lets the daemon tell an edited command from one that varies by itself.
 func (l *Launcher) Outline() *karasuv1.CommandOutline {
 	undated := func(texts []string) string { return dates.ReplaceAllString(strings.Join(texts, "\x00"), "$1") }
 	scripts := scriptsOf(l.Words)
-	outline := &karasuv1.CommandOutline{Text: digest(undated(slices.Concat(l.Words, scripts)))}
+	outline := &karasuv1.CommandOutline{
+		Text: digest(undated(slices.Concat(l.Words, scripts))),
+		Work: digest(generatedIDs.ReplaceAllString(undated(slices.Concat(withJoinedValues(l.Words), scripts)), "")),
+	}
 	if len(scripts) > 0 {
 		outline.Scripts = digest(generatedIDs.ReplaceAllString(undated(scripts), ""))
 	}
 	return outline
+}
+
+// withJoinedValues joins each option with the next word, so that --run-id 7 has an ID and ./run 7 has none.
+func withJoinedValues(words []string) (joined []string) {
+	for i, word := range words {
+		if i > 0 && strings.HasPrefix(words[i-1], "-") {
+			joined[len(joined)-1] += " " + word
+		} else {
+			joined = append(joined, word)
+		}
+	}
+	return joined
 }
 
 // scriptsOf returns the contents of the scripts that a command names.

@@ -18,7 +18,8 @@ type variation struct {
 var variations = map[string]variation{
 	"date":               {text: "2026-11-%02d", swing: 0.5, defaultTrials: 10},
 	"date in a script":   {text: "# Sat Jan %2d 18:30:21 UTC 2027", isInScript: true, swing: 0.5, defaultTrials: 10},
-	"counter":            {text: "%d", swing: 0.15, defaultTrials: 10},
+	"counter":            {text: "%d", swing: 0.15, defaultTrials: 30},
+	"ID":                 {text: "--run-id %d", swing: 0.15, defaultTrials: 10},
 	"ID in a script":     {text: "RUN_ID=a%dfe", isInScript: true, swing: 0.15, defaultTrials: 10},
 	"number in a script": {text: "night=%d", isInScript: true, swing: 0.15, defaultTrials: 30},
 }

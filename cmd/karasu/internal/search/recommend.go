@@ -88,6 +88,9 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	}
 	if c.Format != "text" {
 		a.NoteDoubts(res.Msg.GetDoubts())
+		if res.Msg.GetUnmeasuredCommand() {
+			a.Note("warning: %s", report.UnmeasuredCommand)
+		}
 	}
 	if c.Definition != "" {
 		return c.printDefinition(a, client, settings, res.Msg, definition)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"syscall"
 
@@ -26,6 +27,8 @@ const (
 	defaultMaxCostUSD = 50
 	// maxParallel is far above any useful number, since parallel trials cannot learn from each other.
 	maxParallel = 32
+	// maxRepeats keeps the default limit on trials within the 1,000 runs that a search can have.
+	maxRepeats = 100
 	// exitSignal is what a shell adds to the number of the signal that ended a command.
 	exitSignal = 128
 )
@@ -33,16 +36,18 @@ const (
 type searchRunCmd struct {
 	Command []string `arg:"" help:"The job's command, after --."`
 	jobFlag
-	MaxRuns   *int                `help:"Maximum number of trials, including those before a resume. Default: 10 for each version of the job." placeholder:"N"`
-	MinRuns   int                 `help:"Make at least this many trials, even if they are not expected to pay off." placeholder:"N"`
-	MaxCost   cmdutil.USD         `help:"Maximum cost of all trials in USD. Default: 50 for each version of the job." placeholder:"USD"`
-	Parallel  int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
-	Exclude   []string            `help:"Machine types on which no trial is started, such as unavailable ones." placeholder:"NAMES"`
-	Stoppable *bool               `help:"Stop a trial that cannot win. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
-	Detached  *bool               `help:"With --no-detached, trust the command's time and exit code, however soon it returns." negatable:""`
-	Baseline  *cmdutil.ConfigFlag `help:"Configuration to compare the result with. Default: that of spark-submit or the Slurm job, or else of the job's first completed run." placeholder:"CONFIG"`
-	Unit      string              `help:"What the sizes of a Slurm job count: ${enum}. Default: inferred from its options; with --nodes, nodes." enum:"auto,node,task,core,gpu" default:"auto" placeholder:"UNIT"`
-	Restart   bool                `help:"Measure the job again. Its earlier trials count until the new search has a result, and stay stored."`
+	MaxRuns      *int                `help:"Maximum number of trials, including those before a resume. Default: 10 for each version of the job, multiplied by --repeats." placeholder:"N"`
+	MinRuns      int                 `help:"Make at least this many trials, even if they are not expected to pay off." placeholder:"N"`
+	Repeats      int                 `help:"Run each size that decides the result this many times, even if the search has ended. Default: 1." placeholder:"N" default:"1"`
+	MaxCost      cmdutil.USD         `help:"Maximum cost of all trials in USD. Default: 50 for each version of the job." placeholder:"USD"`
+	MaxCoreHours *float64            `help:"Maximum core hours of all trials, for machines without prices. Default: no limit." placeholder:"HOURS"`
+	Parallel     int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
+	Exclude      []string            `help:"Machine types on which no trial is started, such as unavailable ones." placeholder:"NAMES"`
+	Stoppable    *bool               `help:"Stop a trial that cannot win. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
+	Detached     *bool               `help:"With --no-detached, trust the command's time and exit code, however soon it returns." negatable:""`
+	Baseline     *cmdutil.ConfigFlag `help:"Configuration to compare the result with. Default: that of spark-submit or the Slurm job, or else of the job's first run before the search." placeholder:"CONFIG"`
+	Unit         string              `help:"What the sizes of a Slurm job count: ${enum}. Default: inferred from its options; with --nodes, nodes." enum:"auto,node,task,core,gpu" default:"auto" placeholder:"UNIT"`
+	Restart      bool                `help:"Measure the job again. Its earlier trials count until the new search has a result, and stay stored."`
 	shortFlags
 	cmdutil.WorkloadFlags
 	cmdutil.SettingsFlags
@@ -174,6 +179,10 @@ func (c searchRunCmd) check() error {
 	switch {
 	case model.NormalizeName(c.Job) == "":
 		return cmdutil.Usagef("--job must not be empty")
+	case c.Repeats < 1 || c.Repeats > maxRepeats:
+		return cmdutil.Usagef("--repeats must be between 1 and %d: %d", maxRepeats, c.Repeats)
+	case c.MaxCoreHours != nil && !isPositive(*c.MaxCoreHours):
+		return cmdutil.Usagef("--max-core-hours must be a positive number: %g", *c.MaxCoreHours)
 	case c.maxRuns() < 1:
 		return cmdutil.Usagef("--max-runs must be at least 1: %d", c.maxRuns())
 	case c.MinRuns < 0 || c.MinRuns > c.maxRuns():
@@ -184,13 +193,21 @@ func (c searchRunCmd) check() error {
 	return c.shortFlags.check()
 }
 
-func (c searchRunCmd) maxRuns() int { return *cmp.Or(c.MaxRuns, new(defaultMaxRuns)) }
+func (c searchRunCmd) maxRuns() int { return *cmp.Or(c.MaxRuns, new(defaultMaxRuns*c.Repeats)) }
+
+func isPositive(v float64) bool { return v > 0 && !math.IsInf(v, 1) }
+
+// maxCoreHours is 0 without a limit.
+func (c searchRunCmd) maxCoreHours() float64 { return *cmp.Or(c.MaxCoreHours, new(0.0)) }
 
 func (c searchRunCmd) maxCostUSD() float64 { return cmp.Or(float64(c.MaxCost), defaultMaxCostUSD) }
 
 func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, state *karasuv1.SearchState) (*trials.Runner, error) {
 	if c.MaxCost > 0 && !trials.Priced(state) {
-		return nil, cmdutil.Usagef("--max-cost needs prices; use --max-runs, or give prices in a catalog file ([catalog] in config.toml)")
+		return nil, cmdutil.Usagef("--max-cost needs prices; use --max-runs or --max-core-hours, or give prices in a catalog file ([catalog] in config.toml)")
+	}
+	if c.MaxCoreHours != nil && trials.Priced(state) {
+		return nil, cmdutil.Usagef("--max-core-hours is for machines without prices; limit this search with --max-cost")
 	}
 	if err := c.checkExcluded(a, state.GetSettings()); err != nil {
 		return nil, err
@@ -212,11 +229,11 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 		Daemon: client, Journal: journal, Logbook: c.logbook, SharesDaemon: !a.StartsDaemon(),
 		Launch: launch, Short: c.short.study, Excluded: c.Exclude, Baseline: c.statedBaseline(launcher),
 		Limits: trials.Limits{
-			Runs: c.maxRuns(), HasDefaultRuns: c.MaxRuns == nil, MinRuns: c.MinRuns, Parallel: c.Parallel,
-			USD: c.maxCostUSD(), IsUSDPerVersion: c.MaxCost == 0,
+			Runs: c.maxRuns(), HasDefaultRuns: c.MaxRuns == nil, MinRuns: c.MinRuns, Repeats: c.Repeats, Parallel: c.Parallel,
+			USD: c.maxCostUSD(), CoreHours: c.maxCoreHours(), IsCostPerVersion: c.MaxCost == 0 && c.MaxCoreHours == nil,
 		},
 		Note: oneLineNotes(a), CountsCoreHours: c.asked.GetObjective() == "core-hours",
-		Starting: progress.starting, Recorded: progress.recorded, Repeat: c.repeatAdvice(),
+		Starting: progress.starting, Recorded: progress.recorded, Repeat: c.repeatAdvice(), Confirm: c.confirmer(a),
 		Move: func(ctx context.Context, allocated *wrapper.Launcher) (*wrapper.Launcher, error) {
 			uninterrupted := *a
 			uninterrupted.Ctx = ctx
@@ -279,10 +296,13 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		return
 	}
 	money := ""
-	if spent.Priced {
+	switch {
+	case spent.Priced:
 		money = "; the limit for all trials is " + report.Dollars(c.maxCostUSD()) + " (--max-cost)"
-	} else if !c.isBrief(a) {
-		money = "; no cost limit applies without prices"
+	case c.MaxCoreHours != nil:
+		money = "; the limit for all trials is " + trials.Amount(c.maxCoreHours(), false) + " (--max-core-hours)"
+	case !c.isBrief(a):
+		money = "; no cost limit applies without prices or --max-core-hours"
 	}
 	a.Note("the command will run up to %s (--max-runs), so its job must be safe to repeat%s", report.Counted(left, "time"), money)
 	if launcher.Slurm {
@@ -292,7 +312,7 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is held from publication, " +
 			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
 	}
-	hasLimit := spent.Priced || state.GetSettings().GetTargetSeconds() > 0
+	hasLimit := spent.Priced || c.MaxCoreHours != nil || state.GetSettings().GetTargetSeconds() > 0
 	runsToItsEnd := !launcher.Stoppable && !launcher.Slurm
 	if runsToItsEnd && (hasLimit || !c.isBrief(a)) {
 		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")

@@ -1,7 +1,9 @@
 package search
 
 import (
+	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
@@ -17,6 +19,18 @@ const quickTrial = 10 * time.Second
 // Scripts may read a redirected result, so that keeps all its lines and tables.
 func (c searchRunCmd) isBrief(a *cmdutil.App) bool {
 	return !c.JSON && cmdutil.IsTerminal(a.Stdout) && cmdutil.IsTerminal(a.Stderr)
+}
+
+// confirmer returns [trials.Options.Confirm], which is nil unless a person both reads and types.
+func (c searchRunCmd) confirmer(a *cmdutil.App) func(context.Context, string) bool {
+	if input, isFile := a.Stdin.(*os.File); !isFile || !cmdutil.IsTerminal(input) || !c.isBrief(a) {
+		return nil
+	}
+	return func(ctx context.Context, question string) bool {
+		asking := *a
+		asking.Ctx = ctx
+		return asking.Confirm(question)
+	}
 }
 
 // progress reports the trials of a search on standard error.

@@ -1,11 +1,14 @@
 package search
 
 import (
+	"cmp"
 	"math"
 
 	"gonum.org/v1/gonum/stat/distuv"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -41,4 +44,33 @@ func measurementSD(r trials.Result, runs int) float64 {
 // predictionSD returns the same for a prediction, based on the lower end of its 80% interval.
 func predictionSD(p *karasuv1.Prediction) float64 {
 	return math.Log(p.GetRuntimeSeconds()/p.GetRuntimeLowSeconds()) / distuv.UnitNormal.Quantile(0.9)
+}
+
+// measuredCost returns the median cost of a configuration's completed runs, at the search's input size, and their number.
+// A mean would set the peaks in a job's history against a trial on an ordinary day.
+func measuredCost(r trials.Result, c *karasuv1.Configuration) (median float64, runs int) {
+	return medianOn(r, c, func(step *karasuv1.SearchStep) float64 {
+		adjustment := cmp.Or(step.GetAdjustedRuntimeSeconds()/step.GetRun().GetRuntimeSeconds(), 1)
+		return adjustment * trials.CostOf(step, r.Spent.Priced)
+	})
+}
+
+// medianSeconds returns the median runtime of the same runs, as they were measured.
+func medianSeconds(r trials.Result, c *karasuv1.Configuration) float64 {
+	seconds, _ := medianOn(r, c, func(step *karasuv1.SearchStep) float64 { return step.GetRun().GetRuntimeSeconds() })
+	return seconds
+}
+
+func medianOn(r trials.Result, c *karasuv1.Configuration, valueOf func(*karasuv1.SearchStep) float64) (median float64, runs int) {
+	var values []float64
+	for _, step := range r.State.GetSteps() {
+		run := step.GetRun()
+		if proto.Equal(run.GetConfiguration(), c) && run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && run.GetIgnored() == "" {
+			values = append(values, valueOf(step))
+		}
+	}
+	if len(values) == 0 {
+		return 0, 0
+	}
+	return stats.Median(values), len(values)
 }

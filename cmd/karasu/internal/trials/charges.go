@@ -78,7 +78,7 @@ func (r *Runner) DescribeWorstCost() string {
 	var costs []float64
 	for _, c := range r.candidates() {
 		if r.available(c) && !r.excluded(c) {
-			runsLeft := max(maxRunsPerSize-len(stepsOn(r.state, c)), 0)
+			runsLeft := max(max(maxRunsPerSize, r.Limits.Repeats)-len(stepsOn(r.state, c)), 0)
 			costs = append(costs, slices.Repeat([]float64{r.worstCoreHours(c)}, runsLeft)...)
 		}
 	}

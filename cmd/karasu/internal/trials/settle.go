@@ -39,9 +39,9 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 	switch kind, why := r.judge(t, logs, expected); {
 	case t.Phase == held && !r.confirms(t), kind == wrapper.NeverLaunched:
 		return r.withdraw(ctx, t)
-	case kind == tooFast:
+	case kind == tooFast && !r.askWhetherFinished(ctx, t):
 		return r.hold(ctx, t)
-	case kind == wrapper.Completed, kind == wrapper.Failed, kind == wrapper.Stopped:
+	case kind == tooFast, kind == wrapper.Completed, kind == wrapper.Failed, kind == wrapper.Stopped:
 		if err := r.adoptMachine(ctx, t); err != nil {
 			return err
 		}
@@ -85,7 +85,8 @@ func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (
 	if end.JobID != "" && !end.Confirmed { // its script may have failed before the program started
 		trusted = r.Launch.Launcher.Trusted() || end.StatedSeconds > 0 || end.FailedStep
 	}
-	shortest := model.ShortestJobSeconds(fastestSeconds(r.state), r.state.GetSettings().GetTargetSeconds())
+	target := r.state.GetSettings().GetTargetSeconds()
+	shortest := model.ShortestJobSeconds(fastestSeconds(r.state), target)
 	failed, completed := end.Kind == wrapper.Failed, end.Kind == wrapper.Completed
 	switch {
 	case failed && logExpected && !wrapper.RanJob(logs):
@@ -96,7 +97,7 @@ func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (
 		return wrapper.Unmeasured, "the command left processes running in the background; make it wait for its job"
 	case completed && timingOf(t, logs).Partial():
 		return wrapper.Disrupted, end.WhyPartial()
-	case completed && !trusted && end.WallSeconds < shortest:
+	case completed && !trusted && end.WallSeconds < model.ShortestJobSeconds(idealSeconds(r.state, t.Configuration), target):
 		return tooFast, ""
 	}
 	return end.Kind, end.Note
@@ -105,6 +106,31 @@ func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (
 // confirms reports whether the user has stated that the command of a held trial waits for its job.
 func (r *Runner) confirms(t *trial) bool {
 	return r.Launch.Launcher.Waits && wrapper.SameCommand(t.Command, r.command)
+}
+
+// askWhetherFinished asks at most once whether a job is as fast as its command. It does not ask about a command that
+// took far longer before, which has probably skipped its work.
+func (r *Runner) askWhetherFinished(ctx context.Context, t *trial) bool {
+	confirm := r.Confirm
+	if confirm == nil || r.hasWaitedBefore(t) || r.interrupted() {
+		return false
+	}
+	r.Confirm = nil
+	question := fmt.Sprintf("The command returned after only %s on %s. Has its job really finished, and not just been submitted?",
+		report.Seconds(t.ending.WallSeconds), t.Configuration)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answer := make(chan bool)
+	go func() { answer <- confirm(ctx, question) }()
+	select {
+	case hasFinished := <-answer:
+		return hasFinished
+	case s := <-r.signals:
+		r.forward(s)
+		cancel()
+		<-answer
+		return false
+	}
 }
 
 // hold ends the search, and keeps the result in case the job really is that fast.
@@ -228,7 +254,7 @@ func (r *Runner) refuse(t *trial, why string) error {
 		return failure
 	}
 	if mayBeTooLarge := r.Launch.Launcher.SetsNodes && t.Configuration.ScaleOut > 1; mayBeTooLarge && r.refusals < maxRefusals {
-		r.Note("the job did not start on %s (%s); trying at most half as many nodes, in case the cluster is smaller", t.Configuration, why)
+		r.Note("the job did not start on %s (%s); trying at most half that size, in case the cluster is smaller", t.Configuration, why)
 		return nil
 	}
 	return r.neverStarted

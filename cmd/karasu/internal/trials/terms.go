@@ -2,6 +2,7 @@ package trials
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 
@@ -24,8 +25,12 @@ type Limits struct {
 	MinRuns int
 	// USD is the maximum cost of all trials. It has no effect without prices.
 	USD float64
-	// IsUSDPerVersion is true if the user has stated no such limit.
-	IsUSDPerVersion bool
+	// CoreHours takes its place without prices. 0 is no limit.
+	CoreHours float64
+	// IsCostPerVersion is true if the user has stated neither.
+	IsCostPerVersion bool
+	// Repeats is the number of runs that each deciding size gets.
+	Repeats int
 }
 
 // terms returns what the daemon needs to know for its decisions.
@@ -38,7 +43,8 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 		ControlSize: r.controlSize(), Stoppable: launcher.Stoppable,
 	}
 	terms.ChangedCommand, terms.Outline = r.changedCommand(), launcher.Outline()
-	terms.MaxRunsIsDefault, terms.MaxCostPerVersion = r.Limits.HasDefaultRuns, r.Limits.IsUSDPerVersion
+	terms.MaxRunsIsDefault, terms.MaxCostPerVersion = r.Limits.HasDefaultRuns, r.Limits.IsCostPerVersion
+	terms.MaxCoreHours, terms.Repeats = r.Limits.CoreHours, count(r.Limits.Repeats)
 	if r.Short != nil {
 		terms.ShortSeconds = r.Short.Seconds
 	}
@@ -48,6 +54,18 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 		launcher.RequestTerms(ctx, terms, r.state, r.billedSizes(), r.endings())
 	}
 	return terms
+}
+
+// checkApplied fails if the daemon is too old for a term, since it would silently ignore that.
+func (r *Runner) checkApplied() error {
+	const remedy = "restart it with this release of karasu"
+	switch {
+	case r.Limits.CoreHours > 0 && r.review.GetMaxCoreHours() == 0:
+		return errors.New("the daemon is too old for --max-core-hours; " + remedy)
+	case r.Limits.Repeats > 1 && r.review.GetRepeats() == 0:
+		return errors.New("the daemon is too old for --repeats; " + remedy)
+	}
+	return nil
 }
 
 // minRuns includes one trial after a size has not started. Only that trial can tell a quota from a wrong

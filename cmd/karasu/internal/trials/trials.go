@@ -53,6 +53,8 @@ type Options struct {
 	Recorded func(state *karasuv1.SearchState, step int)
 	// Starting receives the description of each trial that is about to start.
 	Starting func(description string)
+	// Confirm asks the user a question until the context ends. It is nil if nobody can answer.
+	Confirm func(ctx context.Context, question string) bool
 	// Move is called when the first trial of a Slurm job has settled its machine type. It starts the
 	// search again if that has another, and returns the launcher to continue with.
 	Move func(context.Context, *wrapper.Launcher) (*wrapper.Launcher, error)
@@ -63,15 +65,19 @@ type End string
 
 // The ends. With the first, the search itself advises no further run.
 const (
-	Concluded   End = "concluded"
-	RunLimit    End = "max-runs"
-	CostLimit   End = "max-cost"
-	Blocked     End = "blocked"
-	Refused     End = "refused"
-	Interrupted End = "interrupted"
+	Concluded     End = "concluded"
+	RunLimit      End = "max-runs"
+	CostLimit     End = "max-cost"
+	CoreHourLimit End = "max-core-hours"
+	Blocked       End = "blocked"
+	Refused       End = "refused"
+	Interrupted   End = "interrupted"
 	// Futile studies have a [Result.Futility].
 	Futile End = "futile"
 )
+
+// IsLimit reports whether the end is named after the flag that would allow more trials.
+func (e End) IsLimit() bool { return e == RunLimit || e == CostLimit || e == CoreHourLimit }
 
 // noEnd means that the daemon has not refused a further trial.
 const noEnd = karasuv1.TrialsEnd_TRIALS_END_UNSPECIFIED
@@ -160,7 +166,10 @@ func New(ctx context.Context, state *karasuv1.SearchState, o Options) (*Runner, 
 	if check := state.GetCheck(); len(r.trials) > 0 {
 		r.checkNotice = check.GetNotice() // an earlier command has shown it
 	}
-	return r, r.refresh(ctx)
+	if err := r.refresh(ctx); err != nil {
+		return nil, err
+	}
+	return r, r.checkApplied()
 }
 
 // State returns the search as the daemon has last described it.
@@ -216,6 +225,9 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 		Launcher: r.Launch.Launcher, Futility: futile.reason + futile.pointer, Changed: r.Changed(), SubmittedJobs: r.submittedJobs(),
 		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
+	if result.End == CostLimit && !result.Spent.Priced {
+		result.End = CoreHourLimit
+	}
 	if r.signal != nil {
 		result.End, end = Interrupted, noEnd
 	}
@@ -224,7 +236,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	}
 	request := &karasuv1.EndTrialsRequest{Job: r.job(), End: end, Futility: strings.ToValidUTF8(futile.reason, "?"), CommandUnproven: r.doubtsCommand()}
 	res, err := r.Logbook.Director.EndTrials(ctx, connect.NewRequest(request))
-	if isAtLimit := result.End == RunLimit || result.End == CostLimit; err == nil && isAtLimit && IsRemeasuring(r.state) {
+	if err == nil && result.End.IsLimit() && IsRemeasuring(r.state) {
 		err = r.refresh(ctx) // the limit may have ended the check
 		result.State, result.Best, result.Changed = r.state, r.review.GetBest(), r.Changed()
 	}

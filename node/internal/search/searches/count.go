@@ -1,7 +1,7 @@
 package searches
 
 // A changed job needs a fresh count of trials, but a command that differs in every call must not get one each time.
-// A clear change of the runtimes therefore resets any limit. An edited script or a small change, which a template
+// A clear change of the runtimes therefore resets any limit. An edited command or a small change, which a template
 // or noise can also produce, renews only the default limit, and only a few times in a row.
 
 const maxRenewals = 5

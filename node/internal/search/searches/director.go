@@ -126,6 +126,10 @@ func (d *Director) ReviewTrials(ctx context.Context, req *connect.Request[karasu
 		l := limits{state, s.logbook}
 		out.State, out.Listed, out.Best = state, jobs.FromConfigurations(gate.listed), l.best()
 		out.TimedOut, out.PostponedBelow = gate.timedOut(), uint32(gate.postponedBelow())
+		out.MaxCoreHours = l.terms().GetMaxCoreHours()
+		if _, isOlder := d.backend.(OlderDaemon); !isOlder {
+			out.Repeats = l.terms().GetRepeats()
+		}
 		out.Concluded = l.end(gate, "", 0) == karasuv1.TrialsEnd_TRIALS_END_CONCLUDED
 		for _, t := range claimedTrials(s.logbook) {
 			out.StopAfterSeconds[t.GetId()] = l.stopAfter(t)
@@ -210,7 +214,7 @@ func (d *Director) EndTrials(ctx context.Context, req *connect.Request[karasuv1.
 			return err
 		}
 
-		reason, closed := cmp.Or(m.GetFutility(), describeEnd(m.GetEnd(), terms)), gate.Closed()
+		reason, closed := cmp.Or(m.GetFutility(), limits{state, s.logbook}.describeEnd(m.GetEnd())), gate.Closed()
 		halts := reason != ""
 		switch m.GetEnd() {
 		case karasuv1.TrialsEnd_TRIALS_END_CONCLUDED, karasuv1.TrialsEnd_TRIALS_END_BLOCKED:
@@ -219,6 +223,7 @@ func (d *Director) EndTrials(ctx context.Context, req *connect.Request[karasuv1.
 		}
 		if halts {
 			s.Halt(reason, jobs.FromConfigurations(closed))
+			s.halt.isAtLimit = isLimit(m.GetEnd()) && m.GetFutility() == ""
 		}
 		if halts && s.Remeasurement() != nil { // the halt may end it
 			if state, _, err = s.Evaluate(ctx); err != nil {

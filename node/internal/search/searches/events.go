@@ -73,13 +73,14 @@ func (s *Search) Continue(best model.Configuration) {
 
 // Halt makes the best size so far the result. Other commands then do not offer the unavailable sizes. The reason may be "".
 func (s *Search) Halt(reason string, unavailable []*karasuv1.Configuration) {
-	s.halt, s.unavailable = &halt{reason}, unavailable
+	s.halt, s.unavailable = &halt{reason: reason}, unavailable
 }
 
 // SetTerms replaces the terms of the trials. A conclusion holds only among the sizes that were open, so it
-// lapses if the new terms allow more.
+// lapses if the new terms allow more, or if they ask for more repeats.
 func (s *Search) SetTerms(terms *karasuv1.TrialTerms) {
-	if allowsMore(terms, s.logbook.GetTerms()) {
+	asksForRepeats := terms.GetRepeats() > max(s.logbook.GetTerms().GetRepeats(), 1)
+	if asksForRepeats || allowsMore(terms, s.logbook.GetTerms()) {
 		s.Continue(s.Result.Size)
 	}
 	s.reopenCheck(terms)

@@ -1,6 +1,7 @@
 package searches
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -24,8 +25,8 @@ const computeBoundLateness = 10
 // nearly the same, and only a completed run shows whether the sizes near it meet the target.
 const computeBoundExcess = 1.5
 
-// spentOutUSD is the share of a trial for which nothing is left, since 0 would mean no limit.
-const spentOutUSD = 1e-9
+// spentOut is the share of a trial for which nothing is left, since 0 would mean no limit.
+const spentOut = 1e-9
 
 // maxRefusals is the number of trials in a row that may fail to start for an unknown reason.
 const maxRefusals = 3
@@ -64,13 +65,21 @@ func (l limits) end(gate Gate, futility string, refusals uint32) karasuv1.Trials
 	return karasuv1.TrialsEnd_TRIALS_END_UNSPECIFIED
 }
 
+func isLimit(end karasuv1.TrialsEnd) bool {
+	return end == karasuv1.TrialsEnd_TRIALS_END_RUN_LIMIT || end == karasuv1.TrialsEnd_TRIALS_END_COST_LIMIT
+}
+
 // describeEnd returns the reason for an end that the search has not advised, and otherwise "".
-func describeEnd(end karasuv1.TrialsEnd, terms *karasuv1.TrialTerms) string {
+func (l limits) describeEnd(end karasuv1.TrialsEnd) string {
 	switch end {
 	case karasuv1.TrialsEnd_TRIALS_END_RUN_LIMIT:
-		return fmt.Sprintf("the limit of %s is reached", report.Counted(terms.GetMaxRuns(), "trial"))
+		return fmt.Sprintf("the limit of %s is reached", report.Counted(l.terms().GetMaxRuns(), "trial"))
 	case karasuv1.TrialsEnd_TRIALS_END_COST_LIMIT:
-		return "another trial would exceed the limit of " + report.Dollars(terms.GetMaxCostUsd())
+		limit := report.Dollars(l.maxCost())
+		if !l.isPriced() {
+			limit = report.Objective(string(search.CoreHours), l.maxCost())
+		}
+		return "another trial would exceed the limit of " + limit
 	case karasuv1.TrialsEnd_TRIALS_END_REFUSED:
 		return "several trials in a row did not start"
 	case karasuv1.TrialsEnd_TRIALS_END_BLOCKED:
@@ -125,12 +134,21 @@ func perSecond(p *karasuv1.Prediction, o search.Objective) float64 {
 	return 0
 }
 
-// remainingUSD is what the limit leaves for a trial, given the expected cost of the others that are running.
-func (l limits) remainingUSD(t *karasuv1.LoggedTrial) float64 {
-	if !l.isPriced() {
-		return math.Inf(1)
+// maxCost returns the limit for all trials in the unit of [karasuv1.TrialSpending], or +Inf.
+func (l limits) maxCost() float64 {
+	if l.isPriced() {
+		return l.terms().GetMaxCostUsd()
 	}
-	remaining := l.terms().GetMaxCostUsd() - spending(l.logbook).GetCost()
+	return maxCoreHours(l.terms())
+}
+
+func maxCoreHours(terms *karasuv1.TrialTerms) float64 {
+	return cmp.Or(terms.GetMaxCoreHours(), math.Inf(1))
+}
+
+// remainingCost is what the limit leaves for a trial, given the expected cost of the others that are running.
+func (l limits) remainingCost(t *karasuv1.LoggedTrial) float64 {
+	remaining := l.maxCost() - spending(l.logbook).GetCost()
 	for _, other := range claimedTrials(l.logbook) {
 		if other != t {
 			remaining -= other.GetEstimate().GetCost()
@@ -140,9 +158,9 @@ func (l limits) remainingUSD(t *karasuv1.LoggedTrial) float64 {
 }
 
 func (l limits) isAffordable(t *karasuv1.LoggedTrial) bool {
-	remaining, cost := l.remainingUSD(t), t.GetEstimate().GetCost()
+	remaining, cost := l.remainingCost(t), t.GetEstimate().GetCost()
 	// Trials of unknown cost run one at a time, so that only one of them can exceed the limit.
-	mustWait := l.isPriced() && cost == 0 && len(claimedTrials(l.logbook)) > 0
+	mustWait := !math.IsInf(remaining, 1) && cost == 0 && len(claimedTrials(l.logbook)) > 0
 	return remaining > 0 && cost <= remaining && !mustWait
 }
 
@@ -157,8 +175,8 @@ func (l limits) stopAfter(t *karasuv1.LoggedTrial) float64 {
 	}
 	// Several trials may exceed their estimates, so each can use only its share of what is left.
 	e := t.GetEstimate()
-	share := e.GetCost() + max(l.remainingUSD(t)-e.GetCost(), 0)/float64(l.terms().GetParallel())
-	return finiteOrZero(min(l.lostAfter(t)+overheadSeconds, secondsUntil(max(share, spentOutUSD), e.GetCostPerSecond())))
+	share := e.GetCost() + max(l.remainingCost(t)-e.GetCost(), 0)/float64(l.terms().GetParallel())
+	return finiteOrZero(min(l.lostAfter(t)+overheadSeconds, secondsUntil(max(share, spentOut), e.GetCostPerSecond())))
 }
 
 // lostAfter returns the runtime in seconds after which a trial is not worth completing, or +Inf.
@@ -181,17 +199,23 @@ func (l limits) lostAfter(t *karasuv1.LoggedTrial) float64 {
 		toBeat *= billingFactor(l.terms().GetScript(), sizeOfStep(best)) / billingFactor(l.terms().GetScript(), sizeOf(t))
 		seconds = min(seconds, secondsUntil(excess*toBeat, e.GetObjectivePerSecond()))
 	}
-	if l.isChecking() { // only a run that is clearly slower than before shows a change
+	// Only a run that is clearly slower than before shows a change, and a repeat that is cut off would bias its median.
+	if l.isChecking() || l.isRequestedRepeat(t) {
 		seconds = max(seconds, versions.ClearFactor*e.GetSeconds())
 	}
 	return stopMargin * seconds
+}
+
+func (l limits) isRequestedRepeat(t *karasuv1.LoggedTrial) bool {
+	hasItsSize := func(step *karasuv1.SearchStep) bool { return sizeOfStep(step) == sizeOf(t) }
+	return l.terms().GetRepeats() > 1 && slices.ContainsFunc(l.state.GetSteps(), hasItsSize)
 }
 
 // learnsFromLosers reports whether a trial that cannot win is worth completing. A compute-bound job costs no more
 // on a small size than on a timely one, and only a completed run tells the next trials how much work it has.
 func (l limits) learnsFromLosers() bool {
 	settings := l.state.GetSettings()
-	isComputeBound := model.StyleOf(settings.GetWorkload().GetFramework()) == model.ComputeBound
+	isComputeBound := StyleOf(model.FrameworkOf(settings.GetWorkload().GetFramework()), settings) == model.ComputeBound
 	informsOtherTrials := l.state.GetCandidates() > 1 && l.terms().GetMaxRuns() != 1
 	seeksCheapTimelySize := settings.GetTargetSeconds() > 0 && settings.GetObjective() != string(search.Runtime)
 	return isComputeBound && informsOtherTrials && seeksCheapTimelySize

@@ -44,3 +44,19 @@ func TestTheOnlyCandidateInformsNoOtherTrial(t *testing.T) {
 		t.Errorf("its trial has lost after %g s", got)
 	}
 }
+
+func TestCoreHoursLimitATrialAsDollarsDo(t *testing.T) {
+	for costBasis, terms := range map[string]*karasuv1.TrialTerms{"": {MaxCoreHours: 10, MaxCostUsd: 50}, "list prices": {MaxCostUsd: 10}} {
+		terms.Stoppable, terms.Parallel = true, 1
+		l := limits{&karasuv1.SearchState{CostBasis: costBasis}, &karasuv1.Logbook{Terms: terms, Trials: []*karasuv1.LoggedTrial{{Cost: 6}}}}
+		costing := func(cost float64) *karasuv1.LoggedTrial {
+			return &karasuv1.LoggedTrial{Estimate: &karasuv1.TrialEstimate{Cost: cost, CostPerSecond: 0.5}}
+		}
+		if !l.isAffordable(costing(3)) || l.isAffordable(costing(5)) {
+			t.Errorf("%v leaves %g, want 4", terms, l.remainingCost(nil))
+		}
+		if got := l.stopAfter(costing(3)); got != 8 {
+			t.Errorf("%v stops a trial after %g s, want 8", terms, got)
+		}
+	}
+}

@@ -117,10 +117,11 @@ func checkSetup(setup *karasuv1.TrialSetup) error {
 }
 
 func checkTerms(terms *karasuv1.TrialTerms) error {
+	outline := terms.GetOutline()
 	switch {
 	case terms.GetMaxRuns() == 0, terms.GetParallel() == 0:
 		return invalid("terms", "need max_runs and parallel of at least 1")
-	case max(len(terms.GetChangedCommand()), len(terms.GetOutline().GetText()), len(terms.GetOutline().GetScripts())) > maxCommandHashBytes:
+	case max(len(terms.GetChangedCommand()), len(outline.GetText()), len(outline.GetScripts()), len(outline.GetWork())) > maxCommandHashBytes:
 		return invalid("terms", fmt.Sprintf("can have a changed_command and other hashes of at most %d bytes", maxCommandHashBytes))
 	case len(terms.GetUnavailable()) > search.MaxCandidates, len(terms.GetExcludedMachineTypes()) > search.MaxCandidates:
 		return invalid("terms", fmt.Sprintf("can name at most %d sizes or machine types", search.MaxCandidates))
@@ -131,7 +132,7 @@ func checkTerms(terms *karasuv1.TrialTerms) error {
 		}
 	}
 	_, err := jobs.ToConfigurations(terms.GetUnavailable())
-	return cmp.Or(err, checkRequest(terms), checkAmounts("terms", terms.GetMaxCostUsd(), terms.GetShortSeconds(), terms.GetScript().GetTimeLimitSeconds()))
+	return cmp.Or(err, checkRequest(terms), checkAmounts("terms", terms.GetMaxCostUsd(), terms.GetMaxCoreHours(), terms.GetShortSeconds(), terms.GetScript().GetTimeLimitSeconds()))
 }
 
 func checkTrial(t *karasuv1.LoggedTrial) error {

@@ -28,29 +28,6 @@ const (
 	CommandReverted
 )
 
-// edit is how a command differs from the one before.
-type edit int
-
-const (
-	ofScript edit = iota
-	// A script that calls Karasu may vary the arguments or the dates in every call. A generated ID in a script counts as an argument.
-	ofArguments
-	ofDates
-)
-
-func (s *Search) edit() edit {
-	before, now := s.logbook.GetOutline(), s.logbook.GetTerms().GetOutline()
-	switch {
-	case now == nil: // a command of release 0.11.0
-		return ofArguments
-	case now.GetScripts() != before.GetScripts():
-		return ofScript
-	case now.GetText() != before.GetText():
-		return ofArguments
-	}
-	return ofDates
-}
-
 // Remeasurement returns nil unless the search is measuring its job again. It must not be modified.
 func (s *Search) Remeasurement() *karasuv1.StoredRemeasurement { return s.Check.GetRemeasurement() }
 
@@ -63,8 +40,8 @@ func (s *Search) ObserveCommand(hasNewRuns bool) CommandEvent {
 	terms, pending := s.logbook.GetTerms(), s.Remeasurement()
 	command := terms.GetChangedCommand()
 	isKnown := command == s.Check.GetState().GetCommand() || command == "" && pending == nil
-	changesArgumentsAgain := s.edit() == ofArguments && pending.GetBegunAgain()
-	variesByItself := s.edit() == ofDates || changesArgumentsAgain
+	changesIDsAgain := s.edit().mayBeOfIDs() && pending.GetBegunAgain()
+	variesByItself := s.edit() == ofDates || changesIDsAgain
 	switch {
 	case !s.hasClient, s.State() == Waiting: // a trial that is in progress still runs the earlier command
 	case isKnown:
@@ -85,7 +62,7 @@ func (s *Search) ObserveCommand(hasNewRuns bool) CommandEvent {
 
 // mayRemeasure keeps a command that differs in every call from exceeding the limit on trials, and from using it up on checks.
 func (s *Search) mayRemeasure() bool {
-	if s.edit() == ofScript && s.mayRenewCount() {
+	if s.edit() == ofWork && s.mayRenewCount() {
 		return true
 	}
 	hasVariedHarmlessly := s.Check.GetState().GetCommand() != "" && s.CheckOutcome() != versions.Changed
@@ -95,7 +72,7 @@ func (s *Search) mayRemeasure() bool {
 
 // adoptCommand makes the client's command that of the check.
 func (s *Search) adoptCommand() {
-	if s.edit() == ofScript {
+	if s.edit() == ofWork {
 		s.renewCount(len(s.logbook.GetTrials()))
 	}
 	s.editCheck().State.Command = s.logbook.GetTerms().GetChangedCommand()
@@ -157,8 +134,8 @@ func (s *Search) RemeasureAgain(now time.Time, trials []model.Run) {
 	check := s.editCheck()
 	pending := check.GetRemeasurement()
 	check.SinceUnixMillis = wire.FromTime(now)
-	pending.LoggedTrials, pending.Refuted = uint32(len(s.logbook.GetTrials())), false
-	pending.BegunAgain = len(trials) > 0 && s.edit() == ofArguments
+	pending.LoggedTrials = uint32(len(s.logbook.GetTrials()))
+	pending.BegunAgain = len(trials) > 0 && s.edit().mayBeOfIDs()
 	pending.OnlyDates = pending.GetOnlyDates() && s.edit() == ofDates
 	s.adoptCommand()
 	s.SetAside = append(s.SetAside, trials...)
@@ -172,9 +149,8 @@ func (s *Search) WithdrawRemeasurement(trials []model.Run) {
 	s.Check, s.logbook.Outline = nil, s.logbook.GetTerms().GetOutline()
 }
 
-// Refute notes that the older runs no longer hold.
+// Refute takes the older trials out of the count, as far as the new ones have shown them to be of other work.
 func (s *Search) Refute(compared versions.Remeasurement) {
-	s.editCheck().Remeasurement.Refuted = true
 	earlier := int(s.Remeasurement().GetLoggedTrials())
 	switch {
 	case compared.OnlyDates: // each day's input may take another time
@@ -188,19 +164,15 @@ func (s *Search) Refute(compared versions.Remeasurement) {
 // IsStoppedByUser reports whether the user has made the best size so far the result.
 func (s *Search) IsStoppedByUser() bool { return s.halt != nil && s.halt.reason == "" }
 
-// HasReachedLimit reports whether the limit on trials or on their cost has halted the search.
-func (s *Search) HasReachedLimit() bool {
-	isReason := func(end karasuv1.TrialsEnd) bool { return s.halt.reason == describeEnd(end, s.logbook.GetTerms()) }
-	return s.halt != nil && (isReason(karasuv1.TrialsEnd_TRIALS_END_RUN_LIMIT) || isReason(karasuv1.TrialsEnd_TRIALS_END_COST_LIMIT))
-}
+// HasReachedLimit reports whether the limit on trials or on their cost has halted the search during this request.
+func (s *Search) HasReachedLimit() bool { return s.halt != nil && s.halt.isAtLimit }
 
 // reopenCheck lets a changed command be measured again if a limit has cut that short, and some terms raise a limit.
 func (s *Search) reopenCheck(terms *karasuv1.TrialTerms) {
 	before := s.logbook.GetTerms()
-	raisesLimit := terms.GetMaxRuns() > before.GetMaxRuns() || terms.GetMaxCostUsd() > before.GetMaxCostUsd()
+	raisesLimit := terms.GetMaxRuns() > before.GetMaxRuns() || terms.GetMaxCostUsd() > before.GetMaxCostUsd() || maxCoreHours(terms) > maxCoreHours(before)
 	isSameCommand := terms.GetChangedCommand() == s.Check.GetState().GetCommand()
-	wasCutShort := s.Suspicion() == versions.Command && s.CheckOutcome() == versions.Undecided
-	if wasCutShort && isSameCommand && raisesLimit {
+	if s.wasCutShort() && isSameCommand && raisesLimit {
 		s.Check = nil
 		s.logbook.Outline = &karasuv1.CommandOutline{Scripts: terms.GetOutline().GetScripts()} // the count goes on
 	}

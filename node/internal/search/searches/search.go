@@ -82,8 +82,12 @@ type Result struct {
 	Basis string
 }
 
-// halt has the reason for the user, which is "" if the client gave none.
-type halt struct{ reason string }
+type halt struct {
+	// reason is for the user, and is "" if the client gave none.
+	reason string
+	// isAtLimit is not stored, because the next client may have other limits.
+	isAtLimit bool
+}
 
 // State returns the search's state.
 func (s *Search) State() State {
@@ -115,6 +119,7 @@ func (s *Search) Describe(state *karasuv1.SearchState) {
 	if s.CheckOutcome() != versions.Unneeded {
 		state.Check = s.Check.GetState()
 	}
+	state.UnmeasuredCommand = s.CommandPhase() == Unmeasured
 	next, l := state.GetNext(), limits{state, s.logbook}
 	if next.GetPrediction() != nil {
 		next.LostAfterSeconds = finiteOrZero(l.lostAfter(l.nextTrial()))
@@ -189,7 +194,7 @@ func (s *Search) decodeResult(m *karasuv1.SearchResult) {
 	s.Result = Result{jobs.Configuration(m.GetConfiguration()), m.GetStopped(), m.GetAdvice(), m.GetBasis()}
 	s.halt, s.unavailable = nil, m.GetUnavailable()
 	if m.GetAtLimit() {
-		s.halt = &halt{m.GetLimitReason()}
+		s.halt = &halt{reason: m.GetLimitReason()}
 	}
 }
 

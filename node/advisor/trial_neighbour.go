@@ -1,0 +1,79 @@
+package advisor
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/model/failure"
+	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/optimizer/search"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// A program with ranks or threads slows down beyond some size, and no model knows which. A size is therefore called
+// the fastest only once a size on each side of it has run.
+
+// neighbourFactor is how far from the best size such a run may be, unless the next candidate is further.
+const neighbourFactor = 2
+
+// seeksFastestRanks reports whether the only objective is the runtime, and the job is of no data framework.
+func (r request) seeksFastestRanks() bool {
+	return r.goal.Objective() == search.Runtime && !r.goal.IsFront() && failure.HasRanks(r.framework)
+}
+
+// unmeasuredSides returns the candidates near the best one on each side that lacks a run, nearest first.
+func (t *evidence) unmeasuredSides(p *search.Problem, incumbent int) (sides [][]int) {
+	if !t.seeksFastestRanks() || incumbent < 0 {
+		return nil
+	}
+	best := p.Candidates[incumbent].Configuration
+	hasRun := func(i int) bool { return t.has(p.Candidates[i].Configuration) }
+	for _, step := range []int{-1, 1} { // the candidates of a machine type are sorted by size
+		var side []int
+		for i := incumbent + step; i >= 0 && i < len(p.Candidates); i += step {
+			c := p.Candidates[i].Configuration
+			isNear := len(side) == 0 || max(c.ScaleOut, best.ScaleOut) <= neighbourFactor*min(c.ScaleOut, best.ScaleOut)
+			if c.MachineType != best.MachineType || !isNear {
+				continue
+			}
+			if hasRun(i) || !t.job.Option(c).Futile() {
+				side = append(side, i)
+			}
+		}
+		if len(side) > 0 && !slices.ContainsFunc(side, hasRun) {
+			sides = append(sides, side)
+		}
+	}
+	return sides
+}
+
+// orNeighbour replaces a search's stop by a trial on an unmeasured side. It takes the furthest size there, whose
+// difference from the best one is the least likely to be noise.
+func (t *evidence) orNeighbour(advised policy.Trial, p *search.Problem, stated *search.Evaluation) policy.Trial {
+	wouldStop := advised.Stop && len(t.claims) == 0
+	if !wouldStop || t.advising() || !t.capabilities().JobModel { // the papers' methods keep their own stop rules
+		return advised
+	}
+	for _, side := range t.unmeasuredSides(p, stated.Incumbent) {
+		open := t.openTrials(p)
+		for _, i := range slices.Backward(side) {
+			c := &p.Candidates[i]
+			usd, _ := c.Value(search.Cost, stated.Predictions[i].RuntimeSeconds)
+			exceedsBudget := t.goal.BudgetUSD > 0 && usd > t.goal.BudgetUSD
+			if slices.Contains(open, i) && !exceedsBudget {
+				reason := fmt.Sprintf("no run shows yet that %s is faster than %s", p.Candidates[stated.Incumbent].Configuration, c.Configuration)
+				return policy.Trial{Next: i, RunnerUp: -1, Reason: reason}
+			}
+		}
+	}
+	return advised
+}
+
+// unmeasuredNeighbours returns the nearest size on each unmeasured side.
+func (ev *evaluation) unmeasuredNeighbours() (sizes []*karasuv1.Configuration) {
+	for _, side := range ev.unmeasuredSides(ev.problem, ev.result.Incumbent) {
+		sizes = append(sizes, wire.FromConfiguration(ev.configuration(side[0])))
+	}
+	return sizes
+}
