@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -32,10 +31,11 @@ func formats() template.FuncMap {
 		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "size": size, "when": when,
 		"evidence": printed(report.PrintEvidence), "body": printed(report.PrintRecordBody), "planCost": report.ElasticCost,
 		"names": report.FirstNames, "pool": report.PoolText, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
+		"title": report.Title, "reservations": report.Reservations,
 		"shapeLegend": func() string { return report.ShapeLegend },
 		"advice":      func(j *karasuv1.JobAnalysis) string { return symbols(report.AdviceLabel(j)) },
 		"share":       func(v *float64) string { return report.Optional(v, report.Percent) },
-		"topic":       func(name string) string { return report.Clean(strings.TrimPrefix(name, model.TopicPrefix)) },
+		"topic":       report.TopicTitle,
 		"kind":        func(k karasuv1.RecordKind) string { return capital(strings.ReplaceAll(report.RecordKind(k), "_", " ")) },
 		"speed": func(ratio float64) string {
 			return cmp.Or(report.ComparedText(ratio, "%s faster", "%s slower"), "equal")

@@ -37,6 +37,8 @@ type jobView struct {
 	Stages stagesView
 	// HasSearch is true if the job has a search, whose page it then links to.
 	HasSearch bool
+	// isOnSlurm is true if the job is known to be submitted to Slurm.
+	isOnSlurm bool
 	// Versions is empty unless the job has several, or several workloads.
 	Versions []versionRow
 }
@@ -72,6 +74,7 @@ func (s *site) job(ctx context.Context, r request) (*page, error) {
 		_, err := call(ctx, s.main.GetSearch, &karasuv1.GetSearchRequest{Job: v.GetJob()})
 		v.HasSearch = err == nil
 	}
+	v.isOnSlurm = s.isOnSlurm(ctx, v.JobAnalysis)
 	v.Versions = s.versions(ctx, v.GetJob())
 	v.Stages = s.stages(ctx, r, v.JobAnalysis)
 	return &page{Title: v.GetJob(), template: "job", view: v}, nil

@@ -123,14 +123,11 @@ func predictionTip(p *karasuv1.ScalingPoint) string {
 
 // Workers names what the job's scale-out counts.
 func (v *jobView) Workers() string {
-	if _, ok := model.ParseExecutorShape(v.GetMachineType()); ok {
-		return "Executors"
-	}
-	return "Nodes"
+	return capital(report.SizeUnits(v.GetInfrastructure(), v.GetMachineType()))
 }
 
 func (v *jobView) scalingChart() *chart.Chart {
-	c := &chart.Chart{Title: "Runtime by cluster size", XLabel: v.Workers(), X: chart.Count, Y: chart.Seconds, Log: true}
+	c := &chart.Chart{Title: "Runtime by size", XLabel: v.Workers(), X: chart.Count, Y: chart.Seconds, Log: true}
 	if v.GetScalingBasis() == report.BasisStreaming {
 		return c
 	}

@@ -58,7 +58,8 @@ func (v searchView) Chart() *chart.Chart {
 	if len(curve) == 0 || !v.GetNext().GetLevelKnown() {
 		return nil
 	}
-	c := &chart.Chart{Title: "Runtime by size", XLabel: "Number of " + report.Clean(machineType), X: chart.Count, Y: chart.Seconds, Log: true}
+	units := report.SizeUnits(v.GetSettings().GetWorkload().GetInfrastructure(), machineType)
+	c := &chart.Chart{Title: "Runtime by size", XLabel: capital(units), X: chart.Count, Y: chart.Seconds, Log: true}
 	c.Add("80% interval", chart.Band, chart.Pale, band...)
 	c.Add("Forecast", chart.Line, chart.Primary, curve...)
 	if target := v.GetSettings().GetTargetSeconds(); target > 0 {

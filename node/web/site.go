@@ -39,6 +39,7 @@ type site struct {
 	commons       karasuv1connect.CommonsServiceClient
 	program       karasuv1connect.ProgramServiceClient
 	evidence      karasuv1connect.EvidenceServiceClient
+	trials        karasuv1connect.TrialServiceClient
 	details       karasuv1connect.JobServiceClient
 }
 
@@ -55,6 +56,7 @@ func newSite(daemons []Daemon, index int) *site {
 		commons:     client.Service(d.Conn, karasuv1connect.NewCommonsServiceClient),
 		program:     client.Service(d.Conn, karasuv1connect.NewProgramServiceClient),
 		evidence:    client.Service(d.Conn, karasuv1connect.NewEvidenceServiceClient),
+		trials:      client.Service(d.Conn, karasuv1connect.NewTrialServiceClient),
 		details:     client.Service(d.Conn, karasuv1connect.NewJobServiceClient),
 	}
 	for i, other := range daemons {
