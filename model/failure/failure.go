@@ -3,7 +3,7 @@
 // A job may have three independent constraints: a minimum of memory or ranks, a maximum of ranks, and a form that
 // its number of ranks must have. A run that satisfies all three can still fail, because the program rejects that one
 // number of ranks, by chance, or because the job is broken. [Fit] conditions these hypotheses on the job's runs.
-// Other jobs of the program set a bounded prior. The method is described in docs/design/failures.md.
+// Other jobs of the program set a bounded prior. The method is described in docs/design/search.md.
 package failure
 
 import (
