@@ -58,6 +58,8 @@ func (c *slurmCommand) obstacle() string {
 	err := c.own.Unsupported()
 	switch {
 	case c.hasNodes():
+	case err == nil && c.onlyMeasuresTask():
+		return "a task of an array is only measured; to size the array, use karasu search run and karasu recommend --format sbatch"
 	case c.asWritten && !c.hasType():
 		return "an earlier release only observed this job; to let Karasu size it and wait for it, add --manage once"
 	case c.inSearch || c.site.sizing != nil:
@@ -70,6 +72,10 @@ func (c *slurmCommand) obstacle() string {
 	}
 	return c.mistyped()
 }
+
+// onlyMeasuresTask reports whether the command is a production run of one task of an array. Other calls may have tasks with
+// other inputs, so that their runtimes cannot guide its size.
+func (c *slurmCommand) onlyMeasuresTask() bool { return !c.inSearch && c.own.IsTaskOfArray() }
 
 func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 	r.VaryMachineType = r.GetVaryMachineType() || c.hasType()
@@ -87,7 +93,8 @@ func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 	r.SizeUnconfirmed = r.GetVaryMachineType() && !c.hasType() && own.MachineType == ""
 	if r.GetBaseline() == nil && !c.hasNodes() && own.Validate() == nil {
 		// A size in the script is a default, which the result of a search replaces.
-		isStated := c.own.StatesSize(c.layoutFor(own.MachineType)) || c.departsFromSearch() || c.own.Unsupported() != nil
+		keepsSize := c.own.Unsupported() != nil || c.onlyMeasuresTask()
+		isStated := c.own.StatesSize(c.layoutFor(own.MachineType)) || c.departsFromSearch() || keepsSize
 		r.Baseline, r.SizeUnstated = wire.FromConfiguration(own), !isStated
 	}
 	// A search of 0.10.0 or earlier has stored no curve, but its result may still replace the baseline.
@@ -128,6 +135,8 @@ func (c *slurmCommand) build(run *karasuv1.FinishRunRequest, _ string) invocatio
 	switch {
 	case c.asWritten:
 		nodes = 0 // its placeholder may count anything
+	case c.onlyMeasuresTask():
+		nodes = c.own.Nodes()
 	case size != nil && c.obstacle() == "":
 		layout := c.layoutFor(size.GetMachineType())
 		command, nodes = c.placed(command.ScaledTo(layout, nodes), size.GetMachineType()), layout.Nodes(nodes)

@@ -84,6 +84,19 @@ func TestASerialJobGetsAdviceOnItsRequest(t *testing.T) {
 	w.types(optionsOfMD, "", 2, "without a size")
 }
 
+func TestATaskOfAnArrayIsMeasuredButKeepsItsSize(t *testing.T) {
+	t.Parallel()
+	const task = " -- sbatch --wait --array=7 md.sh"
+	j := &threadedJob{tariff: tariffs[0], serial: 1200, parallel: 10000, mib: 1024, minutes: 600, maxMinutes: 9999}
+	j.install(t)
+	j.types(studyOfMD+task, "", 0, "Best: 4x")
+	j.submitted()
+	j.types("run --job md"+task, "", 0, "run succeeded", "--time=")
+	if jobs := j.submitted(); len(jobs) != 1 || !strings.Contains(jobs[0], "threads=8 ") {
+		t.Errorf("the task was submitted as %q", jobs)
+	}
+}
+
 func TestAllCommandsLeaveASizeThatLostARun(t *testing.T) {
 	t.Parallel()
 	const (

@@ -35,8 +35,10 @@ func (c *slurmCluster) addUsersOfAdvice() {
 		u.search("--efficiency 70% --unit core --nodes 1,2,4,16"+submitMD).ends(0, "Best: 4x", "--mem=256M, the most that its cores may have")
 	})
 	c.user("task-of-array", func(_ *testing.T, u *slurmUser) {
-		u.script("#SBATCH -n1 --mem=4G --time=600 --array=1-90", "sleep 2")
+		u.script("#SBATCH -n1 --mem=4G --time=600 --array=1-90", "sleep 2; exit $((SLURM_ARRAY_TASK_ID - 7))")
+		failing := u.begin("run --job md -- sbatch --wait --array=10 md.sh")
 		u.begin("run --job md -- sbatch --wait --array=7 md.sh").ends(0, "In 1 run, the job used", "of its 10h")
+		failing.ends(3)
 	})
 	if !*allSlurmCases {
 		return
@@ -60,7 +62,9 @@ func (c *slurmCluster) addUsersOfAdvice() {
 	})
 	c.user("timeout", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n1 --time=1", "srun sleep 600")
-		u.begin(productionOfMD).awaits("ran out of time at 1m. As a guess, try --time=2.")
+		run := u.begin(productionOfMD).awaits("is running")
+		u.slurm.await("grep", "-q", "Name=timeout", "ended.txt") // Slurm looks at time limits only twice a minute
+		run.awaits("ran out of time at 1m. As a guess, try --time=2.")
 	})
 	c.user("spare-memory", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -N1 --ntasks-per-node=16 --mem=20000", "sleep 2; test $SLURM_JOB_NUM_NODES = 1")
@@ -78,6 +82,9 @@ func (c *slurmCluster) addUsersOfAdvice() {
 }
 
 func TestSlurmReportsAKillWithoutAccounting(t *testing.T) {
+	if !*allSlurmCases {
+		t.Skip("needs a cluster of its own; run make slurm-current")
+	}
 	t.Parallel()
 	startSlurm(t, "forgetful", 1, "", false).user("killed-step", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n1 --mem=4G", "srun "+spike(9000))
