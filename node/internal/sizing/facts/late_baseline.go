@@ -40,6 +40,16 @@ func (j *Job) BaselineMissMayBeChance(seconds float64) bool {
 	if !isOneSpell || j.History.Class.AtPeak() {
 		return false
 	}
-	miss := runs[misses[len(misses)-1]]
+	since := runs[misses[len(misses)-1]:]
+	// A size that was in time after the miss, and then repeatedly far slower, shows that the job really has more to do.
+	for i, r := range since {
+		isFarSlower := func(later *history.Run) bool {
+			return later.Configuration == r.Configuration && later.Late && later.RuntimeSeconds > params.OrdinarySlowdown*r.RuntimeSeconds
+		}
+		if !r.Late && seq.Count(since[i:], isFarSlower) >= params.MinRepeats {
+			return false
+		}
+	}
+	miss := since[0]
 	return miss.Late && cmp.Or(miss.Adjusted, miss.RuntimeSeconds) < params.MaxColdSlowdown*seconds
 }
