@@ -49,7 +49,8 @@ func (m *Model) Measure(inputBytes float64) (map[model.Configuration]float64, ma
 	stretches, threshold := setPeriods(all)
 	usual, omitted := usualRuns(all, stretches, threshold)
 	usual = withoutWeakBounds(usual)
-	measured := m.join(usual, withChosenInputs(usual), inputBytes)
+	chosen := withChosenInputs(usual)
+	measured := m.join(usual, slices.Concat(seriesOf(withUsualInputs(chosen), asMeasured), seriesOf(chosen, asMeasured)), inputBytes)
 
 	isOnCurve := func(size model.Configuration) bool { _, found := measured[size]; return found }
 	curveSettings := map[string]bool{}
@@ -71,10 +72,11 @@ func (m *Model) Measure(inputBytes float64) (map[model.Configuration]float64, ma
 	return measured, omitted
 }
 
-// join returns the largest curve that some runs connect. It compares those of ofEqualInputs without a model first.
-func (m *Model) join(runs, ofEqualInputs []*measurement, inputBytes float64) curve {
+// join returns the largest curve that some runs connect. The series that need no model come first, and an earlier one
+// keeps its ratios.
+func (m *Model) join(runs []*measurement, ofEqualWork []series, inputBytes float64) curve {
 	joined := curves{}
-	for _, s := range slices.Concat(seriesOf(ofEqualInputs, asMeasured), seriesOf(runs, asConverted)) {
+	for _, s := range slices.Concat(ofEqualWork, seriesOf(runs, asConverted)) {
 		joined.add(s.curve)
 	}
 	largest := joined.largest(runs)

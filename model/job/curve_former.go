@@ -19,7 +19,7 @@ func (m *Model) FormerCurve(inputBytes float64) map[model.Configuration]float64 
 		return nil
 	}
 	runs = withoutWeakBounds(inFormerPeriods(runs))
-	return m.join(runs, runs, inputBytes)
+	return m.join(runs, seriesOf(runs, asMeasured), inputBytes)
 }
 
 // recentRepeats is the number of earlier repeats with which a run is compared.

@@ -26,7 +26,7 @@ func repeatsIn(runs []*measurement) [][]*measurement {
 	completed := slices.DeleteFunc(slices.Clone(runs), func(r *measurement) bool { return r.Outcome != model.OK })
 	// A benchmark's input is compared only with itself, and any other with those of the same power of two.
 	classOf := map[float64]float64{}
-	for _, ofInput := range groupBy(completed, func(r *measurement) float64 { return r.work.inputBytes }) {
+	for _, ofInput := range groupBy(completed, (*measurement).input) {
 		input := ofInput[0].work.inputBytes
 		classOf[input] = input
 		if len(groupBy(ofInput, (*measurement).size)) < benchmarkSizes {

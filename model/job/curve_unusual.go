@@ -105,7 +105,7 @@ func usualRuns(runs []*measurement, stretches []stretch, threshold float64) (usu
 // runs each on several configurations.
 func withChosenInputs(runs []*measurement) []*measurement {
 	inputs, hasOwnInput := map[model.Configuration]int{}, map[model.Configuration]bool{}
-	for _, ofInput := range groupBy(runs, func(r *measurement) float64 { return r.work.inputBytes }) {
+	for _, ofInput := range groupBy(runs, (*measurement).input) {
 		sizes := groupBy(ofInput, (*measurement).size)
 		for _, onSize := range sizes {
 			inputs[onSize[0].size()]++
@@ -116,5 +116,22 @@ func withChosenInputs(runs []*measurement) []*measurement {
 	}
 	return slices.DeleteFunc(slices.Clone(runs), func(r *measurement) bool {
 		return r.isScheduled && inputs[r.size()] > briefStay && hasOwnInput[r.size()]
+	})
+}
+
+// withUsualInputs omits a configuration's scheduled runs on other inputs than the one that most of its runs have. A light
+// weekend scales worse than the weekdays, and must not decide their ratio, even if it has run on more configurations.
+func withUsualInputs(runs []*measurement) []*measurement {
+	usualInput := map[model.Configuration]float64{}
+	for _, onSize := range groupBy(runs, (*measurement).size) {
+		for _, ofInput := range groupBy(onSize, (*measurement).input) {
+			if len(ofInput) > max(briefStay, len(onSize)/2) {
+				usualInput[onSize[0].size()] = ofInput[0].input()
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(runs), func(r *measurement) bool {
+		input, hasOne := usualInput[r.size()]
+		return r.isScheduled && hasOne && r.input() != input
 	})
 }

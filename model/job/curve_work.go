@@ -33,6 +33,8 @@ type measurement struct {
 
 func (r *measurement) size() model.Configuration { return r.Configuration }
 
+func (r *measurement) input() float64 { return r.work.inputBytes }
+
 func hasRuntime(r *model.Run) bool {
 	return r.Outcome != model.Failed && r.RuntimeSeconds > 0 && r.Configuration.ScaleOut > 0
 }

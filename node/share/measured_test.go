@@ -268,6 +268,29 @@ func TestTheNightsBesideAMoveDoNotDecideItsRatio(t *testing.T) {
 	}
 }
 
+func TestALightInputDoesNotDecideTheRatiosOfTheUsualOne(t *testing.T) {
+	for i := range 20 {
+		j := newCliffJob(i, 0)
+		for night := range 42 {
+			nodes, isLight := j.sizes[night/21], night%7 > 4
+			if night == 26 && i%2 == 0 {
+				nodes = j.sizes[2]
+			}
+			j.nights(1, nodes)
+			if r := &j.runs[night]; isLight { // its serial part weighs more
+				r.Workload.InputBytes, r.RuntimeSeconds = 0.4*j.input, 0.4*r.RuntimeSeconds+j.serial
+			}
+		}
+		offsets := map[int]float64{}
+		for _, c := range j.lastDraft(share.Summaries, false, 0).Summary.GetConfigurations() {
+			offsets[int(c.GetScaleOut())] = c.GetLogRuntime() - math.Log(j.seconds(int(c.GetScaleOut())))
+		}
+		if off := math.Abs(offsets[j.sizes[0]] - offsets[j.sizes[1]]); off > share.LogStep {
+			t.Errorf("job %d: the ratio is off by a factor of %.2f", i, math.Exp(off))
+		}
+	}
+}
+
 func TestEachSizeIsPublishedOrNamedAsLeftOut(t *testing.T) {
 	causes := map[int]job.Omission{1: job.OtherWork, 4: job.SlowSpell} // by the index of the sequel
 	for i := range 50 {
