@@ -110,6 +110,7 @@ func StudyAdvice(s *karasuv1.Scaling) string {
 	})
 	points := s.GetPoints()
 	endsMeasuredCurve := len(points) > 1 && chosen == points[len(points)-1] && chosen.GetRuns() > 0
+	hasOneSize := len(points) > 1 && !slices.ContainsFunc(points[1:], func(p *karasuv1.ScalingSize) bool { return p.GetRuns() > 0 })
 	switch {
 	case largerMayReach && chosen.GetRuns() == 0 && chosen == points[0]:
 		return fmt.Sprintf("Use %s (trial), the smallest size, until a larger one is measured to have %s.", size, goal)
@@ -117,6 +118,8 @@ func StudyAdvice(s *karasuv1.Scaling) string {
 		return fmt.Sprintf("Use %s (trial), which is expected to have %s.", size, goal)
 	case largerMayReach, endsMeasuredCurve:
 		return fmt.Sprintf("Use %s, the largest measured size with %s.", size, goal)
+	case chosen == points[0] && hasOneSize:
+		return fmt.Sprintf("Use %s, the smallest size, until a larger one is measured to have %s. None has completed yet.", size, goal)
 	case chosen == points[0]:
 		return fmt.Sprintf("Use %s, the smallest size. No larger one is known or expected to have %s.", size, goal)
 	case chosen.GetRuns() == 0:

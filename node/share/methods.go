@@ -36,8 +36,12 @@ func (p *Policy) methods() []method {
 	if p.Absolute {
 		runtimes = "runtimes in seconds"
 	}
+	figures := "labels, cluster sizes, utilisation and "
+	if hasOnlyWeights := p.Mode == Models && !p.inSomeTopic(Mode.summaries); hasOnlyWeights {
+		figures = "labels, cluster sizes and "
+	}
 	return []method{
-		{"Karasu", "search", "labels, cluster sizes, utilisation and " + runtimes, nil},
+		{"Karasu", "search", figures + runtimes, nil},
 		{"Bellamy", "predict", "runtimes in seconds, input sizes and numeric arguments", []optIn{
 			{"runtime_models", &p.Runtimes, false}, {"bellamy_weights", &p.Bellamy, false},
 		}},

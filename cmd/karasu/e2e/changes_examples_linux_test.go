@@ -76,9 +76,9 @@ var changeExamples = map[string]func(*changingJob){
 		j.line("import csv laptop.csv --job md")
 		j.importSizes(j.tableLabels(), false, 1, 2, 4, 8, 16, 24, 32)
 		j.answers(24)
-		j.types("jobs set md --restore-labels", "", 0, "Other workload: unlabelled/")
+		j.types("jobs set md --restore-labels", "", 0, "Other workload: unlabelled,")
 		j.types("import csv md.csv --job md "+j.tableLabels(), "", 0, "Imported 0 runs")
-		j.types("jobs show md", "", 0, "Other workload: unlabelled/")
+		j.types("jobs show md", "", 0, "Other workload: unlabelled,")
 		j.answers(24)
 	},
 	"a bare table is measured again": func(j *changingJob) {

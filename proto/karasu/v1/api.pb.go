@@ -2685,7 +2685,9 @@ type TrialSpending struct {
 	Stopped uint32 `protobuf:"varint,2,opt,name=stopped,proto3" json:"stopped,omitempty"`
 	Failed  uint32 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
 	// It also covers trials that added no run. It is in USD if the search has a cost_basis, and else in core hours.
-	Cost          float64 `protobuf:"fixed64,4,opt,name=cost,proto3" json:"cost,omitempty"`
+	Cost float64 `protobuf:"fixed64,4,opt,name=cost,proto3" json:"cost,omitempty"`
+	// The further trials that the cost covers. They were made before the job changed, and count only towards a stated limit.
+	EarlierTrials uint32 `protobuf:"varint,5,opt,name=earlier_trials,json=earlierTrials,proto3" json:"earlier_trials,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2744,6 +2746,13 @@ func (x *TrialSpending) GetFailed() uint32 {
 func (x *TrialSpending) GetCost() float64 {
 	if x != nil {
 		return x.Cost
+	}
+	return 0
+}
+
+func (x *TrialSpending) GetEarlierTrials() uint32 {
+	if x != nil {
+		return x.EarlierTrials
 	}
 	return 0
 }
@@ -6055,12 +6064,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"cost_ratio\x18\a \x01(\x01R\tcostRatio\x12\x1a\n" +
 	"\bmeasured\x18\b \x01(\bR\bmeasured\x12!\n" +
-	"\ffirst_failed\x18\t \x01(\bR\vfirstFailed\"m\n" +
+	"\ffirst_failed\x18\t \x01(\bR\vfirstFailed\"\x94\x01\n" +
 	"\rTrialSpending\x12\x16\n" +
 	"\x06trials\x18\x01 \x01(\rR\x06trials\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\rR\astopped\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\rR\x06failed\x12\x12\n" +
-	"\x04cost\x18\x04 \x01(\x01R\x04cost\"\x90\x01\n" +
+	"\x04cost\x18\x04 \x01(\x01R\x04cost\x12%\n" +
+	"\x0eearlier_trials\x18\x05 \x01(\rR\rearlierTrials\"\x90\x01\n" +
 	"\tWorkCheck\x12\x18\n" +
 	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x16\n" +
 	"\x06notice\x18\x02 \x01(\tR\x06notice\x12\x18\n" +

@@ -21,6 +21,8 @@ const (
 type Spending struct {
 	// Trials is the number of trials that added a run; Stopped and Failed are among them.
 	Trials, Stopped, Failed int
+	// Earlier counts the trials from before a change of the job that Cost includes.
+	Earlier int
 	// Cost also covers trials that added no run. It is in USD if Priced, and else in core hours.
 	Cost   float64
 	Priced bool
@@ -29,7 +31,7 @@ type Spending struct {
 // SpentBy returns what the trials of a search have used.
 func SpentBy(state *karasuv1.SearchState) Spending {
 	s := state.GetSpending()
-	return Spending{Trials: int(s.GetTrials()), Stopped: int(s.GetStopped()), Failed: int(s.GetFailed()), Cost: s.GetCost(), Priced: Priced(state)}
+	return Spending{Trials: int(s.GetTrials()), Stopped: int(s.GetStopped()), Failed: int(s.GetFailed()), Earlier: int(s.GetEarlierTrials()), Cost: s.GetCost(), Priced: Priced(state)}
 }
 
 // Spent returns what the trials that have ended have used.

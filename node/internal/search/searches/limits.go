@@ -79,7 +79,7 @@ func (l limits) describeEnd(end karasuv1.TrialsEnd) string {
 		if !l.isPriced() {
 			limit = report.Objective(string(search.CoreHours), l.maxCost())
 		}
-		return "another trial would exceed the limit of " + limit
+		return "the next trial would exceed the limit of " + limit
 	case karasuv1.TrialsEnd_TRIALS_END_REFUSED:
 		return "several trials in a row did not start"
 	case karasuv1.TrialsEnd_TRIALS_END_BLOCKED:
