@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -41,7 +42,7 @@ func (r resource) describeUse(format func(uint32) string) string {
 }
 
 // describeRisks returns sentences on what the completed runs alone do not show.
-func (r resource) describeRisks(name string, advised uint32, format func(uint32) string) (sentences []string) {
+func (r resource) describeRisks(name string, advised uint32, format, option func(uint32) string) (sentences []string) {
 	switch {
 	case r.lacked > r.highestOfWhole:
 		sentences = append(sentences, fmt.Sprintf("Another run ran out of %s at %s.", name, format(r.lacked)))
@@ -51,6 +52,9 @@ func (r resource) describeRisks(name string, advised uint32, format func(uint32)
 	switch {
 	case advised == r.allowed && (advised <= r.lacked || r.isRunningOut(advised)):
 		sentences = append(sentences, fmt.Sprintf("It may run out of %s, and its partition allows little more.", name))
+	case r.isRunningOut(advised) && float64(r.highest) < fullShare*float64(r.granted):
+		roomy := uint32(min(growthFactor*float64(r.highest), float64(cmp.Or(r.allowed, unlimited))))
+		sentences = append(sentences, fmt.Sprintf("Its use of %s has grown close to its limit, so raise that to %s before a larger input.", name, option(roomy)))
 	case r.isRunningOut(advised):
 		sentences = append(sentences, fmt.Sprintf("Its use of %s has grown close to its limit, so raise that before a larger input.", name))
 	case r.rises(advised):
@@ -65,14 +69,14 @@ func (e evidence) describe(advice *karasuv1.RequestAdvice) string {
 	replacement := ""
 	if mib := advice.GetMemoryMib(); mib > 0 {
 		uses = append(uses, e.memory.describeUse(describeMiB))
-		risks = append(risks, e.memory.describeRisks("memory", mib, describeMiB)...)
+		risks = append(risks, e.memory.describeRisks("memory", mib, describeMiB, MemoryOption)...)
 		if mib != e.memory.requested {
 			options, replacement = append(options, MemoryOption(mib)), e.describeReplacement()
 		}
 	}
 	if seconds := advice.GetTimeSeconds(); seconds > 0 {
 		uses = append(uses, e.time.describeUse(describeSeconds))
-		risks = append(risks, e.time.describeRisks("time", seconds, describeSeconds)...)
+		risks = append(risks, e.time.describeRisks("time", seconds, describeSeconds, timeOption)...)
 		if seconds != e.time.requested {
 			options = append(options, timeOption(seconds))
 		}

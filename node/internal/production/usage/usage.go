@@ -26,8 +26,12 @@ const (
 	// input can still need 19% more memory than the largest so far.
 	clearRise = 1.05
 	// tightShare is the part of a limit from which a growing job is warned, if the advice cannot rise.
-	tightShare = clearRise / memoryFactor
-	unlimited  = math.MaxInt32
+	tightShare = 0.75
+	// growthFactor times its highest use is what that warning suggests, which leaves room for a few larger inputs.
+	growthFactor = 1.75
+	// fullShare is the part of its memory from which a job's peak may only be the file cache.
+	fullShare = 0.97
+	unlimited = math.MaxInt32
 
 	completed   = karasuv1.UsageEnding_USAGE_ENDING_COMPLETED
 	outOfMemory = karasuv1.UsageEnding_USAGE_ENDING_OUT_OF_MEMORY

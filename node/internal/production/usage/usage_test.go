@@ -59,6 +59,16 @@ func TestAdviceCoversEveryEarlierRun(t *testing.T) {
 	}
 }
 
+func TestAJobThatNearsItsLargestRequestIsToldAnAmount(t *testing.T) {
+	s := script{mib: 1024}
+	for peak, want := range map[uint32]string{830: "raise that to --mem=1452M", 1020: "raise that before"} { // the second may be the file cache
+		advice := Advise([]*karasuv1.ResourceUsage{s.run(700, 60), s.run(peak, 60)})
+		if !advice.GetNotable() || advice.GetMemoryMib() != s.mib || !strings.Contains(advice.GetText(), want) {
+			t.Errorf("%d MiB: %v", peak, advice)
+		}
+	}
+}
+
 // script is a request that its user edits. 0 seconds are no limit.
 type script struct{ mib, seconds uint32 }
 
