@@ -37,7 +37,7 @@ func goalCases() map[string]*karasuv1.SearchSettings {
 		"lowest energy within 12m":            {Objective: "energy", TargetSeconds: 720},
 		"lowest carbon within 20m":            {Objective: "carbon", Region: "eu-west-1", TargetSeconds: 1200},
 		"Pareto front of cost and runtime":    {Objective: "cost,runtime"},
-		"a size of 4, 9, 16, 25 or 36":        {TargetSeconds: 720, ScaleOuts: []uint32{4, 9, 16, 25, 36}},
+		"4, 9, 16, 25 or 36 nodes":            {TargetSeconds: 720, ScaleOuts: []uint32{4, 9, 16, 25, 36}},
 		"16xm5.xlarge or 48xm5.xlarge":        {TargetSeconds: 720, Configurations: listed},
 	}
 	for _, o := range search.Objectives()[1:] {
