@@ -33,7 +33,7 @@ func (p *Problem) FitFailures(observed []Observation) *failure.Model {
 func (p *Problem) fitFailures(memoryShare float64, observed []Observation, supports []Support) *failure.Model {
 	framework := model.FrameworkOf(p.Topic.Framework)
 	framework.Style = cmp.Or(p.Style, framework.Style)
-	job := failure.Job{HasRanks: failure.HasRanks(framework), MemoryShare: memoryShare, InputBytes: p.InputBytes, IsSearched: true}
+	job := failure.Job{HasRanks: failure.HasRanks(framework), MemoryShare: memoryShare, InputBytes: p.InputBytes}
 	var runs []failure.Run
 	for _, o := range observed {
 		runs = append(runs, failure.Run{Size: p.sizeOf(o), Failed: o.Outcome == model.Failed, LackedMemory: o.LackedMemory})
