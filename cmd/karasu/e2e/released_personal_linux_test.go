@@ -85,7 +85,7 @@ func testUnitAndCommand(t *testing.T, r release, o *organisation) {
 	}
 	options, variables := o.line("recommend --job md --format sbatch"), o.line("recommend --job md --format env")
 	o.upgrade()
-	if out := o.line(search); strings.Contains(out, "measured_command") {
+	if out := o.line(search); strings.Contains(out, `"measured_command"`) {
 		t.Errorf("the same script counts as changed:\n%s", out)
 	}
 	if got := o.line("recommend --job md --format sbatch"); got != options {
@@ -95,7 +95,7 @@ func testUnitAndCommand(t *testing.T, r release, o *organisation) {
 		t.Errorf("the variables are\n%sand were\n%s", got, variables)
 	}
 	writeFile(t, dir, "md.sh", text+"srun analyse\n")
-	if out := o.line(search); !strings.Contains(out, "measured_command") {
+	if out := o.line(search); !strings.Contains(out, `"measured_command"`) {
 		t.Errorf("a changed script is not noticed:\n%s", out)
 	}
 }

@@ -41,7 +41,12 @@ func testUsageAndChoicesAreKept(t *testing.T, _ release, o *organisation) {
 	w.line("share publish")
 
 	warmStart := func(home *organisation) any {
-		return home.answer("search status --job warm").(object)["state"].(object)["warm_start"]
+		start := home.answer("search status --job warm").(object)["state"].(object)["warm_start"]
+		if stored, exists := start.(object); exists { // the ratios are forecasts
+			delete(stored, "runtime_ratio")
+			delete(stored, "cost_ratio")
+		}
+		return start
 	}
 	want, wantStart := map[string]any{}, warmStart(o)
 	for _, query := range []string{"runs list", "jobs show chosen", "jobs show aside", "records list --topic lab/*/*"} {

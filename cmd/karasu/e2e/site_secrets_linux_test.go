@@ -54,7 +54,7 @@ func TestASiteGetsNoArgumentEnvironmentOrOutput(t *testing.T) {
 	writeFile(t, w.folder, "flat.sh", "#!/bin/bash\n#SBATCH --ntasks=2\necho $SECRET; echo 900 >$ELAPSED")
 
 	w.types(searchOfETL+markedETL, "", 0, "in 2 trials")
-	w.types(searchOfETL+"--json -- sh etl.sh {nodes}", "", 0, "measured_command", mark)
+	w.types(searchOfETL+"--json -- sh etl.sh {nodes}", "", 0, `"measured_command"`, mark)
 	w.elsewhere().types(searchOfETL+"-- sh etl.sh {nodes}", "", 0, "another command, which this machine has not kept")
 	w.types("run --job etl"+markedETL, "", 0, mark)
 	w.types("run --job etl -- ./"+mark+" {nodes}", "", 127)
@@ -105,9 +105,9 @@ func testStoredCommandLines(t *testing.T, _ release, site *organisation) {
 			t.Errorf("the text remains after %s", erase)
 		}
 		w.program = binary
-		w.types(searchOfETL+"--json -- sh etl.sh {nodes}", "", 0, "measured_command", mark)
+		w.types(searchOfETL+"--json -- sh etl.sh {nodes}", "", 0, `"measured_command"`, mark)
 		w.program = released
-		if out := w.line(searchOfETL + "--json" + markedETL); strings.Contains(out, "measured_command") {
+		if out := w.line(searchOfETL + "--json" + markedETL); strings.Contains(out, `"measured_command"`) {
 			t.Errorf("the same command counts as changed:\n%s", out)
 		}
 		w.line(searchOfETL + "--restart" + markedETL)
@@ -127,7 +127,7 @@ func TestReleasedSpoolMovesWithoutItsCommand(t *testing.T) {
 		if _, errs, _ := w.run("doctor"); strings.Contains(errs, "a backup lacks it") {
 			t.Errorf("the spool has not moved: %s", errs)
 		}
-		w.types(searchOfETL+"--json -- sh etl.sh {nodes}", "", 0, "measured_command", mark)
+		w.types(searchOfETL+"--json -- sh etl.sh {nodes}", "", 0, `"measured_command"`, mark)
 		if strings.Contains(site.backupText(), mark) {
 			t.Error("the site has the command line")
 		}
