@@ -41,7 +41,11 @@ func TestSlurmKeepsScriptsWorking(t *testing.T) {
 	c.user("dated", func(t *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --nodes=2", "echo $((100 + 4000 / SLURM_NNODES)) >$KARASU_RUNTIME_FILE")
 		for night := 1; night <= 4; night++ { // the second measures the changed command again
-			u.search(fmt.Sprintf("--max-runs %d %s out-day%[1]d", night, plainStudy)).ends(0, fmt.Sprintf("in %d trial", night), "Best: ")
+			answer := "Best: "
+			if night > 2 { // a counter is an edit, and the limit leaves no trial to check it
+				answer = "The best size for the earlier command was "
+			}
+			u.search(fmt.Sprintf("--max-runs %d %s out-day%[1]d", night, plainStudy)).ends(0, fmt.Sprintf("in %d trial", night), answer)
 		}
 		u.printsFormat("sbatch", "--nodes=8 --partition=batch")
 		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 8xbatch")
