@@ -14,6 +14,9 @@ type chain struct {
 	// gain is the saving added when candidate j directly follows i, if it can.
 	gain  func(i, j int) (saved float64, ok bool)
 	exact bool
+	// table holds the labels by number of cuts less one, and candidate; exactUpTo has the same first index.
+	table     [][][]label
+	exactUpTo []bool
 }
 
 // link is a candidate cut, with the saving that it adds as the first and as the last cut.
@@ -40,30 +43,45 @@ type sequence struct {
 
 // solve returns the best sequences of at most one to k cuts.
 func (c *chain) solve(k int) []sequence {
-	table := make([][][]label, k) // by number of cuts less one, and candidate
-	out := make([]sequence, k)
-	var best sequence
-	length, last, at := -1, 0, 0 // the best label's place in the table
+	c.fill(k)
+	return c.sequences(0)
+}
+
+// fill computes the labels of sequences of up to k cuts.
+func (c *chain) fill(k int) {
+	c.table, c.exactUpTo = make([][][]label, k), make([]bool, k)
 	for r := range k {
-		table[r] = make([][]label, len(c.links))
+		c.table[r] = make([][]label, len(c.links))
 		for j, b := range c.links {
-			list := []label{{saved: b.first, cost: b.cost, previous: -1}}
+			c.table[r][j] = []label{{saved: b.first, cost: b.cost, previous: -1}}
 			if r > 0 {
-				list = c.extend(table[r-1], j)
+				c.table[r][j] = c.extend(c.table[r-1], j)
 			}
-			table[r][j] = list
-			for i, l := range list {
-				if saved := l.saved + b.last; saved > best.saved*(1+1e-12) {
-					best.saved, best.cost, length, last, at = saved, l.cost, r, j, i
+		}
+		c.exactUpTo[r] = c.exact // after labels may have been left out
+	}
+}
+
+// sequences returns, for each limit on the cuts, the sequence with the highest saving less a price for each byte.
+func (c *chain) sequences(price float64) []sequence {
+	out := make([]sequence, len(c.table))
+	var best sequence
+	score := 0.0
+	length, last, at := -1, 0, 0 // the best label's place in the table
+	for r, row := range c.table {
+		for j, b := range c.links {
+			for i, l := range row[j] {
+				if saved := l.saved + b.last; saved-price*l.cost > score*(1+1e-12) {
+					score, best.saved, best.cost, length, last, at = saved-price*l.cost, saved, l.cost, r, j, i
 				}
 			}
 		}
 		best.marginal = append(slices.Clone(best.marginal), best.saved)
-		best.exact = c.exact // after labels may have been left out
+		best.exact = c.exactUpTo[r]
 		out[r] = best
 		for back, j, i := length, last, at; back >= 0; back-- {
 			out[r].cuts = slices.Insert(out[r].cuts, 0, c.v.cut(c.links[j].in))
-			l := table[back][j][i]
+			l := c.table[back][j][i]
 			j, i = int(l.previous), int(l.at)
 		}
 	}

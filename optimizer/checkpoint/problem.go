@@ -37,6 +37,9 @@ type Problem struct {
 	// Reshuffles says that a persisted output is shuffled again when it is read back, as in
 	// Spark. An output is then freed only by a cut that has its last reader before it.
 	Reshuffles bool
+	// SecuredSeconds is the restart point of cuts that are already written. [PlanRestart] then
+	// finds the cuts that save most beyond it, and its savings are in addition to theirs.
+	SecuredSeconds float64
 }
 
 // Share is the problem with a budget that is a share of all of a graph's output bytes.

@@ -72,11 +72,44 @@ func PlanRestart(g *Graph, p Problem, f Failures, k int) (Plan, error) {
 // RestartPlans returns the best plans of at most one, two, to k cuts, which is no more
 // work than the last. Errors: ErrOption.
 func RestartPlans(g *Graph, p Problem, f Failures, k int) ([]Plan, error) {
+	search, err := SearchRestarts(g, p, f, k)
+	if err != nil {
+		return nil, err
+	}
+	return search.Plans(0), nil
+}
+
+// RestartSearch holds the trade-offs between saving and writing for up to some number of cuts.
+type RestartSearch struct {
+	chain *chain
+	// lostSeconds is the expected loss without a cut, and bandwidth is in bytes a second.
+	lostSeconds, bandwidth float64
+}
+
+// Plans returns the plans of at most one, two, to k cuts that maximise SavedSeconds less
+// writeWeight times WriteSeconds. Their Marginal and Exact refer to that objective's best plans.
+// The weight must be finite and not negative; with 0, these are the plans of [RestartPlans].
+func (s *RestartSearch) Plans(writeWeight float64) (plans []Plan) {
+	for _, r := range s.chain.sequences(writeWeight / s.bandwidth) {
+		plans = append(plans, Plan{
+			Cuts: r.cuts, LostSeconds: s.lostSeconds, SavedSeconds: r.saved, FirstSeconds: s.chain.v.resume.first,
+			DurableBytes: r.cost, WriteSeconds: r.cost / s.bandwidth, Marginal: r.marginal, Exact: r.exact,
+		})
+	}
+	return plans
+}
+
+// SearchRestarts does the work of [PlanRestart] once for all numbers of cuts up to k, and for
+// any weight of the write time. Errors: ErrOption.
+func SearchRestarts(g *Graph, p Problem, f Failures, k int) (*RestartSearch, error) {
 	if k < 1 || k > MaxCuts {
 		return nil, fmt.Errorf("%d cuts: must be between 1 and %d: %w", k, MaxCuts, ErrOption)
 	}
 	if err := f.Validate(); err != nil {
 		return nil, err
+	}
+	if !(p.SecuredSeconds >= 0) {
+		return nil, fmt.Errorf("secured restart point of %g s: must not be negative: %w", p.SecuredSeconds, ErrOption)
 	}
 	v, err := p.values(g)
 	if err != nil {
@@ -89,7 +122,7 @@ func RestartPlans(g *Graph, p Problem, f Failures, k int) ([]Plan, error) {
 	s := &solver{v: v}
 	candidates, exact := s.restartCuts(f.readyBandwidth(width))
 	savedUntil := func(a restartCut, until float64) float64 {
-		return f.gain(v.resume.first, a.start, a.ready, until, g.end)
+		return f.gain(max(v.resume.first, p.SecuredSeconds), a.start, a.ready, until, g.end)
 	}
 	c := &chain{v: v, exact: exact, gain: func(i, j int) (float64, bool) {
 		if a, b := candidates[i], candidates[j]; a.start < b.start {
@@ -100,14 +133,8 @@ func RestartPlans(g *Graph, p Problem, f Failures, k int) ([]Plan, error) {
 	for _, a := range candidates {
 		c.links = append(c.links, link{in: a.in, cost: a.cost, last: savedUntil(a, g.end)})
 	}
-	plans := make([]Plan, k)
-	for i, r := range c.solve(k) {
-		plans[i] = Plan{
-			Cuts: r.cuts, LostSeconds: f.lost(g.end), SavedSeconds: r.saved, FirstSeconds: v.resume.first,
-			DurableBytes: r.cost, WriteSeconds: r.cost / width, Marginal: r.marginal, Exact: r.exact,
-		}
-	}
-	return plans, nil
+	c.fill(k)
+	return &RestartSearch{chain: c, lostSeconds: f.lost(g.end), bandwidth: width}, nil
 }
 
 // restartCuts lists the candidates in order of readiness. Restarting at a time needs

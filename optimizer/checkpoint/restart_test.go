@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"errors"
 	"math"
 	"testing"
 
@@ -84,4 +85,55 @@ func TestFailuresLoseWhatTheirLawSays(t *testing.T) {
 			t.Errorf("%+v: loses %g s, by drawing %g s", f, got, want)
 		}
 	}
+}
+
+// A further cut is credited only with the work that written cuts do not already save.
+func TestPlanContinuesFromASecuredPoint(t *testing.T) {
+	var stages []Stage
+	for i := range 6 {
+		stages = append(stages, Stage{ID: i, Start: 100 * float64(i), End: 100 * float64(i+1), Bytes: 1})
+		if i > 0 {
+			stages[i].Parents = []int{i - 1}
+		}
+	}
+	g, err := NewGraph(stages)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Under uniform failures, a cut halves what is left: it saves (400-200) s in a third of the failures.
+	plan, err := PlanRestart(g, Problem{Unlimited: true, SecuredSeconds: 200}, Failures{}, 1)
+	if err != nil || len(plan.Cuts) != 1 || plan.Cuts[0].RestartSeconds != 400 || math.Abs(plan.SavedSeconds-200.0/3) > 1e-6 {
+		t.Errorf("%+v, %v", plan, err)
+	}
+	if _, err := PlanRestart(g, Problem{SecuredSeconds: math.NaN()}, Failures{}, 1); !errors.Is(err, ErrOption) {
+		t.Errorf("a secured point of NaN: %v", err)
+	}
+}
+
+func TestWeightedPlanHasTheHighestNetSaving(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		g := drawGraph(t, 7)
+		p := drawProblem(t, g)
+		p.Bandwidth = rapid.SampledFrom([]float64{1, 10, 1000}).Draw(t, "bandwidth")
+		weight := rapid.SampledFrom([]float64{.1, 1, 10}).Draw(t, "weight")
+		search, err := SearchRestarts(g, p, Failures{}, 2)
+		if err != nil {
+			t.Fatal(err)
+		}
+		v, best, cuts := search.chain.v, 0.0, restarts(g, p)
+		net := func(c restartCut, until float64) float64 {
+			return Failures{}.gain(v.resume.first, c.start, c.ready, until, g.end) - weight*c.cost/p.Bandwidth
+		}
+		for _, a := range cuts {
+			best = max(best, net(a, g.end))
+			for _, b := range cuts {
+				if a.ready <= b.ready && a.start < b.start && b.ready < g.end && a.cost+b.cost <= v.budget {
+					best = max(best, net(a, b.ready)+net(b, g.end))
+				}
+			}
+		}
+		if plan := search.Plans(weight)[1]; math.Abs(plan.SavedSeconds-weight*plan.WriteSeconds-best) > 1e-6*(1+best) {
+			t.Errorf("%+v, want a net saving of %g s", plan, best)
+		}
+	})
 }
