@@ -34,28 +34,36 @@ func (a *Advisor) Advise(ctx context.Context, req *karasuv1.AdviseCheckpointRequ
 	if err != nil {
 		return nil, err
 	}
-	g = g.on(job.execution)
-	if g.failure, err = a.failuresOf(ctx, ix, e, job, g.failure); err != nil {
+	record, err := a.failureRecord(ctx, ix.entries, e)
+	if err != nil {
+		return nil, err
+	}
+	if g, err = g.on(job.execution).given(record, job); err != nil {
 		return nil, err
 	}
 	if job.price, err = a.priceOf(ctx, e); err != nil {
 		return nil, err
 	}
-	job, s, err := g.bestPlan(job)
+	plan, err := g.bestPlan(job)
 	if err != nil {
 		return nil, err
 	}
-	out, err := describe(g, job, s, e.called())
+	out, err := describe(g, plan, e.called())
 	if err != nil {
 		return nil, err
 	}
 	out.App, out.Origin, out.Job = e.application, e.origin, e.called()
 	out.Basis = basis
-	if basis.GetSource() == fromOwn || basis.GetSource() == fromPeers {
+	if fromOtherJobs(basis) {
 		out.Worthwhile, out.Verdict = false, "no earlier run of this job was measured, and other jobs do not predict its sizes well enough; omit --predicted"
 	}
 	out.Milliseconds = float64(time.Since(begin).Microseconds()) / 1e3
 	return out, nil
+}
+
+// fromOtherJobs reports a prediction without an earlier run of the job, which is too rough to change its code for.
+func fromOtherJobs(basis *karasuv1.CheckpointBasis) bool {
+	return basis.GetSource() == fromOwn || basis.GetSource() == fromPeers
 }
 
 // target is the graph that is asked about.
@@ -193,12 +201,9 @@ func jobOf(x *model.Execution) (stage.Job, error) {
 	return job, err
 }
 
-// describe answers with a solution.
-func describe(g *goal, job *jobGraph, s *solution, name string) (*karasuv1.AdviseCheckpointResponse, error) {
-	w, err := g.statedWorth(job, s)
-	if err != nil {
-		return nil, err
-	}
+// describe answers with a plan.
+func describe(g *goal, plan judgedPlan, name string) (_ *karasuv1.AdviseCheckpointResponse, err error) {
+	job, s, w := plan.job, plan.solution, plan.worth
 	job.price.apply(w)
 	hotspots := len(g.message.GetHotspots()) > 0
 	out := &karasuv1.AdviseCheckpointResponse{
@@ -284,7 +289,7 @@ func notes(g *goal, job *jobGraph, s *solution) (out []string) {
 		out = append(out, "the code writes to the cluster's default file system; on Kubernetes, or if retries get a new cluster, pass --checkpoint-dir with a bucket")
 	}
 	if s.omitsCuts {
-		out = append(out, "further checkpoints would add more time to every run than they save at this failure rate")
+		out = append(out, omittedCutsNote)
 	}
 	if job.applied.any() {
 		out = append(out, "the estimates do not count what the existing checkpoints save")

@@ -18,24 +18,37 @@ type cachedFrame struct {
 	sharesStage bool
 }
 
-// solveWithCaches returns the cuts for a job, and the graph that they are in. A stage has one output for
-// the solver, so cached frames are considered in a second graph. A cut there is preferred, because a call
-// of cache() is easier to find than a shuffle, unless it saves clearly less.
-func (g *goal) solveWithCaches(job *jobGraph) (*jobGraph, *solution, error) {
-	atShuffles, err := g.solve(job.graph)
-	if err != nil {
-		return nil, nil, err
-	}
+// cacheSolver finds the cuts for a job. A stage has one output for the solver, so cached frames are
+// considered in a second graph.
+type cacheSolver struct {
+	// cached and atCaches are nil if no frame is offered.
+	job, cached          *jobGraph
+	atShuffles, atCaches *solver
+}
+
+func (g *goal) cacheSolverFor(job *jobGraph) (_ *cacheSolver, err error) {
+	v := &cacheSolver{job: job, atShuffles: g.solverFor(job.graph)}
 	frames := job.cachedFrames()
 	language, _ := g.language(job.execution)
 	if len(frames) == 0 || g.message.GetObjective() != Restart || language == sql {
-		return job, atShuffles, nil
+		return v, nil
 	}
-	cached, err := g.withCaches(job, frames)
-	if err != nil {
-		return nil, nil, err
+	if v.cached, err = g.withCaches(job, frames); err != nil {
+		return nil, err
 	}
-	atCaches, err := g.solve(cached.graph)
+	v.atCaches = g.solverFor(v.cached.graph)
+	return v, nil
+}
+
+// solve returns the cuts, and the graph that they are in. A cut at a cached frame is preferred, because
+// a call of cache() is easier to find than a shuffle, unless it saves clearly less.
+func (v *cacheSolver) solve(a attempt) (*jobGraph, *solution, error) {
+	g, job, cached := v.atShuffles.goal, v.job, v.cached
+	atShuffles, err := v.atShuffles.solve(a)
+	if err != nil || cached == nil {
+		return job, atShuffles, err
+	}
+	atCaches, err := v.atCaches.solve(a)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/stage"
 	optimizer "github.com/karasu-project/karasu/optimizer/checkpoint"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -48,6 +46,8 @@ type comparedRun struct {
 	job      *jobGraph
 	basis    *karasuv1.CheckpointBasis
 	policies []comparedPolicy
+	// rejected reports that the verdict on the advice for this run was "not worth it".
+	rejected bool
 }
 
 // Compare says what advice from earlier runs alone would have been worth in past runs,
@@ -81,7 +81,28 @@ func (a *Advisor) Compare(ctx context.Context, req *karasuv1.CompareCheckpointsR
 		out.Notes = append(out.Notes, english.Plural(n, "run", "")+" without earlier history excluded from the means")
 	}
 	out.Notes = append(out.Notes, "each run's stage graph is assumed to be known at its start; sizes and times are predicted")
+	out.Notes = append(out.Notes, restartPolicyNotes(g, runs)...)
 	return out, nil
+}
+
+// restartPolicyNotes say how the advice and the optimum for restarts were chosen.
+func restartPolicyNotes(g *goal, runs []comparedRun) (notes []string) {
+	if g.restarts() {
+		notes = append(notes, "the advice uses the job's own earlier failures, but every policy is scored with failures at the stated rate, at any time of the run")
+	}
+	if g.message.GetObjective() == Restart {
+		notes = append(notes, "the advice and the optimum are chosen by net gain, so they may use fewer cuts than allowed, and write nothing if no plan is worth it")
+	}
+	rejected := 0
+	for _, r := range runs {
+		if r.rejected {
+			rejected++
+		}
+	}
+	if rejected > 0 {
+		notes = append(notes, fmt.Sprintf(`the verdict on the advice was "not worth it" for %d of %s`, rejected, english.Plural(len(runs)-withoutAdvice(runs), "run", "")))
+	}
+	return notes
 }
 
 // withoutAdvice counts the runs that nothing was known before.
@@ -223,17 +244,15 @@ func (a *Advisor) compareRun(ctx context.Context, ix *index, g *goal, e *entry) 
 	if err != nil {
 		return nil, err
 	}
-	k := int(g.message.GetCuts())
-	best, err := g.paid(r.job.graph, g.problem(r.job.graph), k, k, unwritten)
+	best, err := g.bestPlan(r.job)
 	if err != nil {
 		return nil, err
 	}
-	r.job.actionable(g, best)
-	optimum, err := v.compared(policyOptimum, best.cuts)
+	optimum, err := g.scored(policyOptimum, best, r.job)
 	if err != nil {
 		return nil, err
 	}
-	advised, err := a.advisedRun(ctx, ix, g, e, x, v, r)
+	advised, err := a.advisedRun(ctx, ix, g, r)
 	if err != nil {
 		return nil, err
 	}
@@ -241,7 +260,36 @@ func (a *Advisor) compareRun(ctx context.Context, ix *index, g *goal, e *entry) 
 	return r, nil
 }
 
-// compared is a policy of cuts.
+// scored is the policy of following a plan in a run as it was measured. A rejected plan is not followed.
+func (g *goal) scored(name string, plan judgedPlan, measured *jobGraph) (_ comparedPolicy, err error) {
+	if g.rejects(plan) {
+		return g.compared(name, measured, nil)
+	}
+	if len(plan.job.frames) > 0 {
+		if measured, err = g.withCaches(measured, measured.cachedFrames()); err != nil {
+			return comparedPolicy{}, err
+		}
+	}
+	v := newEvaluator(g, measured.graph)
+	var cuts []optimizer.Cut
+	for _, c := range plan.solution.cuts {
+		cuts = append(cuts, v.cut(c.Before))
+	}
+	return g.compared(name, measured, cuts)
+}
+
+// compared is a policy of cuts. For restarts, it has the write time that their verdict uses.
+func (g *goal) compared(name string, job *jobGraph, cuts []optimizer.Cut) (comparedPolicy, error) {
+	p, err := newEvaluator(g, job.graph).compared(name, cuts)
+	if err != nil || g.message.GetObjective() != Restart {
+		return p, err
+	}
+	p.worth, err = g.statedWorth(job, cuts)
+	p.policy.WriteSeconds = p.worth.GetWriteSeconds()
+	return p, err
+}
+
+// compared is a policy of cuts, whose write time follows from their size alone.
 func (e *evaluator) compared(name string, cuts []optimizer.Cut) (comparedPolicy, error) {
 	w, err := e.worth(cuts)
 	if err != nil {
@@ -329,105 +377,4 @@ func (e *evaluator) freedByLargest(hotspots bool) float64 {
 		}
 	}
 	return sum
-}
-
-// advisedRun is what would have been advised from earlier runs alone: once when the run
-// began, and solved again as its stages ended.
-func (a *Advisor) advisedRun(ctx context.Context, ix *index, g *goal, e *entry, x *model.Execution, v *evaluator, r *comparedRun) ([]comparedPolicy, error) {
-	job, err := jobOf(x)
-	if err != nil {
-		return nil, err
-	}
-	p, err := a.predictorFor(ctx, ix, e, e.start)
-	if err != nil {
-		return nil, err
-	}
-	f, basis, err := p.predict(job, nil)
-	if errors.Is(err, ErrNoPredictor) {
-		r.basis = &karasuv1.CheckpointBasis{Summary: "no earlier run is stored"}
-		problem := "no history before this run"
-		return []comparedPolicy{{name: policyAdvised, problem: problem}, {name: policyResolved, problem: problem}}, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	r.basis = basis
-	planned, err := g.predicted(x, f)
-	if err != nil {
-		return nil, err
-	}
-	k := int(g.message.GetCuts())
-	s, err := g.paid(planned.graph, g.problem(planned.graph), k, k, unwritten)
-	if err != nil {
-		return nil, err
-	}
-	planned.actionable(g, s)
-	var cuts []optimizer.Cut
-	for _, c := range s.cuts {
-		cuts = append(cuts, v.cut(c.Before))
-	}
-	once, err := v.compared(policyAdvised, cuts)
-	if err != nil {
-		return nil, err
-	}
-	if cuts, err = resolved(ctx, g, r.job, job, p, v); err != nil {
-		return nil, err
-	}
-	again, err := v.compared(policyResolved, cuts)
-	return []comparedPolicy{once, again}, err
-}
-
-// resolved plays a run and solves again as its stages end, which is thinned out in runs
-// with many stages.
-func resolved(ctx context.Context, g *goal, measured *jobGraph, job stage.Job, p *predictor, v *evaluator) ([]optimizer.Cut, error) {
-	x := measured.execution
-	stages, err := stagesOf(x)
-	if err != nil {
-		return nil, err
-	}
-	marks, _, err := g.marks(x, stages)
-	if err != nil {
-		return nil, err
-	}
-	known := make(map[int]bool, len(stages))
-	l := &live{goal: g, stages: stages, twins: measured.twins, marks: marks}
-	l.done = func(id int) bool { return known[l.twins.first(id)] }
-	var out []optimizer.Cut
-	take := func(before []int, at float64) optimizer.Cut {
-		c := v.cut(before)
-		c.Seconds = max(c.Seconds, at)
-		out = append(out, c)
-		return c
-	}
-	every := int(math.Ceil(float64(len(v.stages)) / replaySteps))
-	for i, s := range v.stages {
-		known[s.ID] = true
-		if (i+1)%every != 0 || i+1 < len(v.stages) && v.stages[i+1].End == s.End {
-			continue
-		}
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		f, _, err := p.predict(job, l.done)
-		if err != nil {
-			return nil, err
-		}
-		passed := len(l.free)
-		d, err := l.decide(f)
-		if err != nil {
-			return nil, err
-		}
-		for _, c := range l.free[passed:] {
-			if !measured.insideQuery(g, c) {
-				take(c.Before, s.End)
-			}
-		}
-		if !d.commit() {
-			continue
-		}
-		if l.committed = append(l.committed, take(d.cut.Before, s.End)); len(l.committed) == int(g.message.GetCuts()) {
-			break
-		}
-	}
-	return out, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -80,17 +81,23 @@ func untilFailure(e *model.Execution, stages []model.Stage) []model.Stage {
 	return stages
 }
 
-// failuresOf refines the failure rate of all jobs with how often and where one job has failed.
-func (a *Advisor) failuresOf(ctx context.Context, ix *index, e *entry, job *jobGraph, f failure) (failure, error) {
-	var own optimizer.Exposure
-	var places []string
-	runs := 0
-	for _, o := range slices.Backward(ix.entries) {
-		if runs == maxRuns || o.outcome == 0 || o.id != e.id && !o.sameJob(e) {
+// failureRecord is how often one job has failed.
+type failureRecord struct {
+	runs int
+	own  optimizer.Exposure
+	// failed are its recent failed runs, the latest first.
+	failed []*model.Execution
+}
+
+// failureRecord collects the outcomes of an execution's job among entries, which are the oldest first.
+func (a *Advisor) failureRecord(ctx context.Context, entries []entry, e *entry) (*failureRecord, error) {
+	r := &failureRecord{}
+	for _, o := range slices.Backward(entries) {
+		if r.runs == maxRuns || o.outcome == 0 || o.id != e.id && !o.sameJob(e) {
 			continue
 		}
-		runs++
-		if own.Add(o.seconds, o.outcome != model.OK); o.outcome == model.OK || own.Failures > recentFailures {
+		r.runs++
+		if r.own.Add(o.seconds, o.outcome != model.OK); o.outcome == model.OK || r.own.Failures > recentFailures {
 			continue
 		}
 		x, err := a.load(ctx, &o)
@@ -98,8 +105,29 @@ func (a *Advisor) failuresOf(ctx context.Context, ix *index, e *entry, job *jobG
 			continue // deleted since it was listed
 		}
 		if err != nil {
-			return f, err
+			return nil, err
 		}
+		r.failed = append(r.failed, x)
+	}
+	return r, nil
+}
+
+// failuresBefore is the record that advice would have had when a run started. It is empty for
+// objectives whose cuts do not depend on failures.
+func (a *Advisor) failuresBefore(ctx context.Context, ix *index, g *goal, e *entry, start time.Time) (*failureRecord, error) {
+	if !g.restarts() {
+		return &failureRecord{}, nil
+	}
+	earlier := slices.DeleteFunc(slices.Clone(ix.entries), func(o entry) bool { return !o.sameJob(e) || o.end().After(start) })
+	return a.failureRecord(ctx, earlier, e)
+}
+
+// given returns the goal with the failure rate of all jobs refined by how often and where one job has failed.
+func (g *goal) given(r *failureRecord, job *jobGraph) (*goal, error) {
+	out := *g
+	f, own, runs := &out.failure, r.own, r.runs
+	var places []string
+	for _, x := range r.failed {
 		if id, seconds, place := job.failurePoint(x); job.graph.Seconds() > 0 {
 			f.stages, f.shares = append(f.stages, uint32(id)), append(f.shares, min(1, seconds/job.graph.Seconds()))
 			places = appendNew(places, place)
@@ -117,7 +145,7 @@ func (a *Advisor) failuresOf(ctx context.Context, ix *index, e *entry, job *jobG
 	case own.Failures > 0:
 		f.summary += "; " + record
 	}
-	return f, err
+	return &out, err
 }
 
 // failurePoint maps the failure of a run to a stage and a positive time of this graph. A failure

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/dustin/go-humanize/english"
@@ -20,6 +21,7 @@ import (
 // Follow decides for an application that runs: it solves again with the true sizes of the
 // stages that have finished and predictions of the others, and says to commit once the
 // best cut holds only finished stages. What was committed to is the caller's to remember.
+// A restart cut that is not worth it is not persisted, so it does not belong among the committed ones.
 // Errors are those of [Advisor.Advise].
 func (a *Advisor) Follow(ctx context.Context, req *karasuv1.FollowCheckpointRequest) (*karasuv1.FollowCheckpointResponse, error) {
 	if req.GetExecution() == nil {
@@ -50,10 +52,14 @@ func (a *Advisor) Follow(ctx context.Context, req *karasuv1.FollowCheckpointRequ
 	if err != nil {
 		return nil, err
 	}
+	if running.failures, err = a.failuresBefore(ctx, ix, g, running.entry, x.Start); err != nil {
+		return nil, err
+	}
 	if req.GetDataSize() > 0 {
 		running.job.DataSize = req.GetDataSize()
 	}
 	if running.like == nil {
+		running.failures.failed = nil // their stages cannot be placed among those that are still unknown
 		running.length = ix.length(&x, running.now(), req.GetExpectedSeconds())
 		running.notes = append(running.notes, running.length.note)
 	} else if req.GetExpectedSeconds() > 0 {
@@ -64,7 +70,8 @@ func (a *Advisor) Follow(ctx context.Context, req *karasuv1.FollowCheckpointRequ
 
 // running is an application that runs, with the stages that are still expected.
 type running struct {
-	name      string
+	entry     *entry
+	failures  *failureRecord
 	execution *model.Execution
 	stages    []model.Stage
 	job       stage.Job
@@ -113,7 +120,7 @@ func (a *Advisor) running(ctx context.Context, ix *index, x *model.Execution) (*
 	if e.job != "" && !slices.ContainsFunc(ix.entries, func(o entry) bool { return o.sameJob(e) }) {
 		e.job = "" // perhaps its earlier runs were stored before the rule was
 	}
-	r := &running{name: e.called(), execution: x, stages: seen, finished: make(map[int]bool)}
+	r := &running{entry: e, execution: x, stages: seen, finished: make(map[int]bool)}
 	for _, s := range seen {
 		r.finished[s.ID] = s.Outcome == model.OK
 	}
@@ -259,7 +266,7 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 		return nil, err
 	}
 	l := &live{
-		goal: g, stages: r.stages, twins: twinsOf(r.stages), marks: marks, done: done,
+		goal: g, execution: r.execution, failures: r.failures, stages: r.stages, twins: twinsOf(r.stages), marks: marks, done: done,
 		awaited: awaited, until: r.length.seconds(),
 	}
 	if l.committed, err = r.cuts(g, committed, l.twins); err != nil {
@@ -269,9 +276,10 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 	if err != nil {
 		return nil, err
 	}
+	g, job := s.goal, s.job
 	out := &karasuv1.FollowCheckpointResponse{
-		Basis: basis, Stages: uint32(len(r.stages)), JobSeconds: s.graph.Seconds(), Failures: g.failure.message(),
-		NowSeconds: r.now(), Notes: slices.Concat(r.notes, notes),
+		Basis: basis, Stages: uint32(len(r.stages)), JobSeconds: job.graph.Seconds(), Failures: g.failure.message(),
+		NowSeconds: r.now(), Notes: slices.Concat(r.notes, notes, r.restartNotes(s)),
 	}
 	for id := range maps.Keys(r.finished) {
 		if r.finished[id] {
@@ -283,10 +291,16 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 	}
 	out.Planned, out.Missing, out.Commit = fromCut(l.twins.restored(*s.cut)), numbers(s.missing), s.commit()
 	if out.GetCommit() {
-		out.Waits = r.length.waits(r.now(), r.known(s.graph), l.committed, int(g.message.GetCuts()))
+		further := l.cutsLeft()
+		if l.until > 0 {
+			if further, err = l.cutsToSpread(s, r.now()); err != nil {
+				return nil, err
+			}
+		}
+		out.Waits = r.length.waits(r.now(), r.known(job.graph), l.committed, further)
 		out.Commit = out.GetWaits() == ""
 	}
-	v := newEvaluator(g, s.graph)
+	v := newEvaluator(g, job.graph)
 	if out.Worth, err = v.worth([]optimizer.Cut{v.cut(s.cut.Before)}); err != nil {
 		return nil, err
 	}
@@ -296,11 +310,6 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 			durable[id] = true
 		}
 	}
-	job, err := newJobGraph(s.stages, r.stages, r.execution)
-	if err != nil {
-		return nil, err
-	}
-	job.graph = s.graph
 	for _, m := range job.describe([]optimizer.Cut{*s.cut}) {
 		if m.GetPersist() && !durable[int(m.GetId())] {
 			out.Persist = append(out.Persist, m)
@@ -308,12 +317,26 @@ func (r *running) decide(g *goal, committed []*karasuv1.CheckpointCut) (*karasuv
 	}
 	fresh := *s.cut
 	fresh.Persist = slices.DeleteFunc(slices.Clone(fresh.Persist), func(id int) bool { return durable[id] })
-	code, err := job.code(g, r.name, []optimizer.Cut{fresh}, out.GetPersist())
+	code, err := job.code(g, r.entry.called(), []optimizer.Cut{fresh}, out.GetPersist())
 	if out.GetCommit() {
 		out.Code = code
-		out.Worthwhile, out.Verdict = g.verdict(out.GetWorth(), job, []optimizer.Cut{fresh})
+		out.Worthwhile, out.Verdict = l.verdict(s, out.GetWorth(), fresh)
 	}
 	return out, err
+}
+
+// restartNotes say why a plan for restarts has fewer cuts than are allowed, and where it can differ from advice.
+func (r *running) restartNotes(s *step) (notes []string) {
+	if s.goal.message.GetObjective() != Restart {
+		return nil
+	}
+	if p := s.plan.solution; p != nil && p.omitsCuts {
+		notes = append(notes, omittedCutsNote)
+	}
+	if slices.ContainsFunc(r.stages, func(s model.Stage) bool { return s.Cache == model.DataCache }) {
+		notes = append(notes, "cached DataFrames are not considered while the job runs; checkpoint advise may choose one instead")
+	}
+	return notes
 }
 
 // cuts are those that were committed to, as they were answered before. The error wraps
@@ -327,6 +350,9 @@ func (r *running) cuts(g *goal, committed []*karasuv1.CheckpointCut, t twins) ([
 		c := optimizer.Cut{Seconds: m.GetSeconds(), DurableBytes: m.GetDurableBytes(), RestartSeconds: m.GetRestartSeconds()}
 		if !(c.DurableBytes >= 0 && c.DurableBytes <= model.MaxInputBytes) || !(c.RestartSeconds >= 0) || !(c.Seconds >= 0) {
 			return nil, badInput("committed", "has negative or NaN values")
+		}
+		if math.IsInf(c.Seconds, 1) || math.IsInf(c.RestartSeconds, 1) {
+			return nil, badInput("committed", "has an infinite time")
 		}
 		for _, id := range m.GetBefore() {
 			if !r.finished[int(id)] {

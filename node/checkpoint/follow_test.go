@@ -42,6 +42,7 @@ func TestFollow(t *testing.T) {
 		"too many cuts":     {Execution: at(now, 450), Committed: []*karasuv1.CheckpointCut{{}, {}}},
 		"negative size":     {Execution: at(now, 450), DataSize: -1},
 		"amounts of a cut":  {Execution: at(now, 450), Committed: []*karasuv1.CheckpointCut{{DurableBytes: math.NaN()}}},
+		"an endless cut":    {Execution: at(now, 450), Committed: []*karasuv1.CheckpointCut{{RestartSeconds: math.Inf(1)}}},
 		"negative duration": {Execution: broken(now, func(s *karasuv1.Stage) { s.StartSeconds = s.EndSeconds + 1 })},
 		"missing parent":    {Execution: broken(now, func(s *karasuv1.Stage) { s.Parents = []uint64{99} })},
 		"cycle":             {Execution: broken(now, func(s *karasuv1.Stage) { s.Parents = []uint64{s.GetId()} })},
@@ -58,7 +59,8 @@ func TestFollow(t *testing.T) {
 func TestFollowSeveralCuts(t *testing.T) {
 	a := over(t, chain(1, 1), chain(2, 1))
 	now := chain(5, 1)
-	goal := &karasuv1.CheckpointGoal{Cuts: 2, MaxOverhead: new(10.0)}
+	// Failures are frequent and writes fast, so that a second cut pays off.
+	goal := &karasuv1.CheckpointGoal{Cuts: 2, MaxOverhead: new(10.0), FailuresPerHour: new(2.0), WriteBandwidth: 50e9}
 	for _, objective := range []string{checkpoint.Storage, checkpoint.Restart} {
 		goal.Objective = objective
 		var committed []*karasuv1.CheckpointCut

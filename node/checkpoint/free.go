@@ -12,17 +12,18 @@ import (
 // out to be free.
 const freeRounds = 4
 
-// paid finds at most k cuts that are not free, with the free ones among them, and what up
+// paid finds at most a.limit cuts that are not free, with the free ones among them, and what up
 // to wide ones of any kind reach. For a mix or the peak, there is one cut in any case.
-func (g *goal) paid(graph *optimizer.Graph, p optimizer.Problem, k, wide int, free func(optimizer.Cut) bool) (*solution, error) {
-	s, err := g.cuts(graph, p, k, wide)
-	for asked, round := k, 0; err == nil && round < freeRounds && !singleCut(g.message.GetObjective()); round++ {
+func (v *solver) paid(a attempt, wide int, free func(optimizer.Cut) bool) (*solution, error) {
+	k := a.limit
+	s, err := v.cuts(a, wide)
+	for asked, round := k, 0; err == nil && round < freeRounds && !singleCut(v.goal.message.GetObjective()); round++ {
 		n := min(k+s.free(free), optimizer.MaxCuts)
 		if n <= asked {
 			break
 		}
 		var wider *solution
-		if wider, err = g.cuts(graph, p, n, max(n, wide)); err != nil {
+		if wider, err = v.cuts(attempt{limit: n, chargesWrites: a.chargesWrites}, max(n, wide)); err != nil {
 			return nil, err
 		}
 		if len(wider.cuts)-wider.free(free) > k {

@@ -71,23 +71,20 @@ func (l *length) seconds() float64 {
 	return l.total
 }
 
-// waits says why a cut that could be committed to now has to wait; empty is not. Those that
-// are left are spread evenly over what is left after the last one: with outputs that come
+// waits says why a cut that could be committed to now has to wait; empty is not. The further
+// cuts are spread evenly over what is left after the last one: with outputs that come
 // at one rate, that is when each frees most, and saves most work from a failure. Where
 // stages that are known last as long as the application is taken to, nothing waits. Times
 // are in seconds, known is the end of the last such stage.
-func (l *length) waits(now, known float64, committed []optimizer.Cut, cuts int) string {
+func (l *length) waits(now, known float64, committed []optimizer.Cut, further int) string {
 	if l == nil {
 		return ""
 	}
 	if l.total == 0 {
 		return "the application's runtime is unknown"
 	}
-	last := 0.0
-	for _, c := range committed {
-		last = max(last, c.Seconds)
-	}
-	first := last + (l.total-last)/float64(cuts-len(committed)+1)
+	last := lastSeconds(committed)
+	first := last + (l.total-last)/float64(further+1)
 	if now >= first || known >= l.total {
 		return ""
 	}

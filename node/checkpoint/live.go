@@ -12,11 +12,13 @@ import (
 // live is a job that runs: its stages, those that have finished as they were, and what it
 // was decided to persist.
 type live struct {
-	goal   *goal
-	stages []model.Stage
-	twins  twins
-	marks  optimizer.Marks
-	done   func(id int) bool
+	goal      *goal
+	execution *model.Execution
+	failures  *failureRecord
+	stages    []model.Stage
+	twins     twins
+	marks     optimizer.Marks
+	done      func(id int) bool
 	// awaited are the stages whose output has a reader that is not known yet.
 	awaited []int
 	// committed are the cuts so far, the earliest first; free those that were passed over
@@ -29,10 +31,13 @@ type live struct {
 
 // step is what is best as of now.
 type step struct {
-	// stages are as predicted, and graph is as seen from now, with twins merged.
-	stages []optimizer.Stage
-	graph  *optimizer.Graph
-	// cut is the next one to persist; nil where none is worth it.
+	// goal has the job's own failure rate.
+	goal *goal
+	// job has the stages as predicted, and the graph as seen from now.
+	job *jobGraph
+	// plan holds all cuts that are to follow the committed ones; it is zero if no more are allowed.
+	plan judgedPlan
+	// cut is the next one of the plan, which may be rejected; nil where there is none.
 	cut *optimizer.Cut
 	// missing are the stages before it that have not finished; without any, it is time to
 	// commit.
@@ -51,37 +56,93 @@ func (l *live) decide(f *stage.Forecast) (*step, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &step{stages: stages, graph: graph}
-	left := int(l.goal.message.GetCuts()) - len(l.committed)
-	if left <= 0 {
+	out := &step{}
+	if out.job, err = newJobGraph(stages, l.stages, l.execution); err != nil {
+		return nil, err
+	}
+	out.job.graph = graph
+	if out.goal, err = l.goal.given(l.failures, out.job); err != nil {
+		return nil, err
+	}
+	g, free := out.goal, l.nothing(graph)
+	if l.cutsLeft() <= 0 {
 		return out, nil
 	}
-	p := l.goal.problem(graph)
-	if len(l.committed) > 0 {
-		p.Unlimited, p.Budget = false, l.goal.budget(graph)
-		for _, c := range l.committed {
-			p.Budget = max(0, p.Budget-c.DurableBytes)
+	v := &solver{goal: g, graph: graph, problem: l.problem(graph)}
+	out.plan, err = g.choose(l.cutsLeft(), func(a attempt) (judgedPlan, error) {
+		s, err := v.paid(a, a.limit, free)
+		if err != nil {
+			return judgedPlan{}, err
 		}
-		p.HotspotsOnly = true // what is freed already is marked as none, see predicted
-	}
-	free := l.nothing(graph)
-	s, err := l.goal.paid(graph, p, left, left, free)
+		s.cuts = slices.DeleteFunc(s.cuts, func(c optimizer.Cut) bool { return !l.adds(c, l.committed) })
+		return g.judge(out.job, s, l.committed)
+	})
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range slices.SortedStableFunc(slices.Values(s.cuts), func(a, b optimizer.Cut) int { return cmp.Compare(a.Seconds, b.Seconds) }) {
-		if !l.adds(c) {
+	rejected := g.rejects(out.plan)
+	if rejected && len(l.committed) > 0 {
+		// The best plan ends with the committed cuts.
+		out.plan.solution.omitsCuts = len(out.plan.solution.cuts) > 0
+		return out, nil
+	}
+	for _, c := range slices.SortedStableFunc(slices.Values(out.plan.solution.cuts), func(a, b optimizer.Cut) int { return cmp.Compare(a.Seconds, b.Seconds) }) {
+		if !l.adds(c, l.free) {
 			continue
 		}
 		missing := slices.DeleteFunc(slices.Sorted(slices.Values(c.Before)), l.done)
-		if len(missing) == 0 && free(c) {
-			l.free = append(l.free, c)
-			continue
+		if len(missing) > 0 || !free(c) {
+			out.cut, out.missing = &c, missing
+			break
 		}
-		out.cut, out.missing = &c, missing
-		return out, nil
+		if !rejected {
+			l.free = append(l.free, c)
+		}
 	}
 	return out, nil
+}
+
+func (l *live) cutsLeft() int { return int(l.goal.message.GetCuts()) - len(l.committed) }
+
+// problem is what remains of the goal after the committed cuts.
+func (l *live) problem(graph *optimizer.Graph) optimizer.Problem {
+	p := l.goal.problem(graph)
+	if len(l.committed) == 0 {
+		return p
+	}
+	p.Unlimited, p.Budget = false, l.goal.budget(graph)
+	for _, c := range l.committed {
+		p.Budget = max(0, p.Budget-c.DurableBytes)
+		p.SecuredSeconds = max(p.SecuredSeconds, c.RestartSeconds)
+	}
+	p.HotspotsOnly = true // what is freed already is marked as none, see predicted
+	return p
+}
+
+// cutsToSpread is the number of cuts to spread evenly over the rest of the expected runtime. The stages
+// to come are unknown, so each cut is assumed to write as much as the next one, and to save all work before it.
+func (l *live) cutsToSpread(s *step, now float64) (int, error) {
+	last, budget := lastSeconds(l.committed), l.problem(s.job.graph).Budget
+	if len(l.committed) == 0 {
+		budget = l.goal.budget(s.job.graph)
+	}
+	plan, err := s.goal.choose(l.cutsLeft(), func(a attempt) (judgedPlan, error) {
+		spread := &solution{}
+		for i := 1; i <= a.limit && float64(i)*s.cut.DurableBytes <= budget; i++ {
+			at := max(now, last+(l.until-last)*float64(i)/float64(a.limit+1))
+			spread.cuts = append(spread.cuts, optimizer.Cut{Seconds: at, RestartSeconds: at, DurableBytes: s.cut.DurableBytes})
+		}
+		return s.goal.judge(s.job, spread, l.committed)
+	})
+	return plan.limit, err
+}
+
+// lastSeconds is the time of the last cut, or 0 without any.
+func lastSeconds(cuts []optimizer.Cut) (last float64) {
+	for _, c := range cuts {
+		last = max(last, c.Seconds)
+	}
+	return last
 }
 
 // nothing says of cuts whether nothing has to be persisted for them, beside what is.
@@ -100,10 +161,10 @@ func (l *live) nothing(graph *optimizer.Graph) func(optimizer.Cut) bool {
 	}
 }
 
-// adds says whether a cut is worth something beside those that were committed to or are
-// free: against failures where it goes on later, for storage where it holds more.
-func (l *live) adds(c optimizer.Cut) bool {
-	for _, k := range slices.Concat(l.committed, l.free) {
+// adds says whether a cut is worth something beside earlier ones: against failures where it
+// goes on later, for storage where it holds more.
+func (l *live) adds(c optimizer.Cut, earlier []optimizer.Cut) bool {
+	for _, k := range earlier {
 		if l.goal.message.GetObjective() == Restart && c.RestartSeconds <= k.RestartSeconds {
 			return false
 		}

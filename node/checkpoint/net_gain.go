@@ -1,74 +1,115 @@
 package checkpoint
 
 import (
-	"google.golang.org/protobuf/proto"
+	"slices"
 
+	optimizer "github.com/karasu-project/karasu/optimizer/checkpoint"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
+
+const omittedCutsNote = "further checkpoints would add more time to every run than they save at this failure rate"
 
 // judgedPlan is a solution with the figures of its verdict on restarts.
 type judgedPlan struct {
 	job      *jobGraph
 	solution *solution
-	// netGain is the time in seconds that an average run gains, whether it fails or not.
-	netGain    float64
+	// limit is the number of cuts that the solver was allowed.
+	limit int
+	// worth is what the solution adds to the cuts that were committed to.
+	worth      *karasuv1.CheckpointWorth
 	worthwhile bool
 }
 
-// beats is false for a plan that is not worth it. If none is, the answer shows what all allowed cuts would save.
-func (p judgedPlan) beats(other judgedPlan) bool {
-	return p.worthwhile && (!other.worthwhile || p.netGain > other.netGain)
+// netGain is the time in seconds that an average run gains, whether it fails or not.
+func (p judgedPlan) netGain() float64 {
+	w := p.worth
+	return w.GetFailureProbability()*(w.GetLostWithoutSeconds()-w.GetLostSeconds()) - w.GetWriteSeconds()
 }
 
-// bestPlan returns the cuts to advise, and the graph that they are in. For restarts, the solver maximises the saving
-// of a failed run, while the verdict also counts the writes of every run. Each number of cuts is therefore judged as
-// its own answer would be, so that allowing more of them never gives worse advice.
-func (g *goal) bestPlan(job *jobGraph) (*jobGraph, *solution, error) {
-	widest, err := g.planWith(job, g.message.GetCuts())
-	if err != nil || g.message.GetObjective() != Restart {
-		return widest.job, widest.solution, err
+// choose is the rule by which several cuts are chosen, in advice, comparisons and live decisions alike.
+// allowed is the number of cuts that remain, and planWith returns the judged plan of an attempt.
+//
+// For restarts, the verdict subtracts the writes of every run from the saving of the failed ones. Each limit
+// up to the allowed one is therefore judged as its own answer would be, and the worthwhile plan with the
+// highest net gain wins, so that allowing more cuts never gives worse advice. If no plan is worth it, the
+// result shows what all allowed cuts would save. Other objectives use all allowed cuts.
+func (g *goal) choose(allowed int, planWith func(attempt) (judgedPlan, error)) (judgedPlan, error) {
+	widest, err := planWith(attempt{limit: allowed})
+	widest.limit = allowed
+	if err != nil || g.message.GetObjective() != Restart || g.message.GetCuts() == 1 {
+		return widest, err
 	}
 	best := widest
-	for cuts := uint32(1); cuts < min(g.message.GetCuts(), uint32(job.graph.Len())); cuts++ {
-		fewer, err := g.planWith(job, cuts)
-		if err != nil {
-			return nil, nil, err
-		}
-		if fewer.beats(best) {
-			best = fewer
+	for limit := 1; limit <= allowed; limit++ {
+		// Charging for writes finds the plan that skips one large output among small ones. The plan that
+		// saves most remains a candidate, because the other can miss the verdict's minimum saving.
+		for _, chargesWrites := range []bool{false, true} {
+			p, err := planWith(attempt{limit, chargesWrites})
+			if err != nil {
+				return judgedPlan{}, err
+			}
+			if p.worthwhile && (!best.worthwhile || p.netGain() > best.netGain()) {
+				best, best.limit = p, limit
+			}
 		}
 	}
 	best.solution.marginal = widest.solution.marginal
 	best.solution.omitsCuts = len(best.solution.cuts) < len(widest.solution.cuts)
-	return best.job, best.solution, nil
+	return best, nil
 }
 
-// planWith solves the goal with another limit on its cuts.
-func (g *goal) planWith(job *jobGraph, cuts uint32) (judgedPlan, error) {
-	limited := *g
-	limited.message = proto.CloneOf(g.message)
-	limited.message.Cuts = cuts
-	job, s, err := limited.solveWithCaches(job)
+// bestPlan returns the plan for a whole run. Its cuts are in the job's graph, or in one with cached frames.
+func (g *goal) bestPlan(job *jobGraph) (judgedPlan, error) {
+	v, err := g.cacheSolverFor(job)
 	if err != nil {
 		return judgedPlan{}, err
 	}
-	job.actionable(g, s)
-	w, err := g.statedWorth(job, s)
+	return g.choose(int(g.message.GetCuts()), func(a attempt) (judgedPlan, error) {
+		job, s, err := v.solve(a)
+		if err != nil {
+			return judgedPlan{}, err
+		}
+		job.actionable(g, s)
+		return g.judge(job, s, nil)
+	})
+}
+
+// judge gives the verdict on restarts for a solution that follows the committed cuts.
+func (g *goal) judge(job *jobGraph, s *solution, committed []optimizer.Cut) (judgedPlan, error) {
+	w, err := g.statedWorth(job, slices.Concat(committed, s.cuts))
 	if err != nil {
 		return judgedPlan{}, err
 	}
-	worthwhile, _ := restartVerdict(w, job)
-	netGain := w.GetFailureProbability()*(w.GetLostWithoutSeconds()-w.GetLostSeconds()) - w.GetWriteSeconds()
-	return judgedPlan{job: job, solution: s, netGain: netGain, worthwhile: worthwhile}, nil
+	p := judgedPlan{job: job, solution: s, worth: w}
+	if len(committed) == 0 {
+		p.worthwhile, _ = restartVerdict(w, job)
+		return p, nil
+	}
+	// The minimum saving has already justified changing the job, so further cuts only have to pay for their writes.
+	sunk, err := g.statedWorth(job, committed)
+	if err != nil {
+		return judgedPlan{}, err
+	}
+	p.worth = &karasuv1.CheckpointWorth{
+		FailureProbability: w.GetFailureProbability(), LostSeconds: w.GetLostSeconds(), LostWithoutSeconds: sunk.GetLostSeconds(),
+		WriteSeconds: max(0, w.GetWriteSeconds()-sunk.GetWriteSeconds()),
+	}
+	p.worthwhile = p.netGain() > 0
+	return p, nil
 }
 
-// statedWorth returns the worth of a solution with all the time that its checkpoints add to a run.
-func (g *goal) statedWorth(job *jobGraph, s *solution) (*karasuv1.CheckpointWorth, error) {
-	w, err := newEvaluator(g, job.graph).worth(s.cuts)
+// rejects reports a plan that the user is told not to follow, among the plans that are chosen by net gain.
+func (g *goal) rejects(p judgedPlan) bool {
+	return g.message.GetObjective() == Restart && !p.worthwhile
+}
+
+// statedWorth returns the worth of cuts with all the time that their checkpoints add to a run.
+func (g *goal) statedWorth(job *jobGraph, cuts []optimizer.Cut) (*karasuv1.CheckpointWorth, error) {
+	w, err := newEvaluator(g, job.graph).worth(cuts)
 	if err != nil {
 		return nil, err
 	}
-	w.WriteSeconds += job.repeatedSeconds(s.cuts)
+	w.WriteSeconds += job.repeatedSeconds(cuts)
 	w.WriteSeconds = writeSeconds(w)
 	return w, nil
 }

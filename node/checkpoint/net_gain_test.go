@@ -18,18 +18,23 @@ func netGain(m *karasuv1.AdviseCheckpointResponse) float64 {
 	return w.GetFailureProbability()*(w.GetLostWithoutSeconds()-w.GetLostSeconds()) - w.GetWriteSeconds()
 }
 
+// randomChain is a chain with outputs of 0.1 to 100 GB, some of which have two readers.
+func randomChain(random *rand.Rand, n int) model.Execution {
+	e := chain(n, float64(1+random.IntN(10)))
+	for i := range e.Graph.Stages[:4] {
+		e.Graph.Stages[i].ShuffleWriteBytes = math.Pow(10, 8+3*random.Float64())
+		if skipsStage := i < 3 && random.IntN(4) == 0; skipsStage {
+			e.Graph.Stages[i+2].Parents = []int{i, i + 1}
+		}
+	}
+	return e
+}
+
 func TestAllowingMoreCutsNeverLowersTheNetGain(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	var executions []model.Execution
 	for n := range 30 {
-		e := chain(n+1, float64(1+random.IntN(10)))
-		for i := range e.Graph.Stages[:4] {
-			e.Graph.Stages[i].ShuffleWriteBytes = math.Pow(10, 8+3*random.Float64())
-			if skipsStage := i < 3 && random.IntN(4) == 0; skipsStage {
-				e.Graph.Stages[i+2].Parents = []int{i, i + 1}
-			}
-		}
-		executions = append(executions, e)
+		executions = append(executions, randomChain(random, n+1))
 	}
 	a, rises := over(t, executions...), 0
 	for _, e := range executions {

@@ -67,6 +67,7 @@ func (a *Advisor) Simulate(ctx context.Context, req *karasuv1.SimulateCheckpoint
 	if n := withoutAdvice(runs); n > 0 && n < len(runs) {
 		out.Notes = append(out.Notes, english.Plural(n, "run", "")+" without earlier history excluded from the means")
 	}
+	out.Notes = append(out.Notes, restartPolicyNotes(g, runs)...)
 	for _, m := range out.GetMean() {
 		if m.GetUnfinished() > 0 {
 			out.Notes = append(out.Notes, "some simulations were stopped after 1,000 failures: the job hardly ever ends at this rate")

@@ -37,27 +37,49 @@ type solution struct {
 	omitsCuts bool
 }
 
-// solve finds the cuts for a goal in one graph, and what further ones would add.
-func (g *goal) solve(graph *optimizer.Graph) (*solution, error) {
-	k := int(g.message.GetCuts())
-	wide := k
-	if graph.Len() <= exactStages {
-		wide = min(max(k, furtherCuts), optimizer.MaxCuts)
-	}
-	return g.paid(graph, g.problem(graph), k, wide, unwritten)
+// attempt is one question to the solver.
+type attempt struct {
+	// limit is the maximum number of cuts.
+	limit int
+	// chargesWrites subtracts the write time of every run from the saving of restart cuts.
+	chargesWrites bool
 }
 
-// cuts finds at most k cuts, and what up to wide ones reach.
-func (g *goal) cuts(graph *optimizer.Graph, p optimizer.Problem, k, wide int) (s *solution, err error) {
+// solver finds cuts for one problem, in any number of attempts.
+type solver struct {
+	goal    *goal
+	graph   *optimizer.Graph
+	problem optimizer.Problem
+	// restarts is kept, because it answers all attempts with a limit of up to searched.
+	restarts *optimizer.RestartSearch
+	searched int
+}
+
+func (g *goal) solverFor(graph *optimizer.Graph) *solver {
+	return &solver{goal: g, graph: graph, problem: g.problem(graph)}
+}
+
+// solve finds the cuts for a whole run, and what further ones would add.
+func (v *solver) solve(a attempt) (*solution, error) {
+	wide := a.limit
+	if v.graph.Len() <= exactStages {
+		wide = min(max(a.limit, furtherCuts), optimizer.MaxCuts)
+	}
+	return v.paid(a, wide, unwritten)
+}
+
+// cuts finds the cuts of an attempt, and what up to wide ones reach.
+func (v *solver) cuts(a attempt, wide int) (s *solution, err error) {
+	g, graph, p := v.goal, v.graph, v.problem
 	switch g.message.GetObjective() {
 	case Restart:
-		s, err = g.solveRestart(graph, p, k, wide)
+		s, err = v.solveRestart(a, wide)
 	case Peak:
 		s, err = solvePeak(graph, p)
 	case Mix:
 		s, err = g.solveMix(graph, p)
 	default:
-		s, err = g.solveStorage(graph, p, k, wide)
+		s, err = g.solveStorage(graph, p, a.limit, wide)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("find a cut: %w", err)
@@ -129,13 +151,21 @@ func rising(values []float64, least float64) []float64 {
 	return values
 }
 
-func (g *goal) solveRestart(graph *optimizer.Graph, p optimizer.Problem, k, wide int) (*solution, error) {
-	law, happens := g.failure.law(graph.Seconds())
-	plans, err := optimizer.RestartPlans(graph, p, law, wide)
-	if err != nil {
-		return nil, err
+func (v *solver) solveRestart(a attempt, wide int) (_ *solution, err error) {
+	law, happens := v.goal.failure.law(v.graph.Seconds())
+	if v.searched < wide {
+		if v.restarts, err = optimizer.SearchRestarts(v.graph, v.problem, law, wide); err != nil {
+			return nil, err
+		}
+		v.searched = wide
 	}
-	plan := plans[k-1]
+	// The solver's saving is happens times that of a failed run, while the net gain has the probability of a failure.
+	writeWeight := 0.0
+	if fails := v.goal.failure.probability(v.graph.Seconds()); a.chargesWrites && fails > 0 {
+		writeWeight = happens / fails
+	}
+	plans := v.restarts.Plans(writeWeight)
+	plan := plans[a.limit-1]
 	s := &solution{cuts: plan.Cuts, method: methodHeuristic, exact: plan.Exact, marginal: plans[wide-1].Marginal}
 	for i := range s.marginal {
 		s.marginal[i] /= happens

@@ -40,10 +40,37 @@ func (g *goal) verdict(w *karasuv1.CheckpointWorth, job *jobGraph, cuts []optimi
 	if job.applied.any() {
 		reason = job.applied.String() + "; more " + reason
 	}
-	if condition := job.reuseCondition(g, cuts); worthwhile && condition != "" {
-		reason += ". The saving on a retry requires " + condition
+	if worthwhile {
+		reason += job.retryRequirement(g, cuts)
 	}
 	return worthwhile, reason
+}
+
+// verdict says whether to persist the next cut of a running job, which is worth w on its own. For restarts
+// it is that of the whole plan, as in advice: an early cut can pay off only together with a later one.
+func (l *live) verdict(s *step, w *karasuv1.CheckpointWorth, next optimizer.Cut) (worthwhile bool, reason string) {
+	g, cuts := s.goal, []optimizer.Cut{next}
+	if g.message.GetObjective() != Restart {
+		return g.verdict(w, s.job, cuts)
+	}
+	if w = s.plan.worth; len(l.committed) == 0 {
+		_, reason = g.verdict(w, s.job, cuts)
+	} else {
+		reason = fmt.Sprintf("further checkpointing saves another %s per failure, and adds %s to the run",
+			duration(w.GetLostWithoutSeconds()-w.GetLostSeconds()), duration(w.GetWriteSeconds())) + s.job.retryRequirement(g, cuts)
+	}
+	if n := len(s.plan.solution.cuts); n > 1 {
+		reason = fmt.Sprintf("with the %d planned cuts together, %s", n, reason)
+	}
+	return s.plan.worthwhile, reason
+}
+
+// retryRequirement extends a verdict where a retry reuses the cuts only under a condition.
+func (j *jobGraph) retryRequirement(g *goal, cuts []optimizer.Cut) string {
+	if condition := j.reuseCondition(g, cuts); condition != "" {
+		return ". The saving on a retry requires " + condition
+	}
+	return ""
 }
 
 // gain says what cuts achieve for the objective, and whether that is enough.

@@ -159,6 +159,8 @@ type follower struct {
 	// seen is what the last decision was made from, said what was printed last.
 	seen, said string
 	decisions  int
+	// saidRejection is set once a cut was printed as not worth it.
+	saidRejection bool
 	// done says that all cuts were committed to: there is nothing more to ask.
 	done bool
 	// bar, if not nil, is on the terminal that lines are printed to.
@@ -190,10 +192,16 @@ func (f *follower) decide(ctx context.Context, e *model.Execution) (*karasuv1.Fo
 		return nil, err
 	}
 	f.done = len(f.committed) >= max(1, int(f.goal.GetCuts()))
-	if res.Msg.GetCommit() {
+	if res.Msg.GetCommit() && !f.rejected(res.Msg) {
 		f.committed = append(f.committed, res.Msg.GetPlanned())
 	}
 	return res.Msg, nil
+}
+
+// rejected reports a complete restart cut that is not worth it. The user does not persist it, so it neither
+// protects the job nor uses up one of the allowed cuts.
+func (f *follower) rejected(m *karasuv1.FollowCheckpointResponse) bool {
+	return f.goal.GetObjective() == "restart" && m.GetCommit() && !m.GetWorthwhile()
 }
 
 // decideOn is [follower.decide] for the part of a log that has been read.
