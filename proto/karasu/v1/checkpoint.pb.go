@@ -1912,7 +1912,7 @@ type FollowCheckpointRequest struct {
 	// The application as its log tells it now. Stages with an outcome have finished.
 	Execution *Execution      `protobuf:"bytes,1,opt,name=execution,proto3" json:"execution,omitempty"`
 	Goal      *CheckpointGoal `protobuf:"bytes,2,opt,name=goal,proto3" json:"goal,omitempty"`
-	// What has been committed to so far, as it was answered.
+	// What has been committed to so far, as it was answered. Omit a restart cut that was not worthwhile and not persisted.
 	Committed []*CheckpointCut `protobuf:"bytes,3,rep,name=committed,proto3" json:"committed,omitempty"`
 	DataSize  float64          `protobuf:"fixed64,4,opt,name=data_size,json=dataSize,proto3" json:"data_size,omitempty"`
 	// How long the application is expected to run; 0 is not known. It counts only without an
@@ -1995,7 +1995,7 @@ type FollowCheckpointResponse struct {
 	Stages     uint32  `protobuf:"varint,3,opt,name=stages,proto3" json:"stages,omitempty"`
 	NowSeconds float64 `protobuf:"fixed64,4,opt,name=now_seconds,json=nowSeconds,proto3" json:"now_seconds,omitempty"`
 	JobSeconds float64 `protobuf:"fixed64,5,opt,name=job_seconds,json=jobSeconds,proto3" json:"job_seconds,omitempty"`
-	// The best cut as of now; absent where none is worth it.
+	// The best cut as of now, which worthwhile may reject; absent where none helps.
 	Planned *CheckpointCut `protobuf:"bytes,6,opt,name=planned,proto3" json:"planned,omitempty"`
 	// Stages before it that have not finished.
 	Missing []uint32 `protobuf:"varint,7,rep,packed,name=missing,proto3" json:"missing,omitempty"`
@@ -2008,7 +2008,7 @@ type FollowCheckpointResponse struct {
 	Notes    []string           `protobuf:"bytes,12,rep,name=notes,proto3" json:"notes,omitempty"`
 	// Why the planned cut waits, though all its stages have finished; empty elsewhere.
 	Waits string `protobuf:"bytes,13,opt,name=waits,proto3" json:"waits,omitempty"`
-	// Set with commit, as in AdviseCheckpointResponse.
+	// Set with commit, as in AdviseCheckpointResponse. For restarts, they judge all cuts that remain in the plan.
 	Worthwhile    bool            `protobuf:"varint,14,opt,name=worthwhile,proto3" json:"worthwhile,omitempty"`
 	Verdict       string          `protobuf:"bytes,15,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	Code          *CheckpointCode `protobuf:"bytes,16,opt,name=code,proto3" json:"code,omitempty"`

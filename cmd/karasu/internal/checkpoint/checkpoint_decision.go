@@ -22,11 +22,9 @@ func (f *follower) print(m *karasuv1.FollowCheckpointResponse) error {
 		return line.Encode(cmdutil.Message{Message: m})
 	}
 	planned := plannedText(m, len(f.committed))
-	// Once the best cut is rejected, so is the best remaining one after every further stage.
-	if planned == f.said || f.saidRejection && f.rejected(m) {
+	if planned == f.said || m.GetWaits() == rejectedAgain {
 		return nil
 	}
-	f.saidRejection = f.saidRejection || f.rejected(m)
 	text := followLine(m, planned)
 	if f.decisions == 1 {
 		text = "Unfinished stages are predicted from " + report.Clean(m.GetBasis().GetSummary()) + ".\n" + text

@@ -188,6 +188,7 @@ func (f *follower) decide(ctx context.Context, e *model.Execution) (*karasuv1.Fo
 	}
 	f.seen = seen
 	f.decisions++
+	f.rejectOnce(res.Msg)
 	if err := f.print(res.Msg); err != nil {
 		return nil, err
 	}
@@ -202,6 +203,21 @@ func (f *follower) decide(ctx context.Context, e *model.Execution) (*karasuv1.Fo
 // protects the job nor uses up one of the allowed cuts.
 func (f *follower) rejected(m *karasuv1.FollowCheckpointResponse) bool {
 	return f.goal.GetObjective() == "restart" && m.GetCommit() && !m.GetWorthwhile()
+}
+
+// rejectedAgain is why a complete cut waits after an earlier one was rejected.
+const rejectedAgain = "it is not worth it either"
+
+// rejectOnce lets only the first rejected cut have commit set. The best remaining cut is usually rejected after every
+// further stage too, and a script that acts on commit alone would persist each of them.
+func (f *follower) rejectOnce(m *karasuv1.FollowCheckpointResponse) {
+	if !f.rejected(m) {
+		return
+	}
+	if f.saidRejection {
+		m.Commit, m.Verdict, m.Code, m.Waits = false, "", nil, rejectedAgain
+	}
+	f.saidRejection = true
 }
 
 // decideOn is [follower.decide] for the part of a log that has been read.
