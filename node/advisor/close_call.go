@@ -2,13 +2,12 @@ package advisor
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/node/internal/search/margin"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -20,17 +19,25 @@ var closeCallKinds = map[margin.Kind]karasuv1.CloseCallKind{
 	margin.Efficiency: karasuv1.CloseCallKind_CLOSE_CALL_KIND_EFFICIENCY,
 	margin.Limit:      karasuv1.CloseCallKind_CLOSE_CALL_KIND_LIMIT,
 	margin.Objective:  karasuv1.CloseCallKind_CLOSE_CALL_KIND_OBJECTIVE,
+	margin.Front:      karasuv1.CloseCallKind_CLOSE_CALL_KIND_FRONT,
 }
 
-// resultMargin compares the best size with the other measured candidates.
+// resultMargin compares the best size, or the Pareto front, with the other measured candidates.
 func (ev *evaluation) resultMargin() (m margin.Margin) {
 	sizes := ev.measuredSizes()
-	result := slices.IndexFunc(sizes, func(s margin.Size) bool { return s.Configuration == ev.incumbentSize() })
+	indexOf := func(c model.Configuration) int {
+		return slices.IndexFunc(sizes, func(s margin.Size) bool { return s.Configuration == c })
+	}
+	result := indexOf(ev.incumbentSize())
 	switch {
-	case ev.goal.IsFront(): // it names no single size, and any measured one may belong to it
-		for _, s := range sizes {
-			m.Deciding = append(m.Deciding, s.Configuration)
+	case ev.goal.IsFront():
+		var front []int
+		for _, c := range ev.measuredFront(ev.problem, ev.result) {
+			if i := indexOf(c); i >= 0 {
+				front = append(front, i)
+			}
 		}
+		m = margin.OfFront(sizes, front, result)
 	case !ev.goal.IsStudy():
 		m = margin.OfSearch(sizes, result)
 	case result >= 0:
@@ -39,32 +46,42 @@ func (ev *evaluation) resultMargin() (m margin.Margin) {
 	return m
 }
 
-// measuredSizes returns the candidates on which the job completes, in their order.
+// measuredSizes returns the candidates on which the job completes and whose objectives are known, in their order.
 func (ev *evaluation) measuredSizes() (sizes []margin.Size) {
 	for i := range ev.problem.Candidates {
 		c := &ev.problem.Candidates[i]
-		if measured := ev.measuredOn(c.Configuration); measured.Runs > 0 {
-			logObjective := c.ExpectedLogObjective(ev.goal.Objective(), &search.Prediction{LogMean: math.Log(measured.Seconds)})
+		measured := ev.measuredOn(c.Configuration)
+		if measured.Runs == 0 {
+			continue
+		}
+		if objectives := values(c, measured.Seconds, ev.goal.Minimised()); objectives != nil || ev.goal.IsStudy() {
 			sizes = append(sizes, margin.Size{
-				Configuration: c.Configuration, Seconds: ev.runtimesOn(c.Configuration),
-				Objective: math.Exp(logObjective), LimitSeconds: ev.goal.SecondsOn(c),
+				Configuration: c.Configuration, Seconds: ev.runtimesOn(c.Configuration), Objectives: objectives, LimitSeconds: ev.goal.SecondsOn(c),
 			})
 		}
 	}
 	return sizes
 }
 
-// closeCall returns nil unless noise could change the best size.
+// closeCall returns nil unless noise could change the best size or the Pareto front.
 func (ev *evaluation) closeCall() *karasuv1.CloseCall {
 	m := ev.resultMargin()
 	if len(m.CloseCalls) == 0 {
 		return nil
 	}
-	first := m.CloseCalls[0]
-	return &karasuv1.CloseCall{
+	first, repeats := m.CloseCalls[0], ev.runsOn(ev.leastRun(m.Deciding))+advisedRepeats
+	toRepeat := slices.DeleteFunc(m.Deciding, func(c model.Configuration) bool { return ev.runsOn(c) >= repeats })
+	slices.SortFunc(toRepeat, func(a, b model.Configuration) int {
+		return candidateIndex(ev.problem, a) - candidateIndex(ev.problem, b)
+	})
+	out := &karasuv1.CloseCall{
 		Kind: closeCallKinds[first.Kind], Configuration: wire.FromConfiguration(first.Size), Low: first.Low, High: first.High,
-		Repeats: uint32(ev.runsOn(ev.leastRun(m.Deciding)) + advisedRepeats),
+		Repeats: uint32(repeats), ToRepeat: jobs.FromConfigurations(toRepeat),
 	}
+	if isRatio := first.Rival != (model.Configuration{}); isRatio {
+		out.Rival, out.Objective = wire.FromConfiguration(first.Rival), string(ev.goal.Minimised()[first.Objective])
+	}
+	return out
 }
 
 // leastRun returns the first of some sizes that has the fewest runs.

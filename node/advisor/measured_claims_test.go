@@ -1,6 +1,7 @@
 package advisor_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -94,5 +95,71 @@ func TestAStoppedSearchAgreesWithOtherCommands(t *testing.T) {
 		if ratio := drawn.GetRuntimeSeconds() / answer.GetCurrent().GetRuntimeSeconds(); math.Abs(ratio-1) > 0.01 {
 			t.Errorf("the search's forecast for %s is %.2f times that of recommend", nameOf(drawn), ratio)
 		}
+	}
+}
+
+// withNoise makes each run up to 8% faster or slower.
+func withNoise(seed int, curve func(*karasuv1.Configuration) float64) func(*karasuv1.Configuration) float64 {
+	random := rand.New(rand.NewPCG(uint64(seed), 3))
+	return func(c *karasuv1.Configuration) float64 { return curve(c) * (0.92 + 0.16*random.Float64()) }
+}
+
+func TestEveryGoalHasCloseCallsThatRecommendRepeats(t *testing.T) {
+	f := newFixture(t)
+	for name, goal := range map[string]*karasuv1.SearchSettings{
+		"study": {MinEfficiency: 0.7}, "fastest": {Objective: "runtime"}, "target": {TargetSeconds: 700}, "front": {Objective: "core-hours,runtime"},
+	} {
+		closeCalls := 0
+		for seed := range 10 {
+			s := rankSearch(fmt.Sprint(name, seed))
+			proto.Merge(s, goal)
+			f.directed(t, s, &karasuv1.TrialTerms{MaxRuns: 10, Parallel: 1}, withNoise(seed, drawCurve(seed)))
+			state := succeeded(f.Get(t.Context(), s.GetWorkload().GetJob()))
+			answer := succeeded(f.Recommend(t.Context(), &karasuv1.SearchSettings{Workload: s.GetWorkload()}, nil))
+			call := state.GetCloseCall()
+			if state.GetIncumbent() != nil && !proto.Equal(call, answer.GetCloseCall()) {
+				t.Errorf("%s, seed %d: the search has the close call %v, and recommend %v", name, seed, call, answer.GetCloseCall())
+			}
+			if call == nil {
+				continue
+			}
+			closeCalls++
+			runs := runsBySize(state)
+			needsNoRun := func(c *karasuv1.Configuration) bool {
+				return runs[c.GetScaleOut()] == 0 || runs[c.GetScaleOut()] >= int(call.GetRepeats())
+			}
+			if len(call.GetToRepeat()) == 0 || slices.ContainsFunc(call.GetToRepeat(), needsNoRun) {
+				t.Errorf("%s, seed %d: after the runs %v, the advice is %v", name, seed, runs, call)
+			}
+		}
+		if closeCalls == 0 || closeCalls == 10 {
+			t.Errorf("%s: %d of 10 searches are close calls", name, closeCalls)
+		}
+	}
+}
+
+func TestASuggestionHasTheJobsForecastOrNamesIt(t *testing.T) {
+	f, differences := newFixture(t), 0
+	for seed := range 8 {
+		s, curve := rankSearch(fmt.Sprint(seed)), drawCurve(seed)
+		s.Objective = []string{"runtime", "core-hours"}[seed%2]
+		next := succeeded(f.Start(t.Context(), s)).GetNext()
+		for range 3 {
+			size := next.GetPrediction().GetConfiguration()
+			run := report(fmt.Sprint(seed), "rank", size.GetScaleOut(), curve(size), ok)
+			run.Repeat = true
+			next = succeeded(f.Report(t.Context(), run)).GetNext()
+			stated := cmp.Or(next.GetJobForecast(), next.GetPrediction())
+			answer := succeeded(f.Recommend(t.Context(), &karasuv1.SearchSettings{Workload: s.GetWorkload()}, stated.GetConfiguration()))
+			if ratio := stated.GetRuntimeSeconds() / answer.GetCurrent().GetRuntimeSeconds(); math.Abs(ratio-1) > 0.06 {
+				t.Errorf("seed %d: the search states %.2f times the forecast of recommend for %s", seed, ratio, nameOf(stated))
+			}
+			if next.GetJobForecast() != nil {
+				differences++
+			}
+		}
+	}
+	if differences == 0 {
+		t.Error("no suggestion had a forecast of its own")
 	}
 }

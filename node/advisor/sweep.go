@@ -43,6 +43,9 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 		return nil, err
 	}
 	f.follow(wanted.Goal)
+	if q.hasUnmeasuredCommand {
+		f.basis.Notes = append(f.basis.Notes, report.UnmeasuredCommand)
+	}
 	out := &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Goal: advice.Goal(wanted)}
 	switch {
 	case seconds != 0:
@@ -140,6 +143,7 @@ func (a *Advisor) studyInSweep(ctx context.Context, req *karasuv1.SweepRequest, 
 	if err != nil {
 		return nil, err
 	}
+	f.noteReservations(found)
 	return found.scaling, nil
 }
 
@@ -232,7 +236,13 @@ func (a *Advisor) recommendInSweep(ctx context.Context, req *karasuv1.SweepReque
 	if err != nil || len(found.ranking.options) == 0 || f.job != nil && found.ranking.options[0].forecast == nil {
 		return nil, err
 	}
+	f.noteReservations(found)
 	return found, nil
+}
+
+// noteReservations adds what the runs leave open about the answer that a sweep repeats.
+func (f *predictions) noteReservations(found *answer) {
+	f.basis.Notes = append(f.basis.Notes, report.OpenQuestions(found.unmeasuredNeighbours, found.closeCall)...)
 }
 
 // firstSweepNotes say why the choice for a job without a completed run may not be the sweep's cheapest row.

@@ -3,7 +3,6 @@ package report
 import (
 	"bytes"
 	"fmt"
-	"slices"
 
 	"github.com/karasu-project/karasu/node/internal/production/handover"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -50,6 +49,12 @@ func printProduction(w *bytes.Buffer, p *karasuv1.ProductionSize, request *karas
 func lacksResult(j *karasuv1.JobAnalysis) bool {
 	p, advice := j.GetProduction(), j.GetAdvice()
 	isWithheld := p.GetOverrides() || handover.Origin(p.GetOrigin()) == handover.Nearest
-	keepsResult := advice.GetAction() == ActionKeep && slices.Contains([]FindingKind{FindingStudied, FindingSearched}, FindingKind(advice.GetReason().GetKind()))
+	keepsResult := advice.GetAction() == ActionKeep && AdvisesSearchResult(j)
 	return isWithheld && keepsResult && p.GetScaleOut() != j.GetScaleOut()
+}
+
+// AdvisesSearchResult reports whether the advice of an analysis is the result of the job's search.
+func AdvisesSearchResult(j *karasuv1.JobAnalysis) bool {
+	reason := FindingKind(j.GetAdvice().GetReason().GetKind())
+	return reason == FindingStudied || reason == FindingSearched
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -11,17 +12,9 @@ import (
 const UnmeasuredCommand = "the job's latest command is not measured, so this answer is based on an earlier one; " +
 	"to measure it, repeat karasu search run with higher limits or with --restart"
 
-// UnmeasuredNeighbours returns a clause on the sizes that a search for the fastest one has not checked, if there are any.
-func UnmeasuredNeighbours(sizes []*karasuv1.Configuration) []string {
-	if len(sizes) == 0 {
-		return nil
-	}
-	names := make([]string, len(sizes))
-	for i, c := range sizes {
-		names[i] = Configuration(c)
-	}
-	return []string{fmt.Sprintf("the result is only the fastest measured size; the job has not run on %s, which may be faster", strings.Join(names, " or "))}
-}
+// MaxRepeats is the largest value of karasu search run --repeats. It keeps the default limit on trials within the
+// 1,000 runs that a search can have.
+const MaxRepeats = 100
 
 // Reservations returns a clause for each thing that the runs of a stopped search leave open about its result.
 func Reservations(s *karasuv1.SearchState) []string {
@@ -31,20 +24,71 @@ func Reservations(s *karasuv1.SearchState) []string {
 	case s.GetStopReason() == "":
 		return nil
 	}
-	clauses := UnmeasuredNeighbours(s.GetUnmeasuredNeighbours())
-	if c := s.GetCloseCall(); c != nil {
-		clauses = append(clauses, fmt.Sprintf("this result is within the noise between runs, since %s may %s; to check it, repeat karasu search run with --repeats %d",
-			Configuration(c.GetConfiguration()), describeInterval(c, s.GetSettings()), c.GetRepeats()))
+	return OpenQuestions(s.GetUnmeasuredNeighbours(), s.GetCloseCall())
+}
+
+// PrintReservations prints [Reservations] as notes.
+func PrintReservations(w *bytes.Buffer, s *karasuv1.SearchState) {
+	for _, clause := range Reservations(s) {
+		fmt.Fprintf(w, "Note: %s.\n", Clean(clause))
+	}
+}
+
+// FindingOpenResult is the kind of the warnings that [ReservationWarnings] returns.
+const FindingOpenResult FindingKind = "open-result"
+
+// ReservationWarnings returns [Reservations] as the warnings of an analysis.
+func ReservationWarnings(s *karasuv1.SearchState) (warnings []*karasuv1.AnalysisFinding) {
+	for _, clause := range Reservations(s) {
+		warnings = append(warnings, &karasuv1.AnalysisFinding{Kind: string(FindingOpenResult), Text: strings.ToUpper(clause[:1]) + clause[1:] + "."})
+	}
+	return warnings
+}
+
+// OpenQuestions returns a clause on the unmeasured neighbours of the fastest size, and one on a close call.
+// Either may be absent.
+func OpenQuestions(neighbours []*karasuv1.Configuration, c *karasuv1.CloseCall) (clauses []string) {
+	if len(neighbours) > 0 {
+		clauses = append(clauses, fmt.Sprintf("the result is only the fastest measured size; the job has not run on %s, which may be faster",
+			strings.Join(sizeNames(neighbours), " or ")))
+	}
+	if c != nil {
+		clauses = append(clauses, describeCloseCall(c))
 	}
 	return clauses
 }
 
-func describeInterval(c *karasuv1.CloseCall, settings *karasuv1.SearchSettings) string {
+func describeCloseCall(c *karasuv1.CloseCall) string {
+	text := fmt.Sprintf("this result is within the noise between runs, since %s may %s", Configuration(c.GetConfiguration()), describeInterval(c))
+	if c.GetRepeats() > MaxRepeats { // a table can have that many
+		return text
+	}
+	each := ""
+	if len(c.GetToRepeat()) > 1 {
+		each = " each"
+	}
+	return fmt.Sprintf("%s; to check it, bring %s to %d runs%s, as karasu search run does with --repeats %[3]d",
+		text, Listed(sizeNames(c.GetToRepeat())), c.GetRepeats(), each)
+}
+
+func describeInterval(c *karasuv1.CloseCall) string {
 	switch c.GetKind() {
 	case karasuv1.CloseCallKind_CLOSE_CALL_KIND_EFFICIENCY:
 		return fmt.Sprintf("have an efficiency of %s to %s", Percent(c.GetLow()), Percent(c.GetHigh()))
 	case karasuv1.CloseCallKind_CLOSE_CALL_KIND_LIMIT:
 		return fmt.Sprintf("take %s to %s in a typical run", Seconds(c.GetLow()), Seconds(c.GetHigh()))
 	}
-	return fmt.Sprintf("have %.2f to %.2f times the %s of the best size", c.GetLow(), c.GetHigh(), ObjectiveNoun(settings.GetObjective()))
+	ratio := fmt.Sprintf("have %.2f to %.2f times the %s of %s", c.GetLow(), c.GetHigh(), ObjectiveNoun(c.GetObjective()), Configuration(c.GetRival()))
+	if c.GetKind() == karasuv1.CloseCallKind_CLOSE_CALL_KIND_FRONT {
+		return ratio + ", which decides whether it is on the Pareto front"
+	}
+	return ratio
+}
+
+func sizeNames(sizes []*karasuv1.Configuration) []string {
+	names := make([]string, len(sizes))
+	for i, c := range sizes {
+		names[i] = Configuration(c)
+	}
+	return names
 }

@@ -131,7 +131,7 @@ func StudyAdvice(s *karasuv1.Scaling) string {
 func printStudy(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
 	s := r.GetScaling()
 	fmt.Fprintln(w, Clean(cmp.Or(fallbackHeadline(r.GetProduction()), studyHeadline(r))))
-	printRemarks(w, slices.Concat(r.GetCaveats(), r.GetNotes()))
+	printRemarks(w, slices.Concat(caveatsOf(r), r.GetNotes()))
 	fmt.Fprintln(w)
 	PrintScaling(w, s, s.GetPoints())
 	fmt.Fprintf(w, "\nBased on %s.\n", Clean(strings.TrimSuffix(r.GetBasis(), ".")))

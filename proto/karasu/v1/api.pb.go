@@ -156,6 +156,9 @@ const (
 	CloseCallKind_CLOSE_CALL_KIND_LIMIT CloseCallKind = 2
 	// Its objective, divided by that of the result, may be on either side of 1.
 	CloseCallKind_CLOSE_CALL_KIND_OBJECTIVE CloseCallKind = 3
+	// The objective in which it compares best with a size of the Pareto front, divided by that size's, may be on either
+	// side of 1. The size may therefore be on the front or not.
+	CloseCallKind_CLOSE_CALL_KIND_FRONT CloseCallKind = 4
 )
 
 // Enum value maps for CloseCallKind.
@@ -165,12 +168,14 @@ var (
 		1: "CLOSE_CALL_KIND_EFFICIENCY",
 		2: "CLOSE_CALL_KIND_LIMIT",
 		3: "CLOSE_CALL_KIND_OBJECTIVE",
+		4: "CLOSE_CALL_KIND_FRONT",
 	}
 	CloseCallKind_value = map[string]int32{
 		"CLOSE_CALL_KIND_UNSPECIFIED": 0,
 		"CLOSE_CALL_KIND_EFFICIENCY":  1,
 		"CLOSE_CALL_KIND_LIMIT":       2,
 		"CLOSE_CALL_KIND_OBJECTIVE":   3,
+		"CLOSE_CALL_KIND_FRONT":       4,
 	}
 )
 
@@ -1889,7 +1894,10 @@ type Suggestion struct {
 	// What is assumed of a new job whose framework is unknown, or empty.
 	FrameworkNote string `protobuf:"bytes,110,opt,name=framework_note,json=frameworkNote,proto3" json:"framework_note,omitempty"`
 	// What the failures of the job and of its program's other jobs suggest about the sizes that it can use.
-	FailureNotes  []string `protobuf:"bytes,111,rep,name=failure_notes,json=failureNotes,proto3" json:"failure_notes,omitempty"`
+	FailureNotes []string `protobuf:"bytes,111,rep,name=failure_notes,json=failureNotes,proto3" json:"failure_notes,omitempty"`
+	// The forecast of karasu predict and recommend for the same configuration. Absent unless it differs from prediction,
+	// which is that of the model that chooses trials.
+	JobForecast   *Prediction `protobuf:"bytes,130,opt,name=job_forecast,json=jobForecast,proto3" json:"job_forecast,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2053,6 +2061,13 @@ func (x *Suggestion) GetFrameworkNote() string {
 func (x *Suggestion) GetFailureNotes() []string {
 	if x != nil {
 		return x.FailureNotes
+	}
+	return nil
+}
+
+func (x *Suggestion) GetJobForecast() *Prediction {
+	if x != nil {
+		return x.JobForecast
 	}
 	return nil
 }
@@ -2492,7 +2507,12 @@ type CloseCall struct {
 	Low  float64 `protobuf:"fixed64,3,opt,name=low,proto3" json:"low,omitempty"`
 	High float64 `protobuf:"fixed64,4,opt,name=high,proto3" json:"high,omitempty"`
 	// A value for karasu search run --repeats that would narrow the interval.
-	Repeats       uint32 `protobuf:"varint,5,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	Repeats uint32 `protobuf:"varint,5,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	// The sizes that decide the result, and have fewer runs than that.
+	ToRepeat []*Configuration `protobuf:"bytes,6,rep,name=to_repeat,json=toRepeat,proto3" json:"to_repeat,omitempty"`
+	// Set if the interval is that of a ratio: the objective, and the size by whose value it is divided.
+	Objective     string         `protobuf:"bytes,7,opt,name=objective,proto3" json:"objective,omitempty"`
+	Rival         *Configuration `protobuf:"bytes,8,opt,name=rival,proto3" json:"rival,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2560,6 +2580,27 @@ func (x *CloseCall) GetRepeats() uint32 {
 		return x.Repeats
 	}
 	return 0
+}
+
+func (x *CloseCall) GetToRepeat() []*Configuration {
+	if x != nil {
+		return x.ToRepeat
+	}
+	return nil
+}
+
+func (x *CloseCall) GetObjective() string {
+	if x != nil {
+		return x.Objective
+	}
+	return ""
+}
+
+func (x *CloseCall) GetRival() *Configuration {
+	if x != nil {
+		return x.Rival
+	}
+	return nil
 }
 
 // WarmStart is how other organisations' records changed the first trial of a search.
@@ -3761,8 +3802,11 @@ type RecommendResponse struct {
 	Production *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
 	// The latest command of karasu search run was edited, and the answer is based on the runs of an earlier one.
 	UnmeasuredCommand bool `protobuf:"varint,130,opt,name=unmeasured_command,json=unmeasuredCommand,proto3" json:"unmeasured_command,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// As in SearchState, if the answer is that of the job's stopped search, or a measured size with a parallel efficiency.
+	CloseCall            *CloseCall       `protobuf:"bytes,131,opt,name=close_call,json=closeCall,proto3" json:"close_call,omitempty"`
+	UnmeasuredNeighbours []*Configuration `protobuf:"bytes,132,rep,name=unmeasured_neighbours,json=unmeasuredNeighbours,proto3" json:"unmeasured_neighbours,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *RecommendResponse) Reset() {
@@ -4059,6 +4103,20 @@ func (x *RecommendResponse) GetUnmeasuredCommand() bool {
 		return x.UnmeasuredCommand
 	}
 	return false
+}
+
+func (x *RecommendResponse) GetCloseCall() *CloseCall {
+	if x != nil {
+		return x.CloseCall
+	}
+	return nil
+}
+
+func (x *RecommendResponse) GetUnmeasuredNeighbours() []*Configuration {
+	if x != nil {
+		return x.UnmeasuredNeighbours
+	}
+	return nil
 }
 
 // Sources describes the jobs in the pooled model of a program, the organisation's own included.
@@ -5958,7 +6016,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x06 \x01(\x01R\x05share\x12'\n" +
 	"\x0forganisation_id\x18\a \x01(\tR\x0eorganisationId\x12,\n" +
-	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xd8\x05\n" +
+	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\x93\x06\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -5984,7 +6042,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x12lost_after_seconds\x18\x10 \x01(\x01R\x10lostAfterSeconds\x12%\n" +
 	"\x0echecks_related\x18\x11 \x01(\bR\rchecksRelated\x12%\n" +
 	"\x0eframework_note\x18n \x01(\tR\rframeworkNote\x12#\n" +
-	"\rfailure_notes\x18o \x03(\tR\ffailureNotes\"\xbd\x04\n" +
+	"\rfailure_notes\x18o \x03(\tR\ffailureNotes\x129\n" +
+	"\fjob_forecast\x18\x82\x01 \x01(\v2\x15.karasu.v1.PredictionR\vjobForecast\"\xbd\x04\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +
@@ -6047,13 +6106,16 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"close_call\x18\x82\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
 	"\x15unmeasured_neighbours\x18\x83\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12.\n" +
-	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\"\xb9\x01\n" +
+	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\"\xbe\x02\n" +
 	"\tCloseCall\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.karasu.v1.CloseCallKindR\x04kind\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x10\n" +
 	"\x03low\x18\x03 \x01(\x01R\x03low\x12\x12\n" +
 	"\x04high\x18\x04 \x01(\x01R\x04high\x12\x18\n" +
-	"\arepeats\x18\x05 \x01(\rR\arepeats\"\xe9\x02\n" +
+	"\arepeats\x18\x05 \x01(\rR\arepeats\x125\n" +
+	"\tto_repeat\x18\x06 \x03(\v2\x18.karasu.v1.ConfigurationR\btoRepeat\x12\x1c\n" +
+	"\tobjective\x18\a \x01(\tR\tobjective\x12.\n" +
+	"\x05rival\x18\b \x01(\v2\x18.karasu.v1.ConfigurationR\x05rival\"\xe9\x02\n" +
 	"\tWarmStart\x12.\n" +
 	"\x05first\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x05first\x12.\n" +
 	"\x05alone\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\x05alone\x12$\n" +
@@ -6131,7 +6193,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
 	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
-	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\xbf\f\n" +
+	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\xc5\r\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -6181,7 +6243,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
 	"production\x12.\n" +
-	"\x12unmeasured_command\x18\x82\x01 \x01(\bR\x11unmeasuredCommandB\a\n" +
+	"\x12unmeasured_command\x18\x82\x01 \x01(\bR\x11unmeasuredCommand\x124\n" +
+	"\n" +
+	"close_call\x18\x83\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
+	"\x15unmeasured_neighbours\x18\x84\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighboursB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +
@@ -6363,12 +6428,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10TIMING_AMBIGUOUS\x10\x03\x12\x14\n" +
 	"\x10TIMING_CLOCK_GAP\x10\x04\x12\x13\n" +
 	"\x0fTIMING_UNSTATED\x10\x05\x12\x17\n" +
-	"\x13TIMING_EXTRAPOLATED\x10\x06*\x8a\x01\n" +
+	"\x13TIMING_EXTRAPOLATED\x10\x06*\xa5\x01\n" +
 	"\rCloseCallKind\x12\x1f\n" +
 	"\x1bCLOSE_CALL_KIND_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aCLOSE_CALL_KIND_EFFICIENCY\x10\x01\x12\x19\n" +
 	"\x15CLOSE_CALL_KIND_LIMIT\x10\x02\x12\x1d\n" +
-	"\x19CLOSE_CALL_KIND_OBJECTIVE\x10\x032\xf0\x1b\n" +
+	"\x19CLOSE_CALL_KIND_OBJECTIVE\x10\x03\x12\x19\n" +
+	"\x15CLOSE_CALL_KIND_FRONT\x10\x042\xf0\x1b\n" +
 	"\rKarasuService\x12?\n" +
 	"\x06Status\x12\x18.karasu.v1.StatusRequest\x1a\x19.karasu.v1.StatusResponse\"\x00\x12K\n" +
 	"\n" +
@@ -6598,180 +6664,185 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	17,  // 16: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
 	16,  // 17: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
 	16,  // 18: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	5,   // 19: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	15,  // 20: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	19,  // 21: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	16,  // 22: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	17,  // 23: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	18,  // 24: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	19,  // 25: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	4,   // 26: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	65,  // 27: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	16,  // 28: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	66,  // 29: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	22,  // 30: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	23,  // 31: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	16,  // 32: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	67,  // 33: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	24,  // 34: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	68,  // 35: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	69,  // 36: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	21,  // 37: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	4,   // 38: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	2,   // 39: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	4,   // 40: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	4,   // 41: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	4,   // 42: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	15,  // 43: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	5,   // 44: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	20,  // 45: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 46: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	18,  // 47: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	4,   // 48: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 49: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 50: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	20,  // 51: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 52: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	20,  // 53: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 54: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	20,  // 55: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 56: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	15,  // 57: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	4,   // 58: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	16,  // 59: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	17,  // 60: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	16,  // 61: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	16,  // 62: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	18,  // 63: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	70,  // 64: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	65,  // 65: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	4,   // 66: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	16,  // 67: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	71,  // 68: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	72,  // 69: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	16,  // 70: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	73,  // 71: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	41,  // 72: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	16,  // 73: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	66,  // 74: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	74,  // 75: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	67,  // 76: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	68,  // 77: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	57,  // 78: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	58,  // 79: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	75,  // 80: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	43,  // 81: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	46,  // 82: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	76,  // 83: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	77,  // 84: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	78,  // 85: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	79,  // 86: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	80,  // 87: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	81,  // 88: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	82,  // 89: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	83,  // 90: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	84,  // 91: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	85,  // 92: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	50,  // 93: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	51,  // 94: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	49,  // 95: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	50,  // 96: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	59,  // 97: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	55,  // 98: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	54,  // 99: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	53,  // 100: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	56,  // 101: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	7,   // 102: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	9,   // 103: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	11,  // 104: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	13,  // 105: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	86,  // 106: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	87,  // 107: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	88,  // 108: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	89,  // 109: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	90,  // 110: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	25,  // 111: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	27,  // 112: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	29,  // 113: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	31,  // 114: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	33,  // 115: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	35,  // 116: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	37,  // 117: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	39,  // 118: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	91,  // 119: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	92,  // 120: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	93,  // 121: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	94,  // 122: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	95,  // 123: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	96,  // 124: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	97,  // 125: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	98,  // 126: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	99,  // 127: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	100, // 128: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	101, // 129: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	102, // 130: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	42,  // 131: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	103, // 132: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	104, // 133: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	45,  // 134: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	105, // 135: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	106, // 136: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	107, // 137: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	108, // 138: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	109, // 139: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	48,  // 140: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	110, // 141: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	111, // 142: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	112, // 143: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	113, // 144: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	8,   // 145: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	10,  // 146: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	12,  // 147: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	14,  // 148: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	114, // 149: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	115, // 150: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	116, // 151: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	117, // 152: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	118, // 153: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	26,  // 154: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	28,  // 155: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	30,  // 156: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	32,  // 157: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	34,  // 158: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	36,  // 159: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	38,  // 160: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	40,  // 161: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	119, // 162: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	120, // 163: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	121, // 164: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	122, // 165: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	123, // 166: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	124, // 167: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	125, // 168: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	126, // 169: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	127, // 170: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	128, // 171: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	129, // 172: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	130, // 173: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	44,  // 174: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	131, // 175: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	132, // 176: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	47,  // 177: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	133, // 178: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	134, // 179: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	135, // 180: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	136, // 181: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	137, // 182: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	52,  // 183: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	138, // 184: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	139, // 185: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	140, // 186: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	141, // 187: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	145, // [145:188] is the sub-list for method output_type
-	102, // [102:145] is the sub-list for method input_type
-	102, // [102:102] is the sub-list for extension type_name
-	102, // [102:102] is the sub-list for extension extendee
-	0,   // [0:102] is the sub-list for field type_name
+	16,  // 19: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	5,   // 20: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	15,  // 21: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	19,  // 22: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	16,  // 23: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	17,  // 24: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	18,  // 25: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	19,  // 26: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	4,   // 27: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	65,  // 28: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	16,  // 29: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	66,  // 30: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	22,  // 31: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	23,  // 32: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	16,  // 33: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	67,  // 34: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	24,  // 35: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	68,  // 36: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	69,  // 37: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	21,  // 38: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	4,   // 39: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	2,   // 40: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	4,   // 41: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	4,   // 42: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	4,   // 43: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	4,   // 44: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	4,   // 45: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	15,  // 46: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	5,   // 47: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	20,  // 48: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 49: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	18,  // 50: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	4,   // 51: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 52: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 53: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	20,  // 54: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 55: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	20,  // 56: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 57: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	20,  // 58: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 59: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	15,  // 60: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	4,   // 61: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	16,  // 62: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	17,  // 63: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	16,  // 64: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	16,  // 65: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	18,  // 66: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	70,  // 67: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	65,  // 68: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	4,   // 69: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	16,  // 70: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	71,  // 71: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	72,  // 72: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	16,  // 73: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	73,  // 74: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	41,  // 75: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	16,  // 76: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	66,  // 77: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	74,  // 78: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	67,  // 79: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	68,  // 80: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	21,  // 81: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	4,   // 82: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	57,  // 83: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	58,  // 84: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	75,  // 85: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	43,  // 86: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	46,  // 87: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	76,  // 88: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	77,  // 89: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	78,  // 90: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	79,  // 91: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	80,  // 92: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	81,  // 93: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	82,  // 94: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	83,  // 95: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	84,  // 96: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	85,  // 97: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	50,  // 98: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	51,  // 99: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	49,  // 100: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	50,  // 101: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	59,  // 102: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	55,  // 103: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	54,  // 104: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	53,  // 105: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	56,  // 106: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	7,   // 107: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	9,   // 108: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	11,  // 109: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	13,  // 110: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	86,  // 111: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	87,  // 112: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	88,  // 113: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	89,  // 114: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	90,  // 115: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	25,  // 116: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	27,  // 117: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	29,  // 118: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	31,  // 119: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	33,  // 120: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	35,  // 121: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	37,  // 122: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	39,  // 123: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	91,  // 124: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	92,  // 125: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	93,  // 126: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	94,  // 127: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	95,  // 128: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	96,  // 129: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	97,  // 130: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	98,  // 131: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	99,  // 132: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	100, // 133: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	101, // 134: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	102, // 135: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	42,  // 136: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	103, // 137: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	104, // 138: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	45,  // 139: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	105, // 140: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	106, // 141: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	107, // 142: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	108, // 143: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	109, // 144: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	48,  // 145: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	110, // 146: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	111, // 147: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	112, // 148: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	113, // 149: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	8,   // 150: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	10,  // 151: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	12,  // 152: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	14,  // 153: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	114, // 154: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	115, // 155: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	116, // 156: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	117, // 157: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	118, // 158: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	26,  // 159: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	28,  // 160: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	30,  // 161: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	32,  // 162: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	34,  // 163: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	36,  // 164: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	38,  // 165: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	40,  // 166: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	119, // 167: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	120, // 168: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	121, // 169: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	122, // 170: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	123, // 171: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	124, // 172: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	125, // 173: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	126, // 174: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	127, // 175: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	128, // 176: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	129, // 177: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	130, // 178: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	44,  // 179: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	131, // 180: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	132, // 181: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	47,  // 182: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	133, // 183: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	134, // 184: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	135, // 185: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	136, // 186: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	137, // 187: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	52,  // 188: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	138, // 189: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	139, // 190: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	140, // 191: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	141, // 192: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	150, // [150:193] is the sub-list for method output_type
+	107, // [107:150] is the sub-list for method input_type
+	107, // [107:107] is the sub-list for extension type_name
+	107, // [107:107] is the sub-list for extension extendee
+	0,   // [0:107] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -87,9 +87,11 @@ func needsNoPrices(s *karasuv1.SearchSettings) bool {
 	if s.GetMinEfficiency() > 0 {
 		return true
 	}
-	hasFreeObjective := slices.Contains([]string{string(search.Runtime), string(search.CoreHours)}, s.GetObjective())
+	objectives, err := search.ParseObjectives(s.GetObjective())
+	needsCatalog := func(o search.Objective) bool { return o != search.Runtime && o != search.CoreHours }
+	hasFreeObjectives := err == nil && !slices.ContainsFunc(objectives, needsCatalog)
 	seeksCheapestInTime := s.GetTargetSeconds() > 0 && cmp.Or(s.GetObjective(), string(search.Cost)) == string(search.Cost)
-	return (hasFreeObjective || seeksCheapestInTime) && s.GetBudgetUsd() == 0
+	return (hasFreeObjectives || seeksCheapestInTime) && s.GetBudgetUsd() == 0
 }
 
 func searchWithoutLabels(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) {

@@ -77,6 +77,7 @@ func (c searchNextCmd) print(a *cmdutil.App, next *karasuv1.Suggestion) error {
 		next = state.GetNext()
 	}
 	return a.Print(func(w *bytes.Buffer) {
+		report.PrintReservations(w, state)
 		report.PrintSuggestion(w, c.Job, next, report.StandingOf(state).Explained(c.Explain))
 		switch {
 		case !c.Claim || next.GetPrediction() == nil:

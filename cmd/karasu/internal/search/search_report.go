@@ -78,6 +78,7 @@ func (c searchReportCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintf(w, "So far %s.\n", report.Clean(s.GetHint()))
 		}
 		fmt.Fprintln(w)
+		report.PrintReservations(w, s)
 		report.PrintSuggestion(w, c.Job, s.GetNext(), report.StandingOf(s).Explained(c.Explain))
 	})
 }

@@ -27,8 +27,6 @@ const (
 	defaultMaxCostUSD = 50
 	// maxParallel is far above any useful number, since parallel trials cannot learn from each other.
 	maxParallel = 32
-	// maxRepeats keeps the default limit on trials within the 1,000 runs that a search can have.
-	maxRepeats = 100
 	// exitSignal is what a shell adds to the number of the signal that ended a command.
 	exitSignal = 128
 )
@@ -179,8 +177,8 @@ func (c searchRunCmd) check() error {
 	switch {
 	case model.NormalizeName(c.Job) == "":
 		return cmdutil.Usagef("--job must not be empty")
-	case c.Repeats < 1 || c.Repeats > maxRepeats:
-		return cmdutil.Usagef("--repeats must be between 1 and %d: %d", maxRepeats, c.Repeats)
+	case c.Repeats < 1 || c.Repeats > report.MaxRepeats:
+		return cmdutil.Usagef("--repeats must be between 1 and %d: %d", report.MaxRepeats, c.Repeats)
 	case c.MaxCoreHours != nil && !isPositive(*c.MaxCoreHours):
 		return cmdutil.Usagef("--max-core-hours must be a positive number: %g", *c.MaxCoreHours)
 	case c.maxRuns() < 1:

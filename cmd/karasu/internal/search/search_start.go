@@ -62,6 +62,7 @@ func (c searchStartCmd) Run(a *cmdutil.App) error {
 		}
 		printWarmStart(w, s)
 		fmt.Fprintln(w)
+		report.PrintReservations(w, s)
 		report.PrintSuggestion(w, c.Job, s.GetNext(), report.StandingOf(s).Explained(c.Explain))
 	})
 }

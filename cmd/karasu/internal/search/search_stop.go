@@ -43,5 +43,6 @@ func (c searchStopCmd) Run(a *cmdutil.App) error {
 	}
 	return c.Show(a, res, func(w *bytes.Buffer) {
 		fmt.Fprintf(w, "The result of the search is %s.\n", report.Configuration(best))
+		report.PrintReservations(w, res.GetState())
 	})
 }

@@ -29,6 +29,7 @@ func (c searchReportCmd) undo(a *cmdutil.App) error {
 			fmt.Fprintf(w, " after %s", report.Seconds(t))
 		}
 		fmt.Fprint(w, ". It was also deleted from your runs.\n\n")
+		report.PrintReservations(w, s)
 		report.PrintSuggestion(w, c.Job, s.GetNext(), report.StandingOf(s).Explained(c.Explain))
 	})
 }

@@ -3,11 +3,13 @@ package tuning
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/production/advice"
 	"github.com/karasu-project/karasu/node/internal/production/handover"
 	"github.com/karasu-project/karasu/node/internal/runs/jobs"
@@ -108,14 +110,30 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 		return s.annotateRecommendation(ctx, question.GetSettings(), answer)
 	case *karasuv1.AnalyzeJobResponse:
 		o, err := s.outlookOf(ctx, answer.GetJob().GetJob())
+		if err != nil {
+			return err
+		}
 		answer.Job.Production, answer.Job.Request = o.size, o.request
-		return err
+		return s.addReservations(ctx, answer.GetJob())
 	case *karasuv1.GetSearchResponse:
 		o, err := s.outlookOf(ctx, answer.GetState().GetSettings().GetWorkload().GetJob())
 		answer.State.Production, answer.State.Request = o.size, o.request
 		return err
 	}
 	return nil
+}
+
+// addReservations gives an analysis that repeats a search's result the doubts that the search has about it.
+func (s *Service) addReservations(ctx context.Context, j *karasuv1.JobAnalysis) error {
+	if !report.AdvisesSearchResult(j) {
+		return nil
+	}
+	state, err := s.advisor.Standing(ctx, j.GetJob())
+	if errors.Is(err, advisor.ErrNotFound) || errors.Is(err, advisor.ErrMachinesGone) { // karasu search status reports both
+		return nil
+	}
+	j.Advice.Warnings = append(j.Advice.Warnings, report.ReservationWarnings(state)...)
+	return err
 }
 
 func (s *Service) annotateRecommendation(ctx context.Context, asked *karasuv1.SearchSettings, answer *karasuv1.RecommendResponse) error {
@@ -171,4 +189,5 @@ func (l *ledger) leadWith(ctx context.Context, size *karasuv1.Configuration, ask
 	// These described the former first prediction.
 	answer.SearchResult, answer.FirstOutgrown = false, ""
 	answer.Analysis, answer.Backtest, answer.Safe, answer.Peers = nil, nil, nil, nil
+	answer.CloseCall, answer.UnmeasuredNeighbours = nil, nil
 }

@@ -26,9 +26,10 @@ const (
 type Size struct {
 	model.Configuration
 	Seconds []float64
-	// Objective is that of its median run, and LimitSeconds the longest runtime that the goal allows, or +Inf.
+	// Objectives are those of its median run, and LimitSeconds is the longest runtime that the goal allows, or +Inf.
 	// A study needs neither.
-	Objective, LimitSeconds float64
+	Objectives   []float64
+	LimitSeconds float64
 }
 
 func (s Size) median() float64 { return stats.Median(s.Seconds) }
@@ -44,8 +45,10 @@ const (
 	Efficiency Kind = iota
 	// Limit is its typical runtime in seconds.
 	Limit
-	// Objective is its objective divided by that of the result.
+	// Objective is its first objective divided by that of the result.
 	Objective
+	// Front is the objective in which it compares best with a size of the Pareto front, divided by that size's.
+	Front
 )
 
 // CloseCall is a size whose 90% interval allows another result.
@@ -53,6 +56,9 @@ type CloseCall struct {
 	Kind      Kind
 	Size      model.Configuration
 	Low, High float64
+	// Rival and Objective, an index into [Size.Objectives], are set if the interval is that of a ratio.
+	Rival     model.Configuration
+	Objective int
 }
 
 // Margin is how a result was decided.
@@ -62,15 +68,17 @@ type Margin struct {
 	CloseCalls []CloseCall
 }
 
-func (m *Margin) addDeciding(s Size) {
-	if !slices.Contains(m.Deciding, s.Configuration) {
-		m.Deciding = append(m.Deciding, s.Configuration)
+func (m *Margin) addDeciding(c model.Configuration) {
+	if !slices.Contains(m.Deciding, c) {
+		m.Deciding = append(m.Deciding, c)
 	}
 }
 
-func (m *Margin) addCloseCall(kind Kind, s Size, low, high float64) {
-	m.addDeciding(s)
-	m.CloseCalls = append(m.CloseCalls, CloseCall{kind, s.Configuration, low, high})
+func (m *Margin) addCloseCall(c CloseCall) {
+	m.addDeciding(c.Size)
+	if !slices.Contains(m.CloseCalls, c) {
+		m.CloseCalls = append(m.CloseCalls, c)
+	}
 }
 
 // noise is the standard deviation of a log runtime.
@@ -107,11 +115,11 @@ func (n noise) around(value float64, sizes ...Size) (low, high float64) {
 // an index into them. The reference, the result and the next size always decide.
 func OfStudy(sizes []Size, result int, minEfficiency float64) (m Margin) {
 	reference, spread := sizes[0], noiseOf(sizes)
-	m.addDeciding(reference)
+	m.addDeciding(reference.Configuration)
 	for i := max(result, 1); i < len(sizes); i++ {
 		s := sizes[i]
 		if i <= result+1 {
-			m.addDeciding(s)
+			m.addDeciding(s.Configuration)
 		}
 		efficiency := reference.median() * float64(reference.ScaleOut) / (s.median() * float64(s.ScaleOut))
 		low, high := spread.around(efficiency, reference, s)
@@ -119,22 +127,22 @@ func OfStudy(sizes []Size, result int, minEfficiency float64) (m Margin) {
 		// This side has no slack: a size that falls short by chance ends the study, and may hide far faster ones.
 		mayReach := i > result && high > minEfficiency
 		if mayFallShort || mayReach {
-			m.addCloseCall(Efficiency, s, low, high)
+			m.addCloseCall(CloseCall{Kind: Efficiency, Size: s.Configuration, Low: low, High: high})
 		}
 	}
 	return m
 }
 
-// OfSearch judges the size with the lowest objective within its limit. result is an index into the sizes, or -1 if none
-// has met its limit. The result, the runner-up, and the better size that misses its limit by the least always decide.
+// OfSearch judges the size with the lowest first objective within its limit. result is an index into the sizes, or -1 if
+// none has met its limit. The result, the runner-up, and the better size that misses its limit by the least always decide.
 func OfSearch(sizes []Size, result int) (m Margin) {
 	spread := noiseOf(sizes)
-	best := Size{Objective: math.Inf(1)}
+	best := Size{Objectives: []float64{math.Inf(1)}}
 	if result >= 0 {
 		best = sizes[result]
-		m.addDeciding(best)
-		if low, high := spread.around(best.median(), best); high > limitSlack*best.LimitSeconds {
-			m.addCloseCall(Limit, best, low, high)
+		m.addDeciding(best.Configuration)
+		if call, isClose := spread.mayBeLate(best); isClose {
+			m.addCloseCall(call)
 		}
 	}
 	var rivals, late []Size
@@ -143,26 +151,55 @@ func OfSearch(sizes []Size, result int) (m Margin) {
 		case i == result:
 		case s.lateness() <= 1 && result >= 0:
 			rivals = append(rivals, s)
-		case s.Objective < best.Objective:
+		case s.Objectives[0] < best.Objectives[0]:
 			late = append(late, s)
 		}
 	}
-	slices.SortStableFunc(rivals, func(a, b Size) int { return cmp.Compare(a.Objective, b.Objective) })
+	slices.SortStableFunc(rivals, func(a, b Size) int { return cmp.Compare(a.Objectives[0], b.Objectives[0]) })
 	for rank, s := range rivals {
-		// A rival that is surely better has lost for another reason, such as its risk of being late.
-		if low, high := spread.around(s.Objective/best.Objective, s, best); low < 1/objectiveSlack && high > 1 {
-			m.addCloseCall(Objective, s, low, high)
+		if call := spread.ratio(Objective, s, best, 0); call.mayWin() {
+			m.addCloseCall(call)
 		} else if rank == 0 {
-			m.addDeciding(s)
+			m.addDeciding(s.Configuration)
 		}
 	}
 	slices.SortStableFunc(late, func(a, b Size) int { return cmp.Compare(a.lateness(), b.lateness()) })
 	for rank, s := range late {
-		if low, high := spread.around(s.median(), s); low < s.LimitSeconds/limitSlack && high > s.LimitSeconds {
-			m.addCloseCall(Limit, s, low, high)
+		if call, isClose := spread.mayBeTimely(s); isClose {
+			m.addCloseCall(call)
 		} else if rank == 0 {
-			m.addDeciding(s)
+			m.addDeciding(s.Configuration)
 		}
 	}
 	return m
 }
+
+// mayBeLate reports whether a size that is thought to meet its limit may clearly miss it.
+func (n noise) mayBeLate(s Size) (_ CloseCall, isClose bool) {
+	call := n.runtime(s)
+	return call, call.High > limitSlack*s.LimitSeconds
+}
+
+// mayBeTimely reports whether a size that is thought to miss its limit may clearly meet it.
+func (n noise) mayBeTimely(s Size) (_ CloseCall, isClose bool) {
+	call := n.runtime(s)
+	return call, call.Low < s.LimitSeconds/limitSlack && call.High > s.LimitSeconds
+}
+
+func (n noise) runtime(s Size) CloseCall {
+	low, high := n.around(s.median(), s)
+	return CloseCall{Kind: Limit, Size: s.Configuration, Low: low, High: high}
+}
+
+// ratio returns the interval of one of a size's objectives, divided by that of a rival.
+func (n noise) ratio(kind Kind, s, rival Size, objective int) CloseCall {
+	low, high := n.around(s.Objectives[objective]/rival.Objectives[objective], s, rival)
+	return CloseCall{Kind: kind, Size: s.Configuration, Low: low, High: high, Rival: rival.Configuration, Objective: objective}
+}
+
+// mayWin reports whether the size of a ratio, which has lost, may be clearly better than its rival. One that is surely
+// better has lost for another reason than noise, such as its risk of being late.
+func (c CloseCall) mayWin() bool { return c.Low < 1/objectiveSlack && c.High > 1 }
+
+// mayLose reports whether the size of a ratio may be clearly worse than its rival.
+func (c CloseCall) mayLose() bool { return c.High > objectiveSlack }

@@ -8,11 +8,11 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// sizesOf returns 1, 2, 4 and more nodes with equal repeats, whose objective is their node time.
+// sizesOf returns 1, 2, 4 and more nodes with equal repeats, whose objectives are their node time and their runtime.
 func sizesOf(seconds []float64, repeats int, limit float64) (sizes []Size) {
 	for i, s := range seconds {
 		nodes := 1 << i
-		sizes = append(sizes, Size{model.Configuration{ScaleOut: nodes}, slices.Repeat([]float64{s}, repeats), s * float64(nodes), limit})
+		sizes = append(sizes, Size{model.Configuration{ScaleOut: nodes}, slices.Repeat([]float64{s}, repeats), []float64{s * float64(nodes), s}, limit})
 	}
 	return sizes
 }
@@ -24,6 +24,10 @@ func TestMargins(t *testing.T) {
 	within := func(limit float64, result int, seconds ...float64) Margin {
 		return OfSearch(sizesOf(seconds, 1, limit), result)
 	}
+	front := func(limit float64, repeats int, members []int, seconds ...float64) Margin {
+		return OfFront(sizesOf(seconds, repeats, limit), members, members[0])
+	}
+	never := math.Inf(1)
 	for name, c := range map[string]struct {
 		margin          Margin
 		deciding, close []int
@@ -35,8 +39,15 @@ func TestMargins(t *testing.T) {
 		"a clear search":                   {within(50, 2, 100, 60, 40, 30, 30), []int{4, 8, 2}, nil},
 		"a result just in time":            {within(61, 1, 100, 60), []int{2, 1}, []int{2}},
 		"a cheaper size just late":         {within(99, 1, 100, 70), []int{2, 1}, []int{1}},
-		"a rival of the same cost":         {within(math.Inf(1), 0, 100, 51, 40), []int{1, 2}, []int{2}},
+		"a rival of the same cost":         {within(never, 0, 100, 51, 40), []int{1, 2}, []int{2}},
 		"no size in time":                  {within(59, -1, 100, 60), []int{2}, []int{2}},
+
+		"a clear front":                   {front(never, 1, []int{0, 1, 2}, 100, 70, 50, 80), []int{1, 2, 4}, nil},
+		"a member that is barely faster":  {front(never, 1, []int{0, 1, 2}, 100, 70, 69), []int{1, 2, 4}, []int{4}},
+		"that member with equal repeats":  {front(never, 3, []int{0, 1, 2}, 100, 70, 69), []int{1, 2, 4}, nil},
+		"a size that is barely dominated": {front(never, 1, []int{0, 1}, 100, 70, 71), []int{1, 2, 4}, []int{4}},
+		"a member just in time":           {front(101, 1, []int{0, 1}, 100, 70), []int{1, 2}, []int{1}},
+		"a dominated size just late":      {front(99, 1, []int{0, 1}, 80, 60, 100), []int{1, 2}, nil},
 	} {
 		var deciding, closeSizes []int
 		for _, size := range c.margin.Deciding {
