@@ -53,6 +53,7 @@ func (a *Advisor) Predict(ctx context.Context, req *karasuv1.PredictRequest) (*k
 	if err != nil {
 		return nil, err
 	}
+	f.basis.Notes = append(f.basis.Notes, q.changeCaveats()...)
 	return &karasuv1.PredictResponse{Target: f.target, Prediction: f.predictions[0], Basis: f.basis, DeadlineSeconds: q.goal.Deadline}, nil
 }
 

@@ -63,6 +63,7 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 	}
 	state := &karasuv1.SearchState{Settings: t.settings, Candidates: uint32(len(p.Candidates)), Problem: withoutGone(a.gone(t.request, t.runs))}
 	state.Scaling, state.WarmStart = scaling, t.followedWarmStart()
+	state.UnmeasuredCommand = t.CommandPhase() == searches.Unmeasured
 	state.Steps, _ = a.steps(e, p, known)
 	if known.Incumbent >= 0 {
 		state.Incumbent = option{Candidate: p.Candidates[known.Incumbent]}.message()

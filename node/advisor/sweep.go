@@ -43,9 +43,7 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 		return nil, err
 	}
 	f.follow(wanted.Goal)
-	if q.hasUnmeasuredCommand {
-		f.basis.Notes = append(f.basis.Notes, report.UnmeasuredCommand)
-	}
+	f.basis.Notes = append(f.basis.Notes, q.changeCaveats()...)
 	out := &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Goal: advice.Goal(wanted)}
 	switch {
 	case seconds != 0:

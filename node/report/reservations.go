@@ -16,11 +16,19 @@ const UnmeasuredCommand = "the job's latest command is not measured, so this ans
 // 1,000 runs that a search can have.
 const MaxRepeats = 100
 
-// Reservations returns a clause for each thing that the runs of a stopped search leave open about its result.
+// IsRemeasuring reports whether a search has only the trials since a restart or a changed command, and they have not
+// yet replaced or confirmed the job's older runs.
+func IsRemeasuring(s *karasuv1.SearchState) bool {
+	return s.GetCheck().GetOutcome() == "pending" && s.GetCheck().GetKnownChange() != ""
+}
+
+// Reservations returns a clause for each thing that a search's runs leave open about its result.
 func Reservations(s *karasuv1.SearchState) []string {
 	switch {
 	case s.GetUnmeasuredCommand():
 		return []string{UnmeasuredCommand}
+	case IsRemeasuring(s):
+		return []string{"the job is being measured again, so production and other commands use its earlier runs until this search has a result"}
 	case s.GetStopReason() == "":
 		return nil
 	}
@@ -32,17 +40,6 @@ func PrintReservations(w *bytes.Buffer, s *karasuv1.SearchState) {
 	for _, clause := range Reservations(s) {
 		fmt.Fprintf(w, "Note: %s.\n", Clean(clause))
 	}
-}
-
-// FindingOpenResult is the kind of the warnings that [ReservationWarnings] returns.
-const FindingOpenResult FindingKind = "open-result"
-
-// ReservationWarnings returns [Reservations] as the warnings of an analysis.
-func ReservationWarnings(s *karasuv1.SearchState) (warnings []*karasuv1.AnalysisFinding) {
-	for _, clause := range Reservations(s) {
-		warnings = append(warnings, &karasuv1.AnalysisFinding{Kind: string(FindingOpenResult), Text: strings.ToUpper(clause[:1]) + clause[1:] + "."})
-	}
-	return warnings
 }
 
 // OpenQuestions returns a clause on the unmeasured neighbours of the fastest size, and one on a close call.

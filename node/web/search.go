@@ -46,6 +46,14 @@ func (v searchView) Job() string { return v.GetSettings().GetWorkload().GetJob()
 // Aim describes the search's goal.
 func (v searchView) Aim() string { return report.DescribeAim(v.GetSettings()) }
 
+// BestRuntime says how long the best size takes. A study states what it has measured, as its table does.
+func (v searchView) BestRuntime() string {
+	if measured := report.ChosenPoint(v.GetScaling()); v.GetSettings().GetMinEfficiency() > 0 && measured.GetRuns() > 0 {
+		return "took " + report.Seconds(measured.GetRuntimeSeconds())
+	}
+	return "is expected to take " + report.Seconds(v.GetIncumbent().GetRuntimeSeconds())
+}
+
 // Advice says why a search that has not stopped continues or waits.
 func (v searchView) Advice() string { return report.Verdict(v.GetNext()) }
 

@@ -224,7 +224,9 @@ type JobDetails struct {
 	Publication        string   `protobuf:"bytes,8,opt,name=publication,proto3" json:"publication,omitempty"`
 	PublicationReasons []string `protobuf:"bytes,9,rep,name=publication_reasons,json=publicationReasons,proto3" json:"publication_reasons,omitempty"`
 	// Logs with these names are stored in this job.
-	FormerNames   []string `protobuf:"bytes,10,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
+	FormerNames []string `protobuf:"bytes,10,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
+	// Why search_result may be out of date, one clause each.
+	SearchCaveats []string `protobuf:"bytes,11,rep,name=search_caveats,json=searchCaveats,proto3" json:"search_caveats,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,6 +327,13 @@ func (x *JobDetails) GetPublicationReasons() []string {
 func (x *JobDetails) GetFormerNames() []string {
 	if x != nil {
 		return x.FormerNames
+	}
+	return nil
+}
+
+func (x *JobDetails) GetSearchCaveats() []string {
+	if x != nil {
+		return x.SearchCaveats
 	}
 	return nil
 }
@@ -1039,7 +1048,7 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\x13without_publication\x18\x02 \x01(\bR\x12withoutPublication\"n\n" +
 	"\x0eGetJobResponse\x12/\n" +
 	"\adetails\x18\x01 \x01(\v2\x15.karasu.v1.JobDetailsR\adetails\x12+\n" +
-	"\x11replaces_searches\x18\x02 \x01(\bR\x10replacesSearches\"\x82\x03\n" +
+	"\x11replaces_searches\x18\x02 \x01(\bR\x10replacesSearches\"\xa9\x03\n" +
 	"\n" +
 	"JobDetails\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x124\n" +
@@ -1052,7 +1061,8 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\vpublication\x18\b \x01(\tR\vpublication\x12/\n" +
 	"\x13publication_reasons\x18\t \x03(\tR\x12publicationReasons\x12!\n" +
 	"\fformer_names\x18\n" +
-	" \x03(\tR\vformerNames\"\xad\x01\n" +
+	" \x03(\tR\vformerNames\x12%\n" +
+	"\x0esearch_caveats\x18\v \x03(\tR\rsearchCaveats\"\xad\x01\n" +
 	"\vJobWorkload\x12,\n" +
 	"\x06labels\x18\x01 \x01(\v2\x14.karasu.v1.JobLabelsR\x06labels\x12\x18\n" +
 	"\acurrent\x18\x02 \x01(\bR\acurrent\x121\n" +

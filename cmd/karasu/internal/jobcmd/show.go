@@ -47,6 +47,9 @@ func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails) {
 		line("Formerly", strings.Join(former, ", "))
 	}
 	line("Search", cmp.Or(d.GetSearch(), "none")+withSize("its best size is", d.GetSearchResult()))
+	for _, caveat := range d.GetSearchCaveats() {
+		line("Note", caveat)
+	}
 	line("Tuning", cmp.Or(d.GetTuning(), "off")+withSize("it last chose", d.GetNextRun()))
 	line("Publication", strings.Join(append([]string{cmp.Or(d.GetPublication(), "none")}, d.GetPublicationReasons()...), "; "))
 	for _, workload := range d.GetWorkloads() {

@@ -145,7 +145,7 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if note := state.GetNext().GetFrameworkNote(); note != "" {
 		a.Note("%s", report.Clean(note))
 	}
-	isRestarting := trials.IsRemeasuring(state) && trials.IsRestarted(state)
+	isRestarting := report.IsRemeasuring(state) && trials.IsRestarted(state)
 	if changed := runner.Changed(); changed != nil && !runner.HasPassedCheck() && !isRestarting {
 		a.Note("warning: %s", c.describeChange(changed))
 	}
@@ -154,7 +154,7 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if hasReachedLimit && result.HasUncheckedChange() && !isRestarting {
 		a.Note("warning: the limit of %s leaves none to measure the changed command; raise --max-runs, or use --restart", report.Counted(c.maxRuns(), "trial"))
 	}
-	if trials.IsRemeasuring(result.State) {
+	if report.IsRemeasuring(result.State) {
 		a.Note("the new trials have not decided the search, so production, other commands and peers still use the job's earlier runs")
 		result.Changed = nil
 	} else if unsaved := c.saveSizes(a, &result); result.Signal == nil { // a logout may have ended the daemon too

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -24,7 +23,7 @@ func (c searchRunCmd) deleteTrials(a *cmdutil.App, settings *karasuv1.SearchSett
 		return nil, err
 	}
 	// A search that is measuring the job again has to stay, since it keeps the earlier one.
-	if existing != nil && !trials.IsRemeasuring(existing) { // first, because runs that get their own labels back get other IDs
+	if existing != nil && !report.IsRemeasuring(existing) { // first, because runs that get their own labels back get other IDs
 		if _, err := cmdutil.Call(a, cmdutil.Daemon.DeleteSearch, &karasuv1.DeleteSearchRequest{Job: c.Job}); err != nil {
 			return nil, err
 		}

@@ -58,7 +58,7 @@ func (c searchRunCmd) replaceSearch(a *cmdutil.App, settings *karasuv1.SearchSet
 	if err != nil {
 		return nil, err
 	}
-	if trials.IsRemeasuring(existing) { // deleting it would also lose the search that production follows
+	if report.IsRemeasuring(existing) { // deleting it would also lose the search that production follows
 		started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings, Restarted: true, ReplacesSearch: true})
 		return started.GetState(), err
 	}

@@ -57,7 +57,7 @@ func (p *progress) starting(description string) {
 func (p *progress) recorded(state *karasuv1.SearchState, index int) {
 	p.wasQuick = p.app.Now().Sub(p.started) < quickTrial
 	measured := describeStep(state, state.GetSteps()[index])
-	hasSuspectRuns := trials.IsChecking(state) && !trials.IsRemeasuring(state)
+	hasSuspectRuns := trials.IsChecking(state) && !report.IsRemeasuring(state)
 	if run := state.GetSteps()[index].GetRun(); hasSuspectRuns { // they are no basis for a verdict
 		measured = fmt.Sprintf("%s, %s after %s", report.Configuration(run.GetConfiguration()), report.Outcome(run.GetOutcome()), report.Seconds(run.GetRuntimeSeconds()))
 	}

@@ -43,7 +43,7 @@ func (c searchRunCmd) checkAccepted(a *cmdutil.App, settings, earlier *karasuv1.
 
 // prepareStart makes way for a new search, and returns the request that starts it. existing may be nil.
 func (c searchRunCmd) prepareStart(a *cmdutil.App, settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) (*karasuv1.StartSearchRequest, error) {
-	request := &karasuv1.StartSearchRequest{Settings: settings, Restarted: c.Restart || trials.IsRemeasuring(existing)}
+	request := &karasuv1.StartSearchRequest{Settings: settings, Restarted: c.Restart || report.IsRemeasuring(existing)}
 	var job *karasuv1.GetJobResponse
 	if request.GetRestarted() {
 		var err error
@@ -121,7 +121,7 @@ func (c searchRunCmd) trialRuns(a *cmdutil.App, hasDataset func(model.Workload) 
 		return nil, err
 	}
 	existing, err := c.existingSearch(a)
-	if trials.IsRemeasuring(existing) {
+	if report.IsRemeasuring(existing) {
 		runs = slices.DeleteFunc(runs, func(run *karasuv1.Run) bool { return run.GetIgnored() != report.Unchecked })
 	}
 	return runs, err

@@ -55,6 +55,11 @@ func measuredCost(r trials.Result, c *karasuv1.Configuration) (median float64, r
 	})
 }
 
+// adjustedSeconds returns a run's time at the search's input size.
+func adjustedSeconds(step *karasuv1.SearchStep) float64 {
+	return cmp.Or(step.GetAdjustedRuntimeSeconds(), step.GetRun().GetRuntimeSeconds())
+}
+
 // medianSeconds returns the median runtime of the same runs, as they were measured.
 func medianSeconds(r trials.Result, c *karasuv1.Configuration) float64 {
 	seconds, _ := medianOn(r, c, func(step *karasuv1.SearchStep) float64 { return step.GetRun().GetRuntimeSeconds() })

@@ -20,12 +20,6 @@ func IsChecking(state *karasuv1.SearchState) bool {
 	return state.GetCheck().GetOutcome() == checkPending
 }
 
-// IsRemeasuring reports whether a search has only the trials since a restart or a changed command, and they have not
-// yet replaced or confirmed the job's older runs.
-func IsRemeasuring(state *karasuv1.SearchState) bool {
-	return IsChecking(state) && state.GetCheck().GetKnownChange() != ""
-}
-
 // IsRestarted reports whether a search's check is that of a restart.
 func IsRestarted(state *karasuv1.SearchState) bool {
 	return state.GetCheck().GetKnownChange() == "restart"
@@ -33,7 +27,7 @@ func IsRestarted(state *karasuv1.SearchState) bool {
 
 // mixesCommands reports whether a trial's run would count beside those of another command, which it has not been compared with.
 func (r *Runner) mixesCommands(t *trial) bool {
-	isKeptApart := IsRemeasuring(r.state) && r.hasOutcome(t.Fingerprint, checkPending)
+	isKeptApart := report.IsRemeasuring(r.state) && r.hasOutcome(t.Fingerprint, checkPending)
 	return r.measured.differsFrom(t.Command, t.Fingerprint) && !isKeptApart && !r.hasOutcome(t.Fingerprint, checkSame)
 }
 
@@ -60,7 +54,7 @@ func (r Result) HasUncheckedChange() bool { return r.Changed != nil && !r.HasPas
 // followCheck shows how the check stands. Once the present command has begun a version or completed a restart, it is the measured one.
 func (r *Runner) followCheck(ctx context.Context) error {
 	check := r.state.GetCheck()
-	if IsRemeasuring(r.state) { // it may end as the last check did
+	if report.IsRemeasuring(r.state) { // it may end as the last check did
 		r.checkNotice = ""
 	}
 	hasEnded := !IsChecking(r.state) // until then, each trial states its reason

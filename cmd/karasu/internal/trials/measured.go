@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -37,7 +38,7 @@ func (r *Runner) readMeasured() error {
 		}
 	}
 	isTrial := func(step *karasuv1.SearchStep) bool { return step.GetRun().GetTrial() }
-	hasTrials := slices.ContainsFunc(r.state.GetSteps(), isTrial) || IsRemeasuring(r.state)
+	hasTrials := slices.ContainsFunc(r.state.GetSteps(), isTrial) || report.IsRemeasuring(r.state)
 	if stored.Input == r.present().Input && hasTrials {
 		r.measured = &stored
 	}

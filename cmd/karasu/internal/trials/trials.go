@@ -20,6 +20,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -236,7 +237,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	}
 	request := &karasuv1.EndTrialsRequest{Job: r.job(), End: end, Futility: strings.ToValidUTF8(futile.reason, "?"), CommandUnproven: r.doubtsCommand()}
 	res, err := r.Logbook.Director.EndTrials(ctx, connect.NewRequest(request))
-	if err == nil && result.End.IsLimit() && IsRemeasuring(r.state) {
+	if err == nil && result.End.IsLimit() && report.IsRemeasuring(r.state) {
 		err = r.refresh(ctx) // the limit may have ended the check
 		result.State, result.Best, result.Changed = r.state, r.review.GetBest(), r.Changed()
 	}

@@ -45,6 +45,11 @@ func (s Service) describe(ctx context.Context, name string) (*karasuv1.JobDetail
 	if pending := j.search.GetCheck().GetRemeasurement(); pending != nil {
 		out.Search, out.SearchResult = "open", pending.GetStanding().GetResult().GetConfiguration()
 	}
+	if j.search != nil {
+		if out.SearchCaveats, err = s.Advisor.ChangeCaveats(ctx, name); err != nil {
+			return nil, err
+		}
+	}
 	for _, m := range s.DB.JobRecord(name).GetLogMoves() {
 		if former := m.GetFromJob(); former != name && !slices.Contains(out.GetFormerNames(), former) {
 			out.FormerNames = append(out.FormerNames, former)

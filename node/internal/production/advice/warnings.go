@@ -3,6 +3,7 @@ package advice
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/runs/training"
@@ -28,6 +29,7 @@ const (
 	initialFailures finding.Kind = "initial-failures"
 	otherRates      finding.Kind = "other-rates"
 	tunedSize       finding.Kind = "tuned-size"
+	openSearch      finding.Kind = "open-search"
 )
 
 // Warnings is a list of warnings. Every command takes its own from this file.
@@ -77,6 +79,14 @@ func ForecastWarnings(j *sizing.Assessment) Warnings {
 		isInRange := isReached && isUndercut
 		w.addIf(largest == 0, report.FindingInputIgnored)
 		w.addIf(largest > 0 && !isInRange, report.FindingInputExtrapolated, input, j.TypicalInput())
+	}
+	return w
+}
+
+// SearchWarnings repeat clauses on what a job's search has left open.
+func SearchWarnings(clauses []string) (w Warnings) {
+	for _, clause := range clauses {
+		w.addText(openSearch, strings.ToUpper(clause[:1])+clause[1:]+".")
 	}
 	return w
 }

@@ -110,10 +110,10 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 		return s.annotateRecommendation(ctx, question.GetSettings(), answer)
 	case *karasuv1.AnalyzeJobResponse:
 		o, err := s.outlookOf(ctx, answer.GetJob().GetJob())
-		if err != nil {
+		answer.Job.Production, answer.Job.Request = o.size, o.request
+		if hasSearch := o.ledger != nil; err != nil || !hasSearch {
 			return err
 		}
-		answer.Job.Production, answer.Job.Request = o.size, o.request
 		return s.addReservations(ctx, answer.GetJob())
 	case *karasuv1.GetSearchResponse:
 		o, err := s.outlookOf(ctx, answer.GetState().GetSettings().GetWorkload().GetJob())
@@ -123,17 +123,25 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 	return nil
 }
 
-// addReservations gives an analysis that repeats a search's result the doubts that the search has about it.
+// addReservations warns in an analysis that the job's runs may be out of date. Otherwise, if it repeats a search's
+// result, it gets what that search has left open.
 func (s *Service) addReservations(ctx context.Context, j *karasuv1.JobAnalysis) error {
-	if !report.AdvisesSearchResult(j) {
-		return nil
+	clauses, err := s.advisor.ChangeCaveats(ctx, j.GetJob())
+	if err != nil {
+		return err
 	}
-	state, err := s.advisor.Standing(ctx, j.GetJob())
-	if errors.Is(err, advisor.ErrNotFound) || errors.Is(err, advisor.ErrMachinesGone) { // karasu search status reports both
-		return nil
+	if len(clauses) == 0 && report.AdvisesSearchResult(j) {
+		state, err := s.advisor.Get(ctx, j.GetJob())
+		isGone := errors.Is(err, advisor.ErrNotFound) || errors.Is(err, advisor.ErrMachinesGone) // karasu search status reports that
+		if err != nil && !isGone {
+			return err
+		}
+		clauses = report.Reservations(state)
 	}
-	j.Advice.Warnings = append(j.Advice.Warnings, report.ReservationWarnings(state)...)
-	return err
+	if j.GetAdvice() != nil {
+		j.Advice.Warnings = append(j.Advice.Warnings, advice.SearchWarnings(clauses)...)
+	}
+	return nil
 }
 
 func (s *Service) annotateRecommendation(ctx context.Context, asked *karasuv1.SearchSettings, answer *karasuv1.RecommendResponse) error {

@@ -103,9 +103,20 @@ func (l limits) nextTrial() *karasuv1.LoggedTrial {
 	case next.GetLevelKnown():
 		e.Seconds, e.Cost = p.GetRuntimeSeconds(), cost
 	default:
-		e.Cost = e.CostPerSecond * settings.GetTargetSeconds()
+		e.Cost = cmp.Or(l.earlierCostOn(jobs.Configuration(p.GetConfiguration())), e.CostPerSecond*settings.GetTargetSeconds())
 	}
 	return &karasuv1.LoggedTrial{Phase: karasuv1.TrialPhase_TRIAL_PHASE_CLAIMED, Configuration: p.GetConfiguration(), Estimate: e}
+}
+
+// earlierCostOn returns the cost of the latest completed trial on a size, or 0. A search that measures an edited command
+// hides the earlier runs from its models, but they are still the best guess of what its first trial will cost.
+func (l limits) earlierCostOn(size model.Configuration) float64 {
+	for _, t := range slices.Backward(trialsWith(l.logbook, karasuv1.Outcome_OUTCOME_OK)) {
+		if sizeOf(t) == size {
+			return t.GetCost()
+		}
+	}
+	return 0
 }
 
 // perSecond returns the rate at which an objective grows during a run. It is 0 for several objectives.
@@ -160,7 +171,8 @@ func (l limits) remainingCost(t *karasuv1.LoggedTrial) float64 {
 func (l limits) isAffordable(t *karasuv1.LoggedTrial) bool {
 	remaining, cost := l.remainingCost(t), t.GetEstimate().GetCost()
 	// Trials of unknown cost run one at a time, so that only one of them can exceed the limit.
-	mustWait := !math.IsInf(remaining, 1) && cost == 0 && len(claimedTrials(l.logbook)) > 0
+	isGuess := t.GetEstimate().GetSeconds() == 0 && l.state.GetSettings().GetTargetSeconds() == 0
+	mustWait := !math.IsInf(remaining, 1) && (cost == 0 || isGuess) && len(claimedTrials(l.logbook)) > 0
 	return remaining > 0 && cost <= remaining && !mustWait
 }
 
