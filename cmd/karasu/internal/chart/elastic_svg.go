@@ -12,20 +12,19 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // WriteElasticSVG draws the speeds of a training job by its number of workers, and its
 // plans over time with what happened to it, side by side.
 func WriteElasticSVG(path string, s *karasuv1.ElasticStatus) error {
-	return saveFigures(path, speedPlot(s), planPlot(s))
+	return saveFigures(path, s.GetJob().GetId(), speedPlot(s), planPlot(s))
 }
 
 // speedPlot is what was measured at each number of workers, what decisions expect of all of
 // them, and the number that is planned.
 func speedPlot(s *karasuv1.ElasticStatus) *figure {
-	p := &figure{Plot: NewPlot(report.Shorten(report.Clean(s.GetJob().GetId()), report.MaxNameColumns)+": speed by workers", "workers", "pushes/s")}
+	p := &figure{Plot: NewPlot("speed by workers", "workers", "pushes/s")}
 	p.X.Min, p.X.Max, p.Y.Min, p.Y.Max = 0, 1, 0, 1
 	p.X.Tick.Marker, p.Legend.Padding = plot.TickerFunc(wholeTicks), LegendPadding
 	p.Add(Grid())

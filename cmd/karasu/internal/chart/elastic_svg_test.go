@@ -38,7 +38,7 @@ func TestWriteElasticSVG(t *testing.T) {
 		has, lack []string
 	}{
 		{fresh, []string{"none measured yet", "running and planned workers", "minutes since the start"}, []string{"events", "fitted", "ran\n"}},
-		{old, []string{"cnn-7: speed by workers", "measured", "fitted", "planned", "events", "hours since the start", "ran\n", "planned\n"}, []string{"none measured yet"}},
+		{old, []string{"cnn-7", "speed by workers", "measured", "fitted", "planned", "events", "hours since the start", "ran\n", "planned\n"}, []string{"none measured yet"}},
 	} {
 		if err := WriteElasticSVG(path, c.status); err != nil {
 			t.Fatal(err)

@@ -27,20 +27,9 @@ func WriteSweepSVG(path string, s *karasuv1.SweepResponse) error {
 	}
 	figures := []*figure{sweepPlot(s, runtime), sweepPlot(s, expense)}
 	if s.GetScaling() != nil {
-		figures = append(figures, scalingPlots(s.GetScaling())...)
+		figures = append(figures, scalingPlots(s.GetTarget().GetInfrastructure(), s.GetScaling())...)
 	}
-	return saveFigures(path, figures...)
-}
-
-// titleColumns of a job name fit into the title of a chart.
-const titleColumns = 28
-
-// titled puts the name of a job or program, if there is one, before a chart's title.
-func titled(name, title string) string {
-	if name == "" {
-		return title
-	}
-	return report.Shorten(report.Clean(name), titleColumns) + ": " + title
+	return saveFigures(path, cmp.Or(s.GetTarget().GetJob(), s.GetTarget().GetAlgorithm()), figures...)
 }
 
 // bars are points with the ends of their intervals.
@@ -53,7 +42,6 @@ func sweepPlot(s *karasuv1.SweepResponse, q quantity) *figure {
 	types := machineTypesOf(s)
 	units := report.SizeUnits(s.GetTarget().GetInfrastructure(), cmp.Or(types...))
 	p := &figure{Plot: NewPlot(q.name+" with 80% intervals", units, q.unit)}
-	p.Title.Text = titled(cmp.Or(s.GetTarget().GetJob(), s.GetTarget().GetAlgorithm()), p.Title.Text)
 	p.Legend.Top, p.Legend.Left = true, q.name != runtime.name // where runtimes and costs are not
 	x := func(r *karasuv1.RuntimePrediction) float64 {         // offset by machine type, since intervals overlap
 		return float64(r.GetNodes()) * (1 + .02*(float64(max(0, slices.Index(types, r.GetMachineType())))-float64(len(types)-1)/2))

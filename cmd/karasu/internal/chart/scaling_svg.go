@@ -12,11 +12,12 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// titleColumns of a configuration fit into the title of a chart.
+const titleColumns = 36
+
 // WriteScalingSVG draws a job's speed-up and parallel efficiency side by side, with the peers' curve.
-func WriteScalingSVG(path, job string, s *karasuv1.Scaling) error {
-	figures := scalingPlots(s)
-	figures[0].Title.Text = titled(job, figures[0].Title.Text)
-	return saveFigures(path, figures...)
+func WriteScalingSVG(path, job, infrastructure string, s *karasuv1.Scaling) error {
+	return saveFigures(path, job, scalingPlots(infrastructure, s)...)
 }
 
 // scalingPanel is one way to show speed-ups.
@@ -26,13 +27,14 @@ type scalingPanel struct {
 	value func(speedUp, growth float64) float64
 }
 
-func scalingPlots(s *karasuv1.Scaling) []*figure {
+func scalingPlots(infrastructure string, s *karasuv1.Scaling) []*figure {
+	sizeUnits := report.SizeUnits(infrastructure, s.GetMachineType())
 	reference := report.Configuration(&karasuv1.Configuration{MachineType: s.GetMachineType(), ScaleOut: s.GetPoints()[0].GetNodes()})
-	speedUp := scalingPanel{"speed-up over " + report.Shorten(reference, titleColumns), "speed-up", func(speedUp, _ float64) float64 { return speedUp }}.plot(s)
+	speedUp := scalingPanel{"speed-up over " + report.Shorten(reference, titleColumns), "speed-up", func(speedUp, _ float64) float64 { return speedUp }}.plot(s, sizeUnits)
 	speedUp.Legend.Top, speedUp.Legend.Left = true, true
 	logarithmic(&speedUp.Y)
 
-	efficiency := scalingPanel{"parallel efficiency", "percent", func(speedUp, growth float64) float64 { return 100 * speedUp / growth }}.plot(s)
+	efficiency := scalingPanel{"parallel efficiency", "percent", func(speedUp, growth float64) float64 { return 100 * speedUp / growth }}.plot(s, sizeUnits)
 	efficiency.Legend.Left, efficiency.Y.Min, efficiency.Y.Max = true, 0, 1.05*efficiency.Y.Max
 	if minimum := 100 * s.GetMinEfficiency(); minimum > 0 {
 		dotted := draw.LineStyle{Width: 1, Color: color.Black, Dashes: []vg.Length{1, 2}}
@@ -41,7 +43,7 @@ func scalingPlots(s *karasuv1.Scaling) []*figure {
 	return []*figure{speedUp, efficiency}
 }
 
-func (panel scalingPanel) plot(s *karasuv1.Scaling) *figure {
+func (panel scalingPanel) plot(s *karasuv1.Scaling, sizeUnits string) *figure {
 	var ideal, peers, own, measured, chosen plotter.XYs
 	var nodes []uint32
 	for _, p := range s.GetPoints() {
@@ -60,7 +62,7 @@ func (panel scalingPanel) plot(s *karasuv1.Scaling) *figure {
 			chosen = append(chosen, at(p.GetSpeedUp()))
 		}
 	}
-	f := &figure{Plot: NewPlot(panel.title, report.SizeUnits("", s.GetMachineType()), panel.unit)}
+	f := &figure{Plot: NewPlot(panel.title, sizeUnits, panel.unit)}
 	f.Add(Grid())
 	f.line("ideal", ideal, plotter.NoStep, dashed)
 	if len(peers) > 0 {

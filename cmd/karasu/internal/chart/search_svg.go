@@ -13,10 +13,11 @@ import (
 // WriteSearchSVG draws the best value by run, and the runs by two objectives with the
 // Pareto front, side by side. For the goal of a parallel efficiency, it is [WriteScalingSVG].
 func WriteSearchSVG(path string, s *karasuv1.SearchState) error {
+	w := s.GetSettings().GetWorkload()
 	if s.GetScaling().GetMinEfficiency() > 0 {
-		return WriteScalingSVG(path, s.GetSettings().GetWorkload().GetJob(), curveOfStudy(s))
+		return WriteScalingSVG(path, w.GetJob(), w.GetInfrastructure(), curveOfStudy(s))
 	}
-	return saveFigures(path, bestPlot(s), scatterPlot(s))
+	return saveFigures(path, w.GetJob(), bestPlot(s), scatterPlot(s))
 }
 
 // curveOfStudy marks no answer until two sizes are measured.

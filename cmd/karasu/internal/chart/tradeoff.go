@@ -81,7 +81,7 @@ func PrintTradeOff(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
 }
 
 // WriteTradeOffSVG draws a recommendation's Pareto front on logarithmic axes.
-func WriteTradeOffSVG(path string, r *karasuv1.RecommendResponse) error {
+func WriteTradeOffSVG(path, job string, r *karasuv1.RecommendResponse) error {
 	t := tradeOffOf(r)
 	if t == nil {
 		return errors.New("--svg: there is no front to plot, because the job's runtime is unknown or no configuration is likely to meet the limits; omit --svg to see the answer")
@@ -105,5 +105,5 @@ func WriteTradeOffSVG(path string, r *karasuv1.RecommendResponse) error {
 	p.add("", labels, err)
 	logarithmic(&p.X)
 	logarithmic(&p.Y)
-	return saveFigures(path, p)
+	return saveFigures(path, job, p)
 }

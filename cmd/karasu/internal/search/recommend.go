@@ -2,12 +2,14 @@ package search
 
 import (
 	"bytes"
+	"cmp"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/chart"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -83,7 +85,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	a.NotePrices(report.Answered(settings, res.Msg), res.Msg.GetPredictions()...)
-	if err := c.writeSVG(res.Msg); err != nil {
+	if err := c.writeSVG(a, w, res.Msg); err != nil {
 		return err
 	}
 	if c.Format != "text" {
@@ -115,26 +117,44 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	})
 }
 
-func (c RecommendCmd) writeSVG(r *karasuv1.RecommendResponse) error {
-	switch {
-	case c.SVG == "":
+func (c RecommendCmd) writeSVG(a *cmdutil.App, w *karasuv1.Workload, r *karasuv1.RecommendResponse) error {
+	if c.SVG == "" {
 		return nil
-	case r.GetScaling() != nil && r.GetNeverCompleted():
-		return chart.WriteScalingSVG(c.SVG, c.Job, chart.WithoutAnswer(r.GetScaling()))
-	case r.GetScaling() != nil:
-		return chart.WriteScalingSVG(c.SVG, c.Job, r.GetScaling())
 	}
-	return chart.WriteTradeOffSVG(c.SVG, r)
+	inheritsTradeOff := report.Several(r.GetGoal().GetObjective()) || r.GetGoal().GetMinEfficiency() > 0
+	if !c.statesTradeOff() && !inheritsTradeOff {
+		return noTradeOff()
+	}
+	name, curve := cmp.Or(c.Job, c.Algorithm), r.GetScaling()
+	if curve == nil {
+		return chart.WriteTradeOffSVG(c.SVG, name, r)
+	}
+	if r.GetNeverCompleted() {
+		curve = chart.WithoutAnswer(curve)
+	}
+	infrastructure, err := newjob.InfrastructureOf(a, c.Job, w.GetInfrastructure())
+	if err != nil {
+		return err
+	}
+	return chart.WriteScalingSVG(c.SVG, name, cmp.Or(infrastructure, model.Unlabelled), curve)
 }
 
 func (c RecommendCmd) checkSVG() error {
 	if c.SVG == "" {
 		return nil
 	}
-	if !report.Several(string(c.Objective)) && c.Efficiency == 0 {
-		return cmdutil.Usagef("--svg plots a trade-off, so it needs several objectives, such as --objective cost,runtime, or --efficiency")
+	if mayInheritGoal := c.Job != ""; !mayInheritGoal && !c.statesTradeOff() {
+		return noTradeOff()
 	}
 	return cmdutil.CanWrite("--svg", c.SVG)
+}
+
+func (c RecommendCmd) statesTradeOff() bool {
+	return report.Several(string(c.Objective)) || c.Efficiency > 0
+}
+
+func noTradeOff() error {
+	return cmdutil.Usagef("--svg plots a trade-off, so it needs several objectives, such as --objective cost,runtime, or --efficiency")
 }
 
 func (c RecommendCmd) current() *karasuv1.Configuration {
