@@ -16,6 +16,8 @@ type Framework struct {
 	Training bool
 	// Scheduler is true if it only starts other programs.
 	Scheduler bool
+	// Threaded is true if a job is one process, whose size is its number of threads.
+	Threaded bool
 }
 
 // Known reports whether the framework is a built-in one.
@@ -23,6 +25,10 @@ func (f Framework) Known() bool { return f.Name != "" }
 
 // IsSpark reports whether the framework's jobs are Spark applications.
 func (f Framework) IsSpark() bool { return f.Name == "spark" }
+
+// IsDriverless reports whether the framework's jobs are known to need no driver beside their own processes,
+// as simulations and training do.
+func (f Framework) IsDriverless() bool { return f.Style == ComputeBound }
 
 // frameworkTable has each framework with its other names, and with the programs that run on no other one.
 // All are written without separators.
@@ -47,7 +53,7 @@ var frameworkTable = []struct {
 		programs: `abinit amber castep cesm cp2k cpmd gromacs hpcg hpl lammps namd nek5000 nekrs nwchem
 			openfoam opensbli quantumespresso siesta su2 vasp wrf`,
 	},
-	{Framework: Framework{Name: "openmp", Style: ComputeBound}},
+	{Framework: Framework{Name: "openmp", Style: ComputeBound, Threaded: true}},
 	{Framework: Framework{Name: "charmpp", Style: ComputeBound}},
 	{Framework: Framework{Name: "slurm", Style: ComputeBound, Scheduler: true}},
 	{Framework: Framework{Name: "pbs", Style: ComputeBound, Scheduler: true}},

@@ -154,7 +154,7 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	}
 	a.Goal = advice.Goal(wanted)
 	a.Advice.Peers = advice.PeersInAdvice(j, a.advice)
-	a.CostBasis = s.prices.get(priceKey{w.Infrastructure, a.GetMachineType(), j.Billing()}).basis
+	a.CostBasis = s.prices.get(priceKey{w.Infrastructure, a.GetMachineType(), j.Billing(), w.Framework}).basis
 	return a, nil
 }
 

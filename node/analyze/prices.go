@@ -19,6 +19,8 @@ type price struct {
 type priceKey struct {
 	infrastructure, machineType string
 	billing                     model.Billing
+	// framework affects only the wording of the basis.
+	framework string
 }
 
 // prices remembers the prices that analyses used, to notice when the catalog changes them.
@@ -45,12 +47,14 @@ func (p *prices) lookup(key priceKey) price {
 	if err != nil {
 		return price{} // reported as an unknown price
 	}
-	return price{m.Resources, m.MinNodes, m.MaxNodes, p.catalog.LoggedRate(key.infrastructure, m, key.billing), p.catalog.LoggedCostBasis(key.infrastructure, m, key.billing)}
+	return price{m.Resources, m.MinNodes, m.MaxNodes, p.catalog.LoggedRate(key.infrastructure, m, key.billing), p.catalog.FrameworkCostBasis(key.infrastructure, key.framework, m, key.billing)}
 }
 
 func (p *prices) machine(infrastructure, name string) cluster.Machine {
 	plain := p.get(priceKey{infrastructure: infrastructure, machineType: name})
-	logged := func(b model.Billing) catalog.Rate { return p.get(priceKey{infrastructure, name, b}).rate }
+	logged := func(b model.Billing) catalog.Rate {
+		return p.get(priceKey{infrastructure: infrastructure, machineType: name, billing: b}).rate
+	}
 	return cluster.Machine{Resources: plain.Resources, Rate: plain.rate, Logged: logged, MinNodes: plain.minNodes, MaxNodes: plain.maxNodes}
 }
 

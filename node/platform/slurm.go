@@ -8,8 +8,11 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
+
+const threadsAdvice = "the job must take its number of threads from $SLURM_CPUS_PER_TASK, and not fix it"
 
 // sbatch returns options for sbatch, srun or salloc.
 func (p *Plan) sbatch() (string, error) {
@@ -27,14 +30,28 @@ func (p *Plan) sbatch() (string, error) {
 	m, err := p.machines.Lookup(p.Infrastructure, c.GetMachineType())
 	node := cmp.Or(m.Name, c.GetMachineType())
 	isStandIn := p.Infrastructure == "" && catalog.IsStandIn(model.Unlabelled, node)
+	isThreaded := model.FrameworkOf(p.Framework).Threaded
+	if isStandIn && isThreaded && node == "core" {
+		p.Notes = append(p.Notes, threadsAdvice)
+		return oneTask(int(c.GetScaleOut())), nil
+	}
 	if countsNodes := node == "node" || node == "worker"; isStandIn && !countsNodes {
 		p.Notes = append(p.Notes, fmt.Sprintf("warning: no options are printed, so the job keeps its own size; the job's sizes count %ss, and only its script "+
 			"shows how to request those; give the script to karasu search run, or import the table with its --machine-type", node))
 		return "", nil
 	}
+	if isThreaded && c.GetScaleOut() > 1 {
+		advice = "warning: threads cannot span nodes, so the job uses only one of these unless it starts a process on each"
+	}
 	if part, isPart := catalog.ParsePart(node); isPart && m.PerNode > 0 {
 		node, options = part.Node, strings.Join(slurm.LayoutOfPart(part, m.PerNode).Options(int(c.GetScaleOut())), " ")
 		advice = "each " + m.Name + " is one task; give a program with threads all these CPUs in a single task instead"
+		if isThreaded && part.GPUs == 0 {
+			if int(c.GetScaleOut()) > m.PerNode {
+				return "", fmt.Errorf("%s needs several nodes, but the job's threads cannot span nodes; choose sizes of at most %d with --nodes", report.Configuration(c), m.PerNode)
+			}
+			options, advice = oneTask(int(c.GetScaleOut())*part.CPUs), threadsAdvice
+		}
 	}
 	if isPartition := err == nil && m.MaxNodes > 0; isPartition {
 		options += " --partition=" + slurm.PartitionOfKind(node)
@@ -44,3 +61,6 @@ func (p *Plan) sbatch() (string, error) {
 	p.Notes = append(p.Notes, advice)
 	return options, nil
 }
+
+// oneTask returns the options for a single process with some CPUs.
+func oneTask(cpus int) string { return fmt.Sprintf("--nodes=1 --ntasks=1 --cpus-per-task=%d", cpus) }

@@ -231,8 +231,12 @@ func commonCostBasis(bases []string) string {
 	if len(bases) == 1 {
 		return bases[0]
 	}
-	text := "Costs include workers and, depending on the platform, a driver and fees; not start-up time, storage or network."
-	if strings.Contains(strings.Join(bases, ""), "(assumed)") {
+	all, text := strings.Join(bases, ""), "Costs include machines and, depending on the platform, fees"
+	if strings.Contains(all, "driver") {
+		text = "Costs include workers and, depending on the platform, a driver and fees"
+	}
+	text += "; not start-up time, storage or network."
+	if strings.Contains(all, "(assumed)") {
 		return text + " Some rates are assumed; --job lists them."
 	}
 	return text + " --job lists the rates."

@@ -189,24 +189,36 @@ func (c *Catalog) CostBasis(infrastructure string, m MachineType) string {
 
 // LoggedCostBasis is [Catalog.CostBasis] for [Catalog.LoggedRate].
 func (c *Catalog) LoggedCostBasis(infrastructure string, m MachineType, logged model.Billing) string {
+	return c.FrameworkCostBasis(infrastructure, "", m, logged)
+}
+
+// FrameworkCostBasis is [Catalog.LoggedCostBasis] in the terms of a job's framework, which may be "".
+// It mentions a driver only if one is billed, or if the job may need one.
+func (c *Catalog) FrameworkCostBasis(infrastructure, framework string, m MachineType, logged model.Billing) string {
 	if m.USDPerHour == 0 {
 		return ""
 	}
 	c = c.current()
 	b := c.bill(infrastructure, logged)
-	parts, excluded := []string{c.priceBasis(b, m)}, "start-up time, storage or network"
+	isDriverless := model.FrameworkOf(framework).IsDriverless() || IsPart(m.Name)
+	billed := "workers"
+	if isDriverless {
+		billed = "machines"
+	}
+	parts, excluded := []string{c.priceBasis(b, m, billed)}, "start-up time, storage or network"
 	if c.byRequest(b, m) {
 		parts[0] += fmt.Sprintf(" for a request of %g vCPUs each", logged.CoreRequest)
 	}
 	if logged.MeanSize > 0 {
 		parts[0] += fmt.Sprintf(" at %.0f%% of the largest one's size on average", 100*logged.MeanSize)
 	}
-	if _, driver := c.driverOf(infrastructure, b, m); driver == "" {
-		excluded = "a driver node, " + excluded
-	} else if logged.Drivers > 1 {
+	switch _, driver := c.driverOf(infrastructure, b, m); {
+	case driver != "" && logged.Drivers > 1:
 		parts = append(parts, fmt.Sprintf("%d times %s", logged.Drivers, driver))
-	} else {
+	case driver != "":
 		parts = append(parts, driver)
+	case !isDriverless:
+		excluded = "a driver node, " + excluded
 	}
 	if f := c.feeOf(b, m); f != (fee{}) {
 		if logged.AllPurpose {
@@ -222,7 +234,7 @@ func (c *Catalog) LoggedCostBasis(infrastructure string, m MachineType, logged m
 	}{
 		{b.set.ClusterUSDPerHour, "$%g per cluster-hour"},
 		{b.set.DiscountPercent, "a discount of %g%%"},
-		{&b.spot, "a spot discount of %.3g%% on workers" + assumed(b.set.SpotDiscountPercent == nil)},
+		{&b.spot, "a spot discount of %.3g%% on " + billed + assumed(b.set.SpotDiscountPercent == nil)},
 		{&b.driverSpot, "a spot discount of %.3g%% on the driver" + assumed(b.set.SpotDiscountPercent == nil)},
 		{&b.flex, "a discount of %.3g%% for Flex"},
 		{&b.minimumSeconds, "a billing minimum of %g s"},
@@ -234,15 +246,15 @@ func (c *Catalog) LoggedCostBasis(infrastructure string, m MachineType, logged m
 	return "Costs include " + strings.Join(parts, ", ") + "; not " + excluded + "."
 }
 
-func (c *Catalog) priceBasis(b bill, m MachineType) string {
+func (c *Catalog) priceBasis(b bill, m MachineType, billed string) string {
 	switch {
 	case c.origins[keyOf(m)].ownPrice:
-		return "workers at the prices in " + m.Source
+		return billed + " at the prices in " + m.Source
 	case m.Executor():
 		return fmt.Sprintf("executors at $%g per vCPU-hour + $%g per GiB-hour%s", b.vcpuHour, b.gibHour,
 			assumed(b.set.USDPerVCPUHour == nil || b.set.USDPerGiBHour == nil))
 	}
-	return "workers at " + DefaultRegion(m.Cloud) + " on-demand prices"
+	return billed + " at " + DefaultRegion(m.Cloud) + " on-demand prices"
 }
 
 func assumed(is bool) string {

@@ -54,6 +54,8 @@ type Need struct {
 	Accelerators bool
 	// Executors asks for executor shapes instead of machines: see [Catalog.SizedInExecutors].
 	Executors bool
+	// Framework is the job's, or "" if it is unknown. It only selects the advice in an error.
+	Framework string
 }
 
 // Choice is a configuration with what the catalog knows of its machine type.
@@ -133,7 +135,7 @@ func (c *Catalog) DefaultMachineTypes(infrastructure string, need Need) ([]Machi
 	}
 	clouds := c.cloudsOf(infrastructure)
 	if len(clouds) == 0 {
-		return nil, c.noDefaults(infrastructure)
+		return nil, c.noDefaults(infrastructure, need.Framework)
 	}
 	var names []string
 	switch own := clouds[0]; {

@@ -19,10 +19,14 @@ func (c *Catalog) TemplateRow(infrastructure, machineType string) string {
 }
 
 // noDefaults says what an infrastructure without machine types needs for a default space.
-func (c *Catalog) noDefaults(infrastructure string) error {
+func (c *Catalog) noDefaults(infrastructure, framework string) error {
+	var forSpark string
+	if framework == "" || model.FrameworkOf(framework).Executors {
+		forSpark = fmt.Sprintf("; for Spark, you can instead pass a shape such as --machine-types %s, or use --infrastructure %s (YARN or standalone) or %s",
+			defaultShapes[1], onPremises, kubernetes)
+	}
 	return fmt.Errorf("%w %q (known: %s); for your own cluster, fill in the lines %q and %q, save them as machines.csv beside config.toml "+
-		"(karasu init --personal creates one), and set file = \"machines.csv\" under [catalog] there; "+
-		"for Spark, you can instead pass a shape such as --machine-types %s, or use --infrastructure %s (YARN or standalone) or %s",
+		"(karasu init --personal creates one), and set file = \"machines.csv\" under [catalog] there%s",
 		ErrUnknownInfrastructure, model.Clip(infrastructure), strings.Join(c.clouds, ", "),
-		TemplateHeader, c.TemplateRow(model.Clip(infrastructure), "NAME"), defaultShapes[1], onPremises, kubernetes)
+		TemplateHeader, c.TemplateRow(model.Clip(infrastructure), "NAME"), forSpark)
 }

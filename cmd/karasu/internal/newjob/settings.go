@@ -113,7 +113,7 @@ func onlyMachineType(a *cmdutil.App, w *karasuv1.Workload) (string, error) {
 	if machines == nil || machines.SizedInExecutors(infrastructure, w.GetFramework()) {
 		return "", nil
 	}
-	types, err := machines.DefaultMachineTypes(infrastructure, catalog.Need{})
+	types, err := machines.DefaultMachineTypes(infrastructure, catalog.Need{Framework: model.NormalizeName(w.GetFramework())})
 	if err != nil {
 		return "", &cmdutil.UsageError{Err: err}
 	}
