@@ -17,6 +17,10 @@ func Goal(g goal.Resolved) *karasuv1.JobGoal {
 		Objective: s.GetObjective(), TargetSeconds: g.Deadline, BudgetUsd: g.BudgetUSD, Confidence: g.Confidence, MinEfficiency: g.MinEfficiency,
 		MachineTypes: s.GetMachineTypes(), ScaleOuts: s.GetScaleOuts(), Text: report.DescribeAim(s),
 	}
+	if g.Unpriced {
+		pursued, _ := g.WithoutPrices()
+		out.Text = report.DescribeAim(jobs.WithGoal(nil, pursued))
+	}
 	for _, c := range g.Listed.Configurations {
 		out.Configurations = append(out.Configurations, c.String())
 	}

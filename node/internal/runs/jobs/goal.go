@@ -81,6 +81,8 @@ func StoredGoal(searched *karasuv1.Search, tuned *karasuv1.StoredTuning) (out go
 	out.DeadlineCleared = given.GetClearTarget() && !given.GetSearchTarget()
 	out.SearchedInputBytes = searched.GetSettings().GetWorkload().GetInputBytes()
 	out.Searched, err = goalOfSearch(searched)
+	unpriced, involvesCost := out.Searched.WithoutPrices()
+	out.Unpriced = involvesCost && searched.GetSettings().GetObjective() == unpriced.ObjectiveNames()
 	return out, err
 }
 

@@ -21,6 +21,8 @@ type Stored struct {
 	Searched Goal
 	// SearchedInputBytes is the input of that search; 0 is unknown.
 	SearchedInputBytes float64
+	// Unpriced is true if that search minimises core hours in place of cost, because its sizes have no price.
+	Unpriced bool
 	// TunedDeadline is the target that the job's production runs have stated, in seconds, or 0.
 	TunedDeadline float64
 	// DeadlineCleared is true if they have asked for none, so that the search's does not apply either.
@@ -36,6 +38,8 @@ type Resolved struct {
 	StudiedInputBytes float64
 	// OverruledDeadline is the search's target if a longer one of production replaces it, and else 0.
 	OverruledDeadline float64
+	// Unpriced is true if core hours are known to stand in for cost.
+	Unpriced bool
 }
 
 // From reports whether a part of the goal comes from a source.
@@ -52,7 +56,8 @@ func Resolve(stated Goal, job Stored) Resolved {
 		searched.Deadline = 0
 	}
 	own := stated.over(Goal{Limits: Limits{Deadline: job.TunedDeadline}})
-	out := Resolved{Goal: own.over(searched)}
+	namesMachines := len(stated.Listed.Types()) > 0 // they may have prices
+	out := Resolved{Goal: own.over(searched), Unpriced: job.Unpriced && !namesMachines}
 	replacesObjective := !out.IsStudy() && !slices.Equal(out.Minimised(), searched.Minimised())
 	if stated.differs(Goal{}) || replacesObjective {
 		out.Sources = append(out.Sources, Request)
