@@ -47,16 +47,36 @@ func spendHeadline(s *karasuv1.FleetSpend, allRuns uint32) string {
 		return "\nNo run from " + SpendPeriod(s) + " has a known cost."
 	}
 	text := "\nSpent from " + SpendPeriod(s) + ": " + Dollars(total.GetUsd())
-	if allRuns > 0 {
-		text += " on " + Number(total.GetRuns()) + " of " + Counted(allRuns, "run")
+	if covered := SpendCoverage(total, allRuns); covered != "" {
+		text += " on " + covered
 	}
 	if kinds := s.GetKinds(); len(kinds) != 1 || kinds[0].GetName() != "batch" {
 		text += " (" + SpendKinds(s) + ")"
 	}
-	if n := total.GetFailedRuns(); n > 0 {
-		text += fmt.Sprintf(", including %s on %s", Dollars(total.GetFailedUsd()), Counted(n, "failed run"))
+	if failed := FailureCoverage(total); failed != "" {
+		text += fmt.Sprintf(", including %s on %s", Dollars(total.GetFailedUsd()), failed)
 	}
 	return text + "."
+}
+
+// SpendCoverage names the runs that a sum covers, such as "5 of 298 runs". allRuns is their number in any
+// period. If it is 0, the runs are those of the sum's period, and the result is empty if all have a cost.
+func SpendCoverage(s *karasuv1.Spend, allRuns uint32) string {
+	if allRuns == 0 && s.GetUnpricedRuns() == 0 {
+		return ""
+	}
+	return Number(s.GetRuns()-s.GetUnpricedRuns()) + " of " + Counted(cmp.Or(allRuns, s.GetRuns()), "run")
+}
+
+// FailureCoverage names the runs that the spend on failures covers, or is empty if there are none.
+func FailureCoverage(s *karasuv1.Spend) string {
+	switch {
+	case s.GetFailedRuns() > 0 && s.GetUnpricedRuns() == 0:
+		return Counted(s.GetFailedRuns(), "failed run")
+	case s.GetFailedUsd() > 0: // the count may include failed runs without a price
+		return "failed runs with a known cost"
+	}
+	return ""
 }
 
 // SpendNotes names what the total includes beyond the listed jobs, and what it lacks.
@@ -105,12 +125,20 @@ func spent(s *karasuv1.Spend) *float64 {
 // Spent formats a sum for a table.
 func Spent(s *karasuv1.Spend) string { return Optional(spent(s), Dollars) }
 
+// SpendRuns counts the runs of a sum for a table: "138", or "5 of 138" if only those have a known cost.
+func SpendRuns(s *karasuv1.Spend) string {
+	if spent(s) == nil || s.GetUnpricedRuns() == 0 {
+		return Number(s.GetRuns())
+	}
+	return Number(s.GetRuns()-s.GetUnpricedRuns()) + " of " + Number(s.GetRuns())
+}
+
 // PrintSpendGroups prints the spend by a label: at most limit groups, or all if limit is 0.
 func PrintSpendGroups(w *bytes.Buffer, fleet *karasuv1.AnalyzeFleetResponse, limit int) {
 	s := fleet.GetTotals().GetSpend()
 	groups, t := s.GetGroups(), NewTable(strings.ToUpper(Clean(s.GetBy())), ">SPENT", ">SHARE", ">RUNS", ">FAILED", ">ON FAILURES")
 	for _, g := range groups[:min(len(groups), cmp.Or(limit, len(groups)))] {
-		t.Add(cmp.Or(g.GetName(), "(none)"), Spent(g), Percent(Fraction(g.GetUsd(), s.GetTotal().GetUsd())), Number(g.GetRuns()), Number(g.GetFailedRuns()), Dollars(g.GetFailedUsd()))
+		t.Add(cmp.Or(g.GetName(), "(none)"), Spent(g), Percent(Fraction(g.GetUsd(), s.GetTotal().GetUsd())), SpendRuns(g), Number(g.GetFailedRuns()), Dollars(g.GetFailedUsd()))
 	}
 	fmt.Fprintf(w, "%s\n\n", FleetHeadline(fleet.GetTotals()))
 	t.write(w)

@@ -53,6 +53,15 @@ func (v *jobsView) Period() string       { return report.SpendPeriod(v.GetTotals
 func (v *jobsView) Kinds() string        { return report.SpendKinds(v.GetTotals().GetSpend()) }
 func (v *jobsView) SpendNotes() []string { return report.SpendNotes(v.GetTotals().GetSpend()) }
 
+// Covered and CoveredFailures name the runs that the spend covers.
+func (v *jobsView) Covered() string {
+	return report.SpendCoverage(v.GetTotals().GetSpend().GetTotal(), 0)
+}
+
+func (v *jobsView) CoveredFailures() string {
+	return report.FailureCoverage(v.GetTotals().GetSpend().GetTotal())
+}
+
 func newJobsView(fleet *karasuv1.AnalyzeFleetResponse) *jobsView {
 	v := &jobsView{AnalyzeFleetResponse: fleet}
 	for _, j := range fleet.GetJobs() {
