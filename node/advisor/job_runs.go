@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/base/users"
 	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -47,7 +48,7 @@ func (a *Advisor) MergePeaks(ctx context.Context, runs []model.Run) error {
 func (a *Advisor) unknownJob(ctx context.Context, name string, runs []model.Run) error {
 	if n := len(runs); n > 0 {
 		return badInput("job", fmt.Sprintf("%q has %s, but none on that infrastructure with that framework and algorithm; its latest run is %s",
-			name, english.Plural(n, "run", ""), strings.TrimPrefix(runs[n-1].Workload.Topic().String(), model.TopicPrefix)))
+			name, english.Plural(n, "run", ""), report.TopicTitle(runs[n-1].Workload.Topic().String())))
 	}
 	similar, err := a.similarJobs(ctx, name)
 	if err != nil {

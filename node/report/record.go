@@ -101,7 +101,7 @@ func printSupport(w *bytes.Buffer, m *karasuv1.SupportModel) {
 		fmt.Fprintf(w, "  spread of the log runtimes %g, noise scale %g\n", m.GetSpread(), m.GetNoiseScale())
 	}
 	if m.GetAccelerators() != nil {
-		fmt.Fprintf(w, "  GPUs per node: %s\n", publishedAccelerators(m.GetAccelerators()))
+		fmt.Fprintf(w, "  GPUs of each machine type: %s\n", publishedAccelerators(m.GetAccelerators()))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // runtimeReveals says in words what a runtime model tells its readers.
-const runtimeReveals = `  Reveals approximate runtimes of this algorithm in seconds, by machine size, node count,
+const runtimeReveals = `  Reveals approximate runtimes of this algorithm in seconds, by machine size, scale-out,
   input size and arguments. Includes argument names, and the exact value of a numeric argument
   that never varies. Contains no job, data set or machine type names, and no string values.
 `
@@ -30,7 +30,7 @@ func printRuntime(w *bytes.Buffer, m *karasuv1.RuntimeModel, e *karasuv1.Runtime
 	}
 	fmt.Fprintf(w, "  %s of about %s and %s: %s, %s\n", Clean(m.GetFamily()), Counted(1<<m.GetContextsLog2(), "context"), Counted(1<<m.GetRunsLog2(), "run"),
 		contents, Counted(len(m.GetValues()), "value"))
-	fmt.Fprintf(w, "  inputs of %s to %s, %.4g to %.4g nodes, runtimes of %s to %s\n",
+	fmt.Fprintf(w, "  inputs of %s to %s, scale-outs of %.4g to %.4g, runtimes of %s to %s\n",
 		Size(e.GetLeastInputBytes()), Size(e.GetLargestInputBytes()), e.GetLeastScaleOut(), e.GetLargestScaleOut(),
 		Seconds(e.GetLeastRuntimeSeconds()), Seconds(e.GetLargestRuntimeSeconds()))
 	var arguments []string

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -94,7 +93,7 @@ func (e Ensemble) table() *Table {
 			small++
 			continue
 		}
-		topic := strings.TrimPrefix(x.GetTopic(), "/karasu/1/")
+		topic := TopicTitle(x.GetTopic())
 		t.Add(Percent(x.GetShare()), e.Origin(x), Dash(x.GetOrganisation()), Dash(topic), Dash(Short(x.GetWorkload())), Dash(ContributorVerdict(x.GetVerdict())))
 	}
 	if small > 0 {

@@ -79,7 +79,7 @@ func (v *topicView) newJobSettings() (*karasuv1.SearchSettings, error) {
 	for text := range strings.FieldsSeq(strings.ReplaceAll(q.Get("nodes"), ",", " ")) {
 		nodes, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
-			return nil, invalid("the nodes must be whole numbers such as 8,16,32: %.40q", text)
+			return nil, invalid("the sizes must be whole numbers such as 8,16,32: %.40q", text)
 		}
 		settings.ScaleOuts = append(settings.ScaleOuts, uint32(nodes))
 	}

@@ -221,7 +221,7 @@ func differences(stored, imported runValues) []string {
 	}
 	add("job", stored.Job, imported.Job)
 	add("dataset", stored.Dataset, imported.Dataset)
-	add("topic", stored.Topic, imported.Topic)
+	add("topic", report.TopicTitle(stored.Topic), report.TopicTitle(imported.Topic))
 	add("arguments", stored.Arguments, imported.Arguments)
 	add("size", strings.ToLower(stored.Configuration), strings.ToLower(imported.Configuration))
 	add("start", stored.Start.Format(time.RFC3339Nano), imported.Start.Format(time.RFC3339Nano))

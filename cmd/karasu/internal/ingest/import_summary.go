@@ -267,7 +267,7 @@ func (im *executionImport) printRead(w *bytes.Buffer) {
 			runtime = "~" + runtime
 		}
 		t.Add(report.Dash(cmp.Or(e.Name, e.ApplicationID)), report.Dash(e.Version), e.Start.UTC().Format("2006-01-02 15:04 MST"), runtime, result, cmp.Or(d.Configuration, nodes),
-			fmt.Sprint(d.stages), report.Size(e.InputBytes), report.Dash(d.Job), report.Dash(strings.TrimPrefix(d.Topic, model.TopicPrefix)))
+			fmt.Sprint(d.stages), report.Size(e.InputBytes), report.Dash(d.Job), report.Dash(report.TopicTitle(d.Topic)))
 	}
 	t.Print(w, "")
 }

@@ -175,7 +175,7 @@ func (c importTable) print(a *cmdutil.App, r importResult, files []importResult)
 		if r.DryRun {
 			t := report.NewTable("JOB", "TOPIC", "DATASET", ">RUNS", ">OK").KeepAll()
 			for _, g := range r.Workloads {
-				t.Add(report.Dash(g.Job), g.Topic, report.Dash(g.Dataset), fmt.Sprint(g.Runs), fmt.Sprint(g.OK))
+				t.Add(report.Dash(g.Job), report.TopicTitle(g.Topic), report.Dash(g.Dataset), fmt.Sprint(g.Runs), fmt.Sprint(g.OK))
 			}
 			t.Print(w, noRuns)
 		}
@@ -208,6 +208,24 @@ func (r importResult) print(w *bytes.Buffer) {
 		fmt.Fprintln(w, noRuns)
 	default:
 		r.printCounts(w)
+		r.printReplacedJobs(w)
+	}
+}
+
+// printReplacedJobs names the jobs that have lost runs to a table which is about other jobs.
+func (r importResult) printReplacedJobs(w *bytes.Buffer) {
+	lost := map[string]int{}
+	for _, c := range r.Corrections {
+		if job := c.Stored.Job; c.Resolution == replaced && job != "" && !r.jobs[job] {
+			lost[job]++
+		}
+	}
+	jobs := slices.Sorted(maps.Keys(lost))
+	for _, job := range jobs[:min(len(jobs), maxShownCorrections)] {
+		fmt.Fprintf(w, "Replaced %s of the job %s.\n", report.Counted(lost[job], "run"), report.Clean(job))
+	}
+	if more := len(jobs) - maxShownCorrections; more > 0 {
+		fmt.Fprintf(w, "Replaced runs of %s.\n", report.Counted(more, "more job"))
 	}
 }
 

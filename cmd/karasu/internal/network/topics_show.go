@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -106,7 +107,7 @@ func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse, now t
 
 func printCurves(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse, now time.Time) {
 	fmt.Fprintln(w, "\nScaling, from each workload's smallest size to its largest. Inputs are rounded to a power of two:")
-	t := report.NewTable("ORGANISATION", "WORKLOAD", "MACHINE TYPE", ">INPUT", ">NODES", ">SPEED-UP", ">OF LINEAR", ">AGE", "VERDICT")
+	t := report.NewTable("ORGANISATION", "WORKLOAD", "MACHINE TYPE", ">INPUT", ">SIZES", ">SPEED-UP", ">OF LINEAR", ">AGE", "VERDICT")
 	for _, c := range m.GetCurves() {
 		smallest, largest := c.GetPoints()[0], c.GetPoints()[len(c.GetPoints())-1]
 		speedUp, input := 1/largest.GetRelativeRuntime(), report.Unknown
@@ -114,11 +115,23 @@ func printCurves(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse, now time.Ti
 			input = report.Size(c.GetInputBytes())
 		}
 		t.Add(report.TableName(report.Dash(c.GetOrganisation())), report.Short(c.GetWorkload()), report.TableName(c.GetMachineType()), input,
-			fmt.Sprintf("%d to %d", smallest.GetNodes(), largest.GetNodes()), report.Times(speedUp), report.Percent(speedUp*smallest.GetVcpus()/largest.GetVcpus()),
+			sizesOf(c), report.Times(speedUp), report.Percent(speedUp*smallest.GetVcpus()/largest.GetVcpus()),
 			report.Age(c.GetPublished(), now), report.Dash(report.ContributorVerdict(c.GetVerdict())))
 	}
 	t.HideUnknown("AGE", "VERDICT").Print(w, "No workload has run at two sizes of one machine type.")
 	printOmitted(w, len(m.GetCurves()), m.GetTotalCurves())
+}
+
+// sizesOf returns a curve's range of sizes, with their unit if the machine type reveals one. The pseudonym
+// of a private type may stand for a node or for a part of one.
+func sizesOf(c *karasuv1.TopicCurve) string {
+	points := c.GetPoints()
+	sizes := fmt.Sprintf("%d to %d", points[0].GetNodes(), points[len(points)-1].GetNodes())
+	infrastructure, _, _ := strings.Cut(c.GetTopic(), "/")
+	if units := report.SizeUnits(infrastructure, c.GetMachineType()); units != "nodes" {
+		return sizes + " " + units
+	}
+	return sizes
 }
 
 func printMachineTypes(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
@@ -134,7 +147,7 @@ func printMachineTypes(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
 
 func printFailures(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse) {
 	fmt.Fprintln(w, "\nWhere runs failed:")
-	t := report.NewTable("MACHINE TYPE", ">NODES", ">TOTAL GIB", ">FAILED", ">TIMED OUT", ">RUNS", ">ORGANISATIONS")
+	t := report.NewTable("MACHINE TYPE", ">SIZE", ">TOTAL GIB", ">FAILED", ">TIMED OUT", ">RUNS", ">ORGANISATIONS")
 	for _, f := range m.GetFailures() {
 		t.Add(report.TableName(f.GetMachineType()), report.Number(f.GetNodes()), fmt.Sprintf("%.0f", f.GetMemoryGib()), report.Number(f.GetFailed()),
 			report.Number(f.GetTimedOut()), report.Number(f.GetRuns()), report.Number(f.GetOrganisations()))

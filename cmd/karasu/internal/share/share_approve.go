@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -110,6 +108,6 @@ func printApproval(w *bytes.Buffer, m *karasuv1.PreviewApprovalResponse) {
 	}
 	fmt.Fprintln(w, "Their topics (public):")
 	for _, topic := range m.GetTopics() {
-		fmt.Fprintf(w, "  %s\n", report.Clean(strings.TrimPrefix(topic, model.TopicPrefix)))
+		fmt.Fprintf(w, "  %s\n", report.TopicTitle(topic))
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -64,7 +63,7 @@ func printExact(w *bytes.Buffer, workloads []*karasuv1.ExactWorkload) {
 	fmt.Fprintln(w, "\nPublished without noise before, so peers may have kept the exact values (these names are shown to you only):")
 	t := report.NewTable("JOB", "DATA SET", "TOPIC").KeepAll()
 	for _, x := range workloads {
-		t.Add(cmp.Or(x.GetJob(), "(a model of all jobs)"), report.Dash(x.GetDataset()), strings.TrimPrefix(x.GetTopic(), "/karasu/1/"))
+		t.Add(cmp.Or(x.GetJob(), "(a model of all jobs)"), report.Dash(x.GetDataset()), report.TopicTitle(x.GetTopic()))
 	}
 	t.Print(w, "")
 }
