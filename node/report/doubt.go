@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -35,6 +36,9 @@ func describeDoubtfulJob(doubts []*karasuv1.Doubt) string {
 		return Clean(fmt.Sprintf("The imported runs of %s are private, because %s. Importing the table again shows the reading and how to confirm it.",
 			first.GetJob(), strings.Join(findings, "; and ")))
 	}
+	if len(doubts) == 1 && first.GetFinding() == doubt.OnlyMeasured {
+		return Clean(fmt.Sprintf("The runs of %s are private, because %s. To publish them", first.GetJob(), doubt.OnlyMeasured) + howToApprove(first))
+	}
 	text := fmt.Sprintf("The runs of %s are in doubt, because %s.", first.GetJob(), strings.Join(findings, "; and "))
 	if first.GetCauses() != "" {
 		text += " Likely causes: " + first.GetCauses() + "."
@@ -44,11 +48,15 @@ func describeDoubtfulJob(doubts []*karasuv1.Doubt) string {
 	} else {
 		text += " They are held from publication."
 	}
-	text += " If they are wrong, replace or delete them. If they are right"
-	if first.GetOperatorJob() != "" {
-		return Clean(text + ", " + AskOperatorToApprove(first.GetOperatorJob()))
+	return Clean(text + " If they are wrong, replace or delete them. If they are right" + howToApprove(first))
+}
+
+// howToApprove ends a sentence with the command that publishes a held job.
+func howToApprove(d *karasuv1.Doubt) string {
+	if d.GetOperatorJob() != "" {
+		return ", " + AskOperatorToApprove(d.GetOperatorJob())
 	}
-	return Clean(text + ": karasu share approve --job " + terminal.ShellWord(first.GetJob()))
+	return ": karasu share approve --job " + terminal.ShellWord(d.GetJob())
 }
 
 // AskOperatorToApprove tells a site's user how a held job is published.

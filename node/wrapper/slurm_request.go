@@ -84,6 +84,7 @@ func (j *Job) addUsage(ctx context.Context, a *attempt, end ending) {
 		return
 	}
 	r := a.report
+	c.addAllocation(r, *end.onSlurm)
 	r.Usage = c.usageOf(*end.onSlurm, r.GetConfiguration().GetMachineType(), c.limitsOfRun(ctx, *end.onSlurm))
 	if r.GetUsage().GetEnding() == karasuv1.UsageEnding_USAGE_ENDING_COMPLETED && r.GetCrashDigest() != "" {
 		r.Usage.Ending = karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -151,6 +152,12 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	if a.online = err == nil; !a.online {
 		a.answer, a.connected = j.Spool.lastGood(r), j.Timeout == 0 && connect.CodeOf(err) == connect.CodeDeadlineExceeded
 		a.answer.State, a.answer.Reason = "offline", message(err)
+	}
+	if c, onSlurm := a.command.(*slurmCommand); onSlurm {
+		obstacle = c.adopt(r, a.answer, obstacle)
+	}
+	if hasNoSize := obstacle == slurm.RunsAsWritten; hasNoSize && a.online && !r.GetDryRun() {
+		_, _ = j.ask(ctx, r) // such a job gets no trial, so its run can begin; if this fails, its report enters it
 	}
 	if obstacle != "" {
 		a.answer.Configuration, a.answer.State, a.answer.Memory = a.answer.GetBaseline(), "baseline", nil

@@ -43,6 +43,7 @@ func (c *slurmCluster) addUsersOfAdvice() {
 	if !*allSlurmCases {
 		return
 	}
+	c.addUnsearchedUsers()
 	c.user("killed-study", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n1 -c8 --mem=1G", "srun "+spike(3000))
 		u.search("--efficiency 70%"+submitMD).ends(1, "in 1 trial", "raise its --mem", "try --mem=2G")

@@ -141,6 +141,9 @@ func (c *Command) IsStep() bool { return c.Program == Srun && c.has("jobid") }
 // Nodes returns the number of nodes that the job asks for, or 0 unless that is one number.
 func (c *Command) Nodes() int { return c.count("nodes") }
 
+// RunsAsWritten is the reason that users read if a job has no size, because [Command.Nodes] is 0.
+const RunsAsWritten = "the job states no number of nodes, so it runs as it is written; to have it sized, use karasu search run"
+
 // StatesNodes reports whether the command line itself, and not just the script, sets the number of nodes.
 func (c *Command) StatesNodes() bool {
 	_, found := last(c.typed, "nodes")

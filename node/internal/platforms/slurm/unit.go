@@ -164,8 +164,11 @@ func (c *Command) UnitOfPlaceholder(placeholder string) Unit {
 	return Node
 }
 
+// Tasks returns how many the job gets, whether it says so or not.
+func (c *Command) Tasks() int { return c.request().tasks }
+
 // HasOneTask reports whether the job gets a single task, whether it says so or not.
-func (c *Command) HasOneTask() bool { return c.request().tasks == 1 }
+func (c *Command) HasOneTask() bool { return c.Tasks() == 1 }
 
 // FixesTasksPerNode reports whether each node of the job gets as many tasks in every run.
 func (c *Command) FixesTasksPerNode() bool {

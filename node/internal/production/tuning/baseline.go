@@ -37,7 +37,8 @@ func (l *ledger) baseline() handover.Baseline {
 // setBaseline begins a new generation if the job has run on another baseline.
 func (l *ledger) setBaseline(d handover.Decision) {
 	// Runs whose size is unknown had neither one that the command states only now, nor a search's result.
-	replacesSize := l.status.GetBaseline() != nil || d.Origin != handover.Imported
+	hadKnownSize := l.status.GetBaseline() != nil || l.measured(nil)
+	replacesSize := hadKnownSize || d.Origin != handover.Imported
 	if len(l.status.GetHistory()) > 0 && replacesSize && !proto.Equal(l.status.GetBaseline(), d.Size) {
 		l.state.Generation++
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
 	"github.com/karasu-project/karasu/node/internal/production/advice"
 	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing"
@@ -72,7 +73,7 @@ func (l *ledger) guard(w model.Workload) policy.Guard {
 		g.Obstacle = observedReason
 		g.Pin, g.Memory = model.Configuration{}, false
 	case t.GetBaseline() == nil && g.OnSlurm:
-		g.Obstacle = "its script states no number of nodes, so it runs as it is written"
+		g.Obstacle = slurm.RunsAsWritten
 	case t.GetBaseline() == nil:
 		g.Obstacle = "the job's size is unknown until its event log is read or a baseline is given"
 	case err != nil:

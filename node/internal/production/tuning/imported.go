@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -14,7 +15,7 @@ import (
 // importedBaseline returns the size of a job whose runs were imported. Undated ones show no latest size, so it is
 // the size of most of them. Without one, they are a benchmark, and the job starts on the recommended size.
 func (l *ledger) importedBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, latest *model.Run) (model.Configuration, error) {
-	completed := history.Completed(history.Wrap(l.comparableRuns()))
+	completed := history.Completed(history.Wrap(slices.DeleteFunc(slices.Clone(l.comparableRuns()), hasSizeOfAllocation)))
 	if !latest.Start.IsZero() || len(completed) == 0 {
 		return l.observed(ctx, latest)
 	}
@@ -69,7 +70,7 @@ func (l *ledger) describeRecommended(size *karasuv1.Configuration) string {
 
 // importedSize is [ledger.importedBaseline], or nil if the job has no imported size that its client can apply.
 func (l *ledger) importedSize(ctx context.Context, r *karasuv1.BeginRunRequest) (*karasuv1.Configuration, error) {
-	latest := l.latest()
+	latest := l.latestAmong(slices.DeleteFunc(slices.Clone(l.runs), hasSizeOfAllocation))
 	if latest == nil || latest.Trial {
 		return nil, nil
 	}

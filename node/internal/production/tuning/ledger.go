@@ -170,7 +170,9 @@ func (l *ledger) current() []*karasuv1.TunedRun {
 
 // latest returns the latest completed run in production, else the latest completed trial, else the latest run, else nil.
 // It is of the workload that has been chosen for the job, if one has.
-func (l *ledger) latest() (out *model.Run) {
+func (l *ledger) latest() *model.Run { return l.latestAmong(l.runs) }
+
+func (l *ledger) latestAmong(runs []model.Run) (out *model.Run) {
 	rank := func(r *model.Run) int {
 		switch {
 		case !l.stored.MayBeCurrent(r):
@@ -182,9 +184,9 @@ func (l *ledger) latest() (out *model.Run) {
 		}
 		return 2
 	}
-	for i := range l.runs {
-		if out == nil || rank(&l.runs[i]) >= rank(out) {
-			out = &l.runs[i]
+	for i := range runs {
+		if out == nil || rank(&runs[i]) >= rank(out) {
+			out = &runs[i]
 		}
 	}
 	return out
@@ -196,8 +198,12 @@ func (l *ledger) workload() (w model.Workload, inferred bool) {
 	latest := cmp.Or(onStandIn, l.latest(), &model.Run{})
 	w = latest.Workload.WholeRun()
 	w.Job, w.InputBytes = l.status.GetJob(), 0
-	w.Framework = cmp.Or(w.Framework, given.GetFramework(), jobs.UnknownFramework)
-	w.Algorithm = cmp.Or(w.Algorithm, given.GetAlgorithm(), model.ClassBatch)
+	framework, algorithm := jobs.UnknownFramework, model.ClassBatch
+	if isOnlyMeasured := l.status.GetBaseline() == nil && l.ranOnSlurm(); isOnlyMeasured { // its search may still name the program
+		framework, algorithm = model.Unlabelled, model.Unlabelled
+	}
+	w.Framework = cmp.Or(w.Framework, given.GetFramework(), framework)
+	w.Algorithm = cmp.Or(w.Algorithm, given.GetAlgorithm(), algorithm)
 	stated := given.GetBaseline().GetMachineType()
 	if _, isShape := model.ParseExecutorShape(stated); w.Infrastructure == model.Unlabelled && !isShape {
 		if namesMachine := stated != "" && !catalog.IsStandIn(w.Infrastructure, stated); namesMachine {
@@ -293,6 +299,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	if err := l.chooseBaseline(ctx, r, l.facts(r, c)); err != nil {
 		return err
 	}
+	l.followAllocation(r)
 	for _, e := range l.current() { // older clients did not say so
 		e.SizeIsCeiling = e.GetSizeIsCeiling() || r.GetSizeIsCeiling()
 	}

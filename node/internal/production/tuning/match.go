@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/platforms/pricing"
+	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -148,9 +149,17 @@ func (l *ledger) storeReports() {
 			w.InputBytes = e.GetInputBytes()
 			r := model.Run{
 				Workload: w, Configuration: jobs.Configuration(e.GetConfiguration()), RuntimeSeconds: e.GetRuntimeSeconds(), Outcome: outcome,
-				Start: jobs.Start(e), AutoNamed: inferred, Origin: advisor.ReportOrigin + model.OriginID(w.Job+"\x00"+e.GetRunId()),
-				Timing: model.Timing(e.GetTiming()),
+				Start: jobs.Start(e), AutoNamed: inferred, Timing: model.Timing(e.GetTiming()),
 			}
+			origin := advisor.ReportOrigin
+			switch {
+			case e.GetUsage() == nil:
+			case l.status.GetBaseline() == nil:
+				origin, r.Doubt = allocationOrigin, doubt.OnlyMeasured
+			case l.baselineIsAllocation():
+				origin = allocationOrigin
+			}
+			r.Origin = origin + model.OriginID(w.Job+"\x00"+e.GetRunId())
 			r.Billing = pricing.Billing(e.GetPricing(), r.Configuration.ScaleOut)
 			e.StoredRunId, l.added, l.runs = r.ID(), append(l.added, r), append(l.runs, r)
 		}

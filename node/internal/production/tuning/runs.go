@@ -295,6 +295,7 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 			e.State = string(search.TuningPinned)
 		}
 	}
+	l.recordAllocation(e, r)
 	e.Result, e.ResultFromLog, e.Incomplete = r.GetResult(), false, false
 	recordTime(e, r)
 	e.BilledScaleOut = billedScaleOut(e.GetConfiguration(), r)

@@ -45,7 +45,11 @@ func (d Doubt) ConcernsOnlyPeers() bool {
 // AdoptedLabels is the [model.Run.Doubt] of a run whose labels were given to a later command. It is stored.
 const AdoptedLabels = "some were stored without labels, and have taken those of a later command"
 
+// OnlyMeasured is the [model.Run.Doubt] of a run of a Slurm job without a size. Earlier releases stored no such run,
+// so an approval of future jobs must not publish it. It is stored.
+const OnlyMeasured = "Karasu has only measured a Slurm job that states no number of nodes"
+
 // AwaitsConfirmation reports whether a run's doubt only keeps it private, and is no sign that its runtime is wrong.
 func AwaitsConfirmation(stated string) bool {
-	return model.IsGuessedReading(stated) || stated == AdoptedLabels
+	return model.IsGuessedReading(stated) || stated == AdoptedLabels || stated == OnlyMeasured
 }

@@ -5,10 +5,13 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 // WhyImpossible returns why the job's partition or its command cannot provide a size, or "".
@@ -26,7 +29,28 @@ func (j *Job) WhyImpossible(c model.Configuration) string {
 // IsUnsuited reports whether the job's command has excluded a size. That may be for its bill, so no saving must be claimed for it.
 func (j *Job) IsUnsuited(c model.Configuration) bool {
 	possible := j.History.Possible
-	return possible.NamesType(c.MachineType) && !possible.Admits(c)
+	if len(possible.Nodes) != 1 {
+		return possible.NamesType(c.MachineType) && !possible.Admits(c)
+	}
+	// A command that can have only one size in parts of a node cannot use whole nodes either.
+	part, _ := catalog.ParsePart(j.Current().MachineType)
+	isNodeOfItsPart := c.MachineType == part.Node && possible.NamesType(j.Current().MachineType)
+	concernsType := possible.NamesType(c.MachineType) || isNodeOfItsPart
+	return concernsType && !possible.Admits(c) && !j.isInFirstSearch()
+}
+
+// isInFirstSearch reports whether the job is being searched, or has not run in production since its first trial. Its latest
+// request then had only one size for lack of a search, so it must not limit that search. Tuning has a newer request.
+func (j *Job) isInFirstSearch() bool {
+	if j.Stance == Experimental {
+		return false
+	}
+	runs := j.History.Runs
+	first := slices.IndexFunc(runs, func(r *history.Run) bool { return r.Trial })
+	if first < 0 {
+		return j.IsSearched
+	}
+	return !slices.ContainsFunc(runs[first:], func(r *history.Run) bool { return job.IsProduction(r.Origin) })
 }
 
 // NearestPossible replaces a size for which [Job.WhyImpossible] has a reason, unless it is the job's own.
