@@ -38,7 +38,9 @@ type stepEndings struct {
 // withStepEndings returns the rows of a table, which are unchanged unless they are from sacct.
 func (t *Table) withStepEndings(p *plan, source *sample) *sample {
 	stateAt, hasOutcome := p.at["outcome"]
-	if !hasOutcome || t.isDismissed(stepsExitKey) || p.jobIDAt() == absent || !isSacctHeader(t.file.header()) {
+	mayListSteps := p.jobIDAt() != absent && isSacctHeader(t.file.header())
+	stepsDecideOutcome := hasOutcome && !t.isDismissed(stepsExitKey)
+	if !mayListSteps || !stepsDecideOutcome {
 		return source
 	}
 	t.steps = stepEndings{source: source.next, idAt: p.jobIDAt(), stateAt: stateAt, ownStates: map[int]string{}}
@@ -67,7 +69,8 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	const maxBytes = 64 << 20 // ample for the 40,000 steps that Slurm allows by default
 	id, own := value(job.record, s.idAt), value(job.record, s.stateAt)
 	rank := slices.Index(endingsByPrecedence, own)
-	if rank < 0 || strings.Contains(id, ".") {
+	isStep, mayTakeEnding := strings.Contains(id, "."), rank >= 0
+	if isStep || !mayTakeEnding {
 		return
 	}
 	for size := 0; size < maxBytes; {
@@ -79,7 +82,8 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 			break
 		}
 		// The step extern holds what others have started on the job's nodes, so it can only explain a failure.
-		if step != "extern" || own != "COMPLETED" {
+		isExternOfCompletedJob := step == "extern" && own == "COMPLETED"
+		if !isExternOfCompletedJob {
 			rank = max(rank, slices.Index(endingsByPrecedence, value(row.record, s.stateAt)))
 		}
 	}
