@@ -23,6 +23,13 @@ func (j *Job) BaselineKeepsMissing() bool {
 // and whether a cold cache, a backlog or a slow night could explain why that took longer than a given runtime.
 // Peaks are too rare to spend one on finding out.
 func (j *Job) BaselineMissMayBeChance(seconds float64) bool {
+	since := j.sinceUnconfirmedMiss()
+	return len(since) > 0 && !j.History.Class.AtPeak() && chanceExplainsMiss(since, seconds)
+}
+
+// sinceUnconfirmedMiss returns the finished runs from the baseline's latest miss on. It returns nil if the baseline has
+// been in time since, or if it has missed on separate occasions.
+func (j *Job) sinceUnconfirmedMiss() []*history.Run {
 	runs := j.Finished()
 	var misses []int // the baseline's, since it was last within the target
 	wasInTime := false
@@ -37,10 +44,15 @@ func (j *Job) BaselineMissMayBeChance(seconds float64) bool {
 	}
 	// Two slow nights in a row may have one cause, whereas a miss after the job's return is a confirmation.
 	isOneSpell := len(misses) == 1 || wasInTime && len(misses) == 2 && misses[1] == misses[0]+1
-	if !isOneSpell || j.History.Class.AtPeak() {
-		return false
+	if !isOneSpell {
+		return nil
 	}
-	since := runs[misses[len(misses)-1]:]
+	return runs[misses[len(misses)-1]:]
+}
+
+// chanceExplainsMiss reports whether the first of some runs was late by no more than a passing slowdown of a given
+// runtime, and whether the later ones leave that explanation open.
+func chanceExplainsMiss(since []*history.Run, seconds float64) bool {
 	// A size that was in time after the miss, and then repeatedly far slower, shows that the job really has more to do.
 	for i, r := range since {
 		isFarSlower := func(later *history.Run) bool {
