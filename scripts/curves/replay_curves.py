@@ -94,12 +94,30 @@ def is_wrong(goal: str, typical: dict[int, float], best: int) -> bool:
     faster = [size for size in typical if typical[best] > FACTOR * typical[size]]
     if goal == "runtime":
         return bool(faster)
+    if goal == "front":  # its result is best in the first objective
+        return cost[best] > FACTOR * min(cost.values())
     if goal == "target":
         timely = [size for size in typical if typical[size] <= target_of(typical)]
         return best not in timely or cost[best] > FACTOR * min(cost[size] for size in timely)
     efficiency = {size: cost[min(cost)] / cost[size] for size in cost}
     is_too_small = any(efficiency[size] >= MIN_EFFICIENCY + POINTS for size in faster)
     return is_too_small or efficiency[best] < MIN_EFFICIENCY - POINTS
+
+
+def is_wrong_front(typical: dict[int, float], state: dict[str, Any]) -> bool:
+    """Judge a Pareto front of core hours and runtime among the sizes that were tried."""
+
+    def sizes_of(steps: str) -> set[int]:
+        return {step["run"]["configuration"]["scaleOut"] for step in state[steps]}
+
+    def lead(size: int, over: int) -> float:
+        """Return the factor by which a size beats another in the objective that suits it best."""
+        return typical[over] / typical[size] * max(over / size, 1)
+
+    tried, front = sizes_of("steps"), sizes_of("front")
+    has_dominated = any(lead(member, size) < 1 / FACTOR for member in front for size in tried)
+    misses_size = any(all(lead(size, member) > FACTOR for member in front) for size in tried)
+    return has_dominated or misses_size
 
 
 def replay(address: Path, curve: Curve, seed: int, options: argparse.Namespace) -> list[Score]:
@@ -110,6 +128,7 @@ def replay(address: Path, curve: Curve, seed: int, options: argparse.Namespace) 
         "runtime": {"objective": "runtime"},
         "study": {"minEfficiency": MIN_EFFICIENCY},
         "target": {"targetSeconds": target_of(typical)},
+        "front": {"objective": "core-hours,runtime"},
     }
     labels = {"infrastructure": UNLABELLED, "framework": options.framework, "algorithm": UNLABELLED}
     settings = {"workload": {"job": "j", **labels}, "machineTypes": ["rank"], **goals[options.goal]}
@@ -131,6 +150,7 @@ def replay(address: Path, curve: Curve, seed: int, options: argparse.Namespace) 
             state = call(address, "KarasuService/ReportRun", job="j", **run)["state"]
         best = state.get("incumbent")
         wrong = not best or is_wrong(options.goal, typical, best["configuration"]["scaleOut"])
+        wrong = wrong or (options.goal == "front" and is_wrong_front(typical, state))
         scores.append(Score(wrong, bool(state.get("closeCall")), len(costs), sum(costs)))
     call(address, "JobService/DeleteJob", job="j")
     return scores
@@ -153,7 +173,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("table", type=Path)
     parser.add_argument("--karasu", default="bin/karasu")
-    parser.add_argument("--goal", choices=["runtime", "study", "target"], required=True)
+    parser.add_argument("--goal", choices=["runtime", "study", "target", "front"], required=True)
     parser.add_argument("--framework", default=UNLABELLED)
     parser.add_argument("--seeds", type=int, default=1)
     parser.add_argument("--repeats", type=int, nargs="+", default=[1])
