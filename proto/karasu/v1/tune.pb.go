@@ -203,6 +203,7 @@ type BeginRunRequest struct {
 	// With clear_target and without target_seconds: use the target of the job's search, if it has one.
 	SearchTarget bool `protobuf:"varint,26,opt,name=search_target,json=searchTarget,proto3" json:"search_target,omitempty"`
 	// Absent if the client can apply every size that the catalog allows. Each request replaces the last.
+	// In the report of a Slurm job that is never resized, its only size is what Slurm has allocated.
 	PossibleSizes *PossibleSizes `protobuf:"bytes,27,opt,name=possible_sizes,json=possibleSizes,proto3" json:"possible_sizes,omitempty"`
 	// Those by which karasu run treats the command. They are stored, and unspecified keeps the job's.
 	Conventions   Conventions `protobuf:"varint,70,opt,name=conventions,proto3,enum=karasu.v1.Conventions" json:"conventions,omitempty"`
