@@ -115,7 +115,8 @@ func (a *Advisor) forecast(ctx context.Context, target *karasuv1.PredictionTarge
 		f.basis.Notes = slices.Concat(f.basis.Notes, notes, modelNamesakes(f.basis))
 	}
 	w.InputBytes = cmp.Or(f.basis.GetJobModel().GetInputBytes(), w.InputBytes)
-	f.target, f.basis.CostBasis = fromTarget(w, target.GetSolo()), a.CostBasis(w.Infrastructure, machines[0].Name)
+	listPrices := tariff{catalog: a.Catalog, infrastructure: w.Infrastructure, framework: w.Framework}
+	f.target, f.basis.CostBasis = fromTarget(w, target.GetSolo()), listPrices.basis(machines[0].Name)
 	if f.job != nil {
 		f.basis.CostBasis = a.jobTariff(f.job).basis(machines[0].Name)
 	}

@@ -46,10 +46,12 @@ func (p *Plan) sbatch() (string, error) {
 	if part, isPart := catalog.ParsePart(node); isPart && m.PerNode > 0 {
 		node, options = part.Node, strings.Join(slurm.LayoutOfPart(part, m.PerNode).Options(int(c.GetScaleOut())), " ")
 		advice = "each " + m.Name + " is one task; give a program with threads all these CPUs in a single task instead"
-		if isThreaded && part.GPUs == 0 {
-			if int(c.GetScaleOut()) > m.PerNode {
-				return "", fmt.Errorf("%s needs several nodes, but the job's threads cannot span nodes; choose sizes of at most %d with --nodes", report.Configuration(c), m.PerNode)
-			}
+		switch {
+		case !isThreaded || part.GPUs > 0:
+		case int(c.GetScaleOut()) > m.PerNode: // the job may be hybrid despite its label, so its script must still get options
+			advice = fmt.Sprintf("warning: %s needs several nodes, which threads cannot span, so each is one task; if the job is a single process, choose sizes of at most %d with --nodes",
+				report.Configuration(c), m.PerNode)
+		default:
 			options, advice = oneTask(int(c.GetScaleOut())*part.CPUs), threadsAdvice
 		}
 	}
