@@ -254,3 +254,15 @@ func TestCompareScoresACachedFrameAndFollowSaysThatItDoesNot(t *testing.T) {
 		t.Errorf("notes %q, error %v", res.GetNotes(), err)
 	}
 }
+
+func TestCompareNamesTheFailuresThatItsAdviceCouldNotKnow(t *testing.T) {
+	first := chain(1, 1)
+	second, failed := daysLater(first, 1), daysLater(first, 2)
+	failed.Outcome = model.Failed
+	for want, executions := range map[bool][]model.Execution{false: {first, second}, true: {first, second, failed}} {
+		res, err := over(t, executions...).Compare(t.Context(), &karasuv1.CompareCheckpointsRequest{Target: app(second.ApplicationID), Goal: restart()})
+		if got := strings.Contains(strings.Join(res.GetNotes(), "\n"), "has had 1 failure since"); err != nil || got != want {
+			t.Errorf("%d runs give the notes %q, and the error %v", len(executions), res.GetNotes(), err)
+		}
+	}
+}

@@ -82,7 +82,22 @@ func (a *Advisor) Compare(ctx context.Context, req *karasuv1.CompareCheckpointsR
 	}
 	out.Notes = append(out.Notes, "each run's stage graph is assumed to be known at its start; sizes and times are predicted")
 	out.Notes = append(out.Notes, restartPolicyNotes(g, runs)...)
+	if n := ix.failuresSince(runs[len(runs)-1].entry); n > 0 && g.restarts() {
+		out.Notes = append(out.Notes, fmt.Sprintf("the job has had %s since the last of these runs; checkpoint advise allows for that, so its verdict can differ",
+			english.Plural(n, "failure", "")))
+	}
 	return out, nil
+}
+
+// failuresSince counts the later runs of an execution's job that did not complete.
+func (ix *index) failuresSince(e *entry) (n int) {
+	for _, o := range ix.entries {
+		hasFailed := o.outcome != 0 && o.outcome != model.OK
+		if hasFailed && o.sameJob(e) && o.start.After(e.start) {
+			n++
+		}
+	}
+	return n
 }
 
 // restartPolicyNotes say how the advice and the optimum for restarts were chosen.

@@ -36,7 +36,9 @@ func (p judgedPlan) netGain() float64 {
 func (g *goal) choose(allowed int, planWith func(attempt) (judgedPlan, error)) (judgedPlan, error) {
 	widest, err := planWith(attempt{limit: allowed})
 	widest.limit = allowed
-	if err != nil || g.message.GetObjective() != Restart || g.message.GetCuts() == 1 {
+	// A single cut saves as much as it can of a failed run, unless only a smaller one pays for its write.
+	isWorthwhileSingle := g.message.GetCuts() == 1 && widest.worthwhile
+	if err != nil || g.message.GetObjective() != Restart || isWorthwhileSingle {
 		return widest, err
 	}
 	best := widest

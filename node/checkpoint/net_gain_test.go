@@ -55,3 +55,27 @@ func TestAllowingMoreCutsNeverLowersTheNetGain(t *testing.T) {
 		t.Error("a further cut was never taken")
 	}
 }
+
+func TestOneCutIsWorthItIfMoreAllowedCutsFindASingleOne(t *testing.T) {
+	random := rand.New(rand.NewPCG(2, 1))
+	var executions []model.Execution
+	for n := range 40 {
+		executions = append(executions, randomChain(random, n+1))
+	}
+	a, singles := over(t, executions...), 0
+	for _, e := range executions {
+		goal := wide()
+		goal.Objective, goal.FailuresPerHour, goal.Cuts = "restart", new(math.Pow(10, -2*random.Float64())), 2
+		if wider := advise(t, a, app(e.ApplicationID), goal); !wider.GetWorthwhile() || len(wider.GetCuts()) != 1 {
+			continue
+		}
+		singles++
+		goal.Cuts = 1
+		if one := advise(t, a, app(e.ApplicationID), goal); !one.GetWorthwhile() {
+			t.Errorf("%s has a single cut that is worth it, but with a limit of one: %s", e.ApplicationID, one.GetVerdict())
+		}
+	}
+	if singles == 0 {
+		t.Error("no job had a single worthwhile cut")
+	}
+}
