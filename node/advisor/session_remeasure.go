@@ -72,8 +72,23 @@ func (a *Advisor) followCommand(ctx context.Context, t *session) error {
 	case searches.CommandReverted:
 		t.WithdrawRemeasurement(t.runs)
 		t.showOlderRuns()
+	case searches.CommandRevertedLate:
+		t.withdrawCheck()
 	}
 	return nil
+}
+
+// withdrawCheck sets aside the trials of an edit that has been undone, after a limit had ended its check. They stay
+// if the user has made them a version since, which then has no older runs.
+func (t *session) withdrawCheck() {
+	isOfEdit := func(r model.Run) bool { return r.Trial && !r.Start.Before(t.checkedSince()) }
+	hasOlderRuns := slices.ContainsFunc(t.runs, func(r model.Run) bool { return r.Start.Before(t.checkedSince()) })
+	var trials []model.Run
+	if hasOlderRuns {
+		trials = slices.DeleteFunc(slices.Clone(t.runs), func(r model.Run) bool { return !isOfEdit(r) })
+		t.runs = slices.DeleteFunc(slices.Clone(t.runs), isOfEdit)
+	}
+	t.WithdrawCheck(trials)
 }
 
 // olderResult evaluates the runs that are about to be hidden.

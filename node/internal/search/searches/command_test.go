@@ -22,6 +22,8 @@ func TestPhasesOfACommand(t *testing.T) {
 				s.RemeasureAgain(time.Unix(2, 0), nil)
 			case CommandReverted:
 				s.WithdrawRemeasurement(nil)
+			case CommandRevertedLate:
+				s.WithdrawCheck(nil)
 			}
 		}
 	}
@@ -46,6 +48,8 @@ func TestPhasesOfACommand(t *testing.T) {
 		{"another edit", call("6", "d", "D", true), Remeasuring},
 		{"a limit during its check", end(versions.Undecided), Unmeasured},
 		{"the same with a new date", call("7", "d", "D", true), Unmeasured},
+		{"its late reversal", call("", "a", "A", true), Measured},
+		{"the edit again", call("6", "d", "D", true), Remeasuring},
 		{"a last edit", call("8", "e", "E", true), Remeasuring},
 		{"a new version", end(versions.Changed), Measured},
 	} {

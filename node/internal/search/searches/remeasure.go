@@ -26,6 +26,8 @@ const (
 	CommandChangedAgain
 	// CommandReverted outdates them too, and needs [Search.WithdrawRemeasurement].
 	CommandReverted
+	// CommandRevertedLate outdates the trials of a check that a limit has ended, and needs [Search.WithdrawCheck].
+	CommandRevertedLate
 )
 
 // Remeasurement returns nil unless the search is measuring its job again. It must not be modified.
@@ -42,8 +44,11 @@ func (s *Search) ObserveCommand(hasNewRuns bool) CommandEvent {
 	isKnown := command == s.Check.GetState().GetCommand() || command == "" && pending == nil
 	changesIDsAgain := s.edit().mayBeOfIDs() && pending.GetBegunAgain()
 	variesByItself := s.edit() == ofDates || changesIDsAgain
+	undoesEdit := command == "" && s.storedLogbook.GetTerms().GetChangedCommand() != ""
 	switch {
 	case !s.hasClient, s.State() == Waiting: // a trial that is in progress still runs the earlier command
+	case undoesEdit && s.wasCutShort():
+		return CommandRevertedLate
 	case isKnown:
 		s.logbook.Outline = terms.GetOutline()
 	case pending == nil:
@@ -145,6 +150,11 @@ func (s *Search) RemeasureAgain(now time.Time, trials []model.Run) {
 // WithdrawRemeasurement returns to the result from before a changed command, and sets that command's trials aside.
 func (s *Search) WithdrawRemeasurement(trials []model.Run) {
 	s.decodeResult(s.Remeasurement().GetStanding().GetResult())
+	s.WithdrawCheck(trials)
+}
+
+// WithdrawCheck forgets the check of a changed command, and sets that command's trials aside.
+func (s *Search) WithdrawCheck(trials []model.Run) {
 	s.SetAside = append(s.SetAside, trials...)
 	s.Check, s.logbook.Outline = nil, s.logbook.GetTerms().GetOutline()
 }

@@ -96,7 +96,11 @@ func (s Study) conclusion() string {
 	if bound.Runs == 0 {
 		return fmt.Sprintf("%s; the job did not complete on %s", text, s.configuration(bound))
 	}
-	return fmt.Sprintf("%s; %s has %s", text, s.configuration(bound), report.Efficiency(s.efficiency(bound), s.minEfficiency))
+	text = fmt.Sprintf("%s; %s has %s", text, s.configuration(bound), report.Efficiency(s.efficiency(bound), s.minEfficiency))
+	if hasGap := bound.Nodes > s.result.Nodes+1; hasGap { // a size that is no candidate may reach the minimum too
+		text += ", and no size between them is measured"
+	}
+	return text
 }
 
 // Stake says what depends on the trial on a size, or returns "" if nothing does. The study must have a result.

@@ -18,6 +18,7 @@ const (
 	outsideBounds rules.Name = "bounds"
 	needsTrial    rules.Name = "trials"
 	laterChange   rules.Name = "later"
+	notForGoal    rules.Name = "goal"
 )
 
 // Rejection says why a cheaper configuration was not chosen.
@@ -35,7 +36,13 @@ func (p *Planner) Explain(candidates []model.Configuration, chosen model.Configu
 		if saving <= 0 {
 			break
 		}
-		switch o := p.rules.Check(c, rules.Veto, rules.Caution, rules.Goal); {
+		o := p.rules.Check(c, rules.Veto, rules.Caution, rules.Goal)
+		// The default limit on the runtime and the minimum saving apply only to a job that seeks the lowest cost.
+		hasStatedLimit := p.job.Deadline > 0 || p.job.BudgetUSD > 0
+		objectsToAnyGoal := o != nil && (o.Class != rules.Goal || hasStatedLimit)
+		switch {
+		case !p.job.Tunable() && !objectsToAnyGoal:
+			out = append(out, Rejection{c, notForGoal, "the job's goal is not the lowest cost"})
 		case o != nil:
 			out = append(out, Rejection{c, o.Rule, o.Reason})
 		case !p.founded(c):
