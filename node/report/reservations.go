@@ -12,6 +12,9 @@ import (
 const UnmeasuredCommand = "the job's latest command is not measured, so this answer is based on an earlier one; " +
 	"to measure it, repeat karasu search run with higher limits or with --restart"
 
+// FindingOpenSearch is the kind of an analysis's warning that repeats one of its search's [Reservations].
+const FindingOpenSearch FindingKind = "open-search"
+
 // MaxRepeats is the largest value of karasu search run --repeats. It keeps the default limit on trials within the
 // 1,000 runs that a search can have.
 const MaxRepeats = 100

@@ -29,7 +29,6 @@ const (
 	initialFailures finding.Kind = "initial-failures"
 	otherRates      finding.Kind = "other-rates"
 	tunedSize       finding.Kind = "tuned-size"
-	openSearch      finding.Kind = "open-search"
 )
 
 // Warnings is a list of warnings. Every command takes its own from this file.
@@ -86,7 +85,7 @@ func ForecastWarnings(j *sizing.Assessment) Warnings {
 // SearchWarnings repeat clauses on what a job's search has left open.
 func SearchWarnings(clauses []string) (w Warnings) {
 	for _, clause := range clauses {
-		w.addText(openSearch, strings.ToUpper(clause[:1])+clause[1:]+".")
+		w.addText(finding.Kind(report.FindingOpenSearch), strings.ToUpper(clause[:1])+clause[1:]+".")
 	}
 	return w
 }

@@ -115,6 +115,8 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 			return err
 		}
 		return s.addReservations(ctx, answer.GetJob())
+	case *karasuv1.AnalyzeFleetResponse:
+		s.markOutdatedResults(ctx, answer.GetJobs())
 	case *karasuv1.GetSearchResponse:
 		o, err := s.outlookOf(ctx, answer.GetState().GetSettings().GetWorkload().GetJob())
 		answer.State.Production, answer.State.Request = o.size, o.request
@@ -142,6 +144,21 @@ func (s *Service) addReservations(ctx context.Context, j *karasuv1.JobAnalysis) 
 		j.Advice.Warnings = append(j.Advice.Warnings, advice.SearchWarnings(clauses)...)
 	}
 	return nil
+}
+
+// markOutdatedResults warns in a list of analyses of each search's result that an edit may have outdated. It evaluates
+// no search, so it is quick enough for hundreds of jobs.
+func (s *Service) markOutdatedResults(ctx context.Context, list []*karasuv1.JobAnalysis) {
+	for i, j := range list {
+		if !report.AdvisesSearchResult(j) {
+			continue
+		}
+		// One job must not hide the others, and its own analysis reports the error.
+		if clauses, err := s.advisor.ChangeCaveats(ctx, j.GetJob()); err == nil && len(clauses) > 0 {
+			list[i] = proto.CloneOf(j) // analyses are cached
+			list[i].Advice.Warnings = append(list[i].Advice.Warnings, advice.SearchWarnings(clauses)...)
+		}
+	}
 }
 
 func (s *Service) annotateRecommendation(ctx context.Context, asked *karasuv1.SearchSettings, answer *karasuv1.RecommendResponse) error {
