@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -35,8 +36,8 @@ func TestSlurmShortTrialsOfRealPrograms(t *testing.T) {
 		t.Log(u.begin("search run --job md --efficiency 70% --nodes 1,2 --min-runs 2 --trial-time 12s "+flags+" -- sbatch md.sh").ends(0, "1xbatch-1cpu, ok", "2xbatch-1cpu, ok"))
 		isUntouched()
 		options := strings.TrimSpace(u.must("recommend", "--job", "md", "--format", "sbatch"))
-		options = strings.TrimSuffix(options, " --mem-per-cpu=100M") // on a busy machine, one core may be best
-		if !strings.HasSuffix(options, "--partition=batch") {
+		// On a busy machine, one core may be best. It then keeps the job's memory, and gets more time if it is slower.
+		if !regexp.MustCompile(`--partition=batch( --time=\d+)?( --mem-per-cpu=100M)?$`).MatchString(options) {
 			t.Errorf("the options are %s", options)
 		}
 	}
