@@ -48,8 +48,10 @@ func (c *slurmCommand) addAllocation(run *karasuv1.FinishRunRequest, end Ending)
 	r := run.GetRun()
 	hasNoSize := run.GetConfiguration() == nil
 	isOwnProcess := run.GetOnBaseline() && c.mustNotGrow(r.GetBaseline())
-	mayBeResized := c.site.sizing != nil || r.GetVaryMachineType() || !hasNoSize && !isOwnProcess
-	if mayBeResized || c.asWritten || !end.hasAllocation() || end.Slurm.Node.Mixed {
+	isSizedByKarasu := c.site.sizing != nil || r.GetVaryMachineType()
+	isNeverResized := !isSizedByKarasu && (hasNoSize || isOwnProcess)
+	hasOneKindOfNode := end.hasAllocation() && !end.Slurm.Node.Mixed
+	if !isNeverResized || c.asWritten || !hasOneKindOfNode {
 		return
 	}
 	machineType, size := c.sizeOfAllocation(end.Slurm)

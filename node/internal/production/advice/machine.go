@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/node/platform"
@@ -22,7 +22,7 @@ import (
 func addSwitch(j *sizing.Assessment, a policy.Advice, out *karasuv1.SizingAdvice) {
 	now, to := j.Current(), a.Size
 	if clause := j.Option(a.Configuration).Cliff.Warning(); clause != "" && a.Configuration != now {
-		text := strings.ToUpper(clause[:1]) + clause[1:] + "."
+		text := finding.Sentence(clause)
 		out.Warnings = append(out.Warnings, &karasuv1.AnalysisFinding{Kind: string(report.FindingPeerCliff), Text: text})
 	}
 	if a.Action != policy.Switch {

@@ -3,7 +3,6 @@ package advice
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/runs/training"
@@ -85,7 +84,7 @@ func ForecastWarnings(j *sizing.Assessment) Warnings {
 // SearchWarnings repeat clauses on what a job's search has left open.
 func SearchWarnings(clauses []string) (w Warnings) {
 	for _, clause := range clauses {
-		w.addText(finding.Kind(report.FindingOpenSearch), strings.ToUpper(clause[:1])+clause[1:]+".")
+		w.addText(finding.Kind(report.FindingOpenSearch), finding.Sentence(clause))
 	}
 	return w
 }

@@ -52,7 +52,8 @@ func (l *ledger) baselineIsAllocation() bool {
 func (l *ledger) recordAllocation(e *karasuv1.TunedRun, report *karasuv1.FinishRunRequest) {
 	got, err := l.spelled(onlySize(report.GetRun()))
 	isOnPresentBaseline := e.GetOnBaseline() && e.GetGeneration() == l.state.GetGeneration()
-	if got == nil || err != nil || report.GetUsage() == nil || !isOnPresentBaseline {
+	reportsAllocation := err == nil && got != nil && report.GetUsage() != nil
+	if !reportsAllocation || !isOnPresentBaseline {
 		return
 	}
 	switch {

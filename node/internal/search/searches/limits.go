@@ -172,7 +172,8 @@ func (l limits) isAffordable(t *karasuv1.LoggedTrial) bool {
 	remaining, cost := l.remainingCost(t), t.GetEstimate().GetCost()
 	// Trials of unknown cost run one at a time, so that only one of them can exceed the limit.
 	isGuess := t.GetEstimate().GetSeconds() == 0 && l.state.GetSettings().GetTargetSeconds() == 0
-	mustWait := !math.IsInf(remaining, 1) && (cost == 0 || isGuess) && len(claimedTrials(l.logbook)) > 0
+	isCostUnknown, hasLimit := cost == 0 || isGuess, !math.IsInf(remaining, 1)
+	mustWait := hasLimit && isCostUnknown && len(claimedTrials(l.logbook)) > 0
 	return remaining > 0 && cost <= remaining && !mustWait
 }
 

@@ -3,7 +3,6 @@ package facts
 import (
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
@@ -52,7 +51,7 @@ func (j *Job) Doubts() (clauses []string) {
 // DoubtWarnings returns [Job.Doubts] as findings.
 func (j *Job) DoubtWarnings() []finding.Finding {
 	return seq.Map(j.Doubts(), func(clause string) finding.Finding {
-		return finding.New(Implausible).With(strings.ToUpper(clause[:1]) + clause[1:] + ".")
+		return finding.New(Implausible).With(finding.Sentence(clause))
 	})
 }
 

@@ -3,6 +3,7 @@
 package finding
 
 import (
+	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -53,3 +54,6 @@ func Seconds(s float64) string {
 	}
 	return d.String()
 }
+
+// Sentence turns a clause, which must not be empty, into the text of a finding.
+func Sentence(clause string) string { return strings.ToUpper(clause[:1]) + clause[1:] + "." }
