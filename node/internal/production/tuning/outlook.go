@@ -115,6 +115,9 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 			return err
 		}
 		return s.addReservations(ctx, answer.GetJob())
+	case *karasuv1.BeginRunResponse:
+		question, _ := request.(*karasuv1.BeginRunRequest)
+		s.markOutdatedBaseline(ctx, model.NormalizeName(question.GetJob()), answer)
 	case *karasuv1.AnalyzeFleetResponse:
 		s.markOutdatedResults(ctx, answer.GetJobs())
 	case *karasuv1.GetSearchResponse:
@@ -144,6 +147,18 @@ func (s *Service) addReservations(ctx context.Context, j *karasuv1.JobAnalysis) 
 		j.Advice.Warnings = append(j.Advice.Warnings, advice.SearchWarnings(clauses)...)
 	}
 	return nil
+}
+
+// markOutdatedBaseline tells a run on its search's result that an edit may have outdated that. The run has begun, so
+// an error must not fail it.
+func (s *Service) markOutdatedBaseline(ctx context.Context, job string, begun *karasuv1.BeginRunResponse) {
+	runsOnResult := begun.GetBaselineFromSearch() && proto.Equal(begun.GetConfiguration(), begun.GetBaseline())
+	if !runsOnResult {
+		return
+	}
+	if clauses, err := s.advisor.ChangeCaveats(ctx, job); err == nil && len(clauses) > 0 {
+		begun.Reason += "; the job may have changed since its search, and karasu recommend says why"
+	}
 }
 
 // markOutdatedResults warns in a list of analyses of each search's result that an edit may have outdated. It evaluates
