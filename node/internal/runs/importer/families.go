@@ -23,8 +23,9 @@ type families struct {
 	byName map[string]family
 	// executions is the store's count after the last import. Another count means deletions.
 	executions int
-	// imports counts imports. Within one, names are provisional.
-	imports int
+	// beforeImport holds, by origin, the earlier job of each run that the latest import has placed
+	// or moved, which is empty for a new run. The store does not know this, so it outlasts byName.
+	beforeImport map[string]string
 	// jobs holds, by origin, the job of each run whose log alone would name it otherwise.
 	jobs sync.Map
 }
@@ -36,9 +37,8 @@ type member struct {
 	*naming.Sighting
 	// plain is the job that [naming.Rules.Run] returns.
 	framework, plain string
-	// placed is the job that the run is stored in, since the import numbered since.
+	// placed is the job that the run is stored in.
 	placed string
-	since  int
 }
 
 // sight returns nil unless an execution is named automatically. job is empty if it is in none of the jobs.
@@ -152,12 +152,12 @@ func (im *Importer) regroup(ctx context.Context, executions []model.Execution, h
 	}
 	for origin, m := range arrived {
 		if old := f.of(m)[origin]; old != nil {
-			m.Stored, m.Fixed, m.placed, m.since = old.Stored, old.Fixed, old.placed, old.since
+			m.Fixed, m.placed = old.Fixed, old.placed
 		}
 		f.of(m)[origin] = m
 	}
 	for name := range touched {
-		origins, err := im.assign(ctx, f.byName[name])
+		origins, err := im.assignProvisionally(ctx, f.byName[name])
 		if err != nil {
 			return nil, err
 		}
@@ -167,14 +167,29 @@ func (im *Importer) regroup(ctx context.Context, executions []model.Execution, h
 	return moved, nil
 }
 
+// assignProvisionally is assign within an import. A run only has a claim to the job that it was in
+// before the import, so names do not depend on how the logs are divided into requests.
+func (im *Importer) assignProvisionally(ctx context.Context, members family) (moved []string, err error) {
+	before := im.families.beforeImport
+	for origin, m := range members {
+		m.Stored = m.placed
+		if job, isProvisional := before[origin]; isProvisional {
+			m.Stored = job
+		}
+	}
+	moved, err = im.assign(ctx, members)
+	for _, origin := range moved {
+		before[origin] = members[origin].Stored
+	}
+	return moved, err
+}
+
 // assign decides the jobs and labels of a family, and returns the origins for which they changed.
 func (im *Importer) assign(ctx context.Context, members family) (moved []string, err error) {
 	f := &im.families
 	sightings := make([]*naming.Sighting, 0, len(members))
 	for _, m := range members {
-		if sightings = append(sightings, m.Sighting); m.since < f.imports {
-			m.Stored = m.placed
-		}
+		sightings = append(sightings, m.Sighting)
 	}
 	naming.Assign(sightings)
 	labels, left := map[jobKey]string{}, map[jobKey]bool{}
@@ -194,9 +209,7 @@ func (im *Importer) assign(ctx context.Context, members family) (moved []string,
 		if m.placed != m.Job || relabelled[jobKey{m.framework, m.Job}] {
 			moved = append(moved, origin)
 		}
-		if m.placed != m.Job {
-			m.placed, m.since = m.Job, f.imports
-		}
+		m.placed = m.Job
 		if m.Job == m.plain {
 			f.jobs.Delete(origin)
 		} else {

@@ -57,6 +57,7 @@ func New(home config.Home, cfg config.Config, machines *catalog.Catalog, db *pri
 		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	im := &Importer{home: home, catalog: machines, private: db, logger: logger, watched: newWatched(home, cfg.Watches), oneMeasure: map[string]bool{}}
+	im.families.beforeImport = map[string]string{}
 	im.setRules(cfg, rules)
 	return im, nil
 }
@@ -182,7 +183,7 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 		}
 	}()
 	if !continued {
-		f.imports++
+		f.beforeImport = map[string]string{}
 	}
 	out := &karasuv1.ImportExecutionsResponse{}
 	moved, err := im.regroup(ctx, executions, h)

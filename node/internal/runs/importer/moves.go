@@ -46,13 +46,15 @@ func presentName(db *private.DB, name string) string {
 	return db.AfterMoves(model.Run{Workload: model.Workload{Job: name}}, false).Workload.Job
 }
 
-// ChangeJobs calls change while no log is stored or named.
+// ChangeJobs calls change while no log is stored or named. The user has then acted on the present
+// names, so they are no longer provisional.
 func (im *Importer) ChangeJobs(change func() error) error {
 	im.renaming.Lock()
 	defer im.renaming.Unlock()
 	im.families.mu.Lock()
 	defer im.families.mu.Unlock()
 	im.families.byName = nil
+	clear(im.families.beforeImport)
 	clear(im.oneMeasure)
 	im.classes.unload()
 	return change()
