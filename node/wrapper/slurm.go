@@ -102,6 +102,7 @@ func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 	// A search of 0.10.0 or earlier has stored no curve, but its result may still replace the baseline.
 	if baseline := r.GetBaseline(); c.site.sizing == nil && c.mustNotGrow(baseline) {
 		r.PossibleSizes = &karasuv1.PossibleSizes{MachineType: baseline.GetMachineType(), ScaleOuts: []uint32{1}}
+		r.AcceptsAllocation = true
 	}
 	return c.obstacle()
 }

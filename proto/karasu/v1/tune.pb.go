@@ -206,9 +206,12 @@ type BeginRunRequest struct {
 	// In the report of a Slurm job that is never resized, its only size is what Slurm has allocated.
 	PossibleSizes *PossibleSizes `protobuf:"bytes,27,opt,name=possible_sizes,json=possibleSizes,proto3" json:"possible_sizes,omitempty"`
 	// Those by which karasu run treats the command. They are stored, and unspecified keeps the job's.
-	Conventions   Conventions `protobuf:"varint,70,opt,name=conventions,proto3,enum=karasu.v1.Conventions" json:"conventions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Conventions Conventions `protobuf:"varint,70,opt,name=conventions,proto3,enum=karasu.v1.Conventions" json:"conventions,omitempty"`
+	// The command is a single process on one node of Slurm. The client submits it unchanged if the answer's baseline is
+	// the part of that node which an earlier run has got. Without this, the job counts whole nodes.
+	AcceptsAllocation bool `protobuf:"varint,130,opt,name=accepts_allocation,json=acceptsAllocation,proto3" json:"accepts_allocation,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *BeginRunRequest) Reset() {
@@ -435,6 +438,13 @@ func (x *BeginRunRequest) GetConventions() Conventions {
 		return x.Conventions
 	}
 	return Conventions_CONVENTIONS_UNSPECIFIED
+}
+
+func (x *BeginRunRequest) GetAcceptsAllocation() bool {
+	if x != nil {
+		return x.AcceptsAllocation
+	}
+	return false
 }
 
 // PossibleSizes are the only sizes of a machine type that a job's command can request.
@@ -2272,7 +2282,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xd9\b\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\x89\t\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2307,7 +2317,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rsize_unstated\x18\x19 \x01(\bR\fsizeUnstated\x12#\n" +
 	"\rsearch_target\x18\x1a \x01(\bR\fsearchTarget\x12?\n" +
 	"\x0epossible_sizes\x18\x1b \x01(\v2\x18.karasu.v1.PossibleSizesR\rpossibleSizes\x128\n" +
-	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventionsB\x0e\n" +
+	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventions\x12.\n" +
+	"\x12accepts_allocation\x18\x82\x01 \x01(\bR\x11acceptsAllocationB\x0e\n" +
 	"\f_tune_memory\"Q\n" +
 	"\rPossibleSizes\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +

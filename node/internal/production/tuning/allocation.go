@@ -79,14 +79,15 @@ func (l *ledger) takesAllocation(got *karasuv1.Configuration) bool {
 }
 
 // followAllocation keeps advice to a job's latest allocation. A single process counts nodes again once a request shows that
-// it can be resized. The request's settings and its baseline must be stored.
+// it can be resized, or comes from a client that would ask Slurm for the earlier allocation.
+// The request's settings and its baseline must be stored.
 func (l *ledger) followAllocation(r *karasuv1.BeginRunRequest) {
 	given, latest := l.state.GetSettings(), l.latest()
 	switch {
 	case l.status.GetBaseline() == nil && latest != nil && hasSizeOfAllocation(*latest):
 		given.PossibleSizes = limitedTo(wire.FromConfiguration(latest.Configuration))
 	case !l.baselineIsAllocation():
-	case isWithinNode(onlySize(r), given.GetBaseline()):
+	case r.GetAcceptsAllocation() && isWithinNode(onlySize(r), given.GetBaseline()):
 		given.PossibleSizes = limitedTo(l.status.GetBaseline())
 	default:
 		l.correctBaseline(proto.CloneOf(given.GetBaseline()))
