@@ -44,7 +44,7 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 	}
 	f.follow(wanted.Goal)
 	f.basis.Notes = append(f.basis.Notes, q.changeCaveats()...)
-	out := &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Goal: advice.Goal(wanted)}
+	out := &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Goal: advice.Goal(wanted.PricedIf(f.hasPrices()))}
 	switch {
 	case seconds != 0:
 		out.Answer, err = a.answerDeadline(ctx, req, f)
@@ -271,6 +271,10 @@ func (a *Advisor) indexIn(ctx context.Context, f *predictions, o option) (int, e
 	return added, nil
 }
 
+func (f *predictions) hasPrices() bool {
+	return slices.ContainsFunc(f.options, func(o deadline.Option) bool { return o.USDPerHour > 0 })
+}
+
 // pickByForecast chooses among the allowed predictions, or among all if none is allowed.
 func (f *predictions) pickByForecast() pick {
 	if !f.goal.Tunable() || f.goal.BudgetUSD > 0 {
@@ -278,7 +282,7 @@ func (f *predictions) pickByForecast() pick {
 	}
 	allowed, seconds, confidence := f.allowed(), f.goal.Deadline, cmp.Or(f.goal.Confidence, confident)
 	objective := search.CoreHours
-	if slices.ContainsFunc(f.options, func(o deadline.Option) bool { return o.USDPerHour > 0 }) {
+	if f.hasPrices() {
 		objective = search.Cost
 	}
 	offers := make([]choice.Offer, len(f.options))

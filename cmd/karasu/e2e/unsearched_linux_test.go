@@ -163,3 +163,12 @@ func TestRunsWithoutASizeNeedTheirOwnApproval(t *testing.T) {
 		t.Error("the approval has published nothing")
 	}
 }
+
+func TestAJobWithoutPricesOrASearchAimsForCoreHours(t *testing.T) {
+	t.Parallel()
+	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --nodes=2 --ntasks-per-node=8"+anHour)
+	w.line("run --job md --target 2h" + submitMD)
+	for _, query := range []string{"recommend", "analyze", "predict sweep"} {
+		w.types(query+" --job md", "", 0, "lowest core hours within 2h")
+	}
+}

@@ -45,6 +45,13 @@ type Resolved struct {
 // From reports whether a part of the goal comes from a source.
 func (r Resolved) From(s Source) bool { return slices.Contains(r.Sources, s) }
 
+// PricedIf returns the goal of an answer that has found prices for its sizes, or none. A job without a search has
+// not stored that.
+func (r Resolved) PricedIf(hasPrices bool) Resolved {
+	r.Unpriced = r.Unpriced || !hasPrices
+	return r
+}
+
 // Inherited reports whether the goal has a part that the request did not state.
 func (r Resolved) Inherited() bool { return r.From(Tuning) || r.From(Search) }
 
