@@ -225,7 +225,7 @@ func describe(g *goal, plan judgedPlan, name string) (_ *karasuv1.AdviseCheckpoi
 		out.Notes = append(out.Notes, fmt.Sprintf("the write time includes %s to repeat stages that several checkpoints share", duration(repeated)))
 	}
 	out.Worthwhile, out.Verdict = g.verdict(w, job, s.cuts)
-	out.Verdict += g.releaseAdvice(w, job) + job.libraryAdvice(g) + job.upgradeAdvice()
+	out.Verdict += plan.fewerCutsAdvice() + g.releaseAdvice(w, job) + job.libraryAdvice(g) + job.upgradeAdvice()
 	out.Code, err = job.code(g, name, s.cuts, out.GetStages())
 	return out, err
 }

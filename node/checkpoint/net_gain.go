@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"fmt"
 	"slices"
 
 	optimizer "github.com/karasu-project/karasu/optimizer/checkpoint"
@@ -18,6 +19,14 @@ type judgedPlan struct {
 	// worth is what the solution adds to the cuts that were committed to.
 	worth      *karasuv1.CheckpointWorth
 	worthwhile bool
+	// fewerCuts is set on a rejected plan if the answer for a lower limit has a higher net gain.
+	fewerCuts *lowerLimit
+}
+
+// lowerLimit is a limit on cuts below the allowed one, and the seconds of net gain that its plan adds.
+type lowerLimit struct {
+	limit        int
+	addedSeconds float64
 }
 
 // netGain is the time in seconds that an average run gains, whether it fails or not.
@@ -31,8 +40,11 @@ func (p judgedPlan) netGain() float64 {
 //
 // For restarts, the verdict subtracts the writes of every run from the saving of the failed ones. Each limit
 // up to the allowed one is therefore judged as its own answer would be, and the worthwhile plan with the
-// highest net gain wins, so that allowing more cuts never gives worse advice. If no plan is worth it, the
-// result shows what all allowed cuts would save. Other objectives use all allowed cuts.
+// highest net gain wins, so that allowing more cuts never gives worse advice. Other objectives use all allowed cuts.
+//
+// If no plan is worth it, the result is the one that saves most with all allowed cuts, because a user who
+// expects more failures takes its code despite the verdict. Its net gain can be below that of the answer
+// for a lower limit, so it then names the limit whose answer gains most.
 func (g *goal) choose(allowed int, planWith func(attempt) (judgedPlan, error)) (judgedPlan, error) {
 	widest, err := planWith(attempt{limit: allowed})
 	widest.limit = allowed
@@ -41,7 +53,7 @@ func (g *goal) choose(allowed int, planWith func(attempt) (judgedPlan, error)) (
 	if err != nil || g.message.GetObjective() != Restart || isWorthwhileSingle {
 		return widest, err
 	}
-	best := widest
+	best, lower := widest, lowerLimit{}
 	for limit := 1; limit <= allowed; limit++ {
 		// Charging for writes finds the plan that skips one large output among small ones. The plan that
 		// saves most remains a candidate, because the other can miss the verdict's minimum saving.
@@ -53,11 +65,32 @@ func (g *goal) choose(allowed int, planWith func(attempt) (judgedPlan, error)) (
 			if p.worthwhile && (!best.worthwhile || p.netGain() > best.netGain()) {
 				best, best.limit = p, limit
 			}
+			// A rejection shows the plan that saves most, so only that one can be had by passing this limit.
+			added := p.netGain() - widest.netGain()
+			if !chargesWrites && added > lower.addedSeconds+logResolution {
+				lower = lowerLimit{limit, added}
+			}
 		}
+	}
+	if !best.worthwhile && lower.limit > 0 {
+		best.fewerCuts = &lower
 	}
 	best.solution.marginal = widest.solution.marginal
 	best.solution.omitsCuts = len(best.solution.cuts) < len(widest.solution.cuts)
 	return best, nil
+}
+
+// fewerCutsAdvice extends the verdict on a rejected plan where a lower limit gives a better one.
+func (p judgedPlan) fewerCutsAdvice() string {
+	if p.fewerCuts == nil {
+		return ""
+	}
+	effect := "lose less"
+	if p.netGain() >= 0 { // it pays for its writes, but misses the minimum saving
+		effect = "gain more"
+	}
+	return fmt.Sprintf(". Fewer cuts would %s: pass --cuts %d for a plan with which an average run is %s shorter",
+		effect, p.fewerCuts.limit, duration(p.fewerCuts.addedSeconds))
 }
 
 // bestPlan returns the plan for a whole run. Its cuts are in the job's graph, or in one with cached frames.
