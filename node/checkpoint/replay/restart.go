@@ -29,7 +29,24 @@ type RestartAdvice struct {
 
 // Restart stores the runs and asks the advisor about each, as checkpoint advise --app --objective restart does.
 // The result has one entry for each maximum number of cuts.
-func Restart(ctx context.Context, data string, runs []stagereplay.Query, cuts ...int) (out []RestartAdvice, err error) {
+func Restart(ctx context.Context, data string, runs []stagereplay.Query, cuts ...int) ([]RestartAdvice, error) {
+	return adviseEach(ctx, data, runs, executionsOf(runs), cuts)
+}
+
+// RestartAfterFailure is [Restart] for the same runs with their sizes and times multiplied by a positive factor,
+// each of which fails at the end of its last stage. That failure is all that the advisor knows of its job, as when
+// checkpoint advise is given one log.
+func RestartAfterFailure(ctx context.Context, data string, runs []stagereplay.Query, factor float64, cuts ...int) ([]RestartAdvice, error) {
+	executions := executionsOf(runs)
+	for i := range executions {
+		enlarge(&executions[i], factor)
+		failInLastStage(&executions[i])
+	}
+	return adviseEach(ctx, data, runs, executions, cuts)
+}
+
+// executionsOf returns each run as a job of its own.
+func executionsOf(runs []stagereplay.Query) []model.Execution {
 	jobs := make([]stage.Job, len(runs))
 	for i, q := range runs {
 		jobs[i] = q.Job
@@ -40,6 +57,38 @@ func Restart(ctx context.Context, data string, runs []stagereplay.Query, cuts ..
 		q.Job = jobs[i]
 		executions[i] = execution(q, i, past.Add(time.Duration(i)*time.Minute))
 	}
+	return executions
+}
+
+// enlarge multiplies the sizes and times that the recorded runs have. The cluster stays the same.
+func enlarge(e *model.Execution, factor float64) {
+	e.End = e.Start.Add(time.Duration(factor * float64(e.End.Sub(e.Start))))
+	for i := range e.Graph.Stages {
+		s := &e.Graph.Stages[i]
+		for _, amount := range []*float64{
+			&s.StartSeconds, &s.EndSeconds, &s.TaskSeconds, &s.InputBytes, &s.OutputBytes, &s.ShuffleReadBytes, &s.ShuffleWriteBytes,
+		} {
+			*amount *= factor
+		}
+	}
+}
+
+// failInLastStage fails the stage that ends last, which need not have the highest ID.
+func failInLastStage(e *model.Execution) {
+	e.Outcome = model.Failed
+	var last *model.Stage
+	for i, s := range e.Graph.Stages {
+		if last == nil || s.EndSeconds >= last.EndSeconds {
+			last = &e.Graph.Stages[i]
+		}
+	}
+	if last != nil {
+		last.Outcome, last.FailedTasks = model.Failed, 1
+	}
+}
+
+// adviseEach has one execution for each run.
+func adviseEach(ctx context.Context, data string, runs []stagereplay.Query, executions []model.Execution, cuts []int) (out []RestartAdvice, err error) {
 	err = withAdvisor(ctx, executions, func(a *checkpoint.Advisor) error {
 		for _, k := range cuts {
 			r := RestartAdvice{Data: data, Cuts: k, Runs: len(runs)}

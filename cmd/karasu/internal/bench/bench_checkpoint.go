@@ -32,6 +32,13 @@ const (
 	bestRelaxations = 300
 )
 
+// The recorded queries are short and did not fail. Multiplied by failedQueryFactor, they take about an hour,
+// like a job for whose failure a user would ask for advice.
+const (
+	failedQueryFactor = 100
+	dataFailedQueries = "tpc-100x-fails"
+)
+
 type benchCheckpointCmd struct {
 	Data  string   `help:"Folder with stages/tpc.jsonl, stages/workflows.jsonl and stages/history.csv." placeholder:"DIR" type:"path" required:""`
 	Parts []string `help:"Parts to run: predictors, predicted, cuts, advice, cold-start. Default: all but cold-start." placeholder:"NAME"`
@@ -46,7 +53,8 @@ func (benchCheckpointCmd) Help() string {
   predictors  stage prediction errors on held-out queries and recurring jobs
   predicted   cuts planned from predictions, at submission and after each stage
   cuts        storage freed, work lost on failure and solver time on public stage graphs
-  advice      lost work saved by checkpoint advise --objective restart on recorded runs
+  advice      lost work saved by checkpoint advise --objective restart on recorded runs,
+              and on queries that are 100 times as large and fail in their last stage
   cold-start  storage freed by checkpoint follow for jobs without an earlier run
 
 The exact solver is limited to 0.18 s per graph.
@@ -179,6 +187,7 @@ func (c benchCheckpointCmd) predictors(ctx context.Context, queries []stagerepla
 }
 
 // advice asks the daemon's advisor for one cut, which is its default, and for three.
+// It also asks for the default on enlarged queries that fail.
 func (c benchCheckpointCmd) advice(ctx context.Context, report *CheckpointReport) error {
 	queries, err := readStages(c, "tpc.jsonl", stagereplay.ReadTPC)
 	if err != nil {
@@ -193,7 +202,11 @@ func (c benchCheckpointCmd) advice(ctx context.Context, report *CheckpointReport
 		return err
 	}
 	ofLoops, err := advisorreplay.Restart(ctx, replay.DataIterative, advisorreplay.FromGraphs(replay.Iterative(history)), 1, 3)
-	report.Advice = slices.Concat(ofQueries, ofLoops)
+	if err != nil {
+		return err
+	}
+	ofFailures, err := advisorreplay.RestartAfterFailure(ctx, dataFailedQueries, queries, failedQueryFactor, 1)
+	report.Advice = slices.Concat(ofQueries, ofLoops, ofFailures)
 	return err
 }
 

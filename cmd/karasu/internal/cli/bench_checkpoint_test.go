@@ -35,8 +35,11 @@ func TestBenchCheckpoint(t *testing.T) {
 		t.Errorf("%d predictors, %d plans from predictions, %d restarts, %d latencies",
 			len(report.Predictors), len(report.Predicted), len(report.Restart), len(report.Latency))
 	}
-	if len(report.Advice) != 4 || report.Advice[0].Runs != 102 || report.Advice[2].Runs != 173 {
-		t.Errorf("want advice for one and three cuts on all queries and iterative runs: %+v", report.Advice)
+	if len(report.Advice) != 5 || report.Advice[0].Runs != 102 || report.Advice[2].Runs != 173 {
+		t.Fatalf("want advice for one and three cuts on all queries and iterative runs, and on failed queries: %+v", report.Advice)
+	}
+	if r := report.Advice[4]; r.Data != "tpc-100x-fails" || r.Cuts != 1 || r.Runs != 102 || r.Worthwhile <= r.Runs/2 {
+		t.Errorf("want the default advice to be worth it for most failed queries: %+v", r)
 	}
 	for _, r := range report.Predicted {
 		if r.MeanRatio < 0 || r.MeanRatio > 1+1e-9 || r.Graphs == 0 || r.Plan == replay.PlanResolved && r.Broken > 0 {
