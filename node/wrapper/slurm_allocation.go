@@ -12,15 +12,20 @@ import (
 // Without a search, tuning counts nodes. It resizes neither a job that states no number of nodes nor a single process,
 // so the size of such a job is what Slurm has allocated to it. Package tuning has the daemon's part.
 
-// adopt takes from an answer what its sizes mean, and returns the obstacle that the user should read.
-func (c *slurmCommand) adopt(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse, obstacle string) string {
+// allocationIn returns an answer's baseline if that is the part which the job has got of the one node that it asks for.
+func allocationIn(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse) (_ catalog.Part, isAllocation bool) {
 	baseline := answer.GetBaseline()
 	part, isPart := catalog.ParsePart(baseline.GetMachineType())
 	isOfOwnNode := isPart && baseline.GetScaleOut() == 1 && part.Node == r.GetBaseline().GetMachineType()
-	if isOfOwnNode && !answer.GetBaselineFromSearch() {
+	return part, isOfOwnNode && !answer.GetBaselineFromSearch()
+}
+
+// adopt takes from an answer what its sizes mean, and returns the obstacle that the user should read.
+func (c *slurmCommand) adopt(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse, obstacle string) string {
+	if part, isAllocation := allocationIn(r, answer); isAllocation {
 		c.allocatedPart = part
 	}
-	if lacksNodes := baseline == nil && c.own.Nodes() == 0; !lacksNodes {
+	if lacksNodes := answer.GetBaseline() == nil && c.own.Nodes() == 0; !lacksNodes {
 		return obstacle
 	}
 	// The remedy for a total of tasks or GPUs would leave the job without a size all the same.
