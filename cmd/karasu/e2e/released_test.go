@@ -25,7 +25,7 @@ type release struct {
 var releases = []release{
 	{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 113}, {"0.5.0", 116},
 	{"0.6.0", 119}, {"0.7.0", 120}, {"0.8.0", 120}, {"0.9.0", 121}, {"0.10.0", 123},
-	{"0.11.0", 126}, {"0.12.0", 126},
+	{"0.11.0", 126}, {"0.12.0", 126}, {"0.13.0", 126},
 }
 
 // isBefore reports whether a release is older than a version. As strings, 0.10.0 would be older than 0.4.0.
