@@ -113,11 +113,11 @@ test-all:
 skips:
 	go run ./scripts/skips scripts/allowed-skips.txt bin/test-all.json
 
-# The home and backup of every release; the API, schema, flags and wire protocol of the oldest and the newest.
+# The homes, backups, API, schema, flags and wire protocol of the oldest release and the two newest.
 compat:
 	scripts/compat/check
 
-# Every check against every release, and Lightning. Run it before a release and after adding a migration.
+# Every check against every release, and Lightning. Run it before a release, and before you submit a change to stored data.
 .PHONY: compat-all
 compat-all:
 	KARASU_ALL_RELEASES=1 $(MAKE) compat

@@ -7,8 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
 // Members of several releases exchange their studies and a retraction, whichever release the hub runs.
@@ -19,7 +17,7 @@ func TestReleasedMixedCommunity(t *testing.T) {
 	}
 	t.Parallel()
 	programs := map[string]string{"current": binary}
-	for _, r := range clitest.ChooseReleases(releases[indexOfRelease("0.7.0"):]) {
+	for _, r := range releasesSince("0.7.0") {
 		programs[r.version] = filepath.Join(dir, r.version, "karasu")
 	}
 	for version, program := range programs {

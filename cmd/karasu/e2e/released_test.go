@@ -37,7 +37,23 @@ func (r release) isBefore(version string) bool {
 // a home that the release's binary has initialised and runs on.
 func sinceRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
 	t.Helper()
-	withReleases(t, clitest.ChooseReleases(releases[indexOfRelease(version):]), test)
+	withReleases(t, releasesSince(version), test)
+}
+
+func releasesSince(version string) []release {
+	return clitest.ChooseReleases(builtAmong(releases[indexOfRelease(version):]))
+}
+
+// builtAmong returns those releases that scripts/compat/build has built. Under make compat-all, a missing one is kept,
+// so that its tests fail.
+func builtAmong(wanted []release) []release {
+	if clitest.TakesAllReleases() {
+		return wanted
+	}
+	return slices.DeleteFunc(slices.Clone(wanted), func(r release) bool {
+		_, err := os.Stat(filepath.Join(os.Getenv("KARASU_RELEASED"), r.version))
+		return err != nil
+	})
 }
 
 // withRelease is [sinceRelease] for what only one release did.
@@ -55,6 +71,9 @@ func withReleases(t *testing.T, chosen []release, test func(*testing.T, release,
 	dir := os.Getenv("KARASU_RELEASED")
 	if dir == "" {
 		t.Skip("needs the released binaries: run make compat")
+	}
+	if chosen = builtAmong(chosen); len(chosen) == 0 {
+		t.Skip("needs an earlier release than CI builds: run make compat-all")
 	}
 	t.Parallel()
 	for _, r := range chosen {
