@@ -69,6 +69,8 @@ type Resources struct {
 	Accelerated bool
 	// Accelerators is their number in a node, or 0 if it is unknown or there are none.
 	Accelerators int
+	// GPUModel is their model, as gpu.Parse returns it, or "" if it is unknown or there are none.
+	GPUModel string
 	// AcceleratorsUnknown is true for a peer's machine whose record and name do not tell whether it
 	// has accelerators. Accelerated is then false.
 	AcceleratorsUnknown bool

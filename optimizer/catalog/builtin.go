@@ -17,6 +17,7 @@ type builtinRow struct {
 	cloud, name      string
 	vcpus, memoryGiB float64
 	gpus             int
+	gpuModel         string
 	accelerated      bool
 	usdPerHour       float64
 	// priceDate is YYYY-MM-DD, or empty.
@@ -41,7 +42,7 @@ func tableOf(rows []builtinRow) *Catalog {
 		date, _ := time.Parse(time.DateOnly, r.priceDate) // an empty date stays zero
 		c.add(MachineType{
 			Cloud: r.cloud, Name: r.name, GPUs: r.gpus, Source: SourceBuiltin,
-			Resources:  model.Resources{VCPUs: r.vcpus, MemoryGiB: r.memoryGiB, Accelerated: r.accelerated, Accelerators: r.gpus},
+			Resources:  model.Resources{VCPUs: r.vcpus, MemoryGiB: r.memoryGiB, Accelerated: r.accelerated, Accelerators: r.gpus, GPUModel: r.gpuModel},
 			USDPerHour: r.usdPerHour, PriceDate: date,
 			IdleWatts: r.idleWatts, FullWatts: r.fullWatts, WattsEstimated: r.wattsEstimated,
 		})

@@ -52,8 +52,8 @@ func generateRows(c *Catalog, base int) []byte {
 		if !m.PriceDate.IsZero() {
 			date = m.PriceDate.Format(time.DateOnly)
 		}
-		source = fmt.Appendf(source, "\t{%q, %q, %g, %g, %d, %t, %g, %q, %g, %g, %t},\n",
-			m.Cloud, m.Name, m.VCPUs, m.MemoryGiB, m.GPUs, m.Accelerated, m.USDPerHour, date, m.IdleWatts, m.FullWatts, m.WattsEstimated)
+		source = fmt.Appendf(source, "\t{%q, %q, %g, %g, %d, %q, %t, %g, %q, %g, %g, %t},\n",
+			m.Cloud, m.Name, m.VCPUs, m.MemoryGiB, m.GPUs, m.GPUModel, m.Accelerated, m.USDPerHour, date, m.IdleWatts, m.FullWatts, m.WattsEstimated)
 	}
 	return append(source, "}\n"...)
 }

@@ -21,6 +21,7 @@ const (
 	fieldVCPUs     = "vcpus"
 	fieldMemory    = "memory_gib"
 	fieldGPUs      = "gpus"
+	fieldGPUModel  = "gpu_model"
 	fieldPrice     = "usd_per_hour"
 	fieldPriceDate = "price_date"
 	fieldIdle      = "idle_watts"
@@ -30,7 +31,7 @@ const (
 
 // fields returns all columns, in the order that messages name them.
 func fields() []string {
-	return []string{fieldCloud, fieldName, fieldVCPUs, fieldMemory, fieldGPUs, fieldPrice, fieldPriceDate, fieldIdle, fieldFull, fieldPublic}
+	return []string{fieldCloud, fieldName, fieldVCPUs, fieldMemory, fieldGPUs, fieldGPUModel, fieldPrice, fieldPriceDate, fieldIdle, fieldFull, fieldPublic}
 }
 
 // parseCSV reads rows under a header. Lines that start with # are comments, an
@@ -119,6 +120,8 @@ func parseRecord(name string, line int, separator rune, columns, record []string
 		case field == fieldName:
 			r.name = strings.Clone(v)
 		case units.IsNull(v):
+		case field == fieldGPUModel:
+			r.gpuModel = v
 		case field == fieldPublic:
 			isPublic, err := parseYesOrNo(v)
 			if err != nil {

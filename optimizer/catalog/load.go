@@ -22,7 +22,7 @@ const maxFile = 16 << 20
 // Load returns base with the rows of a file over it. base is not changed.
 //
 // A .csv file has the columns cloud, machine_type, vcpus, memory_gib,
-// gpus, usd_per_hour, price_date, idle_watts, full_watts and public. A .toml file has the same
+// gpus, gpu_model, usd_per_hour, price_date, idle_watts, full_watts and public. A .toml file has the same
 // keys in tables [[machine]]. A row that names a known machine type changes only
 // what it says; a price given anew has no date unless one is given with it. A row
 // under a longer name ("aws-emr") starts from the shorter one's ("aws").
@@ -117,6 +117,7 @@ type tomlMachine struct {
 	VCPUs       *float64   `toml:"vcpus"`
 	MemoryGiB   *float64   `toml:"memory_gib"`
 	GPUs        *float64   `toml:"gpus"`
+	GPUModel    string     `toml:"gpu_model"`
 	USDPerHour  *float64   `toml:"usd_per_hour"`
 	PriceDate   *time.Time `toml:"price_date"`
 	IdleWatts   *float64   `toml:"idle_watts"`
@@ -145,7 +146,7 @@ func parseTOML(name string, data []byte) ([]row, error) {
 	var rows []row
 	for i, m := range f.Machine {
 		r := row{
-			cloud: strings.TrimSpace(m.Cloud), name: strings.TrimSpace(m.MachineType), public: m.Public,
+			cloud: strings.TrimSpace(m.Cloud), name: strings.TrimSpace(m.MachineType), gpuModel: m.GPUModel, public: m.Public,
 			vcpus: m.VCPUs, memory: m.MemoryGiB, gpus: m.GPUs, price: m.USDPerHour, idle: m.IdleWatts, full: m.FullWatts, priceDate: m.PriceDate,
 			where: func(field string) string { return at(name, lines.of(i, len(f.Machine), field)) },
 		}

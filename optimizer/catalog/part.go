@@ -63,6 +63,9 @@ func (c *Catalog) part(infrastructure, name string) (MachineType, bool) {
 	m := node
 	m.Name, m.GPUs, m.PerNode = p.MachineType(), p.GPUs, p.PerNode(int(node.VCPUs), node.GPUs)
 	m.Resources = model.Resources{VCPUs: float64(p.CPUs), MemoryGiB: max(share*node.MemoryGiB, 1.0/1024), Accelerated: p.GPUs > 0, Accelerators: p.GPUs}
+	if p.GPUs > 0 {
+		m.GPUModel = node.GPUModel
+	}
 	m.USDPerHour, m.IdleWatts, m.FullWatts = share*node.USDPerHour, share*node.IdleWatts, share*node.FullWatts
 	m.MinNodes, m.MaxNodes = min(node.MinNodes, 1), min(node.MaxNodes*m.PerNode, model.MaxScaleOut)
 	return m, m.PerNode > 0

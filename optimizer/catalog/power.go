@@ -20,25 +20,32 @@ const (
 //go:embed processors.csv
 var processorTable string
 
-// processor is the power of one hardware thread or one GPU, and the machine types that have it.
+// watts is the power of one hardware thread or one GPU.
+type watts struct{ idle, full float64 }
+
+// processor is the power of one hardware thread, and the machine types that have it.
 type processor struct {
-	idle, full float64
-	types      *regexp.Regexp
+	watts
+	types *regexp.Regexp
 }
 
 // powerModel estimates the watts of machine types from their processors.
-type powerModel struct{ cpus, gpus []processor }
+type powerModel struct {
+	cpus []processor
+	// gpus is indexed by model.
+	gpus map[string]watts
+}
 
 func newPowerModel() *powerModel {
-	p := &powerModel{}
-	err := delimited.Each(strings.NewReader(processorTable), []string{"kind", "idle_watts", "full_watts", "types"}, func(row *delimited.Row) error {
-		types, err := regexp.Compile("^(?:" + row.Text("types") + ")")
-		found := processor{idle: row.Number("idle_watts"), full: row.Number("full_watts"), types: types}
+	p := &powerModel{gpus: map[string]watts{}}
+	err := delimited.Each(strings.NewReader(processorTable), []string{"kind", "processor", "idle_watts", "full_watts", "types"}, func(row *delimited.Row) error {
+		power := watts{idle: row.Number("idle_watts"), full: row.Number("full_watts")}
 		if row.Text("kind") == "gpu" {
-			p.gpus = append(p.gpus, found)
-		} else {
-			p.cpus = append(p.cpus, found)
+			p.gpus[row.Text("processor")] = power
+			return nil
 		}
+		types, err := regexp.Compile("^(?:" + row.Text("types") + ")")
+		p.cpus = append(p.cpus, processor{power, types})
 		return err
 	})
 	if err != nil {
@@ -56,7 +63,7 @@ func (p *powerModel) estimate(m MachineType) (idle, full float64, known bool) {
 	idle = idleCPUFactor*m.VCPUs*cpu.idle + idleWattsPerGiB*m.MemoryGiB
 	full = fullCPUFactor*m.VCPUs*cpu.full + fullWattsPerGiB*m.MemoryGiB
 	if m.Accelerated {
-		gpu, known := processorOf(p.gpus, m)
+		gpu, known := p.gpus[m.GPUModel]
 		if !known || m.GPUs == 0 {
 			return 0, 0, false
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/gpu"
 )
 
 // Bounds of what a row may say; beyond them it is a slip of the pen or of a unit.
@@ -23,6 +24,8 @@ type row struct {
 	vcpus, memory, gpus, price, idle, full *float64
 	priceDate                              *time.Time
 	public                                 *bool
+	// gpuModel is in any spelling, or "".
+	gpuModel string
 	// minNodes and maxNodes are 0 unless the row is that of a partition.
 	minNodes, maxNodes int
 	// ownSpelling keeps the name as written: stored runs may predate the built-in row.
@@ -84,6 +87,14 @@ func (r row) over(base MachineType, known bool) (MachineType, error) {
 		m.Accelerated, m.Accelerators = m.GPUs > 0, m.GPUs
 	} else if !known {
 		m.Accelerated = namedAccelerated(m.Cloud, m.Name)
+	}
+	if name := gpu.Parse(r.gpuModel); name != "" {
+		if !m.Accelerated {
+			return m, r.fieldError(fieldGPUModel, "is %q, but %s/%s has no GPUs; give their number in %s", model.Clip(r.gpuModel), m.Cloud, r.name, fieldGPUs)
+		}
+		m.GPUModel = name
+	} else if !m.Accelerated {
+		m.GPUModel = ""
 	}
 	if r.maxNodes > 0 {
 		m.MinNodes, m.MaxNodes = r.minNodes, r.maxNodes
