@@ -29,6 +29,13 @@ func IsProduction(origin string) bool {
 	return strings.HasPrefix(origin, ProductionOrigin) || strings.Contains(origin, "/"+ProductionOrigin)
 }
 
+// AllocationOrigin begins the origin of a production run of a Slurm job that ran as its script is written. The run's size is
+// what Slurm allocated, so it says what the run cost, and must never be requested.
+const AllocationOrigin = ProductionOrigin + "allocation/"
+
+// IsAllocation reports whether an origin is that of such a run.
+func IsAllocation(origin string) bool { return strings.Contains(origin, AllocationOrigin) }
+
 // SameRun reports whether a reported run, whose Start is the time of the report, and an
 // imported run are the same execution. Job, configuration and success must be equal, and
 // one of these must hold:

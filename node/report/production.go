@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/node/internal/production/handover"
+	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -26,6 +27,21 @@ func DescribeProduction(p *karasuv1.ProductionSize) string {
 		text += ", because " + p.GetObjection()
 	}
 	return Clean(text) + "."
+}
+
+// IsOnlyMeasured reports whether an answer is about a Slurm job that keeps the request in its script, for lack of a search.
+func IsOnlyMeasured(r *karasuv1.RecommendResponse) bool {
+	return handover.Origin(r.GetProduction().GetOrigin()) == handover.AsWritten
+}
+
+// printMeasured prints an answer for which [IsOnlyMeasured] is true.
+func printMeasured(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) {
+	fmt.Fprintln(w, "No size is recommended: the job has had no search, so it keeps the request in its script.")
+	if latest := r.GetLatest(); latest != nil {
+		fmt.Fprintf(w, "Slurm last gave it %s, on which it takes about %s.\n", Configuration(latest.GetConfiguration()), Seconds(latest.GetRuntimeSeconds()))
+	}
+	printRemarks(w, r.GetNotes())
+	fmt.Fprintf(w, "Next: measure other sizes with karasu search run --job %s --efficiency 70%% -- sbatch SCRIPT\n", Clean(terminal.ShellWord(settings.GetWorkload().GetJob())))
 }
 
 // fallbackHeadline replaces the headline of an answer after a lost run. It is "" otherwise.

@@ -41,15 +41,14 @@ func (s Spool) setPin(job string, baseline, pin *karasuv1.Configuration) error {
 // lastGood answers in place of the daemon. Without a usable record, the answer is the baseline.
 func (s Spool) lastGood(r *karasuv1.BeginRunRequest) *karasuv1.BeginRunResponse {
 	a, control := new(karasuv1.BeginRunResponse), new(karasuv1.BeginRunResponse)
-	hasAllocation := s.dir != "" && r.GetAcceptsAllocation() && read(s.allocationFile(r), a) == nil
-	hasRecord := hasAllocation || s.dir != "" && read(s.lastGoodFile(r), a) == nil
-	if !hasRecord || a.GetBaseline() == nil || checkAnswer(a) != nil {
+	if s.dir == "" || read(s.lastGoodFile(r), a) != nil || a.GetBaseline() == nil || checkAnswer(a) != nil {
 		a = &karasuv1.BeginRunResponse{Configuration: r.GetBaseline(), LastGood: r.GetBaseline(), Baseline: r.GetBaseline()}
 	}
 	if r.GetInputBytes() > 0 && a.GetConfiguration().GetScaleOut() < a.GetBaseline().GetScaleOut() { // only the daemon knows which inputs that size covers
 		a.Configuration, a.LastGood = a.GetBaseline(), a.GetBaseline()
 	}
 	if s.dir != "" && read(s.controlFile(r.GetJob()), control) == nil {
+		dropAllocation(r, control)
 		a.Baseline = cmp.Or(a.GetBaseline(), control.GetBaseline())
 		if a.Configuration, a.LastGood = a.GetBaseline(), a.GetBaseline(); checkAnswer(control) == nil && proto.Equal(a.GetBaseline(), control.GetBaseline()) && !r.GetNoTrial() {
 			a.Configuration = control.GetConfiguration()
@@ -71,32 +70,12 @@ func (s Spool) store(file string, a proto.Message) error {
 // setLastGood records what to use if the daemon is unreachable next time.
 func (j *Job) setLastGood(r *karasuv1.BeginRunRequest, baseline, good *karasuv1.Configuration, deadline float64) error {
 	a := &karasuv1.BeginRunResponse{Configuration: good, LastGood: good, Baseline: baseline, TargetSeconds: deadline, BaselineFromSearch: j.baselineFromSearch}
-	a, err := j.Spool.setAllocation(r, a)
-	if err == nil {
-		err = j.Spool.store(j.Spool.lastGoodFile(r), a)
-	}
+	dropAllocation(r, a)
+	err := j.Spool.store(j.Spool.lastGoodFile(r), a)
 	if err == nil && hasPlaceholders(j.Command) { // later runs may omit the baseline, and cannot start without a configuration
 		err = j.Spool.store(j.Spool.lastGoodFile(&karasuv1.BeginRunRequest{Job: r.GetJob(), VaryMachineType: r.GetVaryMachineType()}), a)
 	}
 	return err
-}
-
-// setAllocation stores an answer whose baseline is an allocation in a file of its own, and returns the answer for
-// [Spool.lastGoodFile]. Released clients read that file, and would ask Slurm for the allocation.
-func (s Spool) setAllocation(r *karasuv1.BeginRunRequest, a *karasuv1.BeginRunResponse) (*karasuv1.BeginRunResponse, error) {
-	if s.dir == "" || !r.GetAcceptsAllocation() {
-		return a, nil
-	}
-	if _, isAllocation := allocationIn(r, a); !isAllocation {
-		return a, os.RemoveAll(s.allocationFile(r))
-	}
-	own := r.GetBaseline()
-	inNodes := &karasuv1.BeginRunResponse{Configuration: own, LastGood: own, Baseline: own, TargetSeconds: a.GetTargetSeconds()}
-	return inNodes, s.store(s.allocationFile(r), a)
-}
-
-func (s Spool) allocationFile(r *karasuv1.BeginRunRequest) string {
-	return filepath.Join(s.dir, lastGoodDir, digest("allocation "+filepath.Base(s.lastGoodFile(r))))
 }
 
 func (s Spool) lastGoodFile(r *karasuv1.BeginRunRequest) string {

@@ -30,8 +30,6 @@ type slurmCommand struct {
 	inSearch bool
 	// keepsPartition is true if the command names another partition with the nodes of its search.
 	keepsPartition bool
-	// allocatedPart is the machine type of a single process that asks for one node, once the daemon has answered with it.
-	allocatedPart catalog.Part
 }
 
 func (c *slurmCommand) client() slurm.Client {

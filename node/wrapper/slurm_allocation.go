@@ -9,22 +9,24 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Without a search, tuning counts nodes. It resizes neither a job that states no number of nodes nor a single process,
-// so the size of such a job is what Slurm has allocated to it. Package tuning has the daemon's part.
+// Without a search, tuning counts nodes. It resizes neither a job that states no number of nodes nor a single process.
+// Such a job reports what Slurm has allocated to it, which prices its run. Package tuning has the daemon's part.
 
-// allocationIn returns an answer's baseline if that is the part which the job has got of the one node that it asks for.
-func allocationIn(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse) (_ catalog.Part, isAllocation bool) {
-	baseline := answer.GetBaseline()
-	part, isPart := catalog.ParsePart(baseline.GetMachineType())
-	isOfOwnNode := isPart && baseline.GetScaleOut() == 1 && part.Node == r.GetBaseline().GetMachineType()
-	return part, isOfOwnNode && !answer.GetBaselineFromSearch()
+// dropAllocation corrects an answer of release 0.13.0, which gave a single process the part of its node that an earlier
+// run had got. Its sizes then count the node that the job asks for.
+func dropAllocation(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse) {
+	if !r.GetAcceptsAllocation() || answer.GetBaselineFromSearch() || answer.GetBaseline().GetScaleOut() != 1 {
+		return
+	}
+	for _, size := range []*karasuv1.Configuration{answer.GetBaseline(), answer.GetConfiguration(), answer.GetLastGood()} {
+		if part, isPart := catalog.ParsePart(size.GetMachineType()); isPart && part.Node == r.GetBaseline().GetMachineType() {
+			size.MachineType = part.Node
+		}
+	}
 }
 
-// adopt takes from an answer what its sizes mean, and returns the obstacle that the user should read.
-func (c *slurmCommand) adopt(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse, obstacle string) string {
-	if part, isAllocation := allocationIn(r, answer); isAllocation {
-		c.allocatedPart = part
-	}
+// explainLackOfNodes words the answer for a job without a size, and returns the obstacle that the user should read.
+func (c *slurmCommand) explainLackOfNodes(answer *karasuv1.BeginRunResponse, obstacle string) string {
 	if lacksNodes := answer.GetBaseline() == nil && c.own.Nodes() == 0; !lacksNodes {
 		return obstacle
 	}
@@ -37,14 +39,6 @@ func (c *slurmCommand) adopt(r *karasuv1.BeginRunRequest, answer *karasuv1.Begin
 		answer.Reason = slurm.RunsAsWritten
 	}
 	return obstacle
-}
-
-// inNodes replaces the part that a single process has got of its node by that node, which is what its options count.
-func (c *slurmCommand) inNodes(machineType string) string {
-	if part := c.allocatedPart; part.CPUs > 0 && machineType == part.MachineType() {
-		return part.Node
-	}
-	return machineType
 }
 
 // addAllocation states what a job that is never resized has got, as the only size that its command can have.
@@ -65,8 +59,7 @@ func (c *slurmCommand) addAllocation(run *karasuv1.FinishRunRequest, end Ending)
 	}
 }
 
-// sizeOfAllocation counts whole nodes if the job has filled them, and otherwise its tasks. The options that
-// recommend prints for a part of a node have one task on each, so they are then those of the job.
+// sizeOfAllocation counts whole nodes if the job has filled them, and otherwise its tasks.
 func (c *slurmCommand) sizeOfAllocation(got *slurm.Record) (machineType string, size int) {
 	node := c.site.nodeIn(got, got.GPUs > 0)
 	partOf := func(parts int) catalog.Part {

@@ -182,7 +182,6 @@ func (s Site) partitionsAmong(machineTypes []string) (names []string) {
 
 // layoutFor returns the options that give the job some of a machine type.
 func (c *slurmCommand) layoutFor(machineType string) slurm.Layout {
-	machineType = c.inNodes(machineType)
 	if s := c.site.sizing; s != nil && strings.EqualFold(s.MachineType, machineType) {
 		if layout, err := c.layoutOn(s.Layout.Unit, s.Node); err == nil {
 			return layout

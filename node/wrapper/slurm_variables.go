@@ -39,7 +39,7 @@ func (s *sizing) environment(size *karasuv1.Configuration) []string {
 // environmentOf returns the variables that a command gets on a size.
 func environmentOf(kind command, size *karasuv1.Configuration) []string {
 	if c, onSlurm := kind.(*slurmCommand); onSlurm {
-		return c.site.sizing.environment(&karasuv1.Configuration{MachineType: c.inNodes(size.GetMachineType()), ScaleOut: size.GetScaleOut()})
+		return c.site.sizing.environment(size)
 	}
 	return platform.Environment(size)
 }

@@ -154,7 +154,8 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 		a.answer.State, a.answer.Reason = "offline", message(err)
 	}
 	if c, onSlurm := a.command.(*slurmCommand); onSlurm {
-		obstacle = c.adopt(r, a.answer, obstacle)
+		dropAllocation(r, a.answer)
+		obstacle = c.explainLackOfNodes(a.answer, obstacle)
 	}
 	if hasNoSize := obstacle == slurm.RunsAsWritten; hasNoSize && a.online && !r.GetDryRun() {
 		_, _ = j.ask(ctx, r) // such a job gets no trial, so its run can begin; if this fails, its report enters it

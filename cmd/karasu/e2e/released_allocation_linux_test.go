@@ -27,8 +27,48 @@ func TestReleasedClientFindsNoAllocationInTheSpool(t *testing.T) {
 		w.runsSingleProcess(binary, "2")
 		w.stop()
 		w.runsSingleProcess(released, "4")
-		if out := w.runsSingleProcess(binary, "2"); !strings.Contains(out, "md on 1xmain-2cpu") {
-			t.Errorf("today's client has lost the job's allocation:\n%s", out)
+		w.runsSingleProcess(binary, "3")
+	})
+}
+
+// Release 0.13.0 stored the allocation of a single process as its baseline, which other clients then requested.
+func TestReleasedAllocationIsNoLongerABaseline(t *testing.T) {
+	withRelease(t, "0.13.0", func(t *testing.T, _ release, o *organisation) {
+		released := o.program
+		w := newWorkplace(t, o, "")
+		w.runsSingleProcess(released, "2")
+		w.runsSingleProcess(binary, "3")
+		w.runsSingleProcess(binary, "4")
+		w.stop()
+		w.runsSingleProcess(binary, "5")
+		w.start() // today's daemon
+		w.eventually("the baseline is the script's node", func() bool {
+			return strings.Contains(strings.Join(strings.Fields(w.line("tune status --json")), ""), `"baseline":{"machine_type":"main",`)
+		})
+		if options := w.line(optionsOfMD); options != "" {
+			t.Errorf("the job gets %s", options)
+		}
+		w.runsSingleProcess(released, "1")
+		if sizes := w.storedSizes(); sizes[0] != "1xmain-2cpu" || sizes[len(sizes)-1] != "1xmain-1cpu" {
+			t.Errorf("the runs have the sizes %q", sizes)
+		}
+	})
+}
+
+// In a personal home, whichever release is used next starts its own daemon.
+func TestReleasedDaemonFindsNoAllocationToRequest(t *testing.T) {
+	sinceRelease(t, "0.12.0", func(t *testing.T, _ release, o *organisation) {
+		released := o.program
+		o.program = binary
+		w := newWorkplace(t, o, "")
+		for range 3 {
+			w.runsSingleProcess(binary, "2")
+		}
+		w.stop()
+		w.program = released
+		w.start()
+		for _, cpus := range []string{"8", "8", "8", "4"} {
+			w.runsSingleProcess(released, cpus)
 		}
 	})
 }

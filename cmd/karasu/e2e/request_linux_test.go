@@ -81,7 +81,9 @@ func TestASerialJobGetsAdviceOnItsRequest(t *testing.T) {
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --time=1440\necho 2400 >$ELAPSED")
 	w.line(productionOfMD)
 	w.types("recommend --job md", "", 0, "40m of its 24h", "--time=110")
-	w.types(optionsOfMD, "", 0, "--nodes=1 --ntasks=1 --ntasks-per-node=1 --cpus-per-task=1 ")
+	if options := w.line(optionsOfMD); options != "" {
+		t.Errorf("the job gets %s", options)
+	}
 }
 
 func TestATaskOfAnArrayIsMeasuredButKeepsItsSize(t *testing.T) {

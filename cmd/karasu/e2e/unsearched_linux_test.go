@@ -70,15 +70,16 @@ func TestAJobThatIsNeverResizedHasTheSizeOfItsAllocation(t *testing.T) {
 				t.Fatalf("the runs have the sizes %q, want %s", sizes, c.size)
 			}
 			var answer struct {
-				Predictions []struct {
+				Latest struct {
 					CoreHours float64 `json:"core_hours"`
 				}
 			}
 			w.query(&answer, "recommend", "--job", "md")
-			if got := answer.Predictions; len(got) != 1 || math.Abs(got[0].CoreHours-c.cores) > 0.01 {
-				t.Errorf("the predictions are %+v, want only an hour on %g cores", got, c.cores)
+			if got := answer.Latest.CoreHours; math.Abs(got-c.cores) > 0.01 {
+				t.Errorf("a run takes %g core hours, want an hour on %g cores", got, c.cores)
 			}
-			w.types("recommend --job md", "", 0, c.size)
+			w.types("recommend --job md", "", 0, "No size is recommended", c.size, "karasu search run --job md")
+			w.types("analyze --job md", "", 0, "No advice", "runs as it is written")
 			if out := w.types("tune status --job md", "", 0, c.size); strings.Contains(out, "offline") {
 				t.Errorf("the daemon has answered every run:\n%s", out)
 			}
@@ -100,7 +101,9 @@ func TestTheScriptOutranksAnEarlierAllocation(t *testing.T) {
 	for _, c := range []struct{ before, request, job, size string }{
 		{"", "--nodes=1 --cpus-per-task=2", "nodes=1 tasks=1 threads=2", "1xmain-2cpu"},
 		{"", "--nodes=1 --cpus-per-task=4", "nodes=1 tasks=1 threads=4", "1xmain-4cpu"},
-		{"tune pin --job md --nodes 2", "--nodes=1 --cpus-per-task=4", "nodes=2 tasks=2 threads=4", "2xmain-4cpu"},
+		{"", "--partition=gpu --cpus-per-task=2", "nodes=1 tasks=1 threads=2", "1xgpu-2cpu"},
+		{"", "--nodes=1 --cpus-per-task=4", "nodes=1 tasks=1 threads=4", "1xmain-4cpu"},
+		{"tune pin --job md --nodes 2", "--nodes=1 --cpus-per-task=4", "nodes=2 tasks=2 threads=4", "2xmain"},
 		{"tune resume --job md", "--nodes=1 --ntasks-per-node=8", "nodes=1 tasks=8 threads=1", "1xmain"},
 		// Runs on whole nodes are all that earlier releases have stored, so such a job keeps that unit.
 		{"", "--nodes=1 --cpus-per-task=3", "nodes=1 tasks=1 threads=3", "1xmain"},
@@ -113,6 +116,33 @@ func TestTheScriptOutranksAnEarlierAllocation(t *testing.T) {
 		if job, sizes := w.submitted()[0], w.storedSizes(); !strings.HasPrefix(job, c.job) || sizes[len(sizes)-1] != c.size {
 			t.Errorf("%s was submitted with %s, and the runs have the sizes %q; want %s and %s", c.request, job, sizes, c.job, c.size)
 		}
+	}
+}
+
+func TestAnAllocationIsNeverRecommended(t *testing.T) {
+	t.Parallel()
+	const body = "\necho $((200 + 6400 / (SLURM_NTASKS * SLURM_CPUS_PER_TASK))) >$ELAPSED"
+	for name, c := range map[string]struct{ request, variables string }{
+		"threads":           {"--cpus-per-task=", ""},
+		"ranks":             {"--ntasks=", ""},
+		"threads on a node": {"--nodes=1 --cpus-per-task=", "KARASU_NODES=1\nKARASU_MACHINE_TYPE=main"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorkplace(t, newLocalHome(t, "uni", ""), "")
+			for _, count := range []string{"2", "4"} {
+				writeFile(t, w.folder, "md.sh", "#!/bin/bash\n#SBATCH "+c.request+count+body)
+				w.line("run --job md --framework mpi --algorithm flow" + submitMD)
+			}
+			for _, goal := range []string{"", " --objective runtime", " --target 10m", " --efficiency 70%"} {
+				if options := w.line(optionsOfMD + goal); options != "" {
+					t.Errorf("%s prints %s", optionsOfMD+goal, options)
+				}
+				if variables := w.line("recommend --job md --format env" + goal); strings.TrimSpace(variables) != c.variables {
+					t.Errorf("the variables for the goal %q are %q, want %q", goal, variables, c.variables)
+				}
+			}
+		})
 	}
 }
 

@@ -95,6 +95,10 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if reason := mixedJob(r); reason != "" {
 		return errors.New(reason)
 	}
+	// Even its node and partition may have been edited since the latest run, so sbatch gets no option at all.
+	if report.IsOnlyMeasured(r) && (c.Format == "sbatch" || len(r.GetPredictions()) == 0) {
+		return cmdutil.ScreenOf(a.Stderr).Print(func(w *bytes.Buffer) { report.PrintRecommendation(w, settings, r) })
+	}
 	machines, err := a.Catalog("")
 	if err != nil {
 		return err

@@ -75,6 +75,8 @@ const (
 	Enlarged     Origin = "a larger size from the job's search, whose result would be late"
 	LargestTrial Origin = "the size of its largest completed trial"
 	Imported     Origin = "the size of its imported runs"
+	// AsWritten is no decision, but the answer for a Slurm job that is only measured.
+	AsWritten Origin = "the request in its script"
 )
 
 // Decision is a job's baseline with its reasons.

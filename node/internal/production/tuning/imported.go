@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -15,7 +16,7 @@ import (
 // importedBaseline returns the size of a job whose runs were imported. Undated ones show no latest size, so it is
 // the size of most of them. Without one, they are a benchmark, and the job starts on the recommended size.
 func (l *ledger) importedBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, latest *model.Run) (model.Configuration, error) {
-	completed := history.Completed(history.Wrap(slices.DeleteFunc(slices.Clone(l.comparableRuns()), hasSizeOfAllocation)))
+	completed := history.Completed(history.Wrap(l.withChosenSizes(l.comparableRuns())))
 	if !latest.Start.IsZero() || len(completed) == 0 {
 		return l.observed(ctx, latest)
 	}
@@ -70,7 +71,7 @@ func (l *ledger) describeRecommended(size *karasuv1.Configuration) string {
 
 // importedSize is [ledger.importedBaseline], or nil if the job has no imported size that its client can apply.
 func (l *ledger) importedSize(ctx context.Context, r *karasuv1.BeginRunRequest) (*karasuv1.Configuration, error) {
-	latest := l.latestAmong(slices.DeleteFunc(slices.Clone(l.runs), hasSizeOfAllocation))
+	latest := l.latestAmong(l.withChosenSizes(l.runs))
 	if latest == nil || latest.Trial {
 		return nil, nil
 	}
@@ -80,4 +81,13 @@ func (l *ledger) importedSize(ctx context.Context, r *karasuv1.BeginRunRequest) 
 	}
 	c, err := l.importedBaseline(ctx, r, latest)
 	return wire.FromConfiguration(c), err
+}
+
+// withChosenSizes returns the runs whose size may become a baseline. That excludes an allocation, and what a Slurm script
+// asked for before it was edited.
+func (l *ledger) withChosenSizes(runs []model.Run) []model.Run {
+	onSlurm := l.ranOnSlurm()
+	return slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool {
+		return job.IsAllocation(r.Origin) || onSlurm && job.IsProduction(r.Origin)
+	})
 }

@@ -263,6 +263,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 		given.Baseline = nil // spark-submit no longer states a size; the next log shows it
 		l.state.Generation++
 	}
+	l.dropFormerNode(r)
 	proto.Merge(given, r)
 	if err := l.adoptLabels(ctx); err != nil {
 		return err
@@ -300,7 +301,6 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	if err := l.chooseBaseline(ctx, r, l.facts(r, c)); err != nil {
 		return err
 	}
-	l.followAllocation(r)
 	for _, e := range l.current() { // older clients did not say so
 		e.SizeIsCeiling = e.GetSizeIsCeiling() || r.GetSizeIsCeiling()
 	}

@@ -155,9 +155,9 @@ func (l *ledger) storeReports() {
 			switch {
 			case e.GetUsage() == nil:
 			case l.status.GetBaseline() == nil:
-				origin, r.Doubt = allocationOrigin, doubt.OnlyMeasured
-			case l.baselineIsAllocation():
-				origin = allocationOrigin
+				origin, r.Doubt = job.AllocationOrigin, doubt.OnlyMeasured
+			case e.GetOnBaseline() && l.isSingleProcess():
+				origin = job.AllocationOrigin
 			}
 			r.Origin = origin + model.OriginID(w.Job+"\x00"+e.GetRunId())
 			r.Billing = pricing.Billing(e.GetPricing(), r.Configuration.ScaleOut)

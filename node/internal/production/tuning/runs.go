@@ -287,7 +287,7 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 		if e.GetExpected() != nil {
 			e.Expected.RuntimeSeconds, e.Expected.Slowdown = e.GetExpected().GetBaselineSeconds(), 1
 		}
-	case used != nil && l.status.GetBaseline() == nil:
+	case used != nil && l.status.GetBaseline() == nil && e.GetConfiguration() == nil:
 		l.correctBaseline(used)
 		e.Configuration = used
 	case used != nil && !onBaseline && !proto.Equal(used, e.GetConfiguration()):

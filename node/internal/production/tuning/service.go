@@ -214,5 +214,5 @@ func (s *Service) refreshJob(ctx context.Context, name string, revision uint64) 
 
 // due reports whether time alone may have changed a job's status, or an older release wrote it.
 func (s *Service) due(t *karasuv1.StoredTuning) bool {
-	return t.GetReviewUnixMillis() <= wire.FromTime(s.advisor.Now())
+	return t.GetReviewUnixMillis() <= wire.FromTime(s.advisor.Now()) || hasAllocationAsBaseline(t)
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -33,6 +35,14 @@ func (l *ledger) upgrade() {
 		l.state.Suspension = cmp.Or(l.state.GetSuspension(), l.legacySuspension())
 		l.state.SuspensionsExpire = true
 	}
+	if hasAllocationAsBaseline(l.state) {
+		l.correctBaseline(proto.CloneOf(l.state.GetSettings().GetBaseline()))
+	}
+}
+
+// hasAllocationAsBaseline reports whether release 0.13.0 has replaced the one node of a single process by the part that it got.
+func hasAllocationAsBaseline(t *karasuv1.StoredTuning) bool {
+	return isPartOfOneNode(t.GetStatus().GetBaseline(), t.GetSettings().GetBaseline()) && !t.GetBaselineFromSearch()
 }
 
 // legacySuspension returns why the verdicts of an earlier release suspended the job, or "". That

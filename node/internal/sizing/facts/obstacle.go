@@ -20,6 +20,9 @@ type Obstacle struct {
 // LostEvents is the obstacle of a job whose latest log lacks part of its work.
 const LostEvents finding.Kind = "lost-events"
 
+// OnlyMeasured is the obstacle of a job for which [Job.IsOnlyMeasured] is true.
+const OnlyMeasured finding.Kind = "only-measured"
+
 // Exists reports whether there is an obstacle.
 func (o Obstacle) Exists() bool { return o.Kind != "" }
 
@@ -27,6 +30,9 @@ func (o Obstacle) Exists() bool { return o.Kind != "" }
 func (o Obstacle) Finding() finding.Finding {
 	if o.Kind == TwoWorkloads {
 		return finding.New(o.Kind).With("No advice: " + o.Reason + ". Give each its own spark.app.name or spark.karasu.job.")
+	}
+	if o.Kind == OnlyMeasured {
+		return finding.New(o.Kind).With(finding.Sentence(o.Reason))
 	}
 	if o.Kind == LostEvents {
 		return finding.New(o.Kind).With("Events are missing from the latest log, so busy executors would look idle. If the driver reports dropped events, raise spark.scheduler.listenerbus.eventqueue.capacity.")
@@ -45,6 +51,8 @@ func ObstacleOf(h history.History) Obstacle {
 // Obstacle returns why the job has no size to change.
 func (j *Job) Obstacle() Obstacle {
 	switch v := j.Latest.Log; {
+	case j.IsOnlyMeasured():
+		return Obstacle{OnlyMeasured, "the job has had no search, so it runs as it is written; to have it sized, use karasu search run"}
 	case v == nil:
 	case j.mixed():
 		return Obstacle{finding.MixedJob, "the job mixes different programs or environments; see karasu jobs split"}
@@ -62,6 +70,14 @@ func (j *Job) Obstacle() Obstacle {
 		return Obstacle{LostEvents, "events are missing from the job's latest log"}
 	}
 	return Obstacle{}
+}
+
+// IsOnlyMeasured reports whether the job's present size is merely what Slurm allocated to its script. Only a search learns
+// how that script requests other sizes: twice its CPUs could mean twice the threads, or two copies of its program.
+func (j *Job) IsOnlyMeasured() bool {
+	hasSearch := j.IsSearched || j.History.Search.Size.ScaleOut > 0
+	isLaterTrial := func(r *history.Run) bool { return r.Trial && r.Start.After(j.Latest.Start) }
+	return job.IsAllocation(j.Latest.Origin) && !hasSearch && !slices.ContainsFunc(j.History.Runs, isLaterTrial)
 }
 
 // Mixed reports whether the history holds another program or environment beside that of the latest

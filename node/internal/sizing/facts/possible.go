@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 // WhyImpossible returns why the job's partition or its command cannot provide a size, or "".
@@ -29,14 +28,8 @@ func (j *Job) WhyImpossible(c model.Configuration) string {
 // IsUnsuited reports whether the job's command has excluded a size. That may be for its bill, so no saving must be claimed for it.
 func (j *Job) IsUnsuited(c model.Configuration) bool {
 	possible := j.History.Possible
-	if len(possible.Nodes) != 1 {
-		return possible.NamesType(c.MachineType) && !possible.Admits(c)
-	}
-	// A command that can have only one size in parts of a node cannot use whole nodes either.
-	part, _ := catalog.ParsePart(j.Current().MachineType)
-	isNodeOfItsPart := c.MachineType == part.Node && possible.NamesType(j.Current().MachineType)
-	concernsType := possible.NamesType(c.MachineType) || isNodeOfItsPart
-	return concernsType && !possible.Admits(c) && !j.isInFirstSearch()
+	isExcluded := possible.NamesType(c.MachineType) && !possible.Admits(c)
+	return isExcluded && (len(possible.Nodes) > 1 || !j.isInFirstSearch())
 }
 
 // isInFirstSearch reports whether the job is being searched, or has not run in production since its first trial. Its latest

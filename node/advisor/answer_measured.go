@@ -1,0 +1,32 @@
+package advisor
+
+import (
+	"github.com/karasu-project/karasu/node/internal/production/advice"
+	"github.com/karasu-project/karasu/node/internal/production/handover"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// renderMeasured answers for a Slurm job that is only measured. It has the forecast for the latest allocation, and ranks no size.
+func renderMeasured(q question, ev *evaluation) *karasuv1.RecommendResponse {
+	latest, asked := ev.job.Current(), q.tuned.GetStatus().GetBaseline()
+	out := &karasuv1.RecommendResponse{
+		Objective: ev.goal.ObjectiveNames(), Confidence: ev.requiredConfidence(), Goal: advice.Goal(q.goal.PricedIf(!ev.costReplaced)),
+		TargetSeconds: ev.goal.Deadline, BudgetUsd: ev.goal.BudgetUSD, CostBasis: ev.prices.basis(latest.MachineType),
+		JobModel: ev.jobModel(), LevelKnown: ev.levelKnown(), NeverCompleted: ev.neverCompleted(), Basis: "the job's own runs",
+		Caveats:    []string{ev.job.Obstacle().Reason},
+		Production: &karasuv1.ProductionSize{MachineType: asked.GetMachineType(), ScaleOut: asked.GetScaleOut(), Origin: string(handover.AsWritten)},
+	}
+	if ev.job.Runs() > 0 {
+		out.Latest = ev.prediction(latest)
+	}
+	// Clients turn the first prediction into options. For a single process, scripts rely on getting the one node that it asks for.
+	if asked != nil {
+		first := new(karasuv1.Prediction)
+		if out.GetLatest() != nil {
+			first = ev.prediction(latest)
+		}
+		first.Configuration = asked
+		out.Predictions, out.Tried = []*karasuv1.Prediction{first}, []*karasuv1.Configuration{asked}
+	}
+	return out
+}
