@@ -1,0 +1,72 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Release 0.13.0 added retractions.json, spreads, repeats, limits on core hours, advice after timeouts, and allocations.
+func TestReleasedRetractionsLimitsAndAllocationsAreKept(t *testing.T) {
+	sinceRelease(t, "0.13.0", testRetractionsLimitsAndAllocationsAreKept)
+}
+
+func testRetractionsLimitsAndAllocationsAreKept(t *testing.T, r release, o *organisation) {
+	w := newWorkplace(t, o, "")
+	o.stop()
+	o.configure("released", "[share]\npolicy = 'models'\n")
+	o.start()
+
+	for _, job := range []string{"kept", "retracted"} {
+		w.importSweep(job, "m5.xlarge", 4000)
+	}
+	w.line("share publish")
+	w.line("share retract --job retracted")
+	retractions, err := os.ReadFile(filepath.Join(o.home, "retractions.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	released := o.program
+	w.runsSingleProcess(released, "2")
+	w.runsSingleProcess(released, "2")
+	w.program = released
+	writeFile(t, w.folder, "slow.sh", "#!/bin/bash\n#SBATCH --nodes=1 --time=30"+anHour)
+	w.run("run", "--job", "slow", "--", "sbatch", "slow.sh")
+
+	writeFile(t, w.folder, "solve.sh", "echo $((600 + 2400 / $1)) >$KARASU_RUNTIME_FILE")
+	study := func(job, flags string) string {
+		return strings.Replace(cloudStudy, "--job md", "--job "+job, 1) + flags + " --no-detached -- sh solve.sh {nodes}"
+	}
+	w.line(study("repeated", "--repeats 2"))
+	limited := study("limited", "--max-core-hours 9")
+	w.run(strings.Fields(limited)...)
+	w.line("share publish")
+
+	want := map[string]any{}
+	for _, query := range []string{"runs list", "share retract", "search list", "records list"} {
+		want[query] = w.answer(query)
+	}
+	user := person{organisation: o}
+	user.types("runs list --job slow", "", 0, "timeout")
+	user.types("runs list --job md", "", 0, "1xmain-2cpu")
+	check := func(name string, home *organisation) {
+		for query, answer := range want {
+			covers(t, name+": "+query, answer, home.answer(query), true)
+		}
+		if now, err := os.ReadFile(filepath.Join(home.home, "retractions.json")); err != nil || string(now) != string(retractions) {
+			t.Errorf("%s: retractions.json of %s has become %s (%v)", name, r.version, now, err)
+		}
+		home.inside = w.inside
+		user := person{organisation: home}
+		user.types("share preview", "", 0, "spread of the log runtimes")
+		user.types("tune status --job slow", "", 0, "--time")
+		// Neither search has anything left to run, because of its repeats and its limit.
+		user.run(strings.Fields(study("repeated", "--repeats 2"))...)
+		user.run(strings.Fields(limited)...)
+		covers(t, name+": runs after the searches were resumed", want["runs list"], home.answer("runs list"), true)
+	}
+	check("released", o)
+	o.upgradeAndRestore(check)
+}
