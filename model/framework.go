@@ -30,7 +30,8 @@ func (f Framework) IsSpark() bool { return f.Name == "spark" }
 // as simulations and training do.
 func (f Framework) IsDriverless() bool { return f.Style == ComputeBound }
 
-// frameworkTable has each framework with its other names, and with the programs that run on no other one.
+// frameworkTable has each framework with its other names, and with its well-known programs. A simulation is
+// listed under mpi, and a program that serves neural networks under pytorch, even if it has a runtime of its own.
 // All are written without separators.
 var frameworkTable = []struct {
 	Framework
@@ -43,15 +44,15 @@ var frameworkTable = []struct {
 	{Framework: Framework{Name: "ray"}},
 	{Framework: Framework{Name: "hive"}},
 	{Framework: Framework{Name: "trino"}},
-	{Framework: Framework{Name: "pytorch", Style: ComputeBound, Training: true}, aliases: "torch torchrun lightning pytorchlightning deepspeed"},
+	{Framework: Framework{Name: "pytorch", Style: ComputeBound, Training: true}, aliases: "torch torchrun lightning pytorchlightning deepspeed", programs: "llamacpp ollama sglang vllm"},
 	{Framework: Framework{Name: "tensorflow", Style: ComputeBound, Training: true}, aliases: "tf"},
 	{Framework: Framework{Name: "jax", Style: ComputeBound, Training: true}},
 	{Framework: Framework{Name: "keras", Style: ComputeBound, Training: true}},
 	{Framework: Framework{Name: "horovod", Style: ComputeBound, Training: true}},
 	{
 		Framework: Framework{Name: "mpi", Style: ComputeBound}, aliases: "openmpi mpich craympich mvapich intelmpi",
-		programs: `abinit amber castep cesm cp2k cpmd gromacs hpcg hpl lammps namd nek5000 nekrs nwchem
-			openfoam opensbli quantumespresso siesta su2 vasp wrf`,
+		programs: `abinit acemd amber castep cesm cp2k cpmd gromacs hoomd hpcg hpl lammps namd nek5000 nekrs nwchem
+			openfoam openmm opensbli quantumespresso relion siesta su2 vasp wrf`,
 	},
 	{Framework: Framework{Name: "openmp", Style: ComputeBound, Threaded: true}},
 	{Framework: Framework{Name: "charmpp", Style: ComputeBound}},
@@ -89,7 +90,7 @@ func indexFrameworks() (byName, byProgram map[string]Framework) {
 // FrameworkNamed returns the framework with exactly this name or alias, in lower case and without separators.
 func FrameworkNamed(name string) Framework { return frameworksByName[name] }
 
-// FrameworkOfProgram returns the only framework of a program such as gromacs. The name is as in [FrameworkNamed].
+// FrameworkOfProgram returns the framework of a well-known program such as gromacs. The name is as in [FrameworkNamed].
 func FrameworkOfProgram(name string) Framework { return frameworksByProgram[name] }
 
 // FrameworkOf returns the framework that a label implies. The label may also name one of its programs, have a
@@ -114,7 +115,7 @@ func ProgressOf(label string) (line, after string) {
 
 // builtinNameIn returns the framework or program that a label names before any version, or "".
 func builtinNameIn(label string) string {
-	joined := strings.ReplaceAll(label, "-", "")
+	joined := strings.ReplaceAll(strings.ReplaceAll(label, "-", ""), ".", "")
 	for end := len(joined); end > 0; end-- {
 		name, rest := joined[:end], joined[end:]
 		restIsVersion := rest == "" || rest[0] >= '0' && rest[0] <= '9'

@@ -43,6 +43,7 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 		Config: a.config, ConfigChanged: changed, Network: a.network, Exchange: a.exchange, OverQuota: a.sharing.Publisher().OverQuota(),
 		Held: a.hold.Active(), HeldByUpgrade: heldByUpgrade, Doubts: doubts, Watched: a.importer.WatchStatus(), Credentials: a.credentials(), Appointments: a.circle.Appointments(),
 		Stored: a.commons.Topics(), PendingRetractions: len(a.pendingRetractions()), AcceleratorsUndecided: a.sharing.AcceleratorsUndecided(),
+		HidesGPUTypes: a.sharing.Publisher().HidesGPUTypes(),
 	}), doctor.Tuning(a.tuning.Statuses()), doctor.KeptSizes(a.keptSizes(ctx))), nil
 }
 

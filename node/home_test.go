@@ -84,7 +84,7 @@ func TestInitMakesAPrivateHomeOnce(t *testing.T) {
 	}
 	want := node.DefaultConfig(`Acme "Big" Data`)
 	want.Naming.Automatic, want.Share.Accelerators, want.Share.ModelSpreads = true, new(true), new(true) // only in new homes
-	want.Network.IPv6 = true
+	want.Share.GPUModels, want.Network.IPv6 = new(true), true
 	if diff := cmp.Diff(want, config); diff != "" {
 		t.Errorf("configuration of a new home (-want +got):\n%s", diff)
 	}

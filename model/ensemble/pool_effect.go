@@ -77,11 +77,15 @@ func appendFeatures(out []feature, x *site, at needs) []feature {
 	if x.hidden { // what it shows must go to its shape, which candidates can share
 		named = 0
 	}
+	ofSeries, ofFamily := named*effectSeriesSD, named*effectFamilySD
+	if x.hasRatedGPUs { // or the pool's jobs could not overrule a specification
+		ofSeries, ofFamily = ratedGPUSD/math.Sqrt2, ratedGPUSD/math.Sqrt2
+	}
 	out = append(out,
 		feature{column{kind: slopeFeature}, effectSlopeSD * cores},
 		feature{column{kind: nodeFeature}, effectNodeSD * x.node},
-		feature{column{kind: seriesFeature, name: x.series}, named * effectSeriesSD},
-		feature{column{kind: familyFeature, name: x.family}, named * effectFamilySD},
+		feature{column{kind: seriesFeature, name: x.series}, ofSeries},
+		feature{column{kind: familyFeature, name: x.family}, ofFamily},
 		feature{column{kind: typeFeature, name: x.family, shape: shape}, named * effectTypeSD},
 		feature{column{kind: shapeFeature, shape: shape}, effectShapeSD},
 		feature{column{kind: roughFeature, shape: shape, knot: int(math.Round(cores / roughSpacing))}, effectRoughSD},

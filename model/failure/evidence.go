@@ -19,10 +19,17 @@ const (
 	ranks
 	ranksPerNode
 	nodes
+	totalGPUMemory
+	memoryPerGPU
 	measures
 )
 
-func (m measure) isMemory() bool { return m <= memoryPerRank }
+func (m measure) isMemory() bool    { return m <= memoryPerRank || m.isGPUMemory() }
+func (m measure) isGPUMemory() bool { return m == totalGPUMemory || m == memoryPerGPU }
+
+// unknownGPUMemory stands for the GPU memory of a size without GPUs of a known model. It is above every threshold, so
+// that no failure there is put down to GPU memory, and no success there speaks against a need for it.
+const unknownGPUMemory = 1 << 30
 
 // point has a size's value of each measure. Memory is in GiB.
 type point [measures]float64
@@ -37,6 +44,10 @@ func pointOf(s Size) (_ point, isKnown bool) {
 	at := point{
 		totalMemory: count * r.MemoryGiB, memoryPerNode: r.MemoryGiB, memoryPerRank: r.MemoryGiB / width,
 		ranks: count * width, ranksPerNode: width, nodes: count,
+		totalGPUMemory: unknownGPUMemory, memoryPerGPU: unknownGPUMemory,
+	}
+	if spec, isKnown := r.GPU(); isKnown {
+		at[totalGPUMemory], at[memoryPerGPU] = count*r.GPUMemoryGiB(), spec.MemoryGiB
 	}
 	isInvalid := func(value float64) bool { return !(value > 0) || math.IsInf(value, 1) }
 	return at, !slices.ContainsFunc(at[:], isInvalid)
@@ -140,6 +151,12 @@ func evenSample[T any](all []T, limit int) []T {
 		sample[i] = all[i*len(all)/limit]
 	}
 	return sample
+}
+
+// knowsGPUMemory reports whether some size has GPUs of a known model.
+func (e *evidence) knowsGPUMemory() bool {
+	isKnown := func(at point) bool { return at[memoryPerGPU] != unknownGPUMemory }
+	return slices.ContainsFunc(e.failed, isKnown) || slices.ContainsFunc(e.survived, isKnown)
 }
 
 func (e *evidence) allFailures() failureSet { return 1<<len(e.failed) - 1 }

@@ -70,6 +70,8 @@ func (m *Model) describe(f finding) string {
 	switch stated := f.explains & e.lackedMemory; {
 	case f.explains == 0:
 		return fmt.Sprintf("other jobs of the program suggest that its number of %s must be %s", unitOf(measured, 0), f.rule.form.name)
+	case stated != 0 && measured.isGPUMemory():
+		return fmt.Sprintf("the job ran out of memory on %s; it may %s", e.name(stated, measured), f.rule.consequence())
 	case stated != 0:
 		return "the job ran out of memory on " + e.name(stated, measured)
 	}
@@ -85,6 +87,8 @@ func (r *rule) consequence() string {
 		return "be unable to use that many"
 	case r.measure == totalMemory, r.measure == ranks: // on one machine type, nothing tells them apart
 		return "need more memory or a larger size"
+	case r.measure.isGPUMemory():
+		return "need more GPU memory"
 	case r.measure == memoryPerNode:
 		return "need more memory per node"
 	}

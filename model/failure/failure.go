@@ -1,7 +1,7 @@
 // Package failure estimates why a job fails on some sizes, and how likely it is to fail on others.
 //
-// A job may have three independent constraints: a minimum of memory or ranks, a maximum of ranks, and a form that
-// its number of ranks must have. A run that satisfies all three can still fail, because the program rejects that one
+// A job may have three independent constraints: a minimum of memory, GPU memory or ranks, a maximum of ranks, and a
+// form that its number of ranks must have. A run that satisfies all three can still fail, because the program rejects that one
 // number of ranks, by chance, or because the job is broken. [Fit] conditions these hypotheses on the job's runs.
 // Other jobs of the program set a bounded prior. The method is described in docs/design/search.md.
 package failure
@@ -70,9 +70,10 @@ type Model struct {
 
 // Fit returns the posterior given a job's runs, and other jobs of its program. Sizes with unknown resources are ignored.
 func Fit(job Job, runs []Run, peers []Peer) *Model {
-	generic := priorOf(job)
 	own := evidenceOf(runs)
 	witnesses := witnessesOf(job, own, peers)
+	onGPUs := own.knowsGPUMemory() || slices.ContainsFunc(witnesses, witness.knowsGPUMemory)
+	generic := priorOf(job, onGPUs)
 	m := condition(generic.informedBy(witnesses), own)
 	m.peersFailed = slices.ContainsFunc(witnesses, func(w witness) bool { return len(w.failed) > 0 })
 	return m

@@ -75,6 +75,7 @@ func evidenceOfSummary(s *model.Summary, inputGrowth float64) *evidence {
 			continue
 		}
 		at[totalMemory] *= inputGrowth
+		at[totalGPUMemory] *= inputGrowth
 		outcomes = append(outcomes, outcome{at: at, failed: p.Outcome() == model.Failed})
 	}
 	return newEvidence(outcomes)

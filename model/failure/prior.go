@@ -20,6 +20,7 @@ var (
 	neededMemoryPerNode = threshold{median: 3, scale: 1, from: -1, to: 12}
 	neededMemoryPerRank = threshold{median: 0.5, scale: 1, from: -2, to: 8}
 	neededMemoryPerTask = threshold{median: 1.5, scale: 0.7, from: -2, to: 8}
+	neededGPUMemory     = threshold{median: 4, scale: 1, from: 0, to: 11}
 	neededRanks         = threshold{median: 3, scale: 2, from: 0, to: 14}
 	usableRanks         = threshold{median: 5, scale: 1.5, from: 0, to: 18}
 	usableRanksPerNode  = threshold{median: 5, scale: 1, from: 0, to: 9}
@@ -55,14 +56,23 @@ const (
 	rankPerNodeShare = 0.2
 	// maxMemoryShare leaves some probability to the other minima, and to none.
 	maxMemoryShare = 0.9
+	// A job on GPUs mostly lacks their memory, and not the host's. Its model must fit into all GPUs together if it is
+	// sharded, and otherwise into each. These are the shares of those two limits.
+	totalGPUMemoryShare, memoryPerGPUShare = 0.5, 0.3
 )
 
-func priorOf(job Job) prior {
+// priorOf includes limits of GPU memory if onGPUs is true.
+func priorOf(job Job, onGPUs bool) prior {
 	var p prior
 	for c := range p.hypotheses {
 		p.hypotheses[c] = []hypothesis{{weight: 1}}
 	}
 	memoryShare := min(job.MemoryShare, maxMemoryShare)
+	if onGPUs {
+		p.addThreshold(minimum, totalGPUMemory, neededGPUMemory, totalGPUMemoryShare*memoryShare)
+		p.addThreshold(minimum, memoryPerGPU, neededGPUMemory, memoryPerGPUShare*memoryShare)
+		memoryShare *= 1 - totalGPUMemoryShare - memoryPerGPUShare
+	}
 	if job.HasRanks {
 		p.addForRanks(memoryShare)
 	} else {

@@ -168,6 +168,8 @@ func (ev *evaluation) uncheckedLimits() string {
 }
 
 func isLargest(p *search.Problem, i int) bool {
-	vcpus := func(c search.Candidate) float64 { return float64(c.Configuration.ScaleOut) * c.Resources.VCPUs }
-	return i >= 0 && !slices.ContainsFunc(p.Candidates, func(c search.Candidate) bool { return vcpus(c) > vcpus(p.Candidates[i]) })
+	cores := func(c search.Candidate) float64 {
+		return float64(c.Configuration.ScaleOut) * c.Resources.WorkingCores()
+	}
+	return i >= 0 && !slices.ContainsFunc(p.Candidates, func(c search.Candidate) bool { return cores(c) > cores(p.Candidates[i]) })
 }

@@ -102,7 +102,7 @@ func level(p *search.Problem) (mean, sd float64) {
 func coresOfCandidates(p *search.Problem) float64 {
 	sum := 0.0
 	for i := range p.Candidates {
-		sum += math.Log2(float64(p.Candidates[i].Configuration.ScaleOut) * p.Candidates[i].Resources.VCPUs)
+		sum += math.Log2(float64(p.Candidates[i].Configuration.ScaleOut) * p.Candidates[i].Resources.WorkingCores())
 	}
 	return sum / float64(len(p.Candidates))
 }
@@ -112,7 +112,7 @@ func coresOfPoints(s *model.Summary) float64 {
 	sum, n := 0.0, 0
 	for i := range s.Points {
 		if q := &s.Points[i]; q.Observed() {
-			sum += math.Log2(float64(q.Configuration.ScaleOut) * q.Resources.VCPUs)
+			sum += math.Log2(float64(q.Configuration.ScaleOut) * q.Resources.WorkingCores())
 			n++
 		}
 	}

@@ -66,6 +66,9 @@ func (a *Advisor) DescribeProgram(ctx context.Context, framework, algorithm stri
 	if len(pooled) == 0 {
 		return out, nil
 	}
+	if err := a.addGPUs(out.Pooled, pool, typicalInput(pooled)); err != nil {
+		return nil, err
+	}
 	// A job that disagrees must not choose the curve's machine type or stretch its range.
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(s search.Support) bool {
 		disagrees := karasuv1.Verdict_VERDICT_DISAGREES
@@ -99,7 +102,7 @@ func typicalInput(jobs []search.PooledJob) float64 {
 	return known[len(known)/2]
 }
 
-// typicalClusters returns clusters of the machine type with the most votes. They span the total vCPUs on which
+// typicalClusters returns clusters of the machine type with the most votes. They span the total vCPUs or GPUs on which
 // the jobs completed, in equal ratios. It returns none if no job completed on that kind of machine.
 func typicalClusters(jobs []search.Support, accelerated bool) (clusters []ensemble.Cluster) {
 	// A machine includes its resources, so that one peer cannot misstate those of a common type.
@@ -115,8 +118,8 @@ func typicalClusters(jobs []search.Support, accelerated bool) (clusters []ensemb
 			if p.Outcome() != model.OK || !p.Resources.MayBeOfKind(accelerated) {
 				continue
 			}
-			m, vcpus := machine{p.Configuration.MachineType, p.Resources}, p.Resources.VCPUs*float64(p.Configuration.ScaleOut)
-			fewest, most = min(fewest, vcpus), max(most, vcpus)
+			m, cores := machine{p.Configuration.MachineType, p.Resources}, p.Resources.WorkingCores()*float64(p.Configuration.ScaleOut)
+			fewest, most = min(fewest, cores), max(most, cores)
 			votes[m] += vote / float64(len(points))
 			if votes[m] > votes[node] {
 				node = m
@@ -126,7 +129,7 @@ func typicalClusters(jobs []search.Support, accelerated bool) (clusters []ensemb
 	if len(votes) == 0 {
 		return nil
 	}
-	smallest, largest := max(math.Floor(fewest/node.resources.VCPUs), 1), math.Ceil(most/node.resources.VCPUs)
+	smallest, largest := max(math.Floor(fewest/node.resources.WorkingCores()), 1), math.Ceil(most/node.resources.WorkingCores())
 	for i := range maxCurveSizes {
 		nodes := math.Round(smallest * math.Pow(largest/smallest, float64(i)/(maxCurveSizes-1)))
 		configuration := model.Configuration{MachineType: node.name, ScaleOut: int(min(nodes, model.MaxScaleOut))}

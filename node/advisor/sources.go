@@ -116,7 +116,7 @@ func (ev *evaluation) firstPeerEffect(ranked ranking, alone *option) *karasuv1.P
 	}
 	effect := &karasuv1.PeerEffect{
 		Alone: alone.Configuration.String(), Joined: ranked.options[0].Configuration.String(), Organisations: uint32(organisations),
-		Text: "Based on " + whose + "." + describeAgreement(jobs),
+		Text: "Based on " + whose + "." + ev.describeSupport(ranked.options[0].Configuration),
 	}
 	switch {
 	case len(ranked.front) > 0: // a front has no single answer to compare

@@ -9,7 +9,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
-// coreRange spans the total vCPUs of some configurations. The zero value is empty.
+// coreRange spans the total [model.Resources.WorkingCores] of some configurations. The zero value is empty.
 type coreRange struct{ low, high float64 }
 
 // completedRange returns the range in which jobs of one kind of machine have completed.
@@ -20,7 +20,7 @@ func completedRange(jobs []search.Support, accelerated bool) (r coreRange) {
 			if p.Outcome() != model.OK || !p.Resources.MayBeOfKind(accelerated) {
 				continue
 			}
-			cores := float64(p.Configuration.ScaleOut) * p.Resources.VCPUs
+			cores := float64(p.Configuration.ScaleOut) * p.Resources.WorkingCores()
 			if r.low == 0 || cores < r.low {
 				r.low = cores
 			}
@@ -36,7 +36,7 @@ func (r coreRange) scaleOuts(m catalog.MachineType) (out []int) {
 	if r.high == 0 || m.VCPUs == 0 {
 		return nil
 	}
-	low, high := r.low/m.VCPUs, min(math.Ceil(r.high/m.VCPUs), model.MaxScaleOut)
+	low, high := r.low/m.WorkingCores(), min(math.Ceil(r.high/m.WorkingCores()), model.MaxScaleOut)
 	for n := 1; ; n = nextScaleOut(n) {
 		if float64(nextScaleOut(n)) > low {
 			out = append(out, min(n, model.MaxScaleOut))

@@ -177,6 +177,6 @@ func (s *Service) PreviewShare(ctx context.Context, req *connect.Request[karasuv
 	return reply(s.Node.PreviewShareAs(ctx, share.Trial{
 		Mode: share.Mode(req.Msg.GetPolicy()), Runtimes: req.Msg.GetRuntimeModels(), Stages: req.Msg.GetStageModels(), Throughput: req.Msg.GetThroughput(),
 		Bellamy: req.Msg.GetBellamyWeights(), TrainingSpeeds: req.Msg.GetTrainingSpeeds(), Accelerators: req.Msg.GetAccelerators(), Epsilon: req.Msg.GetEpsilon(),
-		AllMethods: req.Msg.GetAllMethods(), Lasting: req.Msg.GetLasting(), ModelSpreads: req.Msg.GetModelSpreads(),
+		AllMethods: req.Msg.GetAllMethods(), Lasting: req.Msg.GetLasting(), ModelSpreads: req.Msg.GetModelSpreads(), GPUModels: req.Msg.GetGpuModels(),
 	}))
 }

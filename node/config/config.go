@@ -100,6 +100,9 @@ type ShareConfig struct {
 	// Accelerators states in records whether each machine type has accelerators, and how many. It is
 	// nil, and counts as false, until the home's operator has decided.
 	Accelerators *bool `toml:"accelerators"`
+	// GPUModels states the model of the GPUs beside their number. It is true in a new home. In an older one it is
+	// nil, and counts as false, until the operator has decided.
+	GPUModels *bool `toml:"gpu_models"`
 	// ModelSpreads lets a support model that is published without its summary state its spread. It is true in a
 	// new home. In an older one it is nil, and counts as false, until the operator has decided.
 	ModelSpreads *bool `toml:"model_spreads"`
@@ -401,6 +404,7 @@ func (c Config) Policy() (share.Policy, error) {
 		Mode: c.Share.Policy, MinimumRuns: c.Share.MinimumRuns, Absolute: c.Share.Absolute, ExactSizes: c.Share.ExactSizes,
 		Runtimes: c.Share.RuntimeModels, Stages: c.Share.StageModels, Throughput: c.Share.Throughput,
 		Accelerators: c.Share.Accelerators != nil && *c.Share.Accelerators,
+		GPUModels:    c.Share.GPUModels != nil && *c.Share.GPUModels,
 		ModelSpreads: c.Share.ModelSpreads != nil && *c.Share.ModelSpreads,
 		Bellamy:      c.Share.BellamyWeights, TrainingSpeeds: c.Share.TrainingSpeeds,
 		Epsilon: c.Share.Epsilon, ValidFor: time.Duration(c.Share.ValidFor), BatchInterval: time.Duration(c.Share.BatchInterval),

@@ -12,6 +12,7 @@ import (
 type decisions struct {
 	FollowHubs   *bool `json:"follow_hubs,omitempty"`
 	ModelSpreads *bool `json:"model_spreads,omitempty"`
+	GPUModels    *bool `json:"gpu_models,omitempty"`
 }
 
 func (h Home) decisionsFile() string { return filepath.Join(h.ConfigDir, "decisions.json") }
@@ -45,6 +46,9 @@ func (h Home) applyDecisions(c *Config) error {
 	}
 	if c.Share.ModelSpreads == nil {
 		c.Share.ModelSpreads = d.ModelSpreads
+	}
+	if c.Share.GPUModels == nil {
+		c.Share.GPUModels = d.GPUModels
 	}
 	return nil
 }

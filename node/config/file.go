@@ -124,6 +124,7 @@ organisation = %q
 # absolute_runtimes = false  # false: publish relative runtimes only
 # exact_sizes = false        # false: round published input sizes to a power of two
 accelerators = true          # true: state the GPUs of each machine type, and name recent GPU types of clouds
+# gpu_models = true          # true: also state the model of those GPUs, such as l40s
 # model_spreads = true       # true: under the policy "models", state how much the runtimes of the sizes differ
 # all_methods = false        # true: the five keys below default to true, for predict, checkpoint and elastic
 # runtime_models = false     # true: publish runtime models, which reveal runtimes in seconds

@@ -180,7 +180,7 @@ func (h Home) Init(organisation string, o InitOptions) error {
 			return err
 		}
 		// A key that is kept may have published before, and must not reveal more without being asked.
-		if err := h.decide(func(d *decisions) { d.ModelSpreads = new(true) }); err != nil {
+		if err := h.decide(func(d *decisions) { d.ModelSpreads, d.GPUModels = new(true), new(true) }); err != nil {
 			return fmt.Errorf("create home: %w", err)
 		}
 	} else if _, err := h.Identity(); err != nil {

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"fmt"
+
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -16,8 +18,16 @@ func publishedAccelerators(a *karasuv1.Accelerators) string {
 	case a == nil:
 		return "not stated"
 	case a.GetPresent() && a.GetCount() == 0:
-		return "yes"
+		return "yes" + publishedGPUModel(a)
 	default:
-		return Number(a.GetCount())
+		return Number(a.GetCount()) + publishedGPUModel(a)
 	}
+}
+
+// publishedGPUModel returns the stated model in parentheses after a space, or "".
+func publishedGPUModel(a *karasuv1.Accelerators) string {
+	if a.GetModel() == "" {
+		return ""
+	}
+	return fmt.Sprintf(" (%.32s)", Clean(a.GetModel()))
 }

@@ -59,6 +59,9 @@ type Policy struct {
 	// how many. Without it, peers cannot tell that of the organisation's own types. It also lets training
 	// records name the GPU machine types that became built in after the first release.
 	Accelerators bool
+	// GPUModels adds the model of the GPUs wherever Accelerators adds their number, if it is a built-in one. Peers can
+	// then use the runs on any infrastructure.
+	GPUModels bool
 	// ModelSpreads adds the standard deviation of the log runtimes and the scale of noise to each support model that
 	// is published without its summary. Without it, peers guess how much the sizes differ.
 	ModelSpreads bool

@@ -65,6 +65,7 @@ type Publisher struct {
 
 	overQuota         atomic.Int64
 	hidesMachineTypes atomic.Bool
+	hidesGPUTypes     atomic.Bool
 	// expedited has the jobs of [Publisher.Expedite] as its keys.
 	expedited sync.Map
 

@@ -27,7 +27,7 @@ func machines(_, name string) (model.Resources, bool, bool) {
 	case "g5.xlarge":
 		return model.Resources{VCPUs: 4, MemoryGiB: 16, Accelerated: true}, true, true
 	case "p5en.48xlarge":
-		return model.Resources{VCPUs: 192, MemoryGiB: 2048, Accelerated: true, Accelerators: 8}, true, true
+		return model.Resources{VCPUs: 192, MemoryGiB: 2048, Accelerated: true, Accelerators: 8, GPUModel: "h200"}, true, true
 	case "rack7-secret-host":
 		return model.Resources{VCPUs: 32, MemoryGiB: 256}, false, true
 	}

@@ -35,6 +35,7 @@ var (
 			under("summary.configurations.accelerators", "present count"),
 			under("support.accelerators", "present count"),
 		),
+		"gpu_models":      {"summary.configurations.accelerators.model", "support.accelerators.model"},
 		"lasting":         {}, // It changes a record's expiry, and nothing in its body.
 		"model_spreads":   {}, // It changes nothing beside a summary; see TestOnlyAModelWithoutItsSummaryStatesItsSpread.
 		"runtime_models":  under("runtime", "family arguments.name arguments.text sizes values contexts_log2 runs_log2"),
@@ -50,6 +51,8 @@ var (
 		),
 		"training_speeds": under("speeds.curves", "mode machine_type global_batch workers log_speeds"),
 	}
+	// needs has the switches whose fields are part of those of another.
+	needs = map[string]string{"gpu_models": "accelerators"}
 	// shorthands are switches that only turn on others.
 	shorthands = map[string][]string{
 		"all_methods": {"runtime_models", "bellamy_weights", "stage_models", "throughput", "training_speeds"},
@@ -224,7 +227,12 @@ func TestEachSwitchRevealsExactlyItsFields(t *testing.T) {
 	byDefault := s.publishWith(t)
 	check("the default", revealedByDefault, byDefault.changedFrom(nil))
 	for _, key := range keys {
-		check(key+" alone", revealedBySwitch[key], s.publishWith(t, key).changedFrom(byDefault))
+		alone := s.publishWith(t, key).changedFrom(byDefault)
+		if needed, hasNeed := needs[key]; hasNeed {
+			check(key+" without "+needed, nil, alone)
+			alone = s.publishWith(t, key, needed).changedFrom(s.publishWith(t, needed))
+		}
+		check(key+" alone", revealedBySwitch[key], alone)
 	}
 	if testing.Short() {
 		return // The rest trains the models several times.
@@ -232,6 +240,12 @@ func TestEachSwitchRevealsExactlyItsFields(t *testing.T) {
 	allOn := s.publishWith(t, keys...)
 	for i, key := range keys {
 		others := slices.Concat(keys[:i], keys[i+1:])
-		check(key+" beside all others", revealedBySwitch[key], allOn.changedFrom(s.publishWith(t, others...)))
+		revealed := revealedBySwitch[key]
+		for dependent, needed := range needs {
+			if needed == key {
+				revealed = slices.Concat(revealed, revealedBySwitch[dependent])
+			}
+		}
+		check(key+" beside all others", revealed, allOn.changedFrom(s.publishWith(t, others...)))
 	}
 }

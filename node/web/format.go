@@ -30,7 +30,7 @@ func formats() template.FuncMap {
 		"outcomes": report.PeerOutcomesText, "savings": report.SavingsHeadline, "verdict": report.CheckpointVerdict, "steps": report.CheckpointSteps, "plan": report.ElasticPlan,
 		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "size": size, "when": when,
 		"evidence": printed(report.PrintEvidence), "body": printed(report.PrintRecordBody), "planCost": report.ElasticCost,
-		"names": report.FirstNames, "pool": report.PoolText, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
+		"names": report.FirstNames, "pool": report.PoolText, "gpuNote": report.GPUComparisonNote, "gpuCost": report.GPUCost, "times": report.Times, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
 		"title": report.Title, "reservations": report.Reservations, "spent": report.Spent, "spendRuns": report.SpendRuns,
 		"shapeLegend": func() string { return report.ShapeLegend },
 		"advice":      func(j *karasuv1.JobAnalysis) string { return symbols(report.AdviceLabel(j)) },

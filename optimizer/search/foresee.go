@@ -133,7 +133,7 @@ func familiar(predicted []predict.Distribution) []int {
 func rises(p *Problem, predicted []predict.Distribution, level float64) bool {
 	cores := func(i int) float64 {
 		c := &p.Candidates[i]
-		return math.Log2(float64(c.Configuration.ScaleOut) * c.Resources.VCPUs)
+		return math.Log2(float64(c.Configuration.ScaleOut) * c.Resources.WorkingCores())
 	}
 	middle, slope := 0., 0.
 	for i := range predicted {

@@ -58,6 +58,8 @@ const (
 	rescueChancePerFailure = 0.02
 	// maxFailedRuns limits the cost of a job that only fails, whatever sizes are left.
 	maxFailedRuns = 10
+	// minSuccessOfUntriedGPU keeps a search from going on only to try GPUs that probably lack the memory for the job.
+	minSuccessOfUntriedGPU = 0.5
 )
 
 // giveUpIfBroken advises to stop if every run has failed, and no open candidate is likely to do better. It
@@ -85,7 +87,7 @@ func (s *state) giveUpIfBroken(e *Evaluation) bool {
 }
 
 // giveUp advises to stop where, after minRuns runs without an answer, it is unlikely that
-// any candidate keeps to the limits, and names the likeliest.
+// any candidate keeps to the limits, and names the likeliest. It first tries each kind of GPU that may be faster.
 func (s *state) giveUp(e *Evaluation, m *ensemble.Mixture, noiseSD float64) {
 	if e.Next < 0 || e.Incumbent >= 0 || s.history.runs < minRuns {
 		return
@@ -115,15 +117,16 @@ func (s *state) giveUp(e *Evaluation, m *ensemble.Mixture, noiseSD float64) {
 		}
 		return e.Predictions[i].LogMean - s.limit[i] - math.Log(s.history.success[i])
 	}
-	closest := slices.MinFunc(open, func(a, b int) int {
-		switch x, y := excess(a), excess(b); {
-		case x < y:
-			return -1
-		case x > y:
-			return 1
-		}
-		return 0
+	byExcess := func(a, b int) int { return cmp.Compare(excess(a), excess(b)) }
+	onUntriedGPUs := slices.DeleteFunc(slices.Clone(open), func(i int) bool {
+		return !s.limited(i) || s.history.success[i] < minSuccessOfUntriedGPU || !s.mayHaveFasterGPUs(&s.problem.Candidates[i])
 	})
+	if len(onUntriedGPUs) > 0 {
+		e.Next = slices.MinFunc(onUntriedGPUs, byExcess)
+		e.Stop, e.Reason = false, "the job has not run on this kind of GPU, which may be several times faster than predicted"
+		return
+	}
+	closest := slices.MinFunc(open, byExcess)
 	wanted := "meets the limits"
 	if math.IsInf(s.limit[closest], 1) {
 		wanted = "completes"

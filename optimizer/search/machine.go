@@ -80,21 +80,26 @@ const acceleratorDistance = 10
 type encoder struct {
 	// mixed adds a feature for accelerators: some candidates have them and some do not.
 	mixed bool
+	// scoresGPUs is true if a machine's score is that of its GPUs, and not of its processor.
+	scoresGPUs bool
+	// hasScores is false if no candidate has a score.
+	hasScores bool
 	// meanScore is the mean log score of the candidates; machines without one get it.
 	meanScore float64
 	machines  map[string]ensemble.Point
 }
 
 func newEncoder(candidates []Candidate) *encoder {
-	e, scored := &encoder{machines: map[string]ensemble.Point{}}, 0.
+	e, scored := &encoder{scoresGPUs: mostHaveRatedGPUs(candidates), machines: map[string]ensemble.Point{}}, 0.
 	for i := range candidates {
 		c := &candidates[i]
 		e.mixed = e.mixed || c.Resources.Accelerated != candidates[0].Resources.Accelerated
-		if score := e.machine(c.Configuration.MachineType).LogScore; score > 0 {
+		if score, isKnown := e.logScore(c.Configuration, c.Resources); isKnown {
 			scored++
 			e.meanScore += (score - e.meanScore) / scored
 		}
 	}
+	e.hasScores = scored > 0
 	return e
 }
 
@@ -109,13 +114,28 @@ func (e *encoder) machine(name string) ensemble.Point {
 	return q
 }
 
+// logScore returns the absolute log score of a machine.
+func (e *encoder) logScore(c model.Configuration, r model.Resources) (score float64, isKnown bool) {
+	if !e.scoresGPUs {
+		score = e.machine(c.MachineType).LogScore
+		return score, score > 0
+	}
+	spec, isRated := r.GPU()
+	if !isRated {
+		return 0, false
+	}
+	return spec.LogScore(), true
+}
+
 func (e *encoder) point(c model.Configuration, r model.Resources) ensemble.Point {
 	q := e.machine(c.MachineType)
-	q.Nodes, q.CoresPerNode, q.GiBPerNode = float64(c.ScaleOut), r.VCPUs, r.MemoryGiB
-	if q.LogScore > 0 && e.meanScore > 0 {
-		q.LogScore -= e.meanScore
-	} else {
-		q.LogScore = 0
+	q.Nodes, q.CoresPerNode, q.GiBPerNode = float64(c.ScaleOut), r.WorkingCores(), r.MemoryGiB
+	if family, series := ensemble.GPUGroups(r); family != "" {
+		q.Family, q.Series = family, series
+	}
+	q.LogScore = 0
+	if score, isKnown := e.logScore(c, r); isKnown && e.hasScores {
+		q.LogScore = score - e.meanScore
 	}
 	if e.mixed {
 		q.Extra = []float64{acceleratorDistance * flag(r.Accelerated)}

@@ -54,6 +54,8 @@ type Sources struct {
 	Jobs []PooledJob
 	// Omitted counts the other jobs, by [Omission].
 	Omitted [omissions]int
+	// GPUs has the kinds on which Jobs have completed, by [KindOfGPU].
+	GPUs map[string]MeasuredGPU
 }
 
 // Pool is the [ensemble.Pool] of the jobs with one framework and algorithm. It is immutable.
@@ -122,9 +124,14 @@ func fitPool(params ensemble.FirstRunParams, kind poolKind, usable []Support, li
 	if err != nil {
 		return nil, err
 	}
+	var contributors []*ensemble.RelatedJob
 	for _, c := range p.model.Contributors() {
 		job := &related[c.Related]
+		contributors = append(contributors, job)
 		p.sources.Jobs = append(p.sources.Jobs, PooledJob{names[c.Related], job.Owner, job.Summary.InputBytes(), c.Agreement, job.Summary.Pseudonym})
+	}
+	if kind.accelerated {
+		p.sources.GPUs = measuredGPUs(contributors)
 	}
 	p.sources.Omitted[OneConfiguration] += len(related) - len(p.sources.Jobs) // the others were stopped runs
 	return p, nil
@@ -261,7 +268,7 @@ func Digest(supports []Support) [sha256.Size]byte {
 		b = appendNames(b, supports[i].Author, supports[i].Owner, supports[i].Organisation, s.Pseudonym, s.Topic.String())
 		b = appendNumbers(b, float64(s.InputSizeLog2), s.ExactInputBytes, s.NoiseScale, float64(len(s.Points)))
 		for _, q := range s.Points {
-			b = appendNames(b, q.Configuration.MachineType)
+			b = appendNames(b, q.Configuration.MachineType, q.Resources.GPUModel)
 			b = appendNumbers(b, float64(q.Configuration.ScaleOut), q.Resources.VCPUs, q.Resources.MemoryGiB, flag(q.Resources.Accelerated))
 			b = appendNumbers(b, float64(q.Resources.Accelerators), flag(q.Resources.AcceleratorsUnknown))
 			b = appendNumbers(b, q.LogRuntime, float64(q.OK), float64(q.Failed), float64(q.Timeout))

@@ -33,14 +33,21 @@ type Model struct {
 	NoiseScale float64
 }
 
-// EncodeAccelerators returns what a record states of a node's accelerators.
+// EncodeAccelerators returns what a record states of a node's accelerators. It never includes a model's name
+// that is not in the built-in table, because that may be private.
 func EncodeAccelerators(node model.Resources) *karasuv1.Accelerators {
-	return &karasuv1.Accelerators{Present: node.Accelerated, Count: uint32(node.Accelerators)}
+	spec, _ := node.GPU()
+	return &karasuv1.Accelerators{Present: node.Accelerated, Count: uint32(node.Accelerators), Model: spec.Name}
 }
 
-// WithAccelerators returns a node with the accelerators that a record states, which may be nil.
+// WithAccelerators returns a node with the accelerators that a record states, which may be nil. It ignores a model
+// that is not in the built-in table. That must not make the record invalid, because other releases forward it unchecked.
 func WithAccelerators(node model.Resources, stated *karasuv1.Accelerators) model.Resources {
 	node.Accelerated, node.Accelerators, node.AcceleratorsUnknown = stated.GetPresent(), int(stated.GetCount()), stated == nil
+	node.GPUModel = stated.GetModel()
+	if _, isKnown := node.GPU(); !isKnown {
+		node.GPUModel = ""
+	}
 	return node
 }
 
@@ -77,7 +84,27 @@ func EncodeSummary(s model.Summary) *karasuv1.RunSummary {
 		}
 		m.Configurations = append(m.Configurations, c)
 	}
+	if addedBytes(m) > maxUnknown {
+		omitGPUModels(m)
+	}
 	return m
+}
+
+// addedBytes returns the size of the fields in a summary's configurations that the first release does not know.
+// Every release refuses a body with more than maxUnknown bytes of such fields.
+func addedBytes(m *karasuv1.RunSummary) (n int) {
+	for _, c := range m.GetConfigurations() {
+		n += proto.Size(&karasuv1.ConfigurationSummary{Accelerators: c.GetAccelerators(), PublicName: c.GetPublicName()})
+	}
+	return n
+}
+
+func omitGPUModels(m *karasuv1.RunSummary) {
+	for _, c := range m.GetConfigurations() {
+		if a := c.GetAccelerators(); a != nil {
+			a.Model = ""
+		}
+	}
 }
 
 // DecodeSummary returns the summary in a record's body. The error wraps [ErrKind] or [ErrMalformed]. If a

@@ -163,6 +163,6 @@ func wirePolicy(p share.Policy) *karasuv1.SharePolicy {
 		Mode: string(p.Mode), MinimumRuns: uint32(p.MinimumRuns), AbsoluteRuntimes: p.Absolute, ExactSizes: p.ExactSizes,
 		RuntimeModels: p.Runtimes, StageModels: p.Stages, Throughput: p.Throughput, Epsilon: p.Epsilon, NoiseScale: p.NoiseScale(),
 		BellamyWeights: p.Bellamy, TrainingSpeeds: p.TrainingSpeeds, BatchSeconds: p.BatchInterval.Seconds(),
-		Accelerators: p.Accelerators, Lasting: p.Lasting, ModelSpreads: p.ModelSpreads,
+		Accelerators: p.Accelerators, Lasting: p.Lasting, ModelSpreads: p.ModelSpreads, GpuModels: p.Accelerators && p.GPUModels,
 	}
 }

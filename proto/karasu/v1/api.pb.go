@@ -4753,7 +4753,9 @@ type PreviewShareRequest struct {
 	// Preview records that last five years.
 	Lasting bool `protobuf:"varint,10,opt,name=lasting,proto3" json:"lasting,omitempty"`
 	// Previews support models that state their spread.
-	ModelSpreads  bool `protobuf:"varint,11,opt,name=model_spreads,json=modelSpreads,proto3" json:"model_spreads,omitempty"`
+	ModelSpreads bool `protobuf:"varint,11,opt,name=model_spreads,json=modelSpreads,proto3" json:"model_spreads,omitempty"`
+	// Previews records that state the models of GPUs, and with them the accelerators.
+	GpuModels     bool `protobuf:"varint,12,opt,name=gpu_models,json=gpuModels,proto3" json:"gpu_models,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4865,6 +4867,13 @@ func (x *PreviewShareRequest) GetModelSpreads() bool {
 	return false
 }
 
+func (x *PreviewShareRequest) GetGpuModels() bool {
+	if x != nil {
+		return x.GpuModels
+	}
+	return false
+}
+
 // SharePolicy is what records leave under.
 type SharePolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4889,7 +4898,9 @@ type SharePolicy struct {
 	// Records last five years unless they are retracted.
 	Lasting bool `protobuf:"varint,14,opt,name=lasting,proto3" json:"lasting,omitempty"`
 	// A support model that is published without its summary states its spread and its scale of noise.
-	ModelSpreads  bool `protobuf:"varint,15,opt,name=model_spreads,json=modelSpreads,proto3" json:"model_spreads,omitempty"`
+	ModelSpreads bool `protobuf:"varint,15,opt,name=model_spreads,json=modelSpreads,proto3" json:"model_spreads,omitempty"`
+	// Records that state accelerators also state the models of GPUs.
+	GpuModels     bool `protobuf:"varint,16,opt,name=gpu_models,json=gpuModels,proto3" json:"gpu_models,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5025,6 +5036,13 @@ func (x *SharePolicy) GetLasting() bool {
 func (x *SharePolicy) GetModelSpreads() bool {
 	if x != nil {
 		return x.ModelSpreads
+	}
+	return false
+}
+
+func (x *SharePolicy) GetGpuModels() bool {
+	if x != nil {
+		return x.GpuModels
 	}
 	return false
 }
@@ -6315,7 +6333,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\bR\x06joined\x12\x18\n" +
 	"\aprogram\x18\v \x01(\tR\aprogram\">\n" +
 	"\x12ListTopicsResponse\x12(\n" +
-	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\x87\x03\n" +
+	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\xa6\x03\n" +
 	"\x13PreviewShareRequest\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12%\n" +
 	"\x0eruntime_models\x18\x02 \x01(\bR\rruntimeModels\x12\x18\n" +
@@ -6331,7 +6349,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"allMethods\x12\x18\n" +
 	"\alasting\x18\n" +
 	" \x01(\bR\alasting\x12#\n" +
-	"\rmodel_spreads\x18\v \x01(\bR\fmodelSpreads\"\x91\x04\n" +
+	"\rmodel_spreads\x18\v \x01(\bR\fmodelSpreads\x12\x1d\n" +
+	"\n" +
+	"gpu_models\x18\f \x01(\bR\tgpuModels\"\xb0\x04\n" +
 	"\vSharePolicy\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12!\n" +
 	"\fminimum_runs\x18\x02 \x01(\rR\vminimumRuns\x12+\n" +
@@ -6352,7 +6372,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0ftraining_speeds\x18\f \x01(\bR\x0etrainingSpeeds\x12\"\n" +
 	"\faccelerators\x18\r \x01(\bR\faccelerators\x12\x18\n" +
 	"\alasting\x18\x0e \x01(\bR\alasting\x12#\n" +
-	"\rmodel_spreads\x18\x0f \x01(\bR\fmodelSpreads\"\xfa\x04\n" +
+	"\rmodel_spreads\x18\x0f \x01(\bR\fmodelSpreads\x12\x1d\n" +
+	"\n" +
+	"gpu_models\x18\x10 \x01(\bR\tgpuModels\"\xfa\x04\n" +
 	"\x0fPreviewedRecord\x12)\n" +
 	"\x06record\x18\x01 \x01(\v2\x11.karasu.v1.RecordR\x06record\x12/\n" +
 	"\asummary\x18\x02 \x01(\v2\x15.karasu.v1.RunSummaryR\asummary\x12-\n" +

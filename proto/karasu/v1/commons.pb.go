@@ -516,6 +516,10 @@ type PooledProgram struct {
 	// Up to 8 workloads with VERDICT_DISAGREES whose organisation agrees on the whole, and their total number.
 	Outliers      []*OutlyingWorkload `protobuf:"bytes,13,rep,name=outliers,proto3" json:"outliers,omitempty"`
 	TotalOutliers uint32              `protobuf:"varint,14,opt,name=total_outliers,json=totalOutliers,proto3" json:"total_outliers,omitempty"`
+	// The GPU models on which the program has completed, fastest first. It is empty if there are fewer than two.
+	Gpus []*PooledGpu `protobuf:"bytes,15,rep,name=gpus,proto3" json:"gpus,omitempty"`
+	// The infrastructure whose prices give the costs of those models, or empty if none has two of them.
+	GpuPricesOf   string `protobuf:"bytes,16,opt,name=gpu_prices_of,json=gpuPricesOf,proto3" json:"gpu_prices_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -648,6 +652,127 @@ func (x *PooledProgram) GetTotalOutliers() uint32 {
 	return 0
 }
 
+func (x *PooledProgram) GetGpus() []*PooledGpu {
+	if x != nil {
+		return x.Gpus
+	}
+	return nil
+}
+
+func (x *PooledProgram) GetGpuPricesOf() string {
+	if x != nil {
+		return x.GpuPricesOf
+	}
+	return ""
+}
+
+// PooledGpu is what a new job of a program can expect of one GPU of a model.
+type PooledGpu struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "l40s", and such as "L40S".
+	Model     string  `protobuf:"bytes,1,opt,name=model,proto3" json:"model,omitempty"`
+	Title     string  `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	MemoryGib float64 `protobuf:"fixed64,3,opt,name=memory_gib,json=memoryGib,proto3" json:"memory_gib,omitempty"`
+	// The expected runtime on the slowest listed model, divided by that on this one.
+	RelativeSpeed float64 `protobuf:"fixed64,4,opt,name=relative_speed,json=relativeSpeed,proto3" json:"relative_speed,omitempty"`
+	// The organisations that have run one job on this model and on another. Without any, the speed follows from the
+	// model's specifications.
+	ComparingOrganisations uint32 `protobuf:"varint,5,opt,name=comparing_organisations,json=comparingOrganisations,proto3" json:"comparing_organisations,omitempty"`
+	// The machine type with the lowest price for each GPU of this model, and that price. Both are empty if it is unknown.
+	MachineType   string  `protobuf:"bytes,6,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	UsdPerGpuHour float64 `protobuf:"fixed64,7,opt,name=usd_per_gpu_hour,json=usdPerGpuHour,proto3" json:"usd_per_gpu_hour,omitempty"`
+	// The expected cost of a run, divided by that on the cheapest listed model; 0 is unknown.
+	RelativeCost  float64 `protobuf:"fixed64,8,opt,name=relative_cost,json=relativeCost,proto3" json:"relative_cost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PooledGpu) Reset() {
+	*x = PooledGpu{}
+	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PooledGpu) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PooledGpu) ProtoMessage() {}
+
+func (x *PooledGpu) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PooledGpu.ProtoReflect.Descriptor instead.
+func (*PooledGpu) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *PooledGpu) GetModel() string {
+	if x != nil {
+		return x.Model
+	}
+	return ""
+}
+
+func (x *PooledGpu) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *PooledGpu) GetMemoryGib() float64 {
+	if x != nil {
+		return x.MemoryGib
+	}
+	return 0
+}
+
+func (x *PooledGpu) GetRelativeSpeed() float64 {
+	if x != nil {
+		return x.RelativeSpeed
+	}
+	return 0
+}
+
+func (x *PooledGpu) GetComparingOrganisations() uint32 {
+	if x != nil {
+		return x.ComparingOrganisations
+	}
+	return 0
+}
+
+func (x *PooledGpu) GetMachineType() string {
+	if x != nil {
+		return x.MachineType
+	}
+	return ""
+}
+
+func (x *PooledGpu) GetUsdPerGpuHour() float64 {
+	if x != nil {
+		return x.UsdPerGpuHour
+	}
+	return 0
+}
+
+func (x *PooledGpu) GetRelativeCost() float64 {
+	if x != nil {
+		return x.RelativeCost
+	}
+	return 0
+}
+
 // OutlyingWorkload does not scale like the others of its program.
 type OutlyingWorkload struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -662,7 +787,7 @@ type OutlyingWorkload struct {
 
 func (x *OutlyingWorkload) Reset() {
 	*x = OutlyingWorkload{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	mi := &file_karasu_v1_commons_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +799,7 @@ func (x *OutlyingWorkload) String() string {
 func (*OutlyingWorkload) ProtoMessage() {}
 
 func (x *OutlyingWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[6]
+	mi := &file_karasu_v1_commons_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +812,7 @@ func (x *OutlyingWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutlyingWorkload.ProtoReflect.Descriptor instead.
 func (*OutlyingWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OutlyingWorkload) GetOrganisationId() string {
@@ -727,7 +852,7 @@ type PooledPoint struct {
 
 func (x *PooledPoint) Reset() {
 	*x = PooledPoint{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[7]
+	mi := &file_karasu_v1_commons_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -739,7 +864,7 @@ func (x *PooledPoint) String() string {
 func (*PooledPoint) ProtoMessage() {}
 
 func (x *PooledPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[7]
+	mi := &file_karasu_v1_commons_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -752,7 +877,7 @@ func (x *PooledPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PooledPoint.ProtoReflect.Descriptor instead.
 func (*PooledPoint) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PooledPoint) GetNodes() uint32 {
@@ -805,7 +930,7 @@ type SizingInfrastructure struct {
 
 func (x *SizingInfrastructure) Reset() {
 	*x = SizingInfrastructure{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[8]
+	mi := &file_karasu_v1_commons_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -817,7 +942,7 @@ func (x *SizingInfrastructure) String() string {
 func (*SizingInfrastructure) ProtoMessage() {}
 
 func (x *SizingInfrastructure) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[8]
+	mi := &file_karasu_v1_commons_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -830,7 +955,7 @@ func (x *SizingInfrastructure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizingInfrastructure.ProtoReflect.Descriptor instead.
 func (*SizingInfrastructure) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{8}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SizingInfrastructure) GetName() string {
@@ -883,7 +1008,7 @@ type TopicContributor struct {
 
 func (x *TopicContributor) Reset() {
 	*x = TopicContributor{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[9]
+	mi := &file_karasu_v1_commons_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -895,7 +1020,7 @@ func (x *TopicContributor) String() string {
 func (*TopicContributor) ProtoMessage() {}
 
 func (x *TopicContributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[9]
+	mi := &file_karasu_v1_commons_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -908,7 +1033,7 @@ func (x *TopicContributor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicContributor.ProtoReflect.Descriptor instead.
 func (*TopicContributor) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{9}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TopicContributor) GetOrganisationId() string {
@@ -992,7 +1117,7 @@ type TopicCurve struct {
 
 func (x *TopicCurve) Reset() {
 	*x = TopicCurve{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[10]
+	mi := &file_karasu_v1_commons_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1129,7 @@ func (x *TopicCurve) String() string {
 func (*TopicCurve) ProtoMessage() {}
 
 func (x *TopicCurve) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[10]
+	mi := &file_karasu_v1_commons_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1142,7 @@ func (x *TopicCurve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicCurve.ProtoReflect.Descriptor instead.
 func (*TopicCurve) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{10}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TopicCurve) GetOrganisationId() string {
@@ -1105,7 +1230,7 @@ type TopicCurvePoint struct {
 
 func (x *TopicCurvePoint) Reset() {
 	*x = TopicCurvePoint{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[11]
+	mi := &file_karasu_v1_commons_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1242,7 @@ func (x *TopicCurvePoint) String() string {
 func (*TopicCurvePoint) ProtoMessage() {}
 
 func (x *TopicCurvePoint) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[11]
+	mi := &file_karasu_v1_commons_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1255,7 @@ func (x *TopicCurvePoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicCurvePoint.ProtoReflect.Descriptor instead.
 func (*TopicCurvePoint) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{11}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TopicCurvePoint) GetNodes() uint32 {
@@ -1179,7 +1304,7 @@ type TopicMachineType struct {
 
 func (x *TopicMachineType) Reset() {
 	*x = TopicMachineType{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[12]
+	mi := &file_karasu_v1_commons_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1316,7 @@ func (x *TopicMachineType) String() string {
 func (*TopicMachineType) ProtoMessage() {}
 
 func (x *TopicMachineType) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[12]
+	mi := &file_karasu_v1_commons_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1329,7 @@ func (x *TopicMachineType) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicMachineType.ProtoReflect.Descriptor instead.
 func (*TopicMachineType) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{12}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TopicMachineType) GetMachineType() string {
@@ -1268,7 +1393,7 @@ type TopicFailure struct {
 
 func (x *TopicFailure) Reset() {
 	*x = TopicFailure{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[13]
+	mi := &file_karasu_v1_commons_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1405,7 @@ func (x *TopicFailure) String() string {
 func (*TopicFailure) ProtoMessage() {}
 
 func (x *TopicFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[13]
+	mi := &file_karasu_v1_commons_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1418,7 @@ func (x *TopicFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicFailure.ProtoReflect.Descriptor instead.
 func (*TopicFailure) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{13}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TopicFailure) GetMachineType() string {
@@ -1353,7 +1478,7 @@ type ExportRecordsRequest struct {
 
 func (x *ExportRecordsRequest) Reset() {
 	*x = ExportRecordsRequest{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[14]
+	mi := &file_karasu_v1_commons_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1365,7 +1490,7 @@ func (x *ExportRecordsRequest) String() string {
 func (*ExportRecordsRequest) ProtoMessage() {}
 
 func (x *ExportRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[14]
+	mi := &file_karasu_v1_commons_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1378,7 +1503,7 @@ func (x *ExportRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ExportRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{14}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{15}
 }
 
 type ExportRecordsResponse struct {
@@ -1395,7 +1520,7 @@ type ExportRecordsResponse struct {
 
 func (x *ExportRecordsResponse) Reset() {
 	*x = ExportRecordsResponse{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[15]
+	mi := &file_karasu_v1_commons_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1407,7 +1532,7 @@ func (x *ExportRecordsResponse) String() string {
 func (*ExportRecordsResponse) ProtoMessage() {}
 
 func (x *ExportRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[15]
+	mi := &file_karasu_v1_commons_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1420,7 +1545,7 @@ func (x *ExportRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ExportRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{15}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExportRecordsResponse) GetEnvelopes() [][]byte {
@@ -1454,7 +1579,7 @@ type ImportRecordsRequest struct {
 
 func (x *ImportRecordsRequest) Reset() {
 	*x = ImportRecordsRequest{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[16]
+	mi := &file_karasu_v1_commons_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1466,7 +1591,7 @@ func (x *ImportRecordsRequest) String() string {
 func (*ImportRecordsRequest) ProtoMessage() {}
 
 func (x *ImportRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[16]
+	mi := &file_karasu_v1_commons_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1479,7 +1604,7 @@ func (x *ImportRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ImportRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{16}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ImportRecordsRequest) GetEnvelopes() [][]byte {
@@ -1499,7 +1624,7 @@ type ImportRecordsResponse struct {
 
 func (x *ImportRecordsResponse) Reset() {
 	*x = ImportRecordsResponse{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[17]
+	mi := &file_karasu_v1_commons_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1636,7 @@ func (x *ImportRecordsResponse) String() string {
 func (*ImportRecordsResponse) ProtoMessage() {}
 
 func (x *ImportRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[17]
+	mi := &file_karasu_v1_commons_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1649,7 @@ func (x *ImportRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ImportRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{17}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ImportRecordsResponse) GetResults() []*ImportedRecords {
@@ -1551,7 +1676,7 @@ type ImportedRecords struct {
 
 func (x *ImportedRecords) Reset() {
 	*x = ImportedRecords{}
-	mi := &file_karasu_v1_commons_proto_msgTypes[18]
+	mi := &file_karasu_v1_commons_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1688,7 @@ func (x *ImportedRecords) String() string {
 func (*ImportedRecords) ProtoMessage() {}
 
 func (x *ImportedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_commons_proto_msgTypes[18]
+	mi := &file_karasu_v1_commons_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1701,7 @@ func (x *ImportedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedRecords.ProtoReflect.Descriptor instead.
 func (*ImportedRecords) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{18}
+	return file_karasu_v1_commons_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ImportedRecords) GetOrganisationId() string {
@@ -1650,7 +1775,7 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\bprograms\x18\f \x03(\v2\x18.karasu.v1.PooledProgramR\bprograms\x12%\n" +
 	"\x0etotal_programs\x18\r \x01(\rR\rtotalPrograms\x12I\n" +
 	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\x12\x14\n" +
-	"\x05notes\x18\x0f \x03(\tR\x05notes\"\xb2\x04\n" +
+	"\x05notes\x18\x0f \x03(\tR\x05notes\"\x80\x05\n" +
 	"\rPooledProgram\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bis_class\x18\x02 \x01(\bR\aisClass\x12$\n" +
@@ -1669,7 +1794,19 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"ownVerdict\x12\x18\n" +
 	"\aomitted\x18\f \x03(\tR\aomitted\x127\n" +
 	"\boutliers\x18\r \x03(\v2\x1b.karasu.v1.OutlyingWorkloadR\boutliers\x12%\n" +
-	"\x0etotal_outliers\x18\x0e \x01(\rR\rtotalOutliers\"{\n" +
+	"\x0etotal_outliers\x18\x0e \x01(\rR\rtotalOutliers\x12(\n" +
+	"\x04gpus\x18\x0f \x03(\v2\x14.karasu.v1.PooledGpuR\x04gpus\x12\"\n" +
+	"\rgpu_prices_of\x18\x10 \x01(\tR\vgpuPricesOf\"\xa7\x02\n" +
+	"\tPooledGpu\x12\x14\n" +
+	"\x05model\x18\x01 \x01(\tR\x05model\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x1d\n" +
+	"\n" +
+	"memory_gib\x18\x03 \x01(\x01R\tmemoryGib\x12%\n" +
+	"\x0erelative_speed\x18\x04 \x01(\x01R\rrelativeSpeed\x127\n" +
+	"\x17comparing_organisations\x18\x05 \x01(\rR\x16comparingOrganisations\x12!\n" +
+	"\fmachine_type\x18\x06 \x01(\tR\vmachineType\x12'\n" +
+	"\x10usd_per_gpu_hour\x18\a \x01(\x01R\rusdPerGpuHour\x12#\n" +
+	"\rrelative_cost\x18\b \x01(\x01R\frelativeCost\"{\n" +
 	"\x10OutlyingWorkload\x12'\n" +
 	"\x0forganisation_id\x18\x01 \x01(\tR\x0eorganisationId\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x1a\n" +
@@ -1770,7 +1907,7 @@ func file_karasu_v1_commons_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_commons_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_karasu_v1_commons_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_karasu_v1_commons_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_karasu_v1_commons_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: karasu.v1.Verdict
 	(*ListProgramsRequest)(nil),   // 1: karasu.v1.ListProgramsRequest
@@ -1779,49 +1916,51 @@ var file_karasu_v1_commons_proto_goTypes = []any{
 	(*DescribeTopicRequest)(nil),  // 4: karasu.v1.DescribeTopicRequest
 	(*DescribeTopicResponse)(nil), // 5: karasu.v1.DescribeTopicResponse
 	(*PooledProgram)(nil),         // 6: karasu.v1.PooledProgram
-	(*OutlyingWorkload)(nil),      // 7: karasu.v1.OutlyingWorkload
-	(*PooledPoint)(nil),           // 8: karasu.v1.PooledPoint
-	(*SizingInfrastructure)(nil),  // 9: karasu.v1.SizingInfrastructure
-	(*TopicContributor)(nil),      // 10: karasu.v1.TopicContributor
-	(*TopicCurve)(nil),            // 11: karasu.v1.TopicCurve
-	(*TopicCurvePoint)(nil),       // 12: karasu.v1.TopicCurvePoint
-	(*TopicMachineType)(nil),      // 13: karasu.v1.TopicMachineType
-	(*TopicFailure)(nil),          // 14: karasu.v1.TopicFailure
-	(*ExportRecordsRequest)(nil),  // 15: karasu.v1.ExportRecordsRequest
-	(*ExportRecordsResponse)(nil), // 16: karasu.v1.ExportRecordsResponse
-	(*ImportRecordsRequest)(nil),  // 17: karasu.v1.ImportRecordsRequest
-	(*ImportRecordsResponse)(nil), // 18: karasu.v1.ImportRecordsResponse
-	(*ImportedRecords)(nil),       // 19: karasu.v1.ImportedRecords
+	(*PooledGpu)(nil),             // 7: karasu.v1.PooledGpu
+	(*OutlyingWorkload)(nil),      // 8: karasu.v1.OutlyingWorkload
+	(*PooledPoint)(nil),           // 9: karasu.v1.PooledPoint
+	(*SizingInfrastructure)(nil),  // 10: karasu.v1.SizingInfrastructure
+	(*TopicContributor)(nil),      // 11: karasu.v1.TopicContributor
+	(*TopicCurve)(nil),            // 12: karasu.v1.TopicCurve
+	(*TopicCurvePoint)(nil),       // 13: karasu.v1.TopicCurvePoint
+	(*TopicMachineType)(nil),      // 14: karasu.v1.TopicMachineType
+	(*TopicFailure)(nil),          // 15: karasu.v1.TopicFailure
+	(*ExportRecordsRequest)(nil),  // 16: karasu.v1.ExportRecordsRequest
+	(*ExportRecordsResponse)(nil), // 17: karasu.v1.ExportRecordsResponse
+	(*ImportRecordsRequest)(nil),  // 18: karasu.v1.ImportRecordsRequest
+	(*ImportRecordsResponse)(nil), // 19: karasu.v1.ImportRecordsResponse
+	(*ImportedRecords)(nil),       // 20: karasu.v1.ImportedRecords
 }
 var file_karasu_v1_commons_proto_depIdxs = []int32{
 	3,  // 0: karasu.v1.ListProgramsResponse.programs:type_name -> karasu.v1.KnownProgram
-	10, // 1: karasu.v1.DescribeTopicResponse.contributors:type_name -> karasu.v1.TopicContributor
-	11, // 2: karasu.v1.DescribeTopicResponse.curves:type_name -> karasu.v1.TopicCurve
-	13, // 3: karasu.v1.DescribeTopicResponse.machine_types:type_name -> karasu.v1.TopicMachineType
-	14, // 4: karasu.v1.DescribeTopicResponse.failures:type_name -> karasu.v1.TopicFailure
+	11, // 1: karasu.v1.DescribeTopicResponse.contributors:type_name -> karasu.v1.TopicContributor
+	12, // 2: karasu.v1.DescribeTopicResponse.curves:type_name -> karasu.v1.TopicCurve
+	14, // 3: karasu.v1.DescribeTopicResponse.machine_types:type_name -> karasu.v1.TopicMachineType
+	15, // 4: karasu.v1.DescribeTopicResponse.failures:type_name -> karasu.v1.TopicFailure
 	6,  // 5: karasu.v1.DescribeTopicResponse.programs:type_name -> karasu.v1.PooledProgram
-	9,  // 6: karasu.v1.DescribeTopicResponse.infrastructures:type_name -> karasu.v1.SizingInfrastructure
-	8,  // 7: karasu.v1.PooledProgram.curve:type_name -> karasu.v1.PooledPoint
-	11, // 8: karasu.v1.PooledProgram.own_curves:type_name -> karasu.v1.TopicCurve
+	10, // 6: karasu.v1.DescribeTopicResponse.infrastructures:type_name -> karasu.v1.SizingInfrastructure
+	9,  // 7: karasu.v1.PooledProgram.curve:type_name -> karasu.v1.PooledPoint
+	12, // 8: karasu.v1.PooledProgram.own_curves:type_name -> karasu.v1.TopicCurve
 	0,  // 9: karasu.v1.PooledProgram.own_verdict:type_name -> karasu.v1.Verdict
-	7,  // 10: karasu.v1.PooledProgram.outliers:type_name -> karasu.v1.OutlyingWorkload
-	0,  // 11: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
-	12, // 12: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
-	0,  // 13: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
-	19, // 14: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
-	4,  // 15: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
-	15, // 16: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
-	17, // 17: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
-	1,  // 18: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
-	5,  // 19: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
-	16, // 20: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
-	18, // 21: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
-	2,  // 22: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
-	19, // [19:23] is the sub-list for method output_type
-	15, // [15:19] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	8,  // 10: karasu.v1.PooledProgram.outliers:type_name -> karasu.v1.OutlyingWorkload
+	7,  // 11: karasu.v1.PooledProgram.gpus:type_name -> karasu.v1.PooledGpu
+	0,  // 12: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
+	13, // 13: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
+	0,  // 14: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
+	20, // 15: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
+	4,  // 16: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
+	16, // 17: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
+	18, // 18: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
+	1,  // 19: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
+	5,  // 20: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
+	17, // 21: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
+	19, // 22: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
+	2,  // 23: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
+	20, // [20:24] is the sub-list for method output_type
+	16, // [16:20] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_commons_proto_init() }
@@ -1835,7 +1974,7 @@ func file_karasu_v1_commons_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_commons_proto_rawDesc), len(file_karasu_v1_commons_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

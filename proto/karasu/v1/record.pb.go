@@ -496,7 +496,10 @@ type Accelerators struct {
 	// False if the node has none.
 	Present bool `protobuf:"varint,1,opt,name=present,proto3" json:"present,omitempty"`
 	// Per node; 0 if there are none or their number is unknown.
-	Count         uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	Count uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// The model of the GPUs, such as "l40s", or their chip, such as "a100". It is empty if that is unknown or not
+	// published. A receiver ignores a name that is not in its table of models.
+	Model         string `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -543,6 +546,13 @@ func (x *Accelerators) GetCount() uint32 {
 		return x.Count
 	}
 	return 0
+}
+
+func (x *Accelerators) GetModel() string {
+	if x != nil {
+		return x.Model
+	}
+	return ""
 }
 
 // ResourceMetrics are utilisation shares over a run; absent is not measured.
@@ -878,10 +888,11 @@ const file_karasu_v1_record_proto_rawDesc = "" +
 	"\faccelerators\x18\n" +
 	" \x01(\v2\x17.karasu.v1.AcceleratorsR\faccelerators\x12\x1f\n" +
 	"\vpublic_name\x18\v \x01(\tR\n" +
-	"publicName\">\n" +
+	"publicName\"T\n" +
 	"\fAccelerators\x12\x18\n" +
 	"\apresent\x18\x01 \x01(\bR\apresent\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xc9\x01\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
+	"\x05model\x18\x03 \x01(\tR\x05model\"\xc9\x01\n" +
 	"\x0fResourceMetrics\x12(\n" +
 	"\x03cpu\x18\x01 \x01(\v2\x16.karasu.v1.PercentilesR\x03cpu\x12.\n" +
 	"\x06memory\x18\x02 \x01(\v2\x16.karasu.v1.PercentilesR\x06memory\x12*\n" +

@@ -53,6 +53,9 @@ func (c topicsShowCmd) Run(a *cmdutil.App, flags *TopicsCmd) error {
 		}
 		fmt.Fprintf(w, "%s: %s from %s.\n", report.FirstNames(m.GetTopics()), report.Counted(m.GetWorkloads(), "workload"), report.Counted(m.GetOrganisations(), "organisation"))
 		printContributors(w, m, a.Now())
+		for _, p := range m.GetPrograms() {
+			printGPUs(w, p)
+		}
 		printCurves(w, m, a.Now())
 		printMachineTypes(w, m)
 		printFailures(w, m)
@@ -103,6 +106,20 @@ func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse, now t
 	if slices.ContainsFunc(m.GetContributors(), isDisagreeingPeer) {
 		fmt.Fprintln(w, "To keep an organisation out of your answers: karasu peers ignore ID")
 	}
+}
+
+func printGPUs(w *bytes.Buffer, p *karasuv1.PooledProgram) {
+	if len(p.GetGpus()) == 0 {
+		return
+	}
+	fmt.Fprintf(w, "\nGPU models for %s:\n", report.Clean(p.GetName()))
+	t := report.NewTable("GPU", ">GIB", ">SPEED", ">COST", "PRICED AS", ">COMPARED BY")
+	for _, g := range p.GetGpus() {
+		t.Add(report.Clean(g.GetTitle()), fmt.Sprintf("%g", g.GetMemoryGib()), report.Times(g.GetRelativeSpeed()), report.GPUCost(g),
+			report.TableName(report.Dash(g.GetMachineType())), report.Number(g.GetComparingOrganisations()))
+	}
+	t.HideUnknown("COST", "PRICED AS").Print(w, "")
+	fmt.Fprintln(w, report.GPUComparisonNote(p))
 }
 
 func printCurves(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse, now time.Time) {

@@ -87,6 +87,8 @@ type Daemon struct {
 	PendingRetractions int
 	// AcceleratorsUndecided reports that the operator is yet to answer [report.AcceleratorsQuestion].
 	AcceleratorsUndecided bool
+	// HidesGPUTypes is true if jobs are published on machine types whose GPU model only their records could reveal.
+	HidesGPUTypes bool
 }
 
 // Diagnose checks a running daemon.
@@ -103,6 +105,9 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	}
 	if d.AcceleratorsUndecided {
 		c.warn("accelerators", report.AcceleratorsAnswer, "%s", report.AcceleratorsQuestion)
+	}
+	if d.HidesGPUTypes {
+		c.gpuModels(d.Config.Share)
 	}
 	c.modelSpreads(d.Config.Share)
 	c.retractedAgain(d.RetractedAgain)

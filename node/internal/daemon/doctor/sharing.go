@@ -20,6 +20,15 @@ func (c *checks) modelSpreads(s config.ShareConfig) {
 	}
 }
 
+// gpuModels asks a home that publishes the numbers of its GPUs whether it may state their models too.
+func (c *checks) gpuModels(s config.ShareConfig) {
+	statesNumbers := s.Accelerators != nil && *s.Accelerators
+	if statesNumbers && s.GPUModels == nil {
+		c.warn("gpus", "set gpu_models = true or false under [share] in config.toml, and restart the daemon; to see the records first: karasu share preview --gpu-models",
+			"your records do not state the models of your GPUs, so peers cannot learn from them which model suits a program")
+	}
+}
+
 func (c *checks) retractedAgain(r private.Retracted) {
 	const finding = "a peer returned retractions that this home did not know, as happens after a return to a snapshot, so these %s are retracted again: %s"
 	if len(r.Jobs) > 0 {

@@ -116,6 +116,7 @@ func (x *Index) decode(r *commons.Record) decoded {
 			if !s.StatesAccelerators {
 				x.inferAccelerators(&s)
 			}
+			x.inferGPUModels(&s)
 			evidence := support(s.Plausible()).Informative()
 			return decoded{summary: &evidence, trimmed: !slices.Equal(evidence.Summary.Points, s.Points)}
 		}
@@ -133,5 +134,15 @@ func (x *Index) inferAccelerators(s *model.Summary) {
 		}
 		known, _ := x.sources.Catalog.ResourcesOf(s.Topic.Infrastructure, name)
 		node.Accelerated, node.Accelerators = x.sources.Catalog.Accelerated(s.Topic.Infrastructure, name), known.Accelerators
+	}
+}
+
+// inferGPUModels gives a cloud's machine type the catalog's model of GPU, unless the summary states one.
+func (x *Index) inferGPUModels(s *model.Summary) {
+	for i := range s.Points {
+		if p := &s.Points[i]; p.Resources.Accelerated && p.Resources.GPUModel == "" {
+			known, _ := x.sources.Catalog.ResourcesOf(s.Topic.Infrastructure, p.Configuration.MachineType)
+			p.Resources.GPUModel = known.GPUModel
+		}
 	}
 }

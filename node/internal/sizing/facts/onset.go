@@ -169,7 +169,9 @@ func runtimeOf(r *history.Run) float64 { return r.RuntimeSeconds }
 // parallelTime returns how long parallel work takes on a size, relative to that of an onset.
 func (j *Job) parallelTime(o onset, c model.Configuration) float64 {
 	// Job.Cores needs the latest counted run, which depends on the onset.
-	cores := func(c model.Configuration) float64 { return j.catalog(c.MachineType).VCPUs * float64(c.ScaleOut) }
+	cores := func(c model.Configuration) float64 {
+		return j.catalog(c.MachineType).WorkingCores() * float64(c.ScaleOut)
+	}
 	return calc.Ratio(cores(o.size), cores(c))
 }
 

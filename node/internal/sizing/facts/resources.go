@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/search"
 )
 
 // Billing returns what the latest log states about the price. It applies to every candidate.
@@ -40,9 +41,35 @@ func (j *Job) Price(c model.Configuration, workers, seconds float64) *float64 {
 	return j.Machine(c).Cost(workers, seconds)
 }
 
-// Cores returns a configuration's total vCPUs. A node of an unknown type counts as 1.
+// Cores measures the size of a configuration: its total [model.Resources.WorkingCores], which count the GPUs of a
+// machine that has any, and else its vCPUs. A node of an unknown type counts as 1.
 func (j *Job) Cores(c model.Configuration) float64 {
+	return float64(c.ScaleOut) * cmp.Or(j.Machine(c).WorkingCores(), 1)
+}
+
+// VCPUs is [Job.Cores] for what is billed in core hours or divided among tasks, where GPUs do not count.
+func (j *Job) VCPUs(c model.Configuration) float64 {
 	return float64(c.ScaleOut) * cmp.Or(j.Machine(c).VCPUs, 1)
+}
+
+// KindOfGPU is [search.KindOfGPU] for a configuration.
+func (j *Job) KindOfGPU(c model.Configuration) string {
+	return search.KindOfGPU(c.MachineType, j.Machine(c).Resources)
+}
+
+// GPUMemoryGiB returns the memory of all of a configuration's GPUs, or 0 if it is unknown.
+func (j *Job) GPUMemoryGiB(c model.Configuration) float64 {
+	return float64(c.ScaleOut) * j.Machine(c).GPUMemoryGiB()
+}
+
+// MemoryGrowth returns how many times the memory of from a configuration has. A failure may be for a lack of either
+// kind of memory, so that of the GPUs counts instead if it is known and grows more.
+func (j *Job) MemoryGrowth(from, c model.Configuration) float64 {
+	growth := j.MemoryGiB(c) / j.MemoryGiB(from)
+	if before := j.GPUMemoryGiB(from); before > 0 {
+		return max(growth, j.GPUMemoryGiB(c)/before)
+	}
+	return growth
 }
 
 // MemoryGiB returns a configuration's total memory. A node of an unknown type counts as 1.
@@ -78,7 +105,7 @@ func (j *Job) Slots(r *history.Run, c model.Configuration) float64 {
 }
 
 func (j *Job) usedFactor(r *history.Run, c model.Configuration) float64 {
-	return r.UsedFactor(j.Cores(c) / j.Cores(r.Configuration))
+	return r.UsedFactor(j.VCPUs(c) / j.VCPUs(r.Configuration))
 }
 
 // Platform returns the service that the job's latest log shows, or else that of its infrastructure label.

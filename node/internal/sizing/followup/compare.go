@@ -26,7 +26,7 @@ func costOf(j *facts.Job, runs []*history.Run) (cost measure, priced bool) {
 		usd := spent(j, r)
 		if usd == nil {
 			return func(r *history.Run) float64 {
-				return j.Cores(r.Configuration) / float64(r.Configuration.ScaleOut) * r.MeanScaleOut() * r.RuntimeSeconds
+				return j.VCPUs(r.Configuration) / float64(r.Configuration.ScaleOut) * r.MeanScaleOut() * r.RuntimeSeconds
 			}, false
 		}
 		costs[r] = *usd

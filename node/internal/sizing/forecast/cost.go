@@ -66,7 +66,7 @@ func (f *Forecaster) HeldBy(r *history.Run, c model.Configuration, slowdown floa
 	if !f.job.AllocatedAsNow(r) {
 		return f.Held(c)
 	}
-	size, factor := float64(c.ScaleOut), f.job.Cores(c)/f.job.Cores(r.Configuration)
+	size, factor := float64(c.ScaleOut), f.job.VCPUs(c)/f.job.VCPUs(r.Configuration)
 	share := cmp.Or(r.HeldShare, 1)
 	if r.StatesMaximum() && r.Configuration != c {
 		if held, isKnown := f.heldUnderMaximum(c); isKnown {

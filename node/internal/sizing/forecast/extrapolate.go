@@ -107,7 +107,7 @@ func (f *Forecaster) withCliffs(a *anchor, c model.Configuration, e scaling.Esti
 		e.High = calc.Widen(e, calc.Z90*params.StarvedSD*less).High
 	}
 	nodeDistance := func(tried model.Configuration) float64 {
-		return calc.LogDistance(j.Machine(tried).VCPUs, j.Machine(c).VCPUs)
+		return calc.LogDistance(j.Machine(tried).WorkingCores(), j.Machine(c).WorkingCores())
 	}
 	if far := slices.Min(seq.Map(j.TriedSizes, nodeDistance)); far > 0 {
 		e.High = calc.Widen(e, calc.Z90*params.ResizedSD*far*far).High
@@ -120,12 +120,8 @@ func (f *Forecaster) withCliffs(a *anchor, c model.Configuration, e scaling.Esti
 	return e
 }
 
-// HasOtherAccelerators reports whether a configuration has accelerators, in a family of machines on which the job has
-// never completed. The catalog knows neither their model nor their speed.
+// HasOtherAccelerators reports whether a configuration has accelerators of a kind on which the job has never completed.
 func (f *Forecaster) HasOtherAccelerators(c model.Configuration) bool {
-	familyOf := func(c model.Configuration) string {
-		family, _, _ := search.Processor(c.MachineType)
-		return cmp.Or(family, c.MachineType)
-	}
-	return f.job.Machine(c).Accelerated && !slices.Contains(seq.Map(f.job.TriedSizes, familyOf), familyOf(c))
+	kind := f.job.KindOfGPU(c)
+	return kind != "" && !slices.Contains(seq.Map(f.job.TriedSizes, f.job.KindOfGPU), kind)
 }

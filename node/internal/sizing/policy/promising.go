@@ -110,12 +110,12 @@ func (p *Planner) LargestBeforeGivingUp(open []model.Configuration) (_ model.Con
 	if len(failed) == 0 {
 		return model.Configuration{}, false
 	}
-	failedGiB := slices.Max(seq.Map(failed, j.MemoryGiB))
+	growth := func(c model.Configuration) float64 {
+		return slices.Min(seq.Map(failed, func(from model.Configuration) float64 { return j.MemoryGrowth(from, c) }))
+	}
 	maxNodes := maxFailingGrowth * slices.Min(seq.Map(failed, nodesOf))
-	larger := seq.Filter(open, func(c model.Configuration) bool {
-		return c.ScaleOut <= maxNodes && j.MemoryGiB(c) > failedGiB
-	})
-	return seq.MinBy(larger, func(c model.Configuration) float64 { return -j.MemoryGiB(c) }), len(larger) > 0
+	larger := seq.Filter(open, func(c model.Configuration) bool { return c.ScaleOut <= maxNodes && growth(c) > 1 })
+	return seq.MinBy(larger, func(c model.Configuration) float64 { return -growth(c) }), len(larger) > 0
 }
 
 func nodesOf(c model.Configuration) int { return c.ScaleOut }

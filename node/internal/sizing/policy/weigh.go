@@ -156,7 +156,7 @@ func (b balance) compare(best, second model.Configuration) string {
 		if usd := b.forecasts.CostUSD(c); usd != nil {
 			return money.Dollars(*usd)
 		}
-		return fmt.Sprintf("%.1f core hours", b.job.Cores(c)*b.forecasts.Of(c).Seconds/3600)
+		return fmt.Sprintf("%.1f core hours", b.job.VCPUs(c)*b.forecasts.Of(c).Seconds/3600)
 	}
 	return fmt.Sprintf("%s costs %s a run and is %.0f%% likely to be in time, against %s and %.0f%% on %s",
 		best, cost(best), b.percentInTime(best), cost(second), b.percentInTime(second), second)

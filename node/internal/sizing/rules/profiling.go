@@ -94,7 +94,7 @@ func (k *Checker) setbacks(c model.Configuration) []*history.Run {
 			return false
 		}
 		if r.Outcome == model.Failed {
-			return j.MemoryGiB(c) < params.CliffMargin*j.MemoryGiB(r.Configuration)
+			return j.MemoryGrowth(r.Configuration, c) < params.CliffMargin
 		}
 		allowsMoreTime := j.Deadline > r.RuntimeSeconds
 		return !allowsMoreTime && k.noLarger(c, r)
@@ -110,13 +110,14 @@ func (k *Checker) hadAnotherCause(unfinished *history.Run) bool {
 }
 
 // noLarger compares a configuration with that of an unfinished run: by memory after a failure,
-// and by vCPUs as well after a timeout.
+// and after a timeout also by its size and its kind of GPU, since another kind may be faster.
 func (k *Checker) noLarger(c model.Configuration, unfinished *history.Run) bool {
 	j, other := k.job, unfinished.Configuration
-	if unfinished.Outcome == model.Timeout && j.Cores(c) > j.Cores(other) {
+	mayBeFaster := j.Cores(c) > j.Cores(other) || j.KindOfGPU(c) != j.KindOfGPU(other)
+	if unfinished.Outcome == model.Timeout && mayBeFaster {
 		return false
 	}
-	return j.MemoryGiB(c) <= j.MemoryGiB(other)
+	return j.MemoryGrowth(other, c) <= 1
 }
 
 // unavailable does not bind the search itself, whose history omits its result.

@@ -1,0 +1,31 @@
+package failure_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/failure"
+)
+
+// onGPU returns one GPU on a host that is the same for all models.
+func onGPU(gpuModel string) failure.Size {
+	return failure.Size{
+		Configuration: model.Configuration{MachineType: gpuModel, ScaleOut: 1},
+		Resources:     model.Resources{VCPUs: 8, MemoryGiB: 64, Accelerated: true, Accelerators: 1, GPUModel: gpuModel},
+	}
+}
+
+func TestALackOfGPUMemoryIsACauseOfItsOwn(t *testing.T) {
+	runs := []failure.Run{{Size: onGPU("t4"), Failed: true}, {Size: onGPU("l4"), Failed: true}, {Size: onGPU("l40s")}}
+	m := failure.Fit(mpi, runs, nil)
+	if got, want := strings.Join(m.Explain(), ". "), "the job fails on 1xt4 and 1xl4; it may need more GPU memory"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if small, large := m.Risk(onGPU("a10g")).Total, m.Risk(onGPU("a6000")).Total; small < 0.6 || large > 0.2 {
+		t.Errorf("the risk is %.2f with 24 GB, and %.2f with 48", small, large)
+	}
+	if unknown := m.Risk(onGPU("prototype")).TooSmall; unknown > 0.1 {
+		t.Errorf("a model of unknown memory is too small with probability %.2f", unknown)
+	}
+}
