@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"os"
+	"io"
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
@@ -73,17 +73,12 @@ func (c benchOwnersCmd) Run(a *cmdutil.App) error {
 	return a.Print(func(w *bytes.Buffer) { c.print(w, rows) })
 }
 
-func readOwners(flag, path string, withInputs bool) (*consortium.OwnersTable, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", flag, err)
-	}
-	defer file.Close() //nolint:errcheck // only read
-	table, err := consortium.ReadOwners(file, withInputs)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return table, nil
+func readOwners(flag, path string, withInputs bool) (table *consortium.OwnersTable, err error) {
+	err = readTable(flag, path, func(in io.Reader) (err error) {
+		table, err = consortium.ReadOwners(in, withInputs)
+		return err
+	})
+	return table, err
 }
 
 func (c benchOwnersCmd) print(w *bytes.Buffer, rows []consortium.OwnersRow) {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
@@ -67,14 +66,8 @@ func ReadOwners(in io.Reader, withInputs bool) (*OwnersTable, error) {
 }
 
 func studyOf(row *delimited.Row) study {
-	isFilled := func(column string) bool {
-		isNamed := func(name string) bool { return delimited.Key(name) == delimited.Key(column) }
-		return slices.ContainsFunc(row.Header, isNamed) && strings.TrimSpace(row.Text(column)) != ""
-	}
-	text := func(column string) string {
-		row.Require(isFilled(column), column, "a name")
-		return strings.ToLower(strings.TrimSpace(row.Text(column)))
-	}
+	isFilled := func(column string) bool { return optionalText(row, column) != "" }
+	text := func(column string) string { return nameIn(row, column) }
 	s := study{owner: text("organisation"), framework: "mpi", algorithm: text("algorithm"), dataset: text("dataset")}
 	s.machine = ownerMachine{name: text("machine_type"), vcpus: row.Number("vcpus"), memoryGiB: row.Number("memory_gib")}
 	row.Require(s.machine.vcpus > 0, "vcpus", "above 0")
