@@ -56,6 +56,8 @@ type request struct {
 	// value is none. comparedAdded is true if it was no candidate otherwise.
 	compared      model.Configuration
 	comparedAdded bool
+	// startsFromCompared is true while a search's candidates are frozen around that configuration.
+	startsFromCompared bool
 	// accelerated is true if the default candidates were frozen on machines with accelerators.
 	accelerated bool
 	// remarks are notes on the request itself.

@@ -101,11 +101,11 @@ func (a *Advisor) start(ctx context.Context, req *karasuv1.StartSearchRequest) (
 	} else if err != nil && !errors.Is(err, ErrNotFound) {
 		return nil, err
 	}
-	if t.request, err = a.freeze(ctx, r); err != nil {
+	if t.request, err = a.freezeAround(ctx, r, req.GetBaseline()); err != nil {
 		return nil, err
 	}
 	begun := &karasuv1.Search{Settings: t.settings, Stated: jobs.WithGoal(nil, stated), CreatedUnixMillis: float64(a.Now().UnixMilli())}
-	if begun.SoloSettings, err = a.soloSettings(ctx, settings); err != nil {
+	if begun.SoloSettings, err = a.soloSettings(ctx, settings, req.GetBaseline()); err != nil {
 		return nil, err
 	}
 	if t.Search, err = a.searches.Begin(ctx, begun); err != nil {

@@ -55,7 +55,7 @@ func (a *Advisor) soloAnswer(ctx context.Context, q question, ev *evaluation) (*
 
 // soloSettings returns what a search with solo would store: its default candidates lack the machine
 // types of peers. It returns nil for a search that is solo itself.
-func (a *Advisor) soloSettings(ctx context.Context, asked *karasuv1.SearchSettings) (*karasuv1.SearchSettings, error) {
+func (a *Advisor) soloSettings(ctx context.Context, asked *karasuv1.SearchSettings, baseline *karasuv1.Configuration) (*karasuv1.SearchSettings, error) {
 	if asked.GetSolo() {
 		return nil, nil
 	}
@@ -63,7 +63,7 @@ func (a *Advisor) soloSettings(ctx context.Context, asked *karasuv1.SearchSettin
 	if err != nil {
 		return nil, err
 	}
-	r, err = a.freeze(ctx, r)
+	r, err = a.freezeAround(ctx, r, baseline)
 	return r.settings, err
 }
 

@@ -31,6 +31,9 @@ func (a *Advisor) freeze(ctx context.Context, r request) (request, error) {
 		return a.freezeSizes(r, peers)
 	}
 	extra := extension{types: types, accelerated: accelerated}
+	if r.startsFromCompared {
+		extra.baselineType = r.compared.MachineType
+	}
 	if a.Catalog.Private(r.workload.Infrastructure) {
 		extra.cores = completedRange(peers, accelerated)
 	}
@@ -44,6 +47,19 @@ func (a *Advisor) freeze(ctx context.Context, r request) (request, error) {
 	}
 	r.accelerated = accelerated
 	return r.among(configurationsIn(choices)), nil
+}
+
+// freezeAround is [Advisor.freeze] for a search with a baseline, which may be nil. One with GPUs gives the default
+// candidates GPUs, and adds its machine type to them. Any other leaves them as they are.
+func (a *Advisor) freezeAround(ctx context.Context, r request, baseline *karasuv1.Configuration) (request, error) {
+	size, unknown := a.spelled(r, baseline)
+	if unknown != nil || baseline == nil || !a.Catalog.Accelerated(r.workload.Infrastructure, size.MachineType) {
+		return a.freeze(ctx, r)
+	}
+	r.compared, r.startsFromCompared = size, true
+	r, err := a.freeze(ctx, r)
+	r.compared, r.startsFromCompared = model.Configuration{}, false // later requests of the search have only its settings
+	return r, err
 }
 
 // freezeSizes extends the default sizes of the machine types that the user listed to the range that

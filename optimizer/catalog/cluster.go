@@ -3,9 +3,12 @@ package catalog
 import (
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/gpu"
 )
 
-// Cluster is what a batch scheduler reports of its nodes. Each partition is a machine type.
+// Cluster is what a batch scheduler reports of its nodes. Each partition is a machine type. In one with
+// several types of GPU, so is each of those types.
 type Cluster struct {
 	// Name is the scheduler's name for the cluster. It is never published.
 	Name string `toml:"name" json:"name"`
@@ -33,6 +36,11 @@ type Partition struct {
 	Exclusive bool `toml:"exclusive,omitempty" json:"exclusive,omitempty"`
 	// Public is true if the user has declared the name public.
 	Public bool `toml:"public,omitempty" json:"public,omitempty"`
+	// GPUType is the scheduler's name for the type of all GPUs. It is "" if they have none, or if SeveralGPUTypes is true.
+	GPUType         string `toml:"gpu_type,omitempty" json:"gpu_type,omitempty"`
+	SeveralGPUTypes bool   `toml:"several_gpu_types,omitempty" json:"several_gpu_types,omitempty"`
+	// Parent is set if this is no partition, but the nodes of that one which have GPUType, as gpu.a100 is of gpu.
+	Parent string `toml:"parent,omitempty" json:"parent,omitempty"`
 }
 
 // Alike reports whether the nodes of two partitions have the same numbers of CPUs and GPUs.
@@ -55,10 +63,47 @@ func (c *Catalog) WithCluster(source string, cluster Cluster) (*Catalog, error) 
 		rows = append(rows, row{
 			cloud: cluster.Infrastructure, name: p.Name, ownSpelling: true, public: &p.Public,
 			vcpus: new(float64(p.VCPUs)), memory: new(p.MemoryGiB), gpus: new(float64(p.GPUs)), minNodes: p.MinNodes, maxNodes: p.MaxNodes,
+			gpuModel: p.GPUType, gpuType: p.GPUType, parent: p.Parent,
 			where: func(string) string { return source + ", partition " + p.Name },
 		})
 	}
 	return c.current().with(source, rows)
+}
+
+// WithGPUs returns the machine type for those nodes of a partition that have a type of GPU. The type is the scheduler's,
+// or any other spelling of a model that only one of the partition's types has.
+func (c *Catalog) WithGPUs(infrastructure, partition, gpuType string) (_ MachineType, found bool) {
+	if m, err := c.Lookup(infrastructure, GPUNodeName(partition, gpuType)); err == nil && m.Accelerated {
+		return m, true
+	}
+	name := gpu.Parse(gpuType)
+	ofModel := slices.DeleteFunc(c.MachineTypes(infrastructure), func(m MachineType) bool {
+		return !strings.EqualFold(m.Parent, partition) || m.GPUModel != name
+	})
+	if len(ofModel) != 1 {
+		return MachineType{}, false
+	}
+	return ofModel[0], true
+}
+
+// GPUNodeName names the nodes of a partition that have one type of GPU, such as gpu.a100.
+func GPUNodeName(partition, gpuType string) string { return partition + "." + gpuType }
+
+// inheritFromPartitions gives each type of GPU the price and the power of its partition, unless it has its own.
+func (c *Catalog) inheritFromPartitions() {
+	for k, m := range c.rows {
+		if m.Parent == "" {
+			continue
+		}
+		parent := c.rows[key{k.cloud, strings.ToLower(m.Parent)}]
+		if m.USDPerHour == 0 {
+			m.USDPerHour, m.PriceDate = parent.USDPerHour, parent.PriceDate
+		}
+		if m.FullWatts == 0 {
+			m.IdleWatts, m.FullWatts = parent.IdleWatts, parent.FullWatts
+		}
+		c.rows[k] = m
+	}
 }
 
 // Allows reports whether one job can have a number of nodes of the machine type.

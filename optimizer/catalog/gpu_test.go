@@ -49,3 +49,53 @@ func TestGPUModelOfAFile(t *testing.T) {
 		t.Errorf("a model without GPUs gives the error %v", err)
 	}
 }
+
+func TestEachCloudsDefaultsCoverItsCurrentGPUs(t *testing.T) {
+	for cloud, want := range map[string]string{
+		"aws": "t4 a10g l4 l40s a100-40 h100-sxm pro6000", "gcp": "l4 a100-40 a100-80 h100-sxm pro6000", "azure": "t4 a10 a100-80 h100-nvl h100-sxm",
+	} {
+		space, err := Builtin().DefaultSpace(cloud, Need{Accelerators: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		hasOneNode := map[string]bool{}
+		for _, c := range space {
+			if c.Machine.GPUs == 0 || c.Machine.USDPerHour == 0 {
+				t.Errorf("%s has no GPU or no price", c.Configuration)
+			}
+			hasOneNode[c.Machine.GPUModel] = hasOneNode[c.Machine.GPUModel] || c.Configuration.ScaleOut == 1
+		}
+		for name := range strings.FieldsSeq(want) {
+			if !hasOneNode[name] {
+				t.Errorf("%s has no single node with the model %s", cloud, name)
+			}
+		}
+	}
+}
+
+func TestATypeOfGPUHasThePriceOfItsPartitionAndIsNoDefault(t *testing.T) {
+	node := Partition{Name: "gpu", VCPUs: 16, MemoryGiB: 64, GPUs: 4, MinNodes: 1, MaxNodes: 4}
+	t4, a100 := node, node
+	t4.Name, t4.GPUType, t4.Parent = "gpu.tesla_t4", "tesla_t4", "gpu"
+	a100.Name, a100.GPUType, a100.Parent = "gpu.a100", "a100", "gpu"
+	c, err := Builtin().WithCluster("sinfo", Cluster{Infrastructure: "slurm", Partitions: []Partition{node, t4, a100}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "prices.csv")
+	if err := os.WriteFile(path, []byte("cloud,machine_type,usd_per_hour,gpu_model\nslurm,gpu.a100,8,A100 80GB\nslurm,gpu,2,\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if c, err = Load(c, path); err != nil {
+		t.Fatal(err)
+	}
+	if m, _ := c.WithGPUs("slurm", "gpu", "NVIDIA T4"); m.Name != t4.Name || m.USDPerHour != 2 || m.GPUModel != "t4" {
+		t.Errorf("the T4s are %+v", m)
+	}
+	if m, _ := c.WithGPUs("slurm", "gpu", "a100"); m.USDPerHour != 8 || m.GPUModel != "a100-80" || m.GPUType != "a100" {
+		t.Errorf("the A100s are %+v", m)
+	}
+	if defaults, err := c.DefaultMachineTypes("slurm", Need{Accelerators: true}); err != nil || len(defaults) != 1 {
+		t.Errorf("the defaults are %+v: %v", defaults, err)
+	}
+}

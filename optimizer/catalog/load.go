@@ -94,6 +94,7 @@ func (c *Catalog) with(source string, rows []row) (*Catalog, error) {
 			}
 		}
 	}
+	out.inheritFromPartitions()
 	return out, nil
 }
 

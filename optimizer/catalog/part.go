@@ -42,6 +42,24 @@ func ParsePart(name string) (_ Part, ok bool) {
 	return Part{m[1], cpus, gpus}, true
 }
 
+// NodeOf returns the machine type of a part's node, and any other name unchanged.
+func NodeOf(machineType string) string {
+	if p, isPart := ParsePart(machineType); isPart {
+		return p.Node
+	}
+	return machineType
+}
+
+// OnNode returns the same part of another node, or that node if the machine type is a whole one.
+func OnNode(machineType, node string) string {
+	p, isPart := ParsePart(machineType)
+	if !isPart {
+		return node
+	}
+	p.Node = node
+	return p.MachineType()
+}
+
 // PerNode returns how many of the part fit in a node with some CPUs and GPUs.
 func (p Part) PerNode(cpus, gpus int) int {
 	if p.GPUs == 0 {

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -26,6 +27,8 @@ type row struct {
 	public                                 *bool
 	// gpuModel is in any spelling, or "".
 	gpuModel string
+	// gpuType and parent are as in a [Partition].
+	gpuType, parent string
 	// minNodes and maxNodes are 0 unless the row is that of a partition.
 	minNodes, maxNodes int
 	// ownSpelling keeps the name as written: stored runs may predate the built-in row.
@@ -96,6 +99,7 @@ func (r row) over(base MachineType, known bool) (MachineType, error) {
 	} else if !m.Accelerated {
 		m.GPUModel = ""
 	}
+	m.GPUType, m.Parent = cmp.Or(r.gpuType, m.GPUType), cmp.Or(r.parent, m.Parent)
 	if r.maxNodes > 0 {
 		m.MinNodes, m.MaxNodes = r.minNodes, r.maxNodes
 	}

@@ -124,10 +124,10 @@ func space(machines []MachineType, scaleOuts []int) ([]Choice, error) {
 // node and memory per core vary apart from each other; for any other
 // infrastructure all that it has without accelerators. Databricks gets only those that it offers.
 //
-// Where watts are needed, an infrastructure's own types without them are left out; all
-// built-in defaults have them. Where accelerators are needed, AWS and GCP have
-// families with 1, 4 and 8 GPUs a node, and any other infrastructure what has some. One that
-// has machine types of the other kind only returns those.
+// Where watts are needed, an infrastructure's own types without them are left out; all built-in defaults have them.
+// Where accelerators are needed, the three clouds have their current models of GPU, and any other infrastructure what
+// has some. One that has machine types of the other kind only returns those.
+// The types of GPU within a partition are never defaults, since the user chooses those.
 func (c *Catalog) DefaultMachineTypes(infrastructure string, need Need) ([]MachineType, error) {
 	c = c.current()
 	if need.Executors {
@@ -144,16 +144,19 @@ func (c *Catalog) DefaultMachineTypes(infrastructure string, need Need) ([]Machi
 	case clouds[len(clouds)-1] == "gcp" && c.onlyOverrides(own, "gcp"):
 		names = cross([]string{"n2-highcpu", "n2-standard", "n2-highmem"}, "-", []string{"4", "8", "16"})
 		if need.Accelerators {
-			names = []string{"g2-standard-8", "g2-standard-48", "g2-standard-96", "a2-highgpu-1g", "a2-highgpu-4g", "a2-highgpu-8g"}
+			names = gcpGPUs
 		}
 	case clouds[len(clouds)-1] == "azure" && !c.definesMachines(own):
 		for _, series := range []string{"Standard_F%ds_v2", "Standard_D%dds_v5", "Standard_E%dds_v5"} {
 			names = append(names, fmt.Sprintf(series, 4), fmt.Sprintf(series, 8), fmt.Sprintf(series, 16))
 		}
+		if need.Accelerators {
+			names = azureGPUs
+		}
 	default:
 		var all, needed []MachineType
 		for _, m := range c.MachineTypes(infrastructure) {
-			if _, known := m.Watts(0); m.Cloud != own || m.Source == SourceBuiltin || need.Watts && !known {
+			if _, known := m.Watts(0); m.Cloud != own || m.Source == SourceBuiltin || m.Parent != "" || need.Watts && !known {
 				continue
 			}
 			all = append(all, m)
@@ -179,9 +182,25 @@ func (c *Catalog) DefaultMachineTypes(infrastructure string, need Need) ([]Machi
 	return machines, nil
 }
 
+// The default machine types with GPUs. Each current model has one with a single GPU, where the cloud offers that.
+var (
+	awsGPUs = []string{
+		"g4dn.2xlarge", "g4dn.12xlarge", "g5.2xlarge", "g5.12xlarge", "g5.48xlarge", "g6.2xlarge", "g6.12xlarge", "g6.48xlarge",
+		"g6e.2xlarge", "g6e.12xlarge", "g7e.2xlarge", "p4d.24xlarge", "p5.4xlarge", "p5.48xlarge",
+	}
+	gcpGPUs = []string{
+		"g2-standard-8", "g2-standard-48", "g2-standard-96", "g4-standard-48", "a2-highgpu-1g", "a2-highgpu-4g", "a2-highgpu-8g",
+		"a2-ultragpu-1g", "a3-highgpu-1g", "a3-highgpu-8g",
+	}
+	azureGPUs = []string{
+		"Standard_NC8as_T4_v3", "Standard_NC64as_T4_v3", "Standard_NV36ads_A10_v5", "Standard_NC24ads_A100_v4", "Standard_NC96ads_A100_v4",
+		"Standard_NC40ads_H100_v5", "Standard_ND96isr_H100_v5",
+	}
+)
+
 func awsDefault(need Need) []string {
 	if need.Accelerators {
-		return append(cross([]string{"g5", "g6"}, ".", []string{"2xlarge", "12xlarge", "48xlarge"}), "p4d.24xlarge")
+		return awsGPUs
 	}
 	return cross([]string{"c7i", "m7i", "r7i"}, ".", []string{"xlarge", "2xlarge", "4xlarge"})
 }

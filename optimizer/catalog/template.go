@@ -18,6 +18,18 @@ func (c *Catalog) TemplateRow(infrastructure, machineType string) string {
 	return strings.Join([]string{cloud, machineType, "VCPUS", "GIB", ""}, ",")
 }
 
+// GPUTemplateHeader is [TemplateHeader] for rows from [Catalog.GPUTemplateRow].
+const GPUTemplateHeader = TemplateHeader + "," + fieldGPUs + "," + fieldGPUModel
+
+// GPUTemplateRow is [Catalog.TemplateRow] for a machine with GPUs of a model, as gpu.Parse names it. With the model "",
+// it is that for a machine without any.
+func (c *Catalog) GPUTemplateRow(infrastructure, machineType, gpuModel string) string {
+	if gpuModel == "" {
+		return c.TemplateRow(infrastructure, machineType) + ",,"
+	}
+	return c.TemplateRow(infrastructure, machineType) + ",GPUS," + gpuModel
+}
+
 // noDefaults says what an infrastructure without machine types needs for a default space.
 func (c *Catalog) noDefaults(infrastructure, framework string) error {
 	var forSpark string

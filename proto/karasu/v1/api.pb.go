@@ -2881,8 +2881,10 @@ type StartSearchRequest struct {
 	ReplacedTrials []*Run `protobuf:"bytes,3,rep,name=replaced_trials,json=replacedTrials,proto3" json:"replaced_trials,omitempty"`
 	// With restarted: the search replaces the job's search, if it has one. The earlier trials count until it has a result.
 	ReplacesSearch bool `protobuf:"varint,4,opt,name=replaces_search,json=replacesSearch,proto3" json:"replaces_search,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The size with which the result will be compared. Default candidates have GPUs if it has, and then include its machine type.
+	Baseline      *Configuration `protobuf:"bytes,140,opt,name=baseline,proto3" json:"baseline,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StartSearchRequest) Reset() {
@@ -2941,6 +2943,13 @@ func (x *StartSearchRequest) GetReplacesSearch() bool {
 		return x.ReplacesSearch
 	}
 	return false
+}
+
+func (x *StartSearchRequest) GetBaseline() *Configuration {
+	if x != nil {
+		return x.Baseline
+	}
+	return nil
 }
 
 type StartSearchResponse struct {
@@ -6156,12 +6165,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06notice\x18\x02 \x01(\tR\x06notice\x12\x18\n" +
 	"\acommand\x18\x03 \x01(\tR\acommand\x12&\n" +
 	"\fknown_change\x18\x04 \x01(\tH\x00R\vknownChange\x88\x01\x01B\x0f\n" +
-	"\r_known_change\"\xcb\x01\n" +
+	"\r_known_change\"\x82\x02\n" +
 	"\x12StartSearchRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12\x1c\n" +
 	"\trestarted\x18\x02 \x01(\bR\trestarted\x127\n" +
 	"\x0freplaced_trials\x18\x03 \x03(\v2\x0e.karasu.v1.RunR\x0ereplacedTrials\x12'\n" +
-	"\x0freplaces_search\x18\x04 \x01(\bR\x0ereplacesSearch\"C\n" +
+	"\x0freplaces_search\x18\x04 \x01(\bR\x0ereplacesSearch\x125\n" +
+	"\bbaseline\x18\x8c\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\bbaseline\"C\n" +
 	"\x13StartSearchResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"\xbc\x01\n" +
 	"\x18NextConfigurationRequest\x12\x10\n" +
@@ -6715,156 +6725,157 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	4,   // 45: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
 	15,  // 46: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
 	5,   // 47: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	20,  // 48: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 49: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	18,  // 50: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	4,   // 51: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 52: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 53: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	20,  // 54: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 55: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	20,  // 56: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 57: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	20,  // 58: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 59: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	15,  // 60: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	4,   // 61: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	16,  // 62: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	17,  // 63: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	16,  // 64: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	16,  // 65: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	18,  // 66: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	70,  // 67: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	65,  // 68: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	4,   // 69: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	16,  // 70: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	71,  // 71: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	72,  // 72: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	16,  // 73: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	73,  // 74: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	41,  // 75: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	16,  // 76: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	66,  // 77: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	74,  // 78: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	67,  // 79: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	68,  // 80: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	21,  // 81: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	4,   // 82: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	57,  // 83: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	58,  // 84: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	75,  // 85: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	43,  // 86: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	46,  // 87: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	76,  // 88: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	77,  // 89: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	78,  // 90: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	79,  // 91: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	80,  // 92: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	81,  // 93: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	82,  // 94: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	83,  // 95: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	84,  // 96: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	85,  // 97: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	50,  // 98: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	51,  // 99: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	49,  // 100: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	50,  // 101: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	59,  // 102: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	55,  // 103: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	54,  // 104: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	53,  // 105: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	56,  // 106: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	7,   // 107: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	9,   // 108: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	11,  // 109: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	13,  // 110: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	86,  // 111: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	87,  // 112: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	88,  // 113: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	89,  // 114: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	90,  // 115: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	25,  // 116: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	27,  // 117: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	29,  // 118: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	31,  // 119: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	33,  // 120: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	35,  // 121: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	37,  // 122: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	39,  // 123: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	91,  // 124: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	92,  // 125: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	93,  // 126: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	94,  // 127: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	95,  // 128: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	96,  // 129: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	97,  // 130: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	98,  // 131: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	99,  // 132: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	100, // 133: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	101, // 134: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	102, // 135: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	42,  // 136: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	103, // 137: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	104, // 138: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	45,  // 139: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	105, // 140: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	106, // 141: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	107, // 142: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	108, // 143: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	109, // 144: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	48,  // 145: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	110, // 146: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	111, // 147: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	112, // 148: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	113, // 149: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	8,   // 150: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	10,  // 151: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	12,  // 152: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	14,  // 153: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	114, // 154: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	115, // 155: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	116, // 156: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	117, // 157: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	118, // 158: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	26,  // 159: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	28,  // 160: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	30,  // 161: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	32,  // 162: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	34,  // 163: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	36,  // 164: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	38,  // 165: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	40,  // 166: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	119, // 167: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	120, // 168: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	121, // 169: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	122, // 170: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	123, // 171: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	124, // 172: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	125, // 173: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	126, // 174: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	127, // 175: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	128, // 176: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	129, // 177: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	130, // 178: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	44,  // 179: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	131, // 180: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	132, // 181: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	47,  // 182: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	133, // 183: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	134, // 184: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	135, // 185: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	136, // 186: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	137, // 187: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	52,  // 188: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	138, // 189: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	139, // 190: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	140, // 191: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	141, // 192: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	150, // [150:193] is the sub-list for method output_type
-	107, // [107:150] is the sub-list for method input_type
-	107, // [107:107] is the sub-list for extension type_name
-	107, // [107:107] is the sub-list for extension extendee
-	0,   // [0:107] is the sub-list for field type_name
+	4,   // 48: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	20,  // 49: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 50: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	18,  // 51: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	4,   // 52: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 53: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 54: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	20,  // 55: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 56: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	20,  // 57: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 58: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	20,  // 59: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 60: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	15,  // 61: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	4,   // 62: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	16,  // 63: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	17,  // 64: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	16,  // 65: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	16,  // 66: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	18,  // 67: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	70,  // 68: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	65,  // 69: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	4,   // 70: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	16,  // 71: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	71,  // 72: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	72,  // 73: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	16,  // 74: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	73,  // 75: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	41,  // 76: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	16,  // 77: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	66,  // 78: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	74,  // 79: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	67,  // 80: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	68,  // 81: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	21,  // 82: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	4,   // 83: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	57,  // 84: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	58,  // 85: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	75,  // 86: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	43,  // 87: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	46,  // 88: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	76,  // 89: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	77,  // 90: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	78,  // 91: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	79,  // 92: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	80,  // 93: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	81,  // 94: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	82,  // 95: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	83,  // 96: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	84,  // 97: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	85,  // 98: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	50,  // 99: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	51,  // 100: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	49,  // 101: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	50,  // 102: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	59,  // 103: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	55,  // 104: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	54,  // 105: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	53,  // 106: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	56,  // 107: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	7,   // 108: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	9,   // 109: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	11,  // 110: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	13,  // 111: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	86,  // 112: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	87,  // 113: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	88,  // 114: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	89,  // 115: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	90,  // 116: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	25,  // 117: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	27,  // 118: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	29,  // 119: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	31,  // 120: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	33,  // 121: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	35,  // 122: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	37,  // 123: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	39,  // 124: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	91,  // 125: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	92,  // 126: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	93,  // 127: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	94,  // 128: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	95,  // 129: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	96,  // 130: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	97,  // 131: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	98,  // 132: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	99,  // 133: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	100, // 134: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	101, // 135: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	102, // 136: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	42,  // 137: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	103, // 138: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	104, // 139: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	45,  // 140: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	105, // 141: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	106, // 142: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	107, // 143: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	108, // 144: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	109, // 145: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	48,  // 146: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	110, // 147: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	111, // 148: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	112, // 149: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	113, // 150: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	8,   // 151: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	10,  // 152: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	12,  // 153: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	14,  // 154: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	114, // 155: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	115, // 156: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	116, // 157: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	117, // 158: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	118, // 159: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	26,  // 160: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	28,  // 161: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	30,  // 162: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	32,  // 163: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	34,  // 164: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	36,  // 165: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	38,  // 166: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	40,  // 167: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	119, // 168: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	120, // 169: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	121, // 170: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	122, // 171: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	123, // 172: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	124, // 173: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	125, // 174: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	126, // 175: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	127, // 176: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	128, // 177: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	129, // 178: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	130, // 179: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	44,  // 180: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	131, // 181: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	132, // 182: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	47,  // 183: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	133, // 184: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	134, // 185: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	135, // 186: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	136, // 187: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	137, // 188: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	52,  // 189: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	138, // 190: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	139, // 191: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	140, // 192: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	141, // 193: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	151, // [151:194] is the sub-list for method output_type
+	108, // [108:151] is the sub-list for method input_type
+	108, // [108:108] is the sub-list for extension type_name
+	108, // [108:108] is the sub-list for extension extendee
+	0,   // [0:108] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -172,8 +172,12 @@ type SiteMachineType struct {
 	MemoryGib float64 `protobuf:"fixed64,3,opt,name=memory_gib,json=memoryGib,proto3" json:"memory_gib,omitempty"`
 	Gpus      uint32  `protobuf:"varint,4,opt,name=gpus,proto3" json:"gpus,omitempty"`
 	// The limits of one job in a partition; both are 0 if there are none.
-	MinNodes      uint32 `protobuf:"varint,5,opt,name=min_nodes,json=minNodes,proto3" json:"min_nodes,omitempty"`
-	MaxNodes      uint32 `protobuf:"varint,6,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"`
+	MinNodes uint32 `protobuf:"varint,5,opt,name=min_nodes,json=minNodes,proto3" json:"min_nodes,omitempty"`
+	MaxNodes uint32 `protobuf:"varint,6,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"`
+	// Slurm's name for the type of its GPUs, or the catalog's for their model; empty is unknown.
+	GpuType string `protobuf:"bytes,140,opt,name=gpu_type,json=gpuType,proto3" json:"gpu_type,omitempty"`
+	// The partition, if the machine type is only its nodes with that type of GPU.
+	Parent        string `protobuf:"bytes,141,opt,name=parent,proto3" json:"parent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -250,6 +254,20 @@ func (x *SiteMachineType) GetMaxNodes() uint32 {
 	return 0
 }
 
+func (x *SiteMachineType) GetGpuType() string {
+	if x != nil {
+		return x.GpuType
+	}
+	return ""
+}
+
+func (x *SiteMachineType) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
 var File_karasu_v1_site_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_site_proto_rawDesc = "" +
@@ -261,7 +279,7 @@ const file_karasu_v1_site_proto_rawDesc = "" +
 	"\vSiteCluster\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12?\n" +
-	"\rmachine_types\x18\x03 \x03(\v2\x1a.karasu.v1.SiteMachineTypeR\fmachineTypes\"\xa8\x01\n" +
+	"\rmachine_types\x18\x03 \x03(\v2\x1a.karasu.v1.SiteMachineTypeR\fmachineTypes\"\xdd\x01\n" +
 	"\x0fSiteMachineType\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05vcpus\x18\x02 \x01(\rR\x05vcpus\x12\x1d\n" +
@@ -269,7 +287,9 @@ const file_karasu_v1_site_proto_rawDesc = "" +
 	"memory_gib\x18\x03 \x01(\x01R\tmemoryGib\x12\x12\n" +
 	"\x04gpus\x18\x04 \x01(\rR\x04gpus\x12\x1b\n" +
 	"\tmin_nodes\x18\x05 \x01(\rR\bminNodes\x12\x1b\n" +
-	"\tmax_nodes\x18\x06 \x01(\rR\bmaxNodes2^\n" +
+	"\tmax_nodes\x18\x06 \x01(\rR\bmaxNodes\x12\x1a\n" +
+	"\bgpu_type\x18\x8c\x01 \x01(\tR\agpuType\x12\x17\n" +
+	"\x06parent\x18\x8d\x01 \x01(\tR\x06parent2^\n" +
 	"\vSiteService\x12O\n" +
 	"\fListClusters\x12\x1e.karasu.v1.ListClustersRequest\x1a\x1f.karasu.v1.ListClustersResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 

@@ -587,8 +587,11 @@ type ScriptRequest struct {
 	TimeLimitSeconds float64                `protobuf:"fixed64,3,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"`
 	// What Slurm bills for one unit of each size, relative to one unit of the script's own. A missing size has 1.
 	BillingFactors map[uint32]float64 `protobuf:"bytes,110,rep,name=billing_factors,json=billingFactors,proto3" json:"billing_factors,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// In a search that compares models of GPU: what Slurm bills for a second on each size, such as "2xgpu.a100-8cpu-1gpu".
+	// It ranks the sizes that have no price.
+	BillingRates  map[string]float64 `protobuf:"bytes,140,rep,name=billing_rates,json=billingRates,proto3" json:"billing_rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScriptRequest) Reset() {
@@ -645,6 +648,13 @@ func (x *ScriptRequest) GetTimeLimitSeconds() float64 {
 func (x *ScriptRequest) GetBillingFactors() map[uint32]float64 {
 	if x != nil {
 		return x.BillingFactors
+	}
+	return nil
+}
+
+func (x *ScriptRequest) GetBillingRates() map[string]float64 {
+	if x != nil {
+		return x.BillingRates
 	}
 	return nil
 }
@@ -1145,8 +1155,10 @@ type ReviewTrialsResponse struct {
 	// After a timeout in a study, sizes below this one wait for a run that shows that they can finish. 0 is none.
 	PostponedBelow uint32 `protobuf:"varint,8,opt,name=postponed_below,json=postponedBelow,proto3" json:"postponed_below,omitempty"`
 	// Those of the terms, if the daemon applies them. Release 0.12.0 and earlier do not.
-	Repeats       uint32  `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
-	MaxCoreHours  float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
+	Repeats      uint32  `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	MaxCoreHours float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
+	// The number of billing rates that the daemon has applied. An older one ignores them.
+	BillingRates  uint32 `protobuf:"varint,140,opt,name=billing_rates,json=billingRates,proto3" json:"billing_rates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1247,6 +1259,13 @@ func (x *ReviewTrialsResponse) GetRepeats() uint32 {
 func (x *ReviewTrialsResponse) GetMaxCoreHours() float64 {
 	if x != nil {
 		return x.MaxCoreHours
+	}
+	return 0
+}
+
+func (x *ReviewTrialsResponse) GetBillingRates() uint32 {
+	if x != nil {
+		return x.BillingRates
 	}
 	return 0
 }
@@ -1671,14 +1690,18 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x0eCommandOutline\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x18\n" +
 	"\ascripts\x18\x02 \x01(\tR\ascripts\x12\x12\n" +
-	"\x04work\x18\x03 \x01(\tR\x04work\"\x97\x02\n" +
+	"\x04work\x18\x03 \x01(\tR\x04work\"\xaa\x03\n" +
 	"\rScriptRequest\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +
 	"\x12time_limit_seconds\x18\x03 \x01(\x01R\x10timeLimitSeconds\x12U\n" +
-	"\x0fbilling_factors\x18n \x03(\v2,.karasu.v1.ScriptRequest.BillingFactorsEntryR\x0ebillingFactors\x1aA\n" +
+	"\x0fbilling_factors\x18n \x03(\v2,.karasu.v1.ScriptRequest.BillingFactorsEntryR\x0ebillingFactors\x12P\n" +
+	"\rbilling_rates\x18\x8c\x01 \x03(\v2*.karasu.v1.ScriptRequest.BillingRatesEntryR\fbillingRates\x1aA\n" +
 	"\x13BillingFactorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +
+	"\x11BillingRatesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xb6\x03\n" +
 	"\vLoggedTrial\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
@@ -1717,7 +1740,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x13ReviewTrialsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12+\n" +
 	"\x05terms\x18\x02 \x01(\v2\x15.karasu.v1.TrialTermsR\x05terms\x12\x18\n" +
-	"\arunning\x18\x03 \x03(\tR\arunning\"\xbb\x04\n" +
+	"\arunning\x18\x03 \x03(\tR\arunning\"\xe1\x04\n" +
 	"\x14ReviewTrialsResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x120\n" +
 	"\x06listed\x18\x02 \x03(\v2\x18.karasu.v1.ConfigurationR\x06listed\x12)\n" +
@@ -1728,7 +1751,8 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\ttimed_out\x18\a \x01(\v2\x16.karasu.v1.LoggedTrialR\btimedOut\x12'\n" +
 	"\x0fpostponed_below\x18\b \x01(\rR\x0epostponedBelow\x12\x18\n" +
 	"\arepeats\x18x \x01(\rR\arepeats\x12$\n" +
-	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHours\x1aC\n" +
+	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHours\x12$\n" +
+	"\rbilling_rates\x18\x8c\x01 \x01(\rR\fbillingRates\x1aC\n" +
 	"\x15StopAfterSecondsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xb9\x01\n" +
@@ -1794,7 +1818,7 @@ func file_karasu_v1_trials_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_trials_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_karasu_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_karasu_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_karasu_v1_trials_proto_goTypes = []any{
 	(TrialPhase)(0),              // 0: karasu.v1.TrialPhase
 	(TrialsEnd)(0),               // 1: karasu.v1.TrialsEnd
@@ -1818,62 +1842,64 @@ var file_karasu_v1_trials_proto_goTypes = []any{
 	(*EndTrialsRequest)(nil),     // 19: karasu.v1.EndTrialsRequest
 	(*EndTrialsResponse)(nil),    // 20: karasu.v1.EndTrialsResponse
 	nil,                          // 21: karasu.v1.ScriptRequest.BillingFactorsEntry
-	nil,                          // 22: karasu.v1.GetLogbookResponse.SilentSecondsEntry
-	nil,                          // 23: karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
-	(*Configuration)(nil),        // 24: karasu.v1.Configuration
-	(*ResourceUsage)(nil),        // 25: karasu.v1.ResourceUsage
-	(Outcome)(0),                 // 26: karasu.v1.Outcome
-	(*SearchState)(nil),          // 27: karasu.v1.SearchState
-	(*SearchStep)(nil),           // 28: karasu.v1.SearchStep
+	nil,                          // 22: karasu.v1.ScriptRequest.BillingRatesEntry
+	nil,                          // 23: karasu.v1.GetLogbookResponse.SilentSecondsEntry
+	nil,                          // 24: karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
+	(*Configuration)(nil),        // 25: karasu.v1.Configuration
+	(*ResourceUsage)(nil),        // 26: karasu.v1.ResourceUsage
+	(Outcome)(0),                 // 27: karasu.v1.Outcome
+	(*SearchState)(nil),          // 28: karasu.v1.SearchState
+	(*SearchStep)(nil),           // 29: karasu.v1.SearchStep
 }
 var file_karasu_v1_trials_proto_depIdxs = []int32{
 	3,  // 0: karasu.v1.Logbook.setup:type_name -> karasu.v1.TrialSetup
 	4,  // 1: karasu.v1.Logbook.terms:type_name -> karasu.v1.TrialTerms
 	7,  // 2: karasu.v1.Logbook.trials:type_name -> karasu.v1.LoggedTrial
 	5,  // 3: karasu.v1.Logbook.outline:type_name -> karasu.v1.CommandOutline
-	24, // 4: karasu.v1.TrialTerms.unavailable:type_name -> karasu.v1.Configuration
+	25, // 4: karasu.v1.TrialTerms.unavailable:type_name -> karasu.v1.Configuration
 	6,  // 5: karasu.v1.TrialTerms.script:type_name -> karasu.v1.ScriptRequest
-	24, // 6: karasu.v1.TrialTerms.baseline:type_name -> karasu.v1.Configuration
-	24, // 7: karasu.v1.TrialTerms.control_size:type_name -> karasu.v1.Configuration
+	25, // 6: karasu.v1.TrialTerms.baseline:type_name -> karasu.v1.Configuration
+	25, // 7: karasu.v1.TrialTerms.control_size:type_name -> karasu.v1.Configuration
 	5,  // 8: karasu.v1.TrialTerms.outline:type_name -> karasu.v1.CommandOutline
-	25, // 9: karasu.v1.TrialTerms.usages:type_name -> karasu.v1.ResourceUsage
+	26, // 9: karasu.v1.TrialTerms.usages:type_name -> karasu.v1.ResourceUsage
 	21, // 10: karasu.v1.ScriptRequest.billing_factors:type_name -> karasu.v1.ScriptRequest.BillingFactorsEntry
-	0,  // 11: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
-	24, // 12: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
-	8,  // 13: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
-	26, // 14: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
-	2,  // 15: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
-	22, // 16: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
-	3,  // 17: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
-	4,  // 18: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
-	27, // 19: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
-	24, // 20: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
-	28, // 21: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
-	23, // 22: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
-	7,  // 23: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
-	7,  // 24: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
-	4,  // 25: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
-	1,  // 26: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
-	7,  // 27: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
-	7,  // 28: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
-	1,  // 29: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
-	9,  // 30: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
-	11, // 31: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
-	13, // 32: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
-	15, // 33: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
-	17, // 34: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
-	19, // 35: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
-	10, // 36: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
-	12, // 37: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
-	14, // 38: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
-	16, // 39: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
-	18, // 40: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
-	20, // 41: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
-	36, // [36:42] is the sub-list for method output_type
-	30, // [30:36] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	22, // 11: karasu.v1.ScriptRequest.billing_rates:type_name -> karasu.v1.ScriptRequest.BillingRatesEntry
+	0,  // 12: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
+	25, // 13: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
+	8,  // 14: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
+	27, // 15: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
+	2,  // 16: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
+	23, // 17: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
+	3,  // 18: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
+	4,  // 19: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
+	28, // 20: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
+	25, // 21: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
+	29, // 22: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
+	24, // 23: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
+	7,  // 24: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
+	7,  // 25: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
+	4,  // 26: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
+	1,  // 27: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
+	7,  // 28: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
+	7,  // 29: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
+	1,  // 30: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
+	9,  // 31: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
+	11, // 32: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
+	13, // 33: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
+	15, // 34: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
+	17, // 35: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
+	19, // 36: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
+	10, // 37: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
+	12, // 38: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
+	14, // 39: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
+	16, // 40: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
+	18, // 41: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
+	20, // 42: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
+	37, // [37:43] is the sub-list for method output_type
+	31, // [31:37] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_trials_proto_init() }
@@ -1891,7 +1917,7 @@ func file_karasu_v1_trials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_trials_proto_rawDesc), len(file_karasu_v1_trials_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

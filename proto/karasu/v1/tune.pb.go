@@ -210,8 +210,10 @@ type BeginRunRequest struct {
 	// The command is a single process on one node of Slurm. The client submits it unchanged if the answer's baseline is
 	// the part of that node which an earlier run has got. Without this, the job counts whole nodes.
 	AcceptsAllocation bool `protobuf:"varint,130,opt,name=accepts_allocation,json=acceptsAllocation,proto3" json:"accepts_allocation,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// If the job leaves its model of GPU to Slurm: the machine types of the nodes that it may get, one for each model.
+	GpuNodes      []string `protobuf:"bytes,140,rep,name=gpu_nodes,json=gpuNodes,proto3" json:"gpu_nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BeginRunRequest) Reset() {
@@ -445,6 +447,13 @@ func (x *BeginRunRequest) GetAcceptsAllocation() bool {
 		return x.AcceptsAllocation
 	}
 	return false
+}
+
+func (x *BeginRunRequest) GetGpuNodes() []string {
+	if x != nil {
+		return x.GpuNodes
+	}
+	return nil
 }
 
 // PossibleSizes are the only sizes of a machine type that a job's command can request.
@@ -698,7 +707,9 @@ type FinishRunRequest struct {
 	// A hash of the lines that suggest a crash at the end of a successful run's output, of at most 64 bytes; empty is none.
 	CrashDigest string `protobuf:"bytes,61,opt,name=crash_digest,json=crashDigest,proto3" json:"crash_digest,omitempty"`
 	// Absent unless the run was a Slurm job.
-	Usage         *ResourceUsage `protobuf:"bytes,110,opt,name=usage,proto3" json:"usage,omitempty"`
+	Usage *ResourceUsage `protobuf:"bytes,110,opt,name=usage,proto3" json:"usage,omitempty"`
+	// The machine type of the nodes whose GPUs the job got, where Slurm has several models. The run counts for it.
+	GpuNode       string `protobuf:"bytes,140,opt,name=gpu_node,json=gpuNode,proto3" json:"gpu_node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -885,6 +896,13 @@ func (x *FinishRunRequest) GetUsage() *ResourceUsage {
 		return x.Usage
 	}
 	return nil
+}
+
+func (x *FinishRunRequest) GetGpuNode() string {
+	if x != nil {
+		return x.GpuNode
+	}
+	return ""
 }
 
 type FinishRunResponse struct {
@@ -2282,7 +2300,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\x89\t\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xa7\t\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2318,7 +2336,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rsearch_target\x18\x1a \x01(\bR\fsearchTarget\x12?\n" +
 	"\x0epossible_sizes\x18\x1b \x01(\v2\x18.karasu.v1.PossibleSizesR\rpossibleSizes\x128\n" +
 	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventions\x12.\n" +
-	"\x12accepts_allocation\x18\x82\x01 \x01(\bR\x11acceptsAllocationB\x0e\n" +
+	"\x12accepts_allocation\x18\x82\x01 \x01(\bR\x11acceptsAllocation\x12\x1c\n" +
+	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodesB\x0e\n" +
 	"\f_tune_memory\"Q\n" +
 	"\rPossibleSizes\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +
@@ -2342,7 +2361,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x83\a\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9f\a\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2370,7 +2389,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"dpuSeconds\x12#\n" +
 	"\rscript_digest\x18< \x01(\tR\fscriptDigest\x12!\n" +
 	"\fcrash_digest\x18= \x01(\tR\vcrashDigest\x12.\n" +
-	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\"\x89\x01\n" +
+	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x12\x1a\n" +
+	"\bgpu_node\x18\x8c\x01 \x01(\tR\agpuNode\"\x89\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +

@@ -158,7 +158,8 @@ type machineJSON struct {
 	FullWatts   *float64 `json:"full_watts"`
 	Source      string   `json:"source"`
 
-	WattsEstimated bool `json:"watts_estimated"`
+	WattsEstimated bool   `json:"watts_estimated"`
+	GPUModel       string `json:"gpu_model,omitempty"`
 
 	FamilySpeed *karasuv1.FamilySpeed `json:"family_speed,omitempty"`
 }
@@ -171,14 +172,18 @@ func printMachines(a *cmdutil.App, machines []catalog.MachineType, speed *karasu
 		out := make([]machineJSON, 0, len(machines))
 		for _, m := range machines {
 			out = append(out, machineJSON{
-				Cloud: m.Cloud, MachineType: m.Name, VCPUs: m.VCPUs, MemoryGiB: m.MemoryGiB, GPUs: m.GPUs,
+				Cloud: m.Cloud, MachineType: m.Name, VCPUs: m.VCPUs, MemoryGiB: m.MemoryGiB, GPUs: m.GPUs, GPUModel: m.GPUModel,
 				USDPerHour: known(m.USDPerHour), PriceDate: knownDate(m.PriceDate), StalePrice: a.HasStalePrice(m),
 				IdleWatts: known(m.IdleWatts), FullWatts: known(m.FullWatts), WattsEstimated: m.WattsEstimated, Source: m.Source, FamilySpeed: speed,
 			})
 		}
 		return cmdutil.WriteJSON(a.Stdout, out)
 	}
-	t := report.NewTable("CLOUD", "MACHINE TYPE", ">VCPUS", ">GIB", ">GPUS", ">USD/HOUR", "PRICE DATE", ">WATTS IDLE", ">FULL", "SOURCE")
+	columns := []string{"CLOUD", "MACHINE TYPE", ">VCPUS", ">GIB", ">GPUS", ">USD/HOUR", "PRICE DATE", ">WATTS IDLE", ">FULL", "SOURCE"}
+	if slices.ContainsFunc(machines, func(m catalog.MachineType) bool { return m.GPUModel != "" }) {
+		columns = append(columns, "GPU MODEL")
+	}
+	t := report.NewTable(columns...)
 	stale, estimated := 0, false
 	for _, m := range machines {
 		mark := ""
@@ -193,8 +198,11 @@ func printMachines(a *cmdutil.App, machines []catalog.MachineType, speed *karasu
 			stale++
 			date += " (old)"
 		}
-		t.Add(m.Cloud, m.Name, fmt.Sprintf("%g", m.VCPUs), fmt.Sprintf("%g", m.MemoryGiB), strconv.Itoa(m.GPUs), report.Figure(m.USDPerHour, "%.4f"), date,
-			report.Figure(m.IdleWatts, mark+"%.1f"), report.Figure(m.FullWatts, mark+"%.1f"), m.Source)
+		row := []string{
+			m.Cloud, m.Name, fmt.Sprintf("%g", m.VCPUs), fmt.Sprintf("%g", m.MemoryGiB), strconv.Itoa(m.GPUs), report.Figure(m.USDPerHour, "%.4f"), date,
+			report.Figure(m.IdleWatts, mark+"%.1f"), report.Figure(m.FullWatts, mark+"%.1f"), m.Source, report.Dash(m.GPUModel),
+		}
+		t.Add(row[:len(columns)]...)
 	}
 	return a.Print(func(w *bytes.Buffer) {
 		t.Print(w, "No machine type matches.")

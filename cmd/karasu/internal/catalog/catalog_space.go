@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
@@ -35,13 +36,18 @@ func (c catalogSpaceCmd) Run(a *cmdutil.App) error {
 		}
 		return cmdutil.WriteJSON(a.Stdout, names)
 	}
-	t := report.NewTable("MACHINE TYPE", ">VCPUS", ">GIB", ">USD/HOUR", "NODES")
+	columns := []string{"MACHINE TYPE", ">VCPUS", ">GIB", ">USD/HOUR", "NODES"}
+	if c.GPUs {
+		columns = append(columns, "GPUS")
+	}
+	t := report.NewTable(columns...)
 	for i := 0; i < len(space); {
 		m, nodes := space[i].Machine, ""
 		for ; i < len(space) && sameMachine(space[i].Machine, m); i++ {
 			nodes += fmt.Sprintf(",%d", space[i].Configuration.ScaleOut)
 		}
-		t.Add(m.Name, fmt.Sprintf("%g", m.VCPUs), fmt.Sprintf("%g", m.MemoryGiB), report.Figure(m.USDPerHour, "%.4f"), nodes[1:])
+		row := []string{m.Name, fmt.Sprintf("%g", m.VCPUs), fmt.Sprintf("%g", m.MemoryGiB), report.Figure(m.USDPerHour, "%.4f"), nodes[1:], describeGPUs(m)}
+		t.Add(row[:len(columns)]...)
 	}
 	return a.Print(func(w *bytes.Buffer) {
 		t.Print(w, "The catalog has no machine types for this infrastructure.")
@@ -50,3 +56,19 @@ func (c catalogSpaceCmd) Run(a *cmdutil.App) error {
 }
 
 func sameMachine(a, b catalog.MachineType) bool { return a.Cloud == b.Cloud && a.Name == b.Name }
+
+// describeGPUs returns a text such as "4 x A100 40 GB", or only the number if the model is unknown.
+func describeGPUs(m catalog.MachineType) string {
+	if m.GPUModel == "" {
+		return fmt.Sprint(m.GPUs)
+	}
+	return fmt.Sprintf("%d x %s", m.GPUs, describeModel(m.GPUModel))
+}
+
+// describeModel returns the title of a model of GPU in any spelling, and marks one that has no specification.
+func describeModel(spelling string) string {
+	if spec, isKnown := gpu.Lookup(gpu.Parse(spelling)); isKnown {
+		return spec.Title
+	}
+	return report.Clean(spelling) + " (unknown)"
+}

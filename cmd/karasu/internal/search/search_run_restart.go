@@ -44,6 +44,9 @@ func (c searchRunCmd) checkAccepted(a *cmdutil.App, settings, earlier *karasuv1.
 // prepareStart makes way for a new search, and returns the request that starts it. existing may be nil.
 func (c searchRunCmd) prepareStart(a *cmdutil.App, settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) (*karasuv1.StartSearchRequest, error) {
 	request := &karasuv1.StartSearchRequest{Settings: settings, Restarted: c.Restart || report.IsRemeasuring(existing)}
+	if c.Baseline != nil {
+		request.Baseline = c.Baseline.Message()
+	}
 	var job *karasuv1.GetJobResponse
 	if request.GetRestarted() {
 		var err error
