@@ -10,7 +10,6 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -65,7 +64,7 @@ func statedDollars(usd float64) string {
 // SizeNoun returns what the sizes of some machine types count: "node", or "unit" if one of them may be less than a node.
 func SizeNoun(machineTypes ...string) string {
 	mayBeLess := func(name string) bool {
-		return catalog.IsPart(name) || name != "node" && catalog.IsStandIn(model.Unlabelled, name)
+		return catalog.IsPart(name) || name != "node" && catalog.IsUnit(name)
 	}
 	if slices.ContainsFunc(machineTypes, mayBeLess) {
 		return "unit"

@@ -36,7 +36,9 @@ func SizeUnits(infrastructure, machineType string) string {
 		return "executors"
 	case infrastructure == "" && mayBePartition:
 		return "units"
-	case catalog.IsStandIn(cmp.Or(infrastructure, model.Unlabelled), machineType):
+	case catalog.IsStandIn(infrastructure, machineType) && !catalog.IsUnit(machineType):
+		return "GPUs"
+	case cmp.Or(infrastructure, model.Unlabelled) == model.Unlabelled && catalog.IsUnit(machineType):
 		return strings.Replace(machineType, "gpu", "GPU", 1) + "s"
 	case !isPart:
 		return "nodes"

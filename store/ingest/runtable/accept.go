@@ -45,6 +45,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		if t.ambiguity != "" {
 			t.opts.OnContradiction(r.Workload.Job, t.ambiguity)
 		}
+		t.holdMixedGPUs(p, record, r)
 		t.noteWeakSeries(p, record, r.Workload.Job)
 		t.markTiming(p, record, place, &r)
 		t.reportDoubts(record, r)

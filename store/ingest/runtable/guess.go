@@ -3,6 +3,7 @@ package runtable
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,6 +36,10 @@ type Account struct {
 	AssumesSeconds bool `json:"assumes_seconds,omitempty"`
 	// Disagrees is true if repeats clearly differ, and no column explains it.
 	Disagrees bool `json:"disagrees,omitempty"`
+	// GPUModel is the column of models that was taken for the machine type.
+	GPUModel string `json:"gpu_model,omitempty"`
+	// AssumesOneGPU is true if the table has models of GPU, but no size.
+	AssumesOneGPU bool `json:"assumes_one_gpu,omitempty"`
 	// Job is the name that the file gave to its rows, or "" if they had one.
 	Job string `json:"job,omitempty"`
 	// File is the table's name without its folder, and Doubt its [model.GuessedReading].
@@ -90,17 +95,21 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 		return nil, s.whyNoRows(header)
 	}
 	t.findMachineColumn(named, records)
+	var models *guess.Column
+	if name := t.findGPUModels(named, header, records); name != "" {
+		models = new(columnOf(header, records, named.raw[name]))
+	}
 	columns := t.openColumns(named, header, records)
 	if err := t.guessTime(named, header, columns, records); err != nil {
 		return nil, withHintForFormat(err, in.file)
 	}
-	if err := t.guessSize(named, header, columns); err != nil {
+	if err := t.guessSize(named, header, columns, models); err != nil {
 		return nil, withHintForFormat(err, in.file)
 	}
 	if t.account.Unconfirmed && !s.isComplete() {
 		t.note("the reading is based on the first %d rows", len(s.rows))
 	}
-	return s, t.completeLabels(named, records)
+	return s, t.completeLabels(named, records, models)
 }
 
 // runRecords returns the sampled rows, without totals and other rows that do not describe a run.
@@ -211,7 +220,8 @@ func (t *Table) reviewTimeUnit(p *plan, s *sample) {
 	t.account.AssumesSeconds = p.units["runtime_s"] == "s" && slices.ContainsFunc(s.column(p.at["runtime_s"]), isBare)
 }
 
-func (t *Table) guessSize(named *plan, header []string, columns []guess.Column) error {
+// guessSize takes the table's column of GPU models, or nil.
+func (t *Table) guessSize(named *plan, header []string, columns []guess.Column, models *guess.Column) error {
 	if named.isStated("nodes") {
 		return nil
 	}
@@ -221,6 +231,9 @@ func (t *Table) guessSize(named *plan, header []string, columns []guess.Column) 
 		}
 		return named.reads(named.raw[lower(c.Name)], "runtime_s")
 	}
+	if models != nil {
+		columns = besideGPUModels(columns, *models, isTime)
+	}
 	var times []float64
 	if at := slices.IndexFunc(columns, isTime); at >= 0 {
 		times = columns[at].Times()
@@ -229,6 +242,11 @@ func (t *Table) guessSize(named *plan, header []string, columns []guess.Column) 
 	if undecided, is := errors.AsType[*guess.UndecidedError](err); is {
 		if named.provides("nodes") && len(undecided.Candidates) == 0 {
 			return nil // each row says what is wrong with its value
+		}
+		if hasOnlyModels := models != nil && len(undecided.Candidates) == 0; hasOnlyModels && wideTableError(header) == nil {
+			t.setDefault("nodes", "1")
+			t.account.Unconfirmed, t.account.AssumesOneGPU = true, true
+			return nil
 		}
 		err := askFor("size", undecided.Candidates, header, sizeUnits)
 		mayHaveOneSize := len(undecided.Candidates) == 0 && named.provides("start") // as a history may
@@ -242,6 +260,13 @@ func (t *Table) guessSize(named *plan, header []string, columns []guess.Column) 
 	}
 	t.opts.Reading, t.account.Unconfirmed = t.opts.Reading.withSize(size), true
 	return nil
+}
+
+// setDefault leaves the caller's map unchanged.
+func (t *Table) setDefault(column, value string) {
+	defaults := map[string]string{}
+	maps.Copy(defaults, t.opts.Defaults)
+	defaults[column], t.opts.Defaults = value, defaults
 }
 
 func (r Reading) withSize(size guess.Size) Reading {

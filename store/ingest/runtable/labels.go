@@ -11,11 +11,13 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/internal/guess"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // completeLabels gives a value to the job, the machine type and the labels that nothing provides.
-func (t *Table) completeLabels(named *plan, records [][]string) error {
+// models is the table's column of GPU models, or nil.
+func (t *Table) completeLabels(named *plan, records [][]string, models *guess.Column) error {
 	defaults := map[string]string{}
 	maps.Copy(defaults, t.opts.Defaults)
 	t.opts.Defaults = defaults
@@ -28,7 +30,9 @@ func (t *Table) completeLabels(named *plan, records [][]string) error {
 			t.replaceColumn(named, label, model.Unlabelled)
 		}
 	}
-	t.completeMachines(named, records)
+	if models == nil || !t.completeGPUs(named, records, lower(models.Name)) {
+		t.completeMachines(named, records)
+	}
 	t.account.Unconfirmed = t.account.Unconfirmed || len(t.account.Missing) > 0
 
 	hasJob := named.provides("job")
@@ -97,7 +101,7 @@ func (t *Table) findMachineColumn(named *plan, records [][]string) {
 	for _, name := range named.ignored {
 		cell := func(record []string) string { return value(record, named.raw[name]) }
 		isOfDriver := strings.Contains(name, "driver") || strings.Contains(name, "master")
-		isUnit := catalog.IsStandIn(model.Unlabelled, cell(records[0]))
+		isUnit := catalog.IsUnit(cell(records[0]))
 		if !isOfDriver && !isUnit && !t.isDismissed(name) && t.cloudOf(records, cell) != "" {
 			candidates = append(candidates, name)
 		}
@@ -145,14 +149,19 @@ func (t *Table) completeMachines(named *plan, records [][]string) {
 // standInFor continues a job that already counts CPUs under their other name.
 func (t *Table) standInFor(unit heading.Unit) string {
 	name := standIns[unit]
-	if t.opts.StoredOn == nil {
-		return name
-	}
 	cpus := []string{standIns[heading.Cores], standIns[heading.Ranks]}
-	if stored := t.opts.StoredOn(cmp.Or(t.opts.Defaults["job"], jobOfFile(t.path))); slices.Contains(cpus, name) && slices.Contains(cpus, stored) {
+	if stored := t.storedOnOfTable(); slices.Contains(cpus, name) && slices.Contains(cpus, stored) {
 		return stored
 	}
 	return name
+}
+
+// storedOnOfTable is [Options.StoredOn] for the job that a table without a column of jobs has.
+func (t *Table) storedOnOfTable() string {
+	if t.opts.StoredOn == nil {
+		return ""
+	}
+	return t.opts.StoredOn(cmp.Or(t.opts.Defaults["job"], jobOfFile(t.path)))
 }
 
 // cloudOf returns the first name under which the machine types of all rows are known, or "".
@@ -162,7 +171,9 @@ func (t *Table) cloudOf(records [][]string, machineType func(record []string) st
 	}
 	for _, cloud := range append([]string{model.Unlabelled}, t.opts.Clouds...) { // executor shapes need no cloud
 		isUnknown := func(record []string) bool {
-			return t.opts.NodeSize(cloud, machineType(record)) == NodeSize{}
+			size := t.opts.NodeSize(cloud, machineType(record))
+			isStandInForGPU := cloud == model.Unlabelled && size.GPUs > 0 // a name such as p4 may be anything
+			return size == NodeSize{} || isStandInForGPU
 		}
 		if !slices.ContainsFunc(records, isUnknown) {
 			return cloud
@@ -172,7 +183,9 @@ func (t *Table) cloudOf(records [][]string, machineType func(record []string) st
 }
 
 func (p *plan) isOnStandIns() bool {
-	return catalog.IsStandIn(p.constants["infrastructure"], p.constants["machine_type"])
+	infrastructure := p.constants["infrastructure"]
+	hasModels := p.gpus != nil && p.gpus.isMachineType
+	return catalog.IsStandIn(infrastructure, p.constants["machine_type"]) || hasModels && infrastructure == model.Unlabelled
 }
 
 var (

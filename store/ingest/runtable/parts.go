@@ -67,7 +67,7 @@ func (p *plan) storedJob(job string) string {
 
 // storedMachine is [Options.StoredOn] without stand-ins, which the table is about to replace.
 func (t *Table) storedMachine(job string) string {
-	if name := t.opts.StoredOn(job); !catalog.IsStandIn(model.Unlabelled, name) {
+	if name := t.opts.StoredOn(job); !catalog.IsUnit(name) {
 		return name
 	}
 	return ""

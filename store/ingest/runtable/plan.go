@@ -109,6 +109,8 @@ type plan struct {
 	series      []seriesColumn
 
 	glue glueColumns
+	// gpus is nil unless a column names each run's GPU.
+	gpus *gpuColumn
 }
 
 // continueFrom keeps what the first rows decided for an earlier plan of the same table.
@@ -129,6 +131,7 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	if err := p.checkConstantLabels(); err != nil {
 		return nil, err
 	}
+	p.planGPUs(opts)
 	if err := p.planNodes(header, opts); err != nil {
 		return nil, err
 	}

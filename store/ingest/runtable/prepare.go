@@ -33,6 +33,9 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	for err == nil && t.dropFalseAliases(p, s) {
 		p, err = t.plan(in)
 	}
+	if err == nil && t.mayGuess() && t.useGPUModels(p, s, in.header()) {
+		p, err = t.plan(in)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

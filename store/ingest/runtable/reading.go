@@ -74,6 +74,10 @@ func (r Reading) unit() heading.Unit {
 	return ""
 }
 
+func (r Reading) countsGPUs() bool { return r.unit() == heading.GPUs }
+
+func (r Reading) countsGPUsOrNodes() bool { return r.countsGPUs() || r.unit() == heading.Nodes }
+
 func (r Reading) statesRate() bool {
 	rate, _ := heading.RateOf("(" + r.TimeUnit + ")")
 	return rate.GivesSeconds()

@@ -1,6 +1,9 @@
 package runtable
 
-import "github.com/karasu-project/karasu/model"
+import (
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+)
 
 // Reread is a row that an earlier release stored with another runtime or size, and so under another ID.
 type Reread struct{ Run, Former model.Run }
@@ -23,8 +26,11 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	}
 }
 
-// formerReading ignores a column of units, subtracts the start from the end, takes all cores for vCPUs, and takes all threads for those of one rank.
+// formerReading ignores a column of units or of GPUs, subtracts the start from the end, takes all cores for vCPUs, and takes all threads for those of one rank.
 func (p *plan) formerReading(record []string, r model.Run) (_ model.Run, valid bool) {
+	if p.gpus != nil && !p.gpus.isMachineType {
+		r.Configuration.MachineType = catalog.OnNode(r.Configuration.MachineType, catalog.NodeOf(plainName(p.resolve(record, "machine_type", maxExpansion))))
+	}
 	if p.timeUnits != nil {
 		seconds, err := p.seconds(plainName(p.get(record, "runtime_s")), p.units["runtime_s"])
 		if err != nil {

@@ -37,6 +37,9 @@ func (p *plan) get(record []string, column string) string {
 	if len(p.series) > 0 && column == "job" {
 		return p.withSeries(text, record)
 	}
+	if p.gpus != nil && column == "machine_type" {
+		return p.gpus.machineType(model.NormalizeName(plainName(p.get(record, "infrastructure"))), plainName(text), record)
+	}
 	return text
 }
 
@@ -63,6 +66,9 @@ func (p *plan) positions() []int {
 	used := append(slices.Collect(maps.Values(p.at)), p.fallbacks...)
 	used = append(used, slices.Collect(maps.Values(p.arguments))...)
 	used = append(used, p.sizeFactors...)
+	if p.gpus != nil {
+		used = append(used, p.gpus.at)
+	}
 	for _, c := range p.series {
 		used = append(used, c.at)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
@@ -21,16 +22,26 @@ import (
 // machineCheck looks up the machine types of tables, and collects catalog rows for unknown ones.
 type machineCheck struct {
 	catalog *catalog.Catalog
-	rows    []string
+	unknown []unknownMachine
+	// gpuNodes has the answers of [machineCheck.withGPUs].
+	gpuNodes map[[3]string]string
 	// file is the value of --catalog. Then own is the home's catalog, and needsFile is set once that lacks a machine type.
 	file      string
 	own       *catalog.Catalog
 	needsFile bool
 }
 
+type unknownMachine struct{ infrastructure, machineType string }
+
+// gpuModel returns "" unless the machine type has the name of a model.
+func (u unknownMachine) gpuModel() string {
+	spec, _ := gpu.Lookup(gpu.Parse(u.machineType))
+	return spec.Name
+}
+
 func newMachineCheck(a *cmdutil.App, file string) (*machineCheck, error) {
 	known, err := a.Catalog(file)
-	m := &machineCheck{catalog: known, file: file}
+	m := &machineCheck{catalog: known, file: file, gpuNodes: map[[3]string]string{}}
 	if err == nil && file != "" && a.API == "" {
 		m.own, _ = a.Catalog("") // the daemon reports a configuration that it cannot use
 	}
@@ -44,11 +55,11 @@ func (m *machineCheck) check(infrastructure, machineType string) error {
 		m.needsFile = missing != nil
 	}
 	unknown := errors.Is(err, catalog.ErrUnknownMachineType) || errors.Is(err, catalog.ErrUnknownInfrastructure)
-	if !unknown || len(m.rows) == maxShownProblems {
+	if !unknown || len(m.unknown) == maxShownProblems {
 		return err
 	}
-	if row := m.catalog.TemplateRow(infrastructure, machineType); !slices.Contains(m.rows, row) {
-		m.rows = append(m.rows, row)
+	if machine := (unknownMachine{infrastructure, machineType}); !slices.Contains(m.unknown, machine) {
+		m.unknown = append(m.unknown, machine)
 	}
 	return err
 }
@@ -60,6 +71,24 @@ func (m *machineCheck) nodeSize(infrastructure, machineType string) runtable.Nod
 		return runtable.NodeSize{}
 	}
 	return runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs), Threads: countsThreads(infrastructure, machine)}
+}
+
+// withGPUs is [runtable.Options.WithGPUs]. The rows of a long table repeat a few questions.
+func (m *machineCheck) withGPUs(infrastructure, partition, gpuType string) string {
+	const maxRemembered = 1000
+	question := [3]string{infrastructure, partition, gpuType}
+	name, isRemembered := m.gpuNodes[question]
+	if isRemembered {
+		return name
+	}
+	name = partition
+	if node, found := m.catalog.WithGPUs(infrastructure, catalog.NodeOf(partition), gpuType); found {
+		name = catalog.OnNode(partition, node.Name)
+	}
+	if len(m.gpuNodes) < maxRemembered {
+		m.gpuNodes[question] = name
+	}
+	return name
 }
 
 // singleThreaded matches the providers' machine types whose vCPUs are physical cores: those with Arm
@@ -75,15 +104,26 @@ func countsThreads(infrastructure string, m catalog.MachineType) bool {
 
 // note prints the rows that were collected since the last call.
 func (m *machineCheck) note(a *cmdutil.App) {
-	if len(m.rows) == 0 {
+	if len(m.unknown) == 0 {
 		return
 	}
-	lines := "  " + catalog.TemplateHeader
-	for _, row := range m.rows {
-		lines += "\n  " + report.Clean(row)
+	hasGPUs := slices.ContainsFunc(m.unknown, func(u unknownMachine) bool { return u.gpuModel() != "" })
+	rows := []string{catalog.TemplateHeader}
+	if hasGPUs {
+		rows[0] = catalog.GPUTemplateHeader
 	}
+	for _, u := range m.unknown {
+		row := m.catalog.TemplateRow(u.infrastructure, u.machineType)
+		if hasGPUs {
+			row = m.catalog.GPUTemplateRow(u.infrastructure, u.machineType, u.gpuModel())
+		}
+		if row = report.Clean(row); !slices.Contains(rows, row) { // infrastructures may share a cloud
+			rows = append(rows, row)
+		}
+	}
+	lines := "  " + strings.Join(rows, "\n  ")
 	a.Note("to add machine types, fill in these rows (the price is optional), and %s:\n%s", report.Clean(m.whereRowsGo(a)), lines)
-	m.rows = nil
+	m.unknown = nil
 }
 
 // ownCatalogName is the name of a home's catalog file, unless the user has chosen another.

@@ -148,7 +148,14 @@ func (c importTable) confirmingCommand(format, file string, read runtable.Accoun
 	if read.Disagrees {
 		series = append(slices.Clone(series), placeholder+"COLUMNS")
 	}
-	out = out.withList("series", series).withList("map", c.Map).withList("ignore", slices.Concat(c.Ignore, read.Unusable))
+	mapped := c.Map
+	if read.GPUModel != "" {
+		mapped = append(slices.Clone(mapped), read.GPUModel+"=machine_type")
+	}
+	if read.AssumesOneGPU {
+		c.Nodes = 1
+	}
+	out = out.withList("series", series).withList("map", mapped).withList("ignore", slices.Concat(c.Ignore, read.Unusable))
 	for _, flag := range []struct{ name, value, unset string }{
 		{"work", strconv.FormatFloat(c.Work, 'f', -1, 64), "0"}, {"per-node", fmt.Sprint(c.PerNode), "0"}, {"nodes", fmt.Sprint(c.Nodes), "0"},
 		{"preset", c.Preset, ""}, {"mapping", c.Mapping, ""}, {"outcome", c.Outcome, ""}, {"sheet", c.Sheet, ""}, {"catalog", c.Catalog, ""},
@@ -204,6 +211,12 @@ func (r *tableReading) print(w *bytes.Buffer) {
 	if r.Size != "" {
 		fmt.Fprintf(w, "  Size:   %q, in %s\n", model.Clip(r.Size), report.Clean(cmp.Or(r.SizeUnit, "an unknown unit")))
 	}
+	if r.AssumesOneGPU {
+		fmt.Fprintln(w, "  Size:   assumed to be one GPU")
+	}
+	if r.GPUModel != "" {
+		fmt.Fprintf(w, "  GPU:    %q\n", model.Clip(r.GPUModel))
+	}
 	if r.Time != "" {
 		fmt.Fprintf(w, "  Time:   %q%s\n", model.Clip(r.Time), r.timeUnit())
 	}
@@ -224,7 +237,11 @@ func (r *tableReading) print(w *bytes.Buffer) {
 	}
 	fmt.Fprintf(w, "The runs stay private until you confirm this reading. If it is wrong, import the table again with --size, --time or --series.\n"+
 		"To confirm it and allow publishing:\n  %s\n", r.Confirm)
-	if len(r.Missing) > 0 {
+	switch {
+	case len(r.Missing) == 0:
+	case r.GPUModel != "":
+		fmt.Fprintln(w, "Labels are public. An example is --infrastructure uni-hpc --framework pytorch --algorithm bert.")
+	default:
 		fmt.Fprintln(w, "Labels are public. An example is --infrastructure aws-ec2 --framework mpi --algorithm gromacs --machine-type c6i.8xlarge.")
 	}
 }
@@ -241,7 +258,11 @@ func (r *tableReading) timeUnit() string {
 
 func (s *seriesRange) String() string {
 	text := fmt.Sprintf("%s, with %s from %s to %s", s.Job, report.Counted(s.Runs, "run"), s.Smallest, s.Largest)
-	if s.Smallest == s.Largest {
+	switch {
+	case s.Smallest != s.Largest:
+	case len(s.machineTypes) > 1:
+		text = fmt.Sprintf("%s, with %s on %s, such as %s", s.Job, report.Counted(s.Runs, "run"), report.Counted(len(s.machineTypes), "machine type"), s.Smallest)
+	default:
 		text = fmt.Sprintf("%s, with %s on one size, such as %s", s.Job, report.Counted(s.Runs, "run"), s.Smallest)
 	}
 	if s.UnequalWork {

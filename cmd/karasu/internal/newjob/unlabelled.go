@@ -57,7 +57,7 @@ func namesMachines(s *karasuv1.SearchSettings, launcher *wrapper.Launcher) bool 
 	if launcher.Slurm || launcher.SetsMachineType {
 		return true
 	}
-	isMachine := func(name string) bool { return !catalog.IsStandIn(model.Unlabelled, name) }
+	isMachine := func(name string) bool { return !catalog.IsUnit(name) }
 	hasInfrastructure := cmp.Or(s.GetWorkload().GetInfrastructure(), model.Unlabelled) != model.Unlabelled
 	return hasInfrastructure || slices.ContainsFunc(machineTypesOf(s), isMachine)
 }

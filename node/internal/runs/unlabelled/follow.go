@@ -14,7 +14,7 @@ import (
 // not, or if the name is no stand-in.
 func Successor(name string, runs []model.Run) string {
 	hasName := func(r model.Run) bool { return r.Configuration.MachineType == name }
-	if !catalog.IsStandIn(model.Unlabelled, name) || slices.ContainsFunc(runs, hasName) {
+	if !catalog.IsUnit(name) || slices.ContainsFunc(runs, hasName) {
 		return ""
 	}
 	for _, r := range slices.Backward(runs) {
@@ -51,7 +51,7 @@ func FollowRuns(s *karasuv1.Search, runs []model.Run) (isChanged bool) {
 		}
 		leavesStandIns := searched.Infrastructure == model.Unlabelled && topic.Infrastructure != model.Unlabelled
 		isStranded := func(name *string) bool {
-			return catalog.IsStandIn(model.Unlabelled, *name) && Successor(*name, runs) == ""
+			return catalog.IsUnit(*name) && Successor(*name, runs) == ""
 		}
 		if leavesStandIns && slices.ContainsFunc(machineTypesIn(s.GetSettings()), isStranded) {
 			return false
