@@ -29,7 +29,7 @@ func (p *Plan) sbatch() (string, error) {
 	advice := "the job must state its tasks per node, because a fixed --ntasks does not grow with --nodes"
 	m, err := p.machines.Lookup(p.Infrastructure, c.GetMachineType())
 	node := cmp.Or(m.Name, c.GetMachineType())
-	isStandIn := p.Infrastructure == "" && catalog.IsStandIn(model.Unlabelled, node)
+	isStandIn := p.Infrastructure == "" && catalog.IsUnit(node)
 	isThreaded := model.FrameworkOf(p.Framework).Threaded
 	if isStandIn && isThreaded && node == "core" {
 		p.Notes = append(p.Notes, threadsAdvice)
@@ -44,7 +44,11 @@ func (p *Plan) sbatch() (string, error) {
 		advice = "warning: threads cannot span nodes, so the job uses only one of these unless it starts a process on each"
 	}
 	if part, isPart := catalog.ParsePart(node); isPart && m.PerNode > 0 {
-		node, options = part.Node, strings.Join(slurm.LayoutOfPart(part, m.PerNode).Options(int(c.GetScaleOut())), " ")
+		layout := slurm.LayoutOfPart(part, m.PerNode)
+		if m.Parent != "" {
+			layout, _ = new(slurm.Command).WithGPUType(layout, m.GPUType) // it has no options to conflict
+		}
+		node, options = part.Node, strings.Join(layout.Options(int(c.GetScaleOut())), " ")
 		advice = "each " + m.Name + " is one task; give a program with threads all these CPUs in a single task instead"
 		switch {
 		case !isThreaded || part.GPUs > 0:
@@ -56,7 +60,10 @@ func (p *Plan) sbatch() (string, error) {
 		}
 	}
 	if isPartition := err == nil && m.MaxNodes > 0; isPartition {
-		options += " --partition=" + slurm.PartitionOfKind(node)
+		options += " --partition=" + cmp.Or(m.Parent, slurm.PartitionOfKind(node))
+		if m.Parent != "" && m.PerNode == 0 {
+			p.Notes = append(p.Notes, fmt.Sprintf("the partition has several types of GPU, so the job must ask for %s, as in --gres=gpu:%[1]s:%d", m.GPUType, m.GPUs))
+		}
 	} else if !isStandIn {
 		p.Notes = append(p.Notes, "choose a partition whose nodes are "+node)
 	}

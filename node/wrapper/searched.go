@@ -101,7 +101,11 @@ func decodeSearched(setup *karasuv1.TrialSetup) (Searched, error) {
 		return Searched{}, errBadSizing
 	}
 	texts := slices.Concat(s.Listed, []string{s.Partition})
-	for _, count := range s.Layout.Counts {
+	counts := slices.Clone(s.Layout.Counts)
+	for _, choice := range s.Compared {
+		texts, counts = append(texts, choice.Partition), append(counts, choice.Layout.Counts...)
+	}
+	for _, count := range counts {
 		if !sizeOption.MatchString(count.Option) || count.Factor < 0 {
 			return Searched{}, errBadSizing
 		}
@@ -144,7 +148,9 @@ func (s Searched) SlurmOptions(c model.Configuration) ([]string, error) {
 	}
 	stored := *s.sizing
 	isAsked := func(machineType string) bool { return strings.EqualFold(machineType, c.MachineType) }
-	if at := slices.IndexFunc(stored.Listed, isAsked); at >= 0 {
+	if choice := stored.choiceOf(c.MachineType); choice != nil {
+		stored.Partition, stored.Layout = choice.Partition, choice.Layout
+	} else if at := slices.IndexFunc(stored.Listed, isAsked); at >= 0 {
 		stored.Partition = stored.Listed[at]
 	} else if !isAsked(stored.MachineType) {
 		return nil, nil

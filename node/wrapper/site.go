@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -78,13 +77,13 @@ func (s Site) nodeOf(machineType string) (node catalog.Partition, part catalog.P
 	if p, isMachineType := s.partition(m.Name); isMachineType {
 		return p, part
 	}
-	return catalog.Partition{Name: m.Name, VCPUs: int(m.VCPUs), GPUs: m.GPUs}, part
+	return catalog.Partition{Name: m.Name, VCPUs: int(m.VCPUs), GPUs: m.GPUs, GPUType: m.GPUType, Parent: m.Parent}, part
 }
 
 // partitionsLike returns the names of the partitions that have the nodes of one.
 func (s Site) partitionsLike(p catalog.Partition) (names []string) {
 	for _, other := range s.Cluster.Partitions {
-		if other.Alike(p) {
+		if other.Alike(p) && other.Parent == "" {
 			names = append(names, other.Name)
 		}
 	}
@@ -107,7 +106,7 @@ func (s Site) ranks(c *karasuv1.Configuration) int {
 			vcpus = append(vcpus, int(m.VCPUs))
 		}
 	}
-	if len(vcpus) == 0 && catalog.IsStandIn(model.Unlabelled, c.GetMachineType()) {
+	if len(vcpus) == 0 && catalog.IsUnit(c.GetMachineType()) {
 		return int(c.GetScaleOut())
 	}
 	if len(slices.Compact(vcpus)) != 1 {

@@ -43,7 +43,7 @@ func (c *slurmCommand) ownSize() model.Configuration {
 		return model.Configuration{MachineType: s.MachineType, ScaleOut: c.layoutFor(s.MachineType).Own}
 	}
 	size := model.Configuration{ScaleOut: c.own.Nodes()}
-	if p, isMachineType := c.site.partition(firstPartition(c.own)); isMachineType && !c.hasType() {
+	if p, isMachineType := c.ownNode(); isMachineType && !c.hasType() {
 		size.MachineType = p.Name
 	}
 	return size
@@ -90,6 +90,7 @@ func (c *slurmCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 	}
 	r.LimitSeconds = cmp.Or(r.GetLimitSeconds(), c.limitForTuning(own.MachineType))
 	r.PossibleSizes = c.possibleSizes(cmp.Or(r.GetBaseline().GetMachineType(), own.MachineType))
+	r.GpuNodes = c.gpuNodes()
 	r.SizeUnconfirmed = r.GetVaryMachineType() && !c.hasType() && own.MachineType == ""
 	if r.GetBaseline() == nil && !c.hasNodes() && own.Validate() == nil {
 		// A size in the script is a default, which the result of a search replaces.
@@ -118,7 +119,9 @@ func (c *slurmCommand) equip(l *Launcher) (outlivesCommand bool, err error) {
 	}
 	var names []string
 	for _, p := range c.site.Cluster.Partitions {
-		names = append(names, p.Name)
+		if p.Parent == "" {
+			names = append(names, p.Name)
+		}
 	}
 	return false, fmt.Errorf("the cluster has no partition %q with nodes; add --partition=NAME after %s, with one of: %s", name, c.own.Program, strings.Join(names, ", "))
 }
@@ -157,7 +160,7 @@ func (c *slurmCommand) build(run *karasuv1.FinishRunRequest, _ string) invocatio
 	command, job := command.Exporting(ownVariables).Identifiable(c.client(), "karasu:"+id)
 	followed := &slurmJob{Job: *job, Nodes: nodes, LoweredMemory: lowered, Retention: c.site.retention}
 	// A search compares the allocations of its trials instead.
-	if p, isMachineType := c.site.partition(node.Name); node.Name != "" && isMachineType && !c.inSearch {
+	if p, isMachineType := c.site.partition(cmp.Or(node.Parent, node.Name)); node.Name != "" && isMachineType && !c.inSearch {
 		followed.Partitions = c.site.partitionsLike(p)
 	}
 	return invocation{Argv: slices.Concat(prefix, command.Words()), Slurm: followed}
@@ -166,18 +169,22 @@ func (c *slurmCommand) build(run *karasuv1.FinishRunRequest, _ string) invocatio
 // placed returns the command for the partition of a machine type.
 func (c *slurmCommand) placed(command *slurm.Command, machineType string) *slurm.Command {
 	node, _ := c.site.nodeOf(machineType)
-	target, isMachineType := c.site.partition(slurm.PartitionOfKind(node.Name))
+	target, isMachineType := c.site.partition(slurm.PartitionOf(node))
 	if node.Name == "" || !isMachineType || c.hasType() {
 		return command
 	}
-	// A list of partitions with the same nodes is kept, because it shortens the wait.
-	alike, listed := c.site.partitionsLike(target), command.Partitions()
-	hasOtherNodes := slices.ContainsFunc(listed, func(name string) bool { return !slices.Contains(alike, name) })
+	// A list of partitions with the same nodes is kept, because it shortens the wait. They may differ in their GPUs.
+	listed := command.Partitions()
+	if c.site.sizing.choiceOf(machineType) != nil && len(listed) > 1 {
+		return command.InPartition(target.Name)
+	}
+	hasOtherNodes := c.site.hasOtherNodes(listed, target)
 	own, _ := c.site.partition(firstPartition(c.own))
 	s := c.site.sizing
-	isRouted := s != nil && s.MachineType == machineType && s.Partition == ""
-	isOwn := own.Name == target.Name || slices.Contains(listed, target.Name) && isRouted
-	namesRightNodes := (isOwn || c.keepsPartition) && !hasOtherNodes
+	isRouted := s != nil && s.MachineType == machineType && s.Partition == "" && s.choiceOf(machineType) == nil
+	followsLatestGPUs := s == nil && slices.Contains(c.gpuNodes(), node.Name)
+	isOwn := own.Name == target.Name || slices.Contains(listed, target.Name) && (isRouted || followsLatestGPUs)
+	namesRightNodes := (isOwn || c.keepsPartition && !s.comparesGPUs()) && !hasOtherNodes
 	siteChooses := isRouted && len(listed) <= 1
 	if namesRightNodes || siteChooses {
 		return command
@@ -217,7 +224,7 @@ func refusalOn(node catalog.Partition, layout slurm.Layout, units int) string {
 
 // possibleSizes returns the sizes that suit the job's request and for which [refusalOf] has no reason, or nil if they are all that the catalog allows.
 func (c *slurmCommand) possibleSizes(machineType string) *karasuv1.PossibleSizes {
-	if c.site.Catalog == nil {
+	if c.site.Catalog == nil || c.site.sizing.comparesGPUs() {
 		return nil
 	}
 	m, err := c.site.Catalog.Lookup(c.site.Infrastructure, machineType)

@@ -15,7 +15,7 @@ func (c *slurmCommand) followOwnOptions() {
 	}
 	now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)})
 	isKnown := err == nil && now.Asked != "" && now.Node.VCPUs > 0
-	if !isKnown || now.Asked == searched.Asked {
+	if !isKnown || now.Asked == searched.Asked || searched.asksForSearchedGPUs(now) {
 		return
 	}
 	hasOtherPartition := now.Partition != searched.Partition && searched.Partition != ""
@@ -24,7 +24,8 @@ func (c *slurmCommand) followOwnOptions() {
 	}
 	hasSameUnit := strings.TrimPrefix(now.Asked, now.Partition) == strings.TrimPrefix(searched.Asked, searched.Partition)
 	hasSameSizes := now.Node.MinNodes <= searched.Node.MinNodes && now.Node.MaxNodes >= searched.Node.MaxNodes
-	if hasSameUnit && hasSameSizes && slices.Contains(c.site.partitionsLike(now.Node), searched.Partition) {
+	hasSameGPUs := now.Node.GPUType == searched.Node.GPUType || now.Node.GPUType == "" || searched.Node.GPUType == ""
+	if hasSameUnit && hasSameSizes && hasSameGPUs && slices.Contains(c.site.partitionsLike(now.Node), searched.Partition) {
 		c.keepsPartition = true
 		return
 	}

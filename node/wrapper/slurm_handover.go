@@ -100,7 +100,7 @@ func (c *slurmCommand) timedSizing(ctx context.Context, search *karasuv1.SearchS
 	allowance, hidden := c.allowance(ctx)
 	sized := *c.site.sizing
 	curve := curveThrough(report.MeasuredPoints(search.GetScaling()))
-	if !curve.IsValid() {
+	if !curve.IsValid() || sized.comparesGPUs() { // the curve is that of only one model
 		return &sized
 	}
 	t := &timing{
@@ -143,7 +143,7 @@ func (c *slurmCommand) allowance(ctx context.Context) (slurm.Allowance, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
 	defer cancel()
-	a, err := c.client().Allowance(ctx, c.own, cmp.Or(s.Partition, slurm.PartitionOfKind(s.Node.Name)))
+	a, err := c.client().Allowance(ctx, c.own, cmp.Or(s.Partition, slurm.PartitionOf(s.Node)))
 	if s.hidden = err; err == nil {
 		s.present = &a
 	}
@@ -215,7 +215,7 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 // sizeOfScript returns nil if the job has no script, or a placeholder, or another machine type than an answer.
 func (s Searched) sizeOfScript(answer *karasuv1.Configuration) *karasuv1.Configuration {
 	own, _ := s.OwnSize()
-	isOtherType := answer != nil && answer.GetMachineType() != own.MachineType
+	isOtherType := answer != nil && answer.GetMachineType() != own.MachineType && !s.sizing.comparesGPUs()
 	if own.MachineType == "" || isOtherType || s.sizing.HasPlaceholder {
 		return nil
 	}

@@ -72,6 +72,9 @@ func (c *slurmCommand) allocated(r *slurm.Record, layout slurm.Layout, size int)
 
 // nodeIn returns the kind of node that a job had. GPUs that it did not ask for make no other kind.
 func (s Site) nodeIn(r *slurm.Record, usesGPUs bool) catalog.Partition {
+	if nodes, _ := s.gpuNodeIn(r); usesGPUs && nodes.Parent != "" {
+		return nodes
+	}
 	usual, _ := s.partition(r.Partition)
 	kind := r.Node
 	switch {
@@ -122,13 +125,13 @@ func (l *Launcher) Doubt(end Ending, asked model.Configuration) string {
 	const oneKind = "; keep the job on one kind of node, as with --constraint"
 	got := c.allocated(end.Slurm, c.layoutFor(asked.MachineType), asked.ScaleOut)
 	node, part := c.site.nodeOf(asked.MachineType)
-	_, isPartition := c.site.partition(slurm.PartitionOfKind(node.Name))
+	_, isPartition := c.site.partition(slurm.PartitionOf(node))
 	cpus := end.Slurm.CPUs / asked.ScaleOut
 	isLargerHiddenNode := got.Node.VCPUs == 0 && c.site.Extensible && cpus > node.VCPUs
 	gotLess := got.MachineType != got.Node.Name && cpus < cmp.Or(part.CPUs, node.VCPUs)
 	gotMore := got.Layout.Unit == slurm.Node && part.CPUs > 0 && cpus > part.CPUs
 	switch {
-	case end.Slurm.Node.Mixed:
+	case end.Slurm.Node.Mixed && (node.Parent == "" || end.Slurm.GPUModel != node.GPUType):
 		return "a trial ran on several kinds of node" + oneKind
 	case strings.EqualFold(got.MachineType, asked.MachineType):
 	case isPartition && !node.Alike(got.Node), isLargerHiddenNode:

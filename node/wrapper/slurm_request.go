@@ -84,6 +84,7 @@ func (j *Job) addUsage(ctx context.Context, a *attempt, end ending) {
 		return
 	}
 	r := a.report
+	r.GpuNode = c.gpuNodeOfRun(*end.onSlurm, r.GetConfiguration().GetMachineType())
 	c.addAllocation(r, *end.onSlurm)
 	r.Usage = c.usageOf(*end.onSlurm, r.GetConfiguration().GetMachineType(), c.limitsOfRun(ctx, *end.onSlurm))
 	if r.GetUsage().GetEnding() == karasuv1.UsageEnding_USAGE_ENDING_COMPLETED && r.GetCrashDigest() != "" {
@@ -145,6 +146,10 @@ func (s *sizing) knownAllowance() slurm.Allowance {
 func (l *Launcher) RequestTerms(ctx context.Context, terms *karasuv1.TrialTerms, search *karasuv1.SearchState, listed []*karasuv1.Configuration, trials []SizedEnding) {
 	own, onSlurm := l.command.(*slurmCommand)
 	if !onSlurm || own.site.sizing == nil || own.site.sizing.MachineType == "" {
+		return
+	}
+	if own.site.sizing.comparesGPUs() {
+		terms.Script.BillingRates = l.BillingRates(ctx, listed)
 		return
 	}
 	c := *own

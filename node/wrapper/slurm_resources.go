@@ -63,7 +63,7 @@ func (s *sizing) timingOn(machineType string) *timing {
 
 // lacksTiming reports whether short trials on one machine type have stored no timing. The sizing may be nil.
 func (s *sizing) lacksTiming() bool {
-	if s == nil || s.MachineType == "" {
+	if s == nil || s.MachineType == "" || s.comparesGPUs() {
 		return false
 	}
 	return s.hasShortTrials && s.Timing == nil

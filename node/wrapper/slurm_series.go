@@ -98,7 +98,7 @@ func (s series) fault() string {
 		a, b := step.from.Slurm, step.to.Slurm
 		switch {
 		case a.GPUModel != "" && b.GPUModel != "" && a.GPUModel != b.GPUModel:
-			return "the trials ran on different models of GPU; name one, as in --gres=gpu:MODEL:1"
+			return OtherGPUsDoubt
 		case s.hasFixedTasks(step):
 			return fmt.Sprintf("the job's longest step has %s on any size; state the ranks with #SBATCH --ntasks-per-node or --ntasks, and give srun no number", report.Counted(a.Tasks, "task"))
 		case s.differsByRounding(step):

@@ -25,6 +25,8 @@ type sizing struct {
 	departed bool
 	// Listed are the partitions of a search over several. The layout counts their whole nodes.
 	Listed []string `json:",omitempty"`
+	// Compared are the machine types of a search that compares models of GPU. The other fields describe the script's own size.
+	Compared []gpuChoice `json:",omitempty"`
 	// Given is true if the machine type was settled before the search, so that it need not be the job's own.
 	Given bool
 	// Inferred is true if Karasu, and not the user, chose the unit. It is false for the searches of 0.7.0, whose
@@ -53,6 +55,8 @@ type Counting struct {
 	Unit string
 	// MachineTypes are those that the search must have, if any.
 	MachineTypes []string
+	// ListsTypes is true if the user has listed them. With KeepsNames, the name of a whole node counts nodes whatever the job's unit.
+	ListsTypes, KeepsNames bool
 	// ListsNodes is true if the user has listed sizes. Without a unit, they count nodes if the job can be sized in nodes.
 	ListsNodes bool
 	// HasGPUsOfOneNode is true if the script starts nothing that could reach a second node.
@@ -75,14 +79,20 @@ func (l *Launcher) Counting(want Counting) (*Launcher, error) {
 }
 
 func (c *slurmCommand) newSizing(want Counting) (*sizing, error) {
-	node, isMachineType := c.site.partition(firstPartition(c.own))
+	switch comparesGPUs, err := c.asksToCompareGPUs(want); {
+	case err != nil:
+		return nil, err
+	case comparesGPUs:
+		return c.sizingOfComparison(want)
+	}
+	node, isMachineType := c.ownNode()
 	isFree := len(want.MachineTypes) == 0 && !c.hasType() && !c.has(ranksPlaceholder)
 	if canHaveParts := isMachineType || c.site.Extensible; !isFree || !canHaveParts {
 		return c.sizingOfGiven(want)
 	}
 	s := &sizing{Provisional: true}
 	if len(c.own.Partitions()) <= 1 {
-		s.Partition = cmp.Or(node.Name, firstPartition(c.own))
+		s.Partition = cmp.Or(node.Parent, node.Name, firstPartition(c.own))
 	}
 	node.Name = cmp.Or(node.Name, firstPartition(c.own), unnamedPartition)
 	var err error
@@ -154,7 +164,7 @@ func (c *slurmCommand) sizingOfGiven(want Counting) (*sizing, error) {
 	node, part := c.site.nodeOf(s.MachineType)
 	s.Node = node
 	if p, isMachineType := c.site.partition(node.Name); isMachineType && node.Name != "" {
-		s.Partition = p.Name
+		s.Partition = cmp.Or(p.Parent, p.Name)
 	}
 	unit := slurm.Unit(want.Unit)
 	var err error
@@ -182,6 +192,12 @@ func (s Site) partitionsAmong(machineTypes []string) (names []string) {
 
 // layoutFor returns the options that give the job some of a machine type.
 func (c *slurmCommand) layoutFor(machineType string) slurm.Layout {
+	if choice := c.site.sizing.choiceOf(machineType); choice != nil {
+		if layout, err := c.layoutOfChoice(machineType, choice.Layout.Unit); err == nil {
+			return layout
+		}
+		return choice.Layout
+	}
 	if s := c.site.sizing; s != nil && strings.EqualFold(s.MachineType, machineType) {
 		if layout, err := c.layoutOn(s.Layout.Unit, s.Node); err == nil {
 			return layout
@@ -238,6 +254,9 @@ func (l *Launcher) Sizes() []int {
 		return nil
 	}
 	s := site.sizing
+	if s.comparesGPUs() {
+		return site.comparedSizes()
+	}
 	if _, part := site.nodeOf(s.MachineType); part.CPUs > 0 && s.Layout.Unit == slurm.Node {
 		return site.Catalog.ScaleOutsOf(site.Infrastructure, []string{part.Node})
 	}

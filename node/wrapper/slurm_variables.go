@@ -29,9 +29,16 @@ func (s *sizing) environment(size *karasuv1.Configuration) []string {
 		return platform.Environment(size)
 	}
 	units, described := int(size.GetScaleOut()), size
-	if s.Inferred && strings.EqualFold(s.MachineType, size.GetMachineType()) {
-		partition := cmp.Or(s.Partition, slurm.PartitionOfKind(s.Node.Name))
+	switch choice := s.choiceOf(size.GetMachineType()); {
+	case choice != nil && s.Inferred:
+		described = &karasuv1.Configuration{MachineType: choice.Partition, ScaleOut: uint32(choice.Layout.FewestNodes(units))}
+	case choice != nil:
+		described = &karasuv1.Configuration{MachineType: catalog.OnNode(choice.MachineType, choice.Partition), ScaleOut: size.GetScaleOut()}
+	case s.Inferred && strings.EqualFold(s.MachineType, size.GetMachineType()):
+		partition := cmp.Or(s.Partition, slurm.PartitionOf(s.Node))
 		described = &karasuv1.Configuration{MachineType: partition, ScaleOut: uint32(s.Layout.FewestNodes(units))}
+	case s.Node.Parent != "":
+		described = &karasuv1.Configuration{MachineType: catalog.OnNode(size.GetMachineType(), s.Node.Parent), ScaleOut: size.GetScaleOut()}
 	}
 	return append(platform.Environment(described), unitsVariable+"="+strconv.Itoa(units))
 }
@@ -39,6 +46,9 @@ func (s *sizing) environment(size *karasuv1.Configuration) []string {
 // environmentOf returns the variables that a command gets on a size.
 func environmentOf(kind command, size *karasuv1.Configuration) []string {
 	if c, onSlurm := kind.(*slurmCommand); onSlurm {
+		if node, _ := c.site.nodeOf(size.GetMachineType()); c.site.sizing == nil {
+			size = &karasuv1.Configuration{MachineType: inPartition(size.GetMachineType(), node), ScaleOut: size.GetScaleOut()}
+		}
 		return c.site.sizing.environment(size)
 	}
 	return platform.Environment(size)

@@ -21,7 +21,8 @@ type catalogSlurmCmd struct {
 
 // Help implements kong's interface for examples.
 func (catalogSlurmCmd) Help() string {
-	return `Each partition becomes a machine type, with its CPUs, memory, GPUs and size limits.
+	return `Each partition becomes a machine type, with its CPUs, memory, GPUs and size limits. So does
+each type of GPU in a partition that has several, under a name such as gpu.a100.
 karasu search run and karasu run do this themselves for sbatch, srun and salloc.
 
 Examples:
@@ -90,10 +91,19 @@ func printCluster(w *bytes.Buffer, site wrapper.Site) {
 		switch _, err := site.Catalog.Lookup(site.Infrastructure, p.Name); {
 		case err != nil:
 			note = "not added: the catalog has other machine types for " + site.Infrastructure
+		case p.Parent != "":
+			note = fmt.Sprintf("the %s GPUs of %s", describeModel(p.GPUType), p.Parent)
+		case p.SeveralGPUTypes:
+			note = "several types of GPU"
 		case p.Mixed:
 			note = "some nodes differ"
 		case p.Default:
 			note = "default"
+		case p.GPUType != "":
+			note = describeModel(p.GPUType) + " GPUs"
+		}
+		if p.Default && p.SeveralGPUTypes {
+			note = "default; " + note
 		}
 		t.Add(p.Name, fmt.Sprint(p.VCPUs), fmt.Sprintf("%.0f", p.MemoryGiB), fmt.Sprint(p.GPUs), fmt.Sprintf("%d-%d", p.MinNodes, p.MaxNodes), note)
 	}

@@ -33,7 +33,7 @@ func (a *App) SiteClusters() (clusters []catalog.Cluster, _ error) {
 		for _, m := range c.GetMachineTypes() {
 			cluster.Partitions = append(cluster.Partitions, catalog.Partition{
 				Name: m.GetName(), VCPUs: int(m.GetVcpus()), MemoryGiB: m.GetMemoryGib(), GPUs: int(m.GetGpus()),
-				MinNodes: int(m.GetMinNodes()), MaxNodes: int(m.GetMaxNodes()),
+				MinNodes: int(m.GetMinNodes()), MaxNodes: int(m.GetMaxNodes()), GPUType: m.GetGpuType(), Parent: m.GetParent(),
 			})
 		}
 		clusters = append(clusters, cluster)

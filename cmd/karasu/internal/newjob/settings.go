@@ -47,6 +47,9 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 			return err
 		}
 	}
+	if listsNoSizes := len(s.GetScaleOuts())+len(s.GetConfigurations()) == 0; listsNoSizes && launcher.ComparedTypes() != nil {
+		s.ScaleOuts, s.ScaleOutsAssumed = slurmSizes(launcher), !launcher.StaysOnOneNode()
+	}
 	if len(s.GetMachineTypes())+len(s.GetConfigurations()) > 0 {
 		return nil
 	}

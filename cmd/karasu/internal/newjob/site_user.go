@@ -34,7 +34,7 @@ func findInSiteCatalog(a *cmdutil.App, site wrapper.Site) (wrapper.Site, error) 
 		return site, nil
 	}
 	for _, p := range site.Cluster.Partitions {
-		if _, isKnown := fromSlurm[at].Partition(p.Name); !isKnown {
+		if _, isKnown := fromSlurm[at].Partition(p.Name); !isKnown && p.Parent == "" {
 			a.Note("the site's daemon does not know the partition %s; to use it, %s", report.Clean(p.Name), remedy)
 		}
 	}

@@ -130,7 +130,7 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		return err
 	}
 	plan.Framework = framework
-	sizeAsTrials(plan, searched)
+	sizeAsTrials(plan, searched, machines)
 	text, err := plan.Format(c.Format)
 	if err != nil {
 		return err
@@ -163,9 +163,12 @@ func warnOfTimeLimit(a *cmdutil.App, r *karasuv1.RecommendResponse) {
 }
 
 // sizeAsTrials makes a plan use the options and variables with which a job's trials were sized on Slurm.
-func sizeAsTrials(plan *platform.Plan, searched wrapper.Searched) {
+func sizeAsTrials(plan *platform.Plan, searched wrapper.Searched, machines *catalog.Catalog) {
 	plan.TrialOptions = searched.SlurmOptions
 	plan.TrialEnvironment = func(size *karasuv1.Configuration) []string {
+		if m, _ := machines.Lookup(plan.Infrastructure, size.GetMachineType()); m.Parent != "" && !searched.IsKnown() { // scripts expect a partition
+			size = &karasuv1.Configuration{MachineType: catalog.OnNode(m.Name, m.Parent), ScaleOut: size.GetScaleOut()}
+		}
 		variables, caveat := searched.Environment(size)
 		if caveat != "" {
 			plan.Notes = append(plan.Notes, caveat)

@@ -127,7 +127,7 @@ func (c searchNextCmd) format(a *cmdutil.App, next *karasuv1.Suggestion) (string
 	if err != nil {
 		return "", err
 	}
-	sizeAsTrials(plan, searched)
+	sizeAsTrials(plan, searched, machines)
 	text, err := plan.Format(c.Format)
 	for _, note := range plan.Notes {
 		a.Note("%s", note)

@@ -284,6 +284,7 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 	}
 	if launcher.Slurm {
 		c.noteUnit(a, launcher, state)
+		noteRanking(a, launcher, runner)
 	}
 	if spent.Trials > 0 {
 		a.Note("resuming after %s, which cost %s", report.Counted(spent.Trials, "trial"), trials.Amount(spent.Cost, spent.Priced))

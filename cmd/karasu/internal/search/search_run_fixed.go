@@ -13,7 +13,7 @@ import (
 func (c searchRunCmd) inspectSizes(a *cmdutil.App, launcher *wrapper.Launcher) error {
 	seemsFixed := warnOfFixedSizes(a, launcher)
 	if study := c.short.study; study != nil {
-		if study.StepGrows && launcher.VariesPartition() {
+		if study.StepGrows && (launcher.VariesPartition() || launcher.CountsDifferentGPUs()) {
 			return cmdutil.Usagef("--step-grows cannot compare partitions, whose nodes may have different numbers of workers; study one at a time")
 		}
 		study.OwnSize = cmp.Or(study.OwnSize, launcher.Own.ScaleOut, 1)

@@ -26,7 +26,12 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 		return launcher, nil
 	}
 	machineTypes, sizes := dimensions(c.asked)
-	want := wrapper.Counting{Unit: c.unit(), MachineTypes: machineTypes, ListsNodes: len(sizes) > 0}
+	want := wrapper.Counting{Unit: c.unit(), MachineTypes: machineTypes, ListsTypes: len(machineTypes) > 0, ListsNodes: len(sizes) > 0}
+	resumes, err := c.listsSearchedTypes(a, machineTypes)
+	if err != nil {
+		return nil, err
+	}
+	want.KeepsNames = resumes || len(c.asked.GetConfigurations()) > 0
 	if len(machineTypes) == 0 && !c.Restart {
 		sizing, err := c.logbook.Searched()
 		if err != nil {
@@ -40,7 +45,8 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 		if want.MachineTypes, err = c.settledTypes(a, launcher, searched, wasSized); err != nil {
 			return nil, err
 		}
-		if unit, _ := searched.Unit(); wasSized && hasOwnType(want.MachineTypes, searched) {
+		continuesComparison := len(want.MachineTypes) > 0 && searched.ComparedTypes() != nil
+		if unit, _ := searched.Unit(); wasSized && (hasOwnType(want.MachineTypes, searched) || continuesComparison) {
 			if want.Unit != "" && want.Unit != unit {
 				return nil, cmdutil.Usagef("the job's search has the unit %s; to start again with another, add --restart", unit)
 			}
@@ -50,9 +56,11 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 	if job, _ := readJob(a, launcher); job != nil {
 		want.HasGPUsOfOneNode = job.HasGPUsOfOneNode()
 	}
-	launcher, err := launcher.Counting(want)
-	if err != nil {
+	if launcher, err = launcher.Counting(want); err != nil {
 		return nil, cmdutil.Usagef("%w", err)
+	}
+	if compared := launcher.ComparedTypes(); compared != nil && !want.KeepsNames {
+		c.asked.MachineTypes = compared // they name the job's unit on each of the listed nodes
 	}
 	return newjob.WithNodeType(a, launcher)
 }

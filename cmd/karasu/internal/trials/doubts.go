@@ -30,6 +30,9 @@ func (r *Runner) doubtAbout(t *trial) string {
 	if r.mixesCommands(t) {
 		return wrapper.ChangedCommandDoubt
 	}
+	if t.GotOtherGPUs {
+		return wrapper.OtherGPUsDoubt
+	}
 	doubt := launcher.Doubt(t.ending, t.Configuration)
 	if t.ending.Kind != wrapper.Completed {
 		return doubt
@@ -56,8 +59,8 @@ type futility struct {
 }
 
 func (r *Runner) futility() futility {
-	if lack := r.lackOfMemory(); lack.reason != "" {
-		return lack
+	if obstacle := cmp.Or(r.varyingGPUs(), r.lackOfMemory()); obstacle.reason != "" {
+		return obstacle
 	}
 	if awaitsControl := r.suspectsCrash() && r.controlSize() != nil; awaitsControl || !r.isStudy() {
 		return futility{}

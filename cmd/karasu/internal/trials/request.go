@@ -1,17 +1,34 @@
 package trials
 
 import (
+	"context"
+
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
+// SeeksLowestCost reports whether that is the search's goal, for which core hours may only stand in.
+func (r *Runner) SeeksLowestCost() bool {
+	objective := search.Objective(r.state.GetSettings().GetObjective())
+	return !r.isStudy() && (objective == search.Cost || objective == search.CoreHours && !r.CountsCoreHours)
+}
+
+// BillingRates returns [wrapper.Launcher.BillingRates] for the search's sizes, unless prices or another goal rank them.
+func (r *Runner) BillingRates(ctx context.Context) map[string]float64 {
+	if Priced(r.state) {
+		return nil
+	}
+	return r.Launch.Launcher.BillingRates(ctx, r.billedSizes())
+}
+
+// AppliesBillingRates is false if the daemon has got none, or is too old for them.
+func (r *Runner) AppliesBillingRates() bool { return r.review.GetBillingRates() > 0 }
+
 // billedSizes returns the sizes of a search that ranks by Slurm's bill, and otherwise nil.
 func (r *Runner) billedSizes() (sizes []*karasuv1.Configuration) {
-	objective := search.Objective(r.state.GetSettings().GetObjective())
-	seeksLowestCost := objective == search.Cost || objective == search.CoreHours && !r.CountsCoreHours
-	if r.isStudy() || !seeksLowestCost {
+	if !r.SeeksLowestCost() {
 		return nil
 	}
 	if r.review != nil {

@@ -45,6 +45,9 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 		if err := r.adoptMachine(ctx, t); err != nil {
 			return err
 		}
+		if err := r.adoptGPUs(ctx, t); err != nil {
+			return err
+		}
 		r.warnOfTooFewCores(t)
 		r.readErrors(t)
 		if err := r.reviseCrashes(ctx); err != nil {

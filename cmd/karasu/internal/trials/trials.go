@@ -110,6 +110,8 @@ type Result struct {
 	Changed *Measured
 	// HasPassedCheck is as in [Runner.HasPassedCheck].
 	HasPassedCheck bool
+	// BillingRates are those of [Runner.BillingRates].
+	BillingRates map[string]float64
 	// NeedsShortTrials is true if the futility is that a batch script reaches its time limit.
 	NeedsShortTrials bool
 	// SubmittedJobs are the IDs of the Slurm jobs that came from the nodes of the trials.
@@ -226,6 +228,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 		Launcher: r.Launch.Launcher, Futility: futile.reason + futile.pointer, Changed: r.Changed(), SubmittedJobs: r.submittedJobs(),
 		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
+	result.BillingRates = r.BillingRates(ctx)
 	if result.End == CostLimit && !result.Spent.Priced {
 		result.End = CoreHourLimit
 	}

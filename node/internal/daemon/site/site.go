@@ -3,6 +3,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"math"
 
@@ -61,7 +62,7 @@ func (s Service) ListClusters(context.Context, *connect.Request[karasuv1.ListClu
 		for _, m := range s.Catalog.MachineTypes(label) {
 			cluster.MachineTypes = append(cluster.MachineTypes, &karasuv1.SiteMachineType{
 				Name: m.Name, Vcpus: uint32(math.Ceil(m.VCPUs)), MemoryGib: m.MemoryGiB, Gpus: uint32(m.GPUs),
-				MinNodes: uint32(m.MinNodes), MaxNodes: uint32(m.MaxNodes),
+				MinNodes: uint32(m.MinNodes), MaxNodes: uint32(m.MaxNodes), GpuType: cmp.Or(m.GPUType, m.GPUModel), Parent: m.Parent,
 			})
 		}
 		out.Clusters = append(out.Clusters, cluster)

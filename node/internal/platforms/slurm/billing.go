@@ -132,9 +132,8 @@ func flagsInFile(path string, depth int) (list string, isKnown bool) {
 
 // mayGetGPUModel reports whether the job asks for a model of GPU or, if it names none, whether its partition has that model.
 func (c *Command) mayGetGPUModel(name string, partition []string) bool {
-	asked := strings.ToLower(c.value("gres") + ",gpu:" + cmp.Or(c.value("gpus"), c.value("gpus-per-node"), c.value("gpus-per-task")))
-	if named := gpuModel.FindStringSubmatch(asked); named != nil {
-		return named[1] == name
+	if named := c.GPUTypes(); len(named) > 0 {
+		return strings.EqualFold(named[0], name)
 	}
 	return parseResources(strings.ToLower(attribute(partition, "TRES")))["gres/gpu:"+name] > 0
 }

@@ -71,23 +71,35 @@ func setting(lines []string, name string) string {
 type nodeGroup struct {
 	catalog.Partition
 	nodes int
-	// gpuModel is "" unless the site names it.
-	gpuModel string
+	// gpus are those of one node, by their type.
+	gpus map[string]int
 }
 
 // parsePartitions describes each partition by its most common kind of node. It omits those that have no
-// nodes, or whose name cannot be that of a machine type.
+// nodes, or whose name cannot be that of a machine type. They are followed by the [gpuNodes].
 func parsePartitions(lines []string) ([]catalog.Partition, error) {
 	var groups []nodeGroup
-	totalNodes := map[string]int{}
 	for _, line := range lines {
 		g, ok := parseNodeGroup(line)
 		if !ok {
 			return nil, unexpected("sinfo", line)
 		}
-		if g.nodes == 0 || g.VCPUs == 0 || model.ValidateMachineType(g.Name) != nil {
-			continue
+		if g.nodes > 0 && g.VCPUs > 0 && model.ValidateMachineType(g.Name) == nil {
+			groups = append(groups, g)
 		}
+	}
+	if len(groups) == 0 {
+		return nil, errors.New("sinfo lists no partition with nodes")
+	}
+	partitions := mostCommon(groups)
+	return append(partitions, gpuNodes(groups, partitions)...), nil
+}
+
+// mostCommon returns one kind of node for each name.
+func mostCommon(listed []nodeGroup) (partitions []catalog.Partition) {
+	var groups []nodeGroup
+	totalNodes := map[string]int{}
+	for _, g := range listed {
 		totalNodes[g.Name] += g.nodes
 		at := slices.IndexFunc(groups, func(other nodeGroup) bool { return other.Name == g.Name && other.Alike(g.Partition) })
 		if at < 0 {
@@ -100,16 +112,16 @@ func parsePartitions(lines []string) ([]catalog.Partition, error) {
 	slices.SortFunc(groups, func(a, b nodeGroup) int {
 		return cmp.Or(cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), cmp.Compare(b.nodes, a.nodes), cmp.Compare(a.VCPUs, b.VCPUs), cmp.Compare(a.GPUs, b.GPUs))
 	})
-	var partitions []catalog.Partition
 	for _, g := range slices.CompactFunc(groups, func(a, b nodeGroup) bool { return strings.EqualFold(a.Name, b.Name) }) {
 		g.Mixed = g.nodes < totalNodes[g.Name]
 		g.MaxNodes = min(g.MaxNodes, totalNodes[g.Name], model.MaxScaleOut)
+		types := gpuTypesIn(listed, g.Name)
+		if g.SeveralGPUTypes = len(types) > 1; len(types) == 1 && g.GPUs > 0 {
+			g.GPUType = types[0]
+		}
 		partitions = append(partitions, g.Partition)
 	}
-	if len(partitions) == 0 {
-		return nil, errors.New("sinfo lists no partition with nodes")
-	}
-	return partitions, nil
+	return partitions
 }
 
 func parseNodeGroup(line string) (g nodeGroup, ok bool) {
@@ -122,9 +134,6 @@ func parseNodeGroup(line string) (g nodeGroup, ok bool) {
 	default:
 		return g, false
 	}
-	if m := gpuModel.FindStringSubmatch(fields[4]); m != nil {
-		g.gpuModel = m[1]
-	}
 	var numbers [3]int
 	for i := range numbers {
 		n, err := strconv.ParseUint(strings.TrimSuffix(fields[1+i], "+"), 10, 31)
@@ -135,7 +144,7 @@ func parseNodeGroup(line string) (g nodeGroup, ok bool) {
 	}
 	g.Name, g.Default = strings.CutSuffix(fields[0], "*")
 	g.nodes, g.VCPUs, g.MemoryGiB = numbers[0], numbers[1], float64(max(numbers[2], 1))/1024
-	g.GPUs = countGPUs(fields[4])
+	g.GPUs, g.gpus = countGPUs(fields[4]), gpusByType(fields[4])
 	lowest, highest, isRange := strings.Cut(fields[5], "-")
 	if !isRange {
 		highest = lowest
@@ -147,14 +156,9 @@ func parseNodeGroup(line string) (g nodeGroup, ok bool) {
 // parenthesized matches the sockets in generic resources such as "gpu:a100:4(S:0,1),tmpfs:100G".
 var parenthesized = lazyregexp.New(`\([^)]*\)`)
 
-var gpuModel = lazyregexp.New(`\bgpu:([^:,()]+):\d`)
-
 func countGPUs(resources string) (gpus int) {
-	for resource := range strings.SplitSeq(parenthesized.ReplaceAllString(resources, ""), ",") {
-		if name, _, _ := strings.Cut(resource, ":"); name == "gpu" && !strings.HasSuffix(resource, ":0") {
-			_, count := splitKind(resource)
-			gpus += max(count, 1)
-		}
+	for _, count := range gpusByType(resources) {
+		gpus += count
 	}
 	return gpus
 }

@@ -321,8 +321,8 @@ func (c *Command) Client(env []string) Client {
 // tag must be unique to the job.
 func (c *Command) Identifiable(client Client, tag string) (*Command, *Job) {
 	if c.Program == Sbatch { // it prints the ID unless it is quiet, and need not poll beside Karasu
-		return c.without("quiet").without("wait"), &Job{Client: client}
+		return c.without("quiet").without("wait"), &Job{Client: client, GPUType: c.OnlyGPUType()}
 	}
 	comment := strings.TrimSpace(c.value("comment") + " " + tag)
-	return c.with("comment", comment), &Job{Client: client, Tag: tag}
+	return c.with("comment", comment), &Job{Client: client, Tag: tag, GPUType: c.OnlyGPUType()}
 }

@@ -28,6 +28,8 @@ type Job struct {
 	// Session is that of the process that submitted the job, once it is known. It tells the job from
 	// a later one with the same ID.
 	Session string
+	// GPUType is the one that the job asks for, or "".
+	GPUType string `json:",omitempty"`
 	// IsStandIn is true if the job runs a [StandIn], which ends its steps by killing them.
 	IsStandIn bool `json:",omitempty"`
 }

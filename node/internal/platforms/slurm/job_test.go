@@ -110,8 +110,10 @@ func TestPartitionsHaveTheirMostCommonNodes(t *testing.T) {
 	})
 	want := []catalog.Partition{
 		{Name: "cpu", Default: true, VCPUs: 128, MemoryGiB: 256, MinNodes: 1, MaxNodes: 75, Mixed: true},
-		{Name: "gpu", VCPUs: 64, MemoryGiB: 1.0 / 1024, GPUs: 4, MinNodes: 2, MaxNodes: 4},
+		{Name: "gpu", VCPUs: 64, MemoryGiB: 1.0 / 1024, GPUs: 4, MinNodes: 2, MaxNodes: 4, SeveralGPUTypes: true},
 		{Name: "one", VCPUs: 8, MemoryGiB: 2, GPUs: 1, MinNodes: 1, MaxNodes: 1},
+		{Name: "gpu.a100", VCPUs: 64, MemoryGiB: 1.0 / 1024, GPUs: 3, MinNodes: 2, MaxNodes: 4, GPUType: "a100", Parent: "gpu"},
+		{Name: "gpu.v100", VCPUs: 64, MemoryGiB: 1.0 / 1024, GPUs: 1, MinNodes: 2, MaxNodes: 4, GPUType: "v100", Parent: "gpu"},
 	}
 	if d := cmp.Diff(want, got); d != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, d)

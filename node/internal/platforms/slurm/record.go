@@ -3,6 +3,7 @@ package slurm
 import (
 	"cmp"
 	"context"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -22,7 +23,8 @@ type Record struct {
 	Nodes, CPUs, GPUs int
 	MemoryGiB         float64
 	// Node is the most common kind among the job's nodes. It is Mixed if there are others.
-	Node     catalog.Partition
+	Node catalog.Partition
+	// GPUModel is Slurm's type of all of the job's GPUs, or "".
 	GPUModel string
 	// Tasks and TaskNodes are the totals of the steps that ran for most of the job's time.
 	Tasks, TaskNodes int
@@ -68,6 +70,7 @@ func (j *Job) Record(ctx context.Context, s Status) Record {
 	r.CPUsPerTask = positive(attribute(details, "CPUs/Task"))
 	r.Requeued = j.wasRequeued(ctx, details)
 	groups, _ := j.Client.nodeGroups(ctx, "--partition="+s.Partition, "--nodes="+s.nodeList)
+	r.GPUModel = cmp.Or(got.onlyGPUType(), j.GPUType)
 	r.addNodes(groups)
 	steps := j.steps(ctx)
 	if j.IsStandIn {
@@ -112,10 +115,13 @@ func (r *Record) addNodes(groups []string) {
 		return
 	}
 	r.Node = kinds[0]
+	if r.GPUModel != "" {
+		return
+	}
+	r.GPUModel = r.Node.GPUType
+	first, _ := parseNodeGroup(groups[0])
 	for _, line := range groups {
-		if g, _ := parseNodeGroup(line); g.gpuModel != "" {
-			r.GPUModel = cmp.Or(r.GPUModel, g.gpuModel)
-			r.Node.Mixed = r.Node.Mixed || g.gpuModel != r.GPUModel
-		}
+		g, _ := parseNodeGroup(line)
+		r.Node.Mixed = r.Node.Mixed || r.Node.SeveralGPUTypes && !maps.Equal(g.gpus, first.gpus)
 	}
 }

@@ -27,6 +27,7 @@ const observedReason = "the job is only observed, so it keeps its own settings"
 
 // review links and judges the runs, and writes the next run's configuration into the status.
 func (l *ledger) review(ctx context.Context, rerun bool) (*view, error) {
+	rerun = rerun || l.whyGPUsVary() != ""
 	if err := l.matchImports(ctx); err != nil {
 		return nil, err
 	}

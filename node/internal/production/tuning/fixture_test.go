@@ -40,11 +40,13 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func newDaily(t testing.TB) *daily {
+func newDaily(t testing.TB) *daily { return newDailyOn(t, catalog.Builtin()) }
+
+func newDailyOn(t testing.TB, machines *catalog.Catalog) *daily {
 	d := &daily{t: t, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), factor: 1, request: &karasuv1.BeginRunRequest{
 		Job: "orders", TargetSeconds: 1200, Baseline: &karasuv1.Configuration{MachineType: "m5.xlarge", ScaleOut: 32},
 	}}
-	db, shared, machines := must(private.OpenDB(t.TempDir(), private.Options{})), must(commons.OpenDB(t.TempDir(), commons.Options{})), catalog.Builtin()
+	db, shared := must(private.OpenDB(t.TempDir(), private.Options{})), must(commons.OpenDB(t.TempDir(), commons.Options{}))
 	a := must(advisor.New(advisor.Options{
 		Organisation: "acme", Self: func() commons.Writer { return commons.Writer{} }, Runs: jobs.Share(db), Commons: shared, RuntimeModels: commons.NewRuntimeModels(shared),
 		Catalog: machines, Pseudonyms: share.NewPseudonymizer(make([]byte, 32)), Join: func(context.Context, model.Topic) {}, Now: func() time.Time { return d.now },

@@ -274,6 +274,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	l.remarkOnOtherProgram(r)
 	// These describe the client as it is now, so a request without them clears them.
 	given.AcceptsAllocation = r.GetAcceptsAllocation()
+	given.GpuNodes = r.GetGpuNodes()
 	given.CanSetMemory = r.GetCanSetMemory()
 	given.ObserveOnly = r.GetObserveOnly()
 	given.SizeUnstated = r.GetSizeUnstated()

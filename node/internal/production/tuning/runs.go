@@ -50,6 +50,10 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 	case !(usd >= 0 && runs >= 0 && usd+runs <= maxBudget), usd > 0 && runs > 0:
 		return w, invalid("budget", "must be a positive number, either of USD or of runs")
 	}
+	isInvalidName := func(name string) bool { return model.ValidateMachineType(name) != nil }
+	if nodes := r.GetGpuNodes(); len(nodes) > maxGPUNodes || slices.ContainsFunc(nodes, isInvalidName) {
+		return w, invalid("gpu_nodes", "must be at most %d machine types", maxGPUNodes)
+	}
 	if size := r.GetFirstSize(); size != nil {
 		if _, err := wire.ToConfiguration(size); err != nil {
 			return w, err
@@ -84,7 +88,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if err != nil {
 		return nil, err
 	}
-	t := l.status
+	r, t := l.withGPUNode(r), l.status
 	answer := func(c *karasuv1.Configuration, state, reason string) *karasuv1.BeginRunResponse {
 		return &karasuv1.BeginRunResponse{
 			Configuration: c, State: state, Reason: reason, LastGood: cmp.Or(t.GetPin(), t.GetLastGood()), Baseline: t.GetBaseline(), TargetSeconds: t.GetTargetSeconds(),
@@ -104,6 +108,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if err := l.configure(ctx, r); err != nil {
 		return nil, err
 	}
+	l.remark = cmp.Or(l.remark, l.whyGPUsVary())
 	v, err := l.review(ctx, r.GetNoTrial())
 	if err != nil {
 		return nil, err
@@ -198,6 +203,7 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 	if err != nil {
 		return nil, err
 	}
+	r = l.reportWithGPUNode(r)
 	e := l.find(r.GetRun().GetRunId())
 	if e == nil {
 		if e, err = l.enterLate(ctx, r, cmp.Or(start, s.advisor.Now().Add(-duration(r.GetRuntimeSeconds())))); err != nil {
@@ -295,6 +301,7 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 			e.State = string(search.TuningPinned)
 		}
 	}
+	l.recordGPUs(e, r)
 	l.recordAllocation(e, r)
 	e.Result, e.ResultFromLog, e.Incomplete = r.GetResult(), false, false
 	recordTime(e, r)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -18,8 +19,18 @@ const (
 	maxBillingFactor         = 1e9
 )
 
-// BillingFactor returns the [search.Candidate.BillingFactor] of a size.
-func (g Gate) BillingFactor(c model.Configuration) float64 { return billingFactor(g.script(), c) }
+// freeRate stands for the rate of a size that is not billed, so that such sizes are still ranked among themselves.
+const freeRate = 1e-6
+
+// BillingFactor returns the [search.Candidate.BillingFactor] of a candidate that has none yet. Where a search has Slurm's
+// rate for a size without a price, the factor turns its core hours into billing hours.
+func (g Gate) BillingFactor(c *search.Candidate) float64 {
+	rate, isBilled := g.script().GetBillingRates()[c.Configuration.String()]
+	if coreHours, isKnown := c.Value(search.CoreHours, time.Hour.Seconds()); isBilled && isKnown && c.USDPerHour == 0 {
+		return max(rate, freeRate) / coreHours
+	}
+	return billingFactor(g.script(), c.Configuration)
+}
 
 func billingFactor(script *karasuv1.ScriptRequest, c model.Configuration) float64 {
 	if c.MachineType != script.GetMachineType() {
@@ -30,12 +41,12 @@ func billingFactor(script *karasuv1.ScriptRequest, c model.Configuration) float6
 
 // checkRequest validates what the terms say about the bill and the usage of a Slurm job.
 func checkRequest(terms *karasuv1.TrialTerms) error {
-	factors := terms.GetScript().GetBillingFactors()
+	factors, rates := terms.GetScript().GetBillingFactors(), terms.GetScript().GetBillingRates()
 	isOversized := func(u *karasuv1.ResourceUsage) bool { return proto.Size(u) > maxUsageBytes }
 	switch {
 	case len(terms.GetUsages()) > maxUsages, slices.ContainsFunc(terms.GetUsages(), isOversized):
 		return invalid("terms", fmt.Sprintf("can have at most %d usages of %d bytes", maxUsages, maxUsageBytes))
-	case len(factors) > search.MaxCandidates:
+	case max(len(factors), len(rates)) > search.MaxCandidates:
 		return invalid("terms", fmt.Sprintf("can have at most %d billing factors", search.MaxCandidates))
 	case terms.GetProductionScaleOut() > model.MaxScaleOut:
 		return invalid("terms", fmt.Sprintf("can have a production_scale_out of at most %d", model.MaxScaleOut))
@@ -43,6 +54,11 @@ func checkRequest(terms *karasuv1.TrialTerms) error {
 	for size, factor := range factors {
 		if !(factor > 0 && factor <= maxBillingFactor) {
 			return invalid("terms", fmt.Sprintf("need a positive billing factor for the size %d: %g", size, factor))
+		}
+	}
+	for size, rate := range rates {
+		if _, err := model.ParseConfiguration(size); err != nil || !(rate >= 0 && rate <= maxBillingFactor) {
+			return invalid("terms", fmt.Sprintf("need a size and a billing rate of at least 0: %q, %g", model.Clip(size), rate))
 		}
 	}
 	return nil

@@ -128,7 +128,7 @@ func (d *Director) ReviewTrials(ctx context.Context, req *connect.Request[karasu
 		out.TimedOut, out.PostponedBelow = gate.timedOut(), uint32(gate.postponedBelow())
 		out.MaxCoreHours = l.terms().GetMaxCoreHours()
 		if _, isOlder := d.backend.(OlderDaemon); !isOlder {
-			out.Repeats = l.terms().GetRepeats()
+			out.Repeats, out.BillingRates = l.terms().GetRepeats(), uint32(len(l.terms().GetScript().GetBillingRates()))
 		}
 		out.Concluded = l.end(gate, "", 0) == karasuv1.TrialsEnd_TRIALS_END_CONCLUDED
 		for _, t := range claimedTrials(s.logbook) {

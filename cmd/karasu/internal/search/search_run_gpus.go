@@ -1,0 +1,75 @@
+package search
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// listsSearchedTypes reports whether the command resumes a search that has exactly the machine types that it lists.
+func (c searchRunCmd) listsSearchedTypes(a *cmdutil.App, listed []string) (bool, error) {
+	if c.Restart || len(listed) == 0 {
+		return false, nil
+	}
+	existing, err := c.existingSearch(a)
+	searched, _ := dimensions(existing.GetSettings())
+	return slices.Equal(searched, listed), err
+}
+
+// noteRanking says what a search that compares models of GPU minimises.
+func noteRanking(a *cmdutil.App, launcher *wrapper.Launcher, runner *trials.Runner) {
+	switch rates := runner.BillingRates(a.Ctx); {
+	case len(launcher.ComparedTypes()) < 2 || !runner.SeeksLowestCost():
+	case trials.Priced(runner.State()):
+		a.Note("sizes are ranked by the catalog's prices; a type of GPU without its own has that of its partition")
+	case len(rates) == 0:
+		a.Note("warning: the site does not show how it bills, so all models of GPU are taken to cost the same; a catalog file can give their prices")
+	case !runner.AppliesBillingRates():
+		a.Note("warning: the daemon is too old to rank sizes by Slurm's bill; restart it with this release of karasu")
+	default:
+		a.Note("sizes are ranked by Slurm's bill")
+	}
+}
+
+// bill is what Slurm bills for a run on one size.
+type bill struct {
+	Configuration  string  `json:"configuration"`
+	RuntimeSeconds float64 `json:"runtime_seconds"`
+	// Rate is the billing of sacct, and Hours that times the runtime.
+	Rate  float64 `json:"billing"`
+	Hours float64 `json:"billing_hours"`
+}
+
+// billsOf returns those of the completed sizes, the lowest first. It is nil unless the search is ranked by them.
+func billsOf(r trials.Result) (bills []bill) {
+	for _, step := range r.State.GetSteps() {
+		size := step.GetRun().GetConfiguration()
+		name := report.Configuration(size)
+		rate, isBilled := r.BillingRates[name]
+		isListed := slices.ContainsFunc(bills, func(b bill) bool { return b.Configuration == name })
+		if seconds := medianSeconds(r, size); isBilled && !isListed && seconds > 0 && step.GetRun().GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
+			bills = append(bills, bill{name, seconds, rate, rate * seconds / 3600})
+		}
+	}
+	slices.SortStableFunc(bills, func(a, b bill) int { return cmp.Compare(a.Hours, b.Hours) })
+	return bills
+}
+
+func printBills(w *bytes.Buffer, bills []bill) {
+	if len(bills) == 0 {
+		return
+	}
+	t := report.NewTable("CONFIGURATION", ">RUNTIME", ">BILLING", ">BILLING HOURS")
+	for _, b := range bills {
+		t.Add(b.Configuration, report.Seconds(b.RuntimeSeconds), fmt.Sprintf("%.4g", b.Rate), report.CoreHours(b.Hours))
+	}
+	fmt.Fprintln(w, "\nSlurm's bill for one run:")
+	t.Print(w, "")
+}
