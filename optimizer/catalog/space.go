@@ -269,7 +269,11 @@ func (c *Catalog) DefaultSpace(infrastructure string, need Need) ([]Choice, erro
 			return nil, fmt.Errorf("%s has %d machine types, too many to try all: select some (at most %d configurations by default): %w",
 				infrastructure, len(machines), MaxDefaultSpace, model.ErrInvalid)
 		}
-		scaleOuts = everyOther(scaleOuts)
+		if rentsGPUs := need.Accelerators && !c.Private(infrastructure); rentsGPUs { // most such jobs need only a few nodes
+			scaleOuts = scaleOuts[:len(scaleOuts)-1]
+		} else {
+			scaleOuts = everyOther(scaleOuts)
+		}
 	}
 }
 
