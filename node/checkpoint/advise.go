@@ -18,6 +18,9 @@ import (
 	"github.com/karasu-project/karasu/store/private"
 )
 
+// sessionVerdict replaces the advice for an application that [model.Execution.IsSession].
+const sessionVerdict = "this is a server or an interactive session, which is not retried and runs other queries each time; checkpoints apply only to batch jobs"
+
 // Advise says which stage outputs of a past or coming run to persist. Errors wrap
 // [model.ErrInvalid], [private.ErrNoExecution], [ErrNoStages] or [ErrNoPredictor].
 func (a *Advisor) Advise(ctx context.Context, req *karasuv1.AdviseCheckpointRequest) (*karasuv1.AdviseCheckpointResponse, error) {
@@ -44,11 +47,7 @@ func (a *Advisor) Advise(ctx context.Context, req *karasuv1.AdviseCheckpointRequ
 	if job.price, err = a.priceOf(ctx, e); err != nil {
 		return nil, err
 	}
-	plan, err := g.bestPlan(job)
-	if err != nil {
-		return nil, err
-	}
-	out, err := describe(g, plan, e.called())
+	out, err := g.advice(job, e.called())
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +58,21 @@ func (a *Advisor) Advise(ctx context.Context, req *karasuv1.AdviseCheckpointRequ
 	}
 	out.Milliseconds = float64(time.Since(begin).Microseconds()) / 1e3
 	return out, nil
+}
+
+// advice describes the best plan for a job of some name. A session gets none.
+func (g *goal) advice(job *jobGraph, name string) (*karasuv1.AdviseCheckpointResponse, error) {
+	if job.execution.IsSession() {
+		return &karasuv1.AdviseCheckpointResponse{
+			Goal: g.message, Failures: g.failure.message(), JobSeconds: job.graph.Seconds(), OutputBytes: job.shuffleBytes(),
+			ByteSeconds: job.graph.ByteSeconds(len(g.message.GetHotspots()) > 0), Stages: job.describe(nil), Verdict: sessionVerdict,
+		}, nil
+	}
+	plan, err := g.bestPlan(job)
+	if err != nil {
+		return nil, err
+	}
+	return describe(g, plan, name)
 }
 
 // fromOtherJobs reports a prediction without an earlier run of the job, which is too rough to change its code for.

@@ -48,6 +48,9 @@ func (a *Advisor) Follow(ctx context.Context, req *karasuv1.FollowCheckpointRequ
 	if err != nil {
 		return nil, err
 	}
+	if x.IsSession() {
+		return &karasuv1.FollowCheckpointResponse{Verdict: sessionVerdict}, nil
+	}
 	running, err := a.running(ctx, ix, &x)
 	if err != nil {
 		return nil, err

@@ -76,3 +76,21 @@ func TestAdviceKeepsItsLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestASessionGetsNoAdvice(t *testing.T) {
+	server := chain(1, 1)
+	server.MainClass = "org.apache.spark.sql.connect.service.SparkConnectServer"
+	if len(advise(t, over(t, chain(1, 1)), app("app-1"), wide()).GetCuts()) == 0 {
+		t.Fatal("the same stages get no cut as a batch job")
+	}
+	a := over(t, server)
+	for _, target := range []*karasuv1.CheckpointTarget{app("app-1"), job("nightly")} {
+		if m := advise(t, a, target, wide()); m.GetWorthwhile() || len(m.GetCuts()) > 0 || m.GetCode() != nil || !strings.Contains(m.GetVerdict(), "server") {
+			t.Errorf("%v: %d cuts: %s", target, len(m.GetCuts()), m.GetVerdict())
+		}
+	}
+	live, err := a.Follow(t.Context(), &karasuv1.FollowCheckpointRequest{Execution: at(server, 250), Goal: wide()})
+	if err != nil || live.GetPlanned() != nil || !strings.Contains(live.GetVerdict(), "server") {
+		t.Errorf("while it runs: %v, %v", live, err)
+	}
+}

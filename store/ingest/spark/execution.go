@@ -56,7 +56,7 @@ func (p *Parser) Execution() (*model.Execution, error) {
 		BarrierTasks: p.program.barrierTasks, InitialHeapBytes: p.env.initialHeap,
 	}
 	if p.ended {
-		e.Outcome = p.outcome()
+		e.Outcome = p.outcome(e.IsSession())
 	}
 	e.Executors = p.executorList(start, end, notes)
 	e.Cluster = p.cluster(e.Executors)
@@ -123,12 +123,17 @@ func (p *Parser) end(start int64, notes map[string]int) (int64, bool) {
 
 // outcome tells how it ended: by the exit code (from Spark 4.0), and otherwise by
 // whether the last job, or the last query, failed. Spark does not write how the
-// program itself ended.
-func (p *Parser) outcome() model.Outcome {
-	if p.exitCode != 0 || p.jobs.lastFailed || p.queries.lastFailed || p.jobInterrupted() || p.queries.interrupted() {
+// program itself ended. A session outlives its users' errors, so only its exit code counts.
+func (p *Parser) outcome(isSession bool) model.Outcome {
+	if p.exitCode != 0 || !isSession && p.lastStepFailed() {
 		return model.Failed
 	}
 	return model.OK
+}
+
+// lastStepFailed reports whether the last job or query failed or never ended.
+func (p *Parser) lastStepFailed() bool {
+	return p.jobs.lastFailed || p.queries.lastFailed || p.jobInterrupted() || p.queries.interrupted()
 }
 
 // idleOnDatabricks reports a Databricks application whose jobs and queries have all ended.

@@ -130,7 +130,7 @@ func (p *Parser) jobEnd(text []byte) error {
 // missingJobs counts the jobs whose end is lost, and the gaps in the jobs' IDs, which start at 0. Before Spark 3,
 // a job without tasks left a gap too, and so do the jobs that a failing application submits while it shuts down.
 func (p *Parser) missingJobs() (missing int) {
-	if p.outcome() != model.OK {
+	if p.exitCode != 0 || p.lastStepFailed() {
 		return 0
 	}
 	for _, j := range p.jobs.running {

@@ -165,3 +165,21 @@ func TestExecutorLabelsAreTags(t *testing.T) {
 		t.Errorf("tags %v", tags)
 	}
 }
+
+func TestASessionIsJudgedByItsExitCode(t *testing.T) {
+	lastSteps := map[string]func(*synth){
+		"query fails":      func(s *synth) { s.jobFailed(0, "Job aborted").queryEnd(3, 20, `,"errorMessage":"x"`) },
+		"query never ends": func(*synth) {},
+	}
+	for name, last := range lastSteps {
+		for exitCode, want := range []model.Outcome{model.OK, model.Failed} {
+			var s synth
+			s.event(`{"Event":"SparkListenerApplicationStart","App Name":"Spark Connect server","App ID":"app-1","Timestamp":%d}`, synthStart)
+			last(s.query(3, 0).job(0))
+			s.event(`{"Event":"SparkListenerApplicationEnd","Timestamp":%d,"ExitCode":%d}`, synthStart+30, exitCode)
+			if got := parse(t, s.Bytes()).Outcome; got != want {
+				t.Errorf("%s, exit code %d: got %v, want %v", name, exitCode, got, want)
+			}
+		}
+	}
+}

@@ -191,7 +191,7 @@ func (r *reader) execution(name string, notes []string) (*model.Execution, error
 		return nil, &ingest.Problem{File: name, Text: text}
 	}
 	if !e.Finished() && !r.cut && !r.options.Planned && r.parser.idleOnDatabricks() {
-		e.Outcome = r.parser.outcome()
+		e.Outcome = r.parser.outcome(e.IsSession())
 	}
 	if r.compacted {
 		dropPartial(e)

@@ -56,6 +56,9 @@ func followLine(m *karasuv1.FollowCheckpointResponse, text string) string {
 func plannedText(m *karasuv1.FollowCheckpointResponse, committed int) string {
 	p := m.GetPlanned()
 	if p == nil {
+		if verdict := m.GetVerdict(); verdict != "" {
+			return "nothing to persist: " + report.Clean(verdict)
+		}
 		if committed > 0 {
 			return "nothing more to persist"
 		}

@@ -10,18 +10,11 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
 )
 
-// sessionName matches the default names of shells and SQL servers.
-var sessionName = lazyregexp.New(`^(Spark shell$|PySparkShell$|Thrift JDBC/ODBC Server$|Spark Connect server$|livy-session-|kyuubi_)`)
-
-// sessionClass matches the main classes of servers, whatever their names.
-var sessionClass = lazyregexp.New(`\.(HiveThriftServer2|SparkConnectServer|SparkSQLEngine|RemoteInterpreterServer)$`)
-
-// sessionTimeouts are the settings that end idle sessions, by the match of sessionName. Kyuubi's engine
+// sessionTimeouts are the settings that end idle sessions, by the start of their names. Kyuubi's engine
 // then waits for kyuubi.session.engine.idle.timeout, 30 minutes by default.
 var sessionTimeouts = map[string]SessionTimeout{
 	"livy-session-": {Setting: "livy.server.session.timeout"},
@@ -62,8 +55,12 @@ func (v *Log) readApplication(e *model.Execution) {
 	v.Wrapped = e.Properties["spark.karasu.run"] != ""
 	v.Python = e.RunsPython
 	v.Streaming = e.Class == model.ClassStreaming
-	v.Interactive = e.Tags[model.TagCompute] == "all-purpose" || sessionName.MatchString(e.Name) || sessionClass.MatchString(e.MainClass)
-	v.SessionTimeout = sessionTimeouts[sessionName.FindString(e.Name)]
+	v.Interactive = e.IsSession()
+	for prefix, timeout := range sessionTimeouts {
+		if strings.HasPrefix(e.Name, prefix) {
+			v.SessionTimeout = timeout
+		}
+	}
 	v.Truncated, v.LostEvents = e.Quality.Truncated, e.LostEvents()
 }
 
