@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/peers/prediction"
 	"github.com/karasu-project/karasu/node/internal/production/advice"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -44,8 +45,11 @@ func (ev *evaluation) firstRunCaveats(q question, ranked ranking) []string {
 		return nil
 	}
 	p, caveats := ev.problem, ev.retryNotes()
-	if ev.goal.Limited() && !ev.levelKnown() {
+	if ev.goal.Limited() && !ev.checksLimits() {
 		caveats = append(caveats, ev.uncheckedLimits())
+	}
+	if gap := ev.gap(); gap != prediction.NoGap {
+		caveats = append(caveats, "the runtime is only a guess, because "+gap.String())
 	}
 	if models := ev.foresight.outlook; models != nil {
 		caveats = append(caveats, models.Extrapolations(ranked.options[0].Configuration.ScaleOut)...)
@@ -161,7 +165,7 @@ const largeInputBytes = 512e9
 // uncheckedLimits says that nothing shows yet whether a job can meet its limits.
 func (ev *evaluation) uncheckedLimits() string {
 	text := fmt.Sprintf("the %s cannot be checked until a run has completed", ev.goal.Noun())
-	if ev.goal.Deadline > 0 {
+	if ev.goal.Deadline > 0 && !ev.levelKnown() {
 		text += "; until then, a faster size is preferred if it costs little more, however tight the target is"
 	}
 	return text

@@ -6,6 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/peers/peerindex"
+	"github.com/karasu-project/karasu/node/internal/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -95,7 +96,28 @@ func level(p *search.Problem) (mean, sd float64) {
 	for i, l := range levels {
 		deviations[i] = math.Abs(l - mean)
 	}
-	return mean, math.Hypot(levelSD, normalSpread*peerindex.MedianByVote(deviations, votes))
+	sd = levelSD
+	if levelGap(p) != prediction.NoGap {
+		sd = prediction.OtherWorkSD
+	}
+	return mean, math.Hypot(sd, normalSpread*peerindex.MedianByVote(deviations, votes))
+}
+
+// levelGap returns what is missing to compare the job with the supports that lend their level, if there are any.
+func levelGap(p *search.Problem) prediction.Gap {
+	lending, withInput := 0, 0
+	for i := range p.Supports {
+		if s := &p.Supports[i]; lendsLevel(p, s) {
+			lending++
+			if s.Summary.InputBytes() > 0 {
+				withInput++
+			}
+		}
+	}
+	if lending == 0 {
+		return prediction.NoGap
+	}
+	return prediction.GapTo(model.Workload{Algorithm: p.Topic.Algorithm, InputBytes: p.InputBytes}, lending, withInput)
 }
 
 // coresOfCandidates is the mean of log2 of the candidates' cores.

@@ -62,7 +62,9 @@ type predictions struct {
 	// goal is that of a sweep.
 	goal goal.Goal
 	// job is nil for a job without runs.
-	job         *evidence
+	job *evidence
+	// gap is what is missing to compare a job without runs with the jobs that predict it.
+	gap         prediction.Gap
 	workload    model.Workload
 	target      *karasuv1.PredictionTarget
 	basis       *karasuv1.PredictionBasis
@@ -135,9 +137,7 @@ func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo 
 		return nil, err
 	}
 	f := &predictions{basis: o.Basis()}
-	if !o.KnowsWork() {
-		f.doubtWork(options, limit)
-	}
+	f.doubtWork(o.Gap(), options, limit)
 	for _, option := range options {
 		low, high := option.Runtime.Interval(interval)
 		f.add(option, low, high, limit)
@@ -145,9 +145,12 @@ func (a *Advisor) forecastAlgorithm(ctx context.Context, w model.Workload, solo 
 	return f, nil
 }
 
-// doubtWork widens options that are known only by the job's label, and notes why. limit is the deadline in seconds, or 0.
-func (f *predictions) doubtWork(options []deadline.Option, limit float64) {
-	f.basis.Notes = append(f.basis.Notes, "the interval is wide, because "+prediction.UnknownWork+"; one run of the job narrows it")
+// doubtWork widens the options if they are known only by the job's label, and notes why. limit is the deadline in seconds, or 0.
+func (f *predictions) doubtWork(gap prediction.Gap, options []deadline.Option, limit float64) {
+	if f.gap = gap; gap == prediction.NoGap {
+		return
+	}
+	f.basis.Notes = append(f.basis.Notes, "the interval is wide, because "+gap.String()+"; one run of the job narrows it")
 	for i := range options {
 		o := &options[i]
 		o.Runtime = prediction.ForUnknownWork(o.Runtime)
@@ -175,9 +178,7 @@ func (a *Advisor) forecastBellamy(ctx context.Context, q prediction.BellamyQuest
 		return nil, err
 	}
 	f := &predictions{basis: network.Basis()}
-	if !network.KnowsWork() {
-		f.doubtWork(options, limit)
-	}
+	f.doubtWork(network.Gap(), options, limit)
 	// A job's logged prices and the sizes that its history rules out do not depend on the method.
 	var byDefault *predictions
 	if known != nil {
@@ -296,7 +297,7 @@ func (f *predictions) add(o deadline.Option, low, high, seconds float64) {
 	if hours, known := o.CoreHours(out.RuntimeSeconds); known {
 		out.CoreHours = new(hours)
 	}
-	if seconds > 0 {
+	if seconds > 0 && f.gap.Bounded() {
 		out.ProbabilityOfMeetingDeadline = new(o.Probability(seconds))
 	}
 	f.options, f.predictions = append(f.options, o), append(f.predictions, out)

@@ -53,8 +53,8 @@ func (a *Advisor) foresee(ctx context.Context, e *evidence, p *search.Problem, o
 		return foresight{obstacle: "the model is still being fitted; try again"}, nil
 	case err != nil:
 		return withoutForesight(err), nil
-	case e.job.Runs() == 0 && !outlook.KnowsWork():
-		return foresight{outlook: outlook, obstacle: prediction.UnknownWork}, nil
+	case e.job.Runs() == 0 && outlook.Gap() != prediction.NoGap:
+		return foresight{outlook: outlook, obstacle: outlook.Gap().String()}, nil
 	}
 	used, err := search.Foresee(p, predicted, observed)
 	switch {

@@ -92,7 +92,7 @@ func (a *Advisor) answerDeadline(ctx context.Context, req *karasuv1.SweepRequest
 			answer.Qualified++
 		}
 	}
-	if picked.safe >= 0 {
+	if picked.safe >= 0 && f.gap.Bounded() {
 		answer.Safe = f.predictions[picked.safe]
 	}
 	return answer, nil
@@ -246,8 +246,13 @@ func (f *predictions) noteReservations(found *answer) {
 // firstSweepNotes say why the choice for a job without a completed run may not be the sweep's cheapest row.
 func (ev *evaluation) firstSweepNotes() []string {
 	notes := ev.retryNotes()
-	if ev.foresight.obstacle != "" {
-		notes = append(notes, "the choice is that of recommend, which does not rely on these runtimes: "+ev.foresight.obstacle)
+	const independent = "the choice is that of recommend, which does not rely on these runtimes"
+	switch {
+	case ev.foresight.obstacle == "":
+	case ev.foresight.outlook != nil: // the sweep has named the gap
+		notes = append(notes, independent)
+	default:
+		notes = append(notes, independent+": "+ev.foresight.obstacle)
 	}
 	return notes
 }
