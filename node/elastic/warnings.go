@@ -38,8 +38,8 @@ func (s *Service) warnings(earlier []elastic.JobState) (notes []string) {
 		if after.SpeedChange != before.SpeedChange {
 			notes = append(notes, fmt.Sprintf("job %q: %s", id, after.SpeedChange))
 		}
-		if after.RuledOut > before.RuledOut {
-			notes = append(notes, fmt.Sprintf("job %q: it ran out of memory, so it needs more workers than %d, larger ones or a smaller batch", id, after.RuledOut))
+		if after.Exhausted.Workers > before.Exhausted.Workers {
+			notes = append(notes, fmt.Sprintf("job %q: %s", id, after.MemoryRemedy()))
 		}
 		known := map[string]bool{}
 		for _, v := range before.Slow {

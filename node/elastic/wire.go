@@ -28,6 +28,7 @@ func ToJob(m *karasuv1.ElasticJob) (elastic.Job, error) {
 		Topic:       model.Topic{Infrastructure: m.GetTopic().GetInfrastructure(), Framework: m.GetTopic().GetFramework(), Algorithm: m.GetTopic().GetAlgorithm()},
 		MachineType: m.GetMachineType(), Mode: throughput.Mode(m.GetMode()), Batch: int(m.GetBatch()), GlobalBatch: int(m.GetGlobalBatch()),
 		TotalSteps: steps, TotalSamples: m.GetTotalSamples(), FixedSize: m.GetFixedSize(),
+		MaxDeviceBatch: int(m.GetMaxDeviceBatch()), Sharded: m.GetSharded(),
 		Bounds: elastic.Bounds{
 			MinWorkers: int(b.GetMinWorkers()), MaxWorkers: int(b.GetMaxWorkers()), WorkerMultiple: int(b.GetWorkerMultiple()),
 			MinServers: int(b.GetMinServers()), MaxServers: int(b.GetMaxServers()),
@@ -79,7 +80,7 @@ func ToReport(m *karasuv1.ElasticReport, now time.Time) (elastic.Report, error) 
 	}
 	r := elastic.Report{
 		Job: model.NormalizeName(m.GetJob()), Time: at, Step: step, Samples: m.GetSamples(), StepsPerSecond: m.GetStepsPerSecond(),
-		Seconds: m.GetSeconds(), Workers: int(m.GetWorkers()), Servers: int(m.GetServers()),
+		Seconds: m.GetSeconds(), PauseSeconds: m.GetPauseSeconds(), Workers: int(m.GetWorkers()), Servers: int(m.GetServers()),
 	}
 	for _, p := range m.GetPods() {
 		r.Pods = append(r.Pods, elastic.PodUsage{
@@ -174,6 +175,7 @@ func FromJob(j elastic.Job) *karasuv1.ElasticJob {
 	return &karasuv1.ElasticJob{
 		Id: j.ID, Topic: fromTopic(j.Topic), MachineType: j.MachineType, Mode: string(j.Mode), Batch: uint32(j.Batch), GlobalBatch: uint32(j.GlobalBatch),
 		TotalSteps: float64(j.TotalSteps), TotalSamples: j.TotalSamples, FixedSize: j.FixedSize,
+		MaxDeviceBatch: uint32(j.MaxDeviceBatch), Sharded: j.Sharded,
 		Bounds: &karasuv1.ElasticBounds{
 			MinWorkers: uint32(b.MinWorkers), MaxWorkers: uint32(b.MaxWorkers), WorkerMultiple: uint32(b.WorkerMultiple),
 			MinServers: uint32(b.MinServers), MaxServers: uint32(b.MaxServers), MaxGpus: uint32(b.MaxGPUs), MaxPodCpu: b.MaxPodCPU, MaxPodMemory: b.MaxPodMemory,
@@ -216,7 +218,7 @@ func FromDecision(d elastic.Decision) *karasuv1.ElasticDecision {
 	if c := d.Cost; c != (elastic.Cost{}) {
 		m.Cost = &karasuv1.ElasticCost{
 			UsdPerHour: c.USDPerHour, SpentUsd: c.SpentUSD, SecondsLeft: c.SecondsLeft, UsdLeft: c.USDLeft,
-			Tested: c.Tested, MissesDeadline: c.MissesDeadline, ExceedsBudget: c.ExceedsBudget,
+			Tested: c.Tested, MissesDeadline: c.MissesDeadline, ExceedsBudget: c.ExceedsBudget, PauseShare: c.PauseShare,
 		}
 	}
 	for _, e := range d.Evidence {
@@ -229,7 +231,7 @@ func FromDecision(d elastic.Decision) *karasuv1.ElasticDecision {
 func FromReport(r elastic.Report) *karasuv1.ElasticReport {
 	m := &karasuv1.ElasticReport{
 		Job: r.Job, Time: fromTime(r.Time), Step: float64(r.Step), Samples: r.Samples, StepsPerSecond: r.StepsPerSecond,
-		Seconds: r.Seconds, Workers: uint32(r.Workers), Servers: uint32(r.Servers),
+		Seconds: r.Seconds, PauseSeconds: r.PauseSeconds, Workers: uint32(r.Workers), Servers: uint32(r.Servers),
 	}
 	for _, p := range r.Pods {
 		m.Pods = append(m.Pods, &karasuv1.ElasticPodUsage{

@@ -44,6 +44,7 @@ func ElasticCost(d *karasuv1.ElasticDecision) string {
 		text    string
 	}{
 		{c.GetSecondsLeft() > 0, Seconds(c.GetSecondsLeft()) + " and " + left + " remaining"},
+		{c.GetPauseShare() > 0, "pauses take " + Percent(c.GetPauseShare()) + " of the time"},
 		{c.GetSpentUsd() > 0, Dollars(c.GetSpentUsd()) + " spent"},
 		{!c.GetTested(), "this size is untested"},
 		{c.GetMissesDeadline(), "misses the deadline"},

@@ -159,7 +159,7 @@ func (d *draft) undominated(rung, maxRung int) int {
 	s, n := d.s, d.s.sizes[rung]
 	for _, v := range s.known {
 		i, ok := slices.BinarySearch(s.sizes[:maxRung+1], v.Workers)
-		if ok && s.tested(n) && v.Log > s.logSpeed(n) && d.logStepCost(v.Workers) < d.logStepCost(s.sizes[rung]) {
+		if ok && s.tested(n) && s.logSpeed(v.Workers) > s.logSpeed(n) && d.logStepCost(v.Workers) < d.logStepCost(s.sizes[rung]) {
 			rung = i
 		}
 	}
@@ -191,7 +191,7 @@ func (d *draft) trialRung(at int) (rung int, ok bool) {
 	}
 	rung = s.halved(at)
 	return rung, d.policy.Reach*float64(s.sizes[rung]) >= float64(n) && !slices.ContainsFunc(s.known[1:], func(v Speed) bool {
-		return v.Log-s.known[0].Log > d.policy.Kappa*math.Log(float64(v.Workers)/float64(n))
+		return s.logSpeed(v.Workers)-s.logSpeed(n) > d.policy.Kappa*math.Log(float64(v.Workers)/float64(n))
 	})
 }
 
@@ -261,7 +261,7 @@ func (d *draft) maxFirstRung() int {
 func (d *draft) larger(rung int) string {
 	s, n, next := d.s, d.s.sizes[rung], d.s.sizes[rung+1]
 	switch i, _ := s.locate(n + 1); {
-	case i < len(s.known) && s.known[i].Log < s.logSpeed(n):
+	case i < len(s.known) && s.logSpeed(s.known[i].Workers) < s.logSpeed(n):
 		return fmt.Sprintf("%d were measured as slower", s.known[i].Workers)
 	case d.tooDear(next) && s.logSpeed(next)-s.logSpeed(n) >= d.policy.GrowGain:
 		return fmt.Sprintf("%d would raise the cost per sample more than %g-fold, which needs a deadline or budget", next, d.policy.MaxCostRatio)

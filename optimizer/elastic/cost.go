@@ -51,6 +51,8 @@ type Cost struct {
 	Tested         bool `json:"tested,omitempty"`
 	MissesDeadline bool `json:"misses_deadline,omitempty"`
 	ExceedsBudget  bool `json:"exceeds_budget,omitempty"`
+	// PauseShare is the share of the time, from 0 to 1, that goes to recurring pauses such as evaluations.
+	PauseShare float64 `json:"pause_share,omitempty"`
 }
 
 func (p Plan) withWorkers(n int) Plan {
@@ -66,7 +68,11 @@ func (d *draft) cost(n int) Cost {
 	if j := s.Job; !j.fixedWork() && j.TotalSteps > 0 { // every worker runs every step
 		left = float64(max(j.TotalSteps-cmp.Or(s.Last, &Report{}).Step, 0)) * float64(n)
 	}
-	if known && len(s.known) > 0 && n > 0 {
+	hasSpeed := len(s.known) > 0 && n > 0
+	if hasSpeed {
+		c.PauseShare = s.pauseShare(n)
+	}
+	if known && hasSpeed {
 		c.SecondsLeft = min(left/math.Exp(s.logSpeed(n)), maxSeconds)
 		c.USDLeft = c.USDPerHour * c.SecondsLeft / 3600
 	}

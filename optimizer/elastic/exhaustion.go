@@ -20,8 +20,8 @@ type Exhaustion struct {
 	Memory float64 `json:"memory,omitempty"`
 }
 
-// exhaust rules out the running size after an out-of-memory event, unless more memory per pod
-// is the remedy.
+// exhaust records the running size after an out-of-memory event, unless more memory per pod
+// is the remedy. It rules the size out unless only a smaller batch per device would help.
 func (s *running) exhaust(e Event) {
 	j, limit := s.Job, s.Plan.Workers.Pod.Memory
 	sizeMatters := !j.Mode.Servers() || j.GlobalBatch > 0
@@ -41,6 +41,9 @@ func (s *running) exhaust(e Event) {
 	if n >= s.Exhausted.Workers {
 		s.Exhausted = Exhaustion{Workers: n, Memory: limit}
 	}
+	if e.Kind == OutOfGPUMemory && j.needsSmallerBatch(n) {
+		return
+	}
 	s.RuledOut = max(s.RuledOut, n)
 	s.setSizes(s.Plan.Workers.Replicas)
 }
@@ -51,7 +54,11 @@ func ruledOut(j Job, own []Summary) (largest int) {
 	if !j.FixedSize {
 		available = j.Bounds.withDefaults(j.Mode).MaxPodMemory
 	}
+	j = withUsualDeviceBatch(j, own)
 	for _, failed := range memoryFailures(j, own) {
+		if failed.needsSmallerBatch() && !failed.wasOutgrown(own) { // the plan names the remedy instead of growing
+			continue
+		}
 		largest = max(largest, failed.tooFewFor(j, available))
 	}
 	return largest
@@ -72,7 +79,7 @@ func (s Summary) lackedGPUMemory() bool { return s.WorkerGPUs > 0 && s.Exhausted
 // can have the available bytes of host memory. It is 0 if the failure does not apply to j.
 func (s Summary) tooFewFor(j Job, available float64) int {
 	sameKindOfBatch := (s.GlobalBatch > 0) == (j.GlobalBatch > 0)
-	if !sameKindOfBatch || s.mayHaveHadLessThan(j, available) {
+	if !sameKindOfBatch || s.mayHaveHadLessThan(j, available) || s.hadLargerDeviceBatch(j) {
 		return 0
 	}
 	// The batch is spread over devices: GPUs if their memory ran out, and otherwise whole workers.
@@ -83,10 +90,14 @@ func (s Summary) tooFewFor(j Job, available float64) int {
 	tooFew := s.Exhausted.Workers * devicesThen
 	smallerBatchPerDevice := j.Batch > 0 && j.Batch*devicesThen < s.Batch*devicesNow
 	switch {
+	case j.GlobalBatch > 0 && s.needsSmallerBatch(): // the last size that does not lower the batch per device
+		tooFew = j.GlobalBatch / max(s.failedBatch(), 1)
 	case j.GlobalBatch > 0: // the size with the same batch per device
 		tooFew = tooFew * j.GlobalBatch / s.GlobalBatch
 	case smallerBatchPerDevice:
 		return 0
+	case s.needsSmallerBatch():
+		return MaxReplicas
 	}
 	if hasLessPerWorker := available > 0 && available < s.Exhausted.Memory; hasLessPerWorker { // the size with the same total
 		return int(min(float64(tooFew)*s.Exhausted.Memory/available, MaxReplicas))
@@ -115,7 +126,10 @@ func (s Summary) disprovedBy(other Summary) bool {
 	later := other.Started.After(s.Started)
 	asLargeABatch := other.job().batch() >= s.job().batch()
 	tooFew := s.tooFewFor(other.job(), other.WorkerLimit)
-	fitted := func(v Speed) bool { return v.Workers <= tooFew && v.Workers > other.Exhausted.Workers }
+	fitted := func(v Speed) bool {
+		hadSmallerBatch := s.lackedGPUMemory() && other.MaxDeviceBatch > 0 && other.job().deviceBatch(v.Workers) < s.failedBatch()
+		return v.Workers <= tooFew && v.Workers > other.Exhausted.Workers && !hadSmallerBatch
+	}
 	return later && asLargeABatch && slices.ContainsFunc(other.Speeds, fitted)
 }
 
@@ -130,7 +144,7 @@ func (s *running) avoidExhausted(own []Summary) error {
 	}
 	if j.FixedSize && slices.Max(j.sizes()) <= s.RuledOut {
 		return fmt.Errorf("job %q: earlier runs show that %s run out of memory, and its bounds allow no more: "+
-			"raise max_workers, use larger workers or a smaller batch, or forget the failed run with karasu elastic finish JOB --forget: %w", model.Clip(j.ID), workers(s.RuledOut), ErrInvalid)
+			"raise max_workers, use larger workers, a smaller batch or a lower max_device_batch, or forget the failed run with karasu elastic finish JOB --forget: %w", model.Clip(j.ID), workers(s.RuledOut), ErrInvalid)
 	}
 	return nil
 }

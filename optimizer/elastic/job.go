@@ -85,6 +85,11 @@ type Job struct {
 	Told Terms `json:"told,omitzero"`
 	// FixedSize marks a job that cannot resize while it runs, and is sized between runs instead.
 	FixedSize bool `json:"fixed_size,omitempty"`
+	// MaxDeviceBatch is the largest batch that a device takes at once. The job accumulates gradients
+	// if a device's share of the batch is larger. 0 is unknown.
+	MaxDeviceBatch int `json:"max_device_batch,omitempty"`
+	// Sharded marks a model whose state is divided among the workers, as with FSDP or DeepSpeed.
+	Sharded bool `json:"sharded,omitempty"`
 }
 
 // Terms are what may change of a job that runs.
@@ -188,6 +193,8 @@ func (j Job) validate() error {
 	switch {
 	case j.Batch < 0 || j.GlobalBatch < 0:
 		return fmt.Errorf("batch must not be negative: %d and %d: %w", j.Batch, j.GlobalBatch, ErrInvalid)
+	case j.MaxDeviceBatch < 0 || j.MaxDeviceBatch > math.MaxInt32:
+		return fmt.Errorf("max_device_batch must be between 0 and 2^31: %d: %w", j.MaxDeviceBatch, ErrInvalid)
 	case j.GlobalBatch > 0 && j.Mode == Async:
 		return fmt.Errorf("a global batch is supported in modes %s and %s only: %w", Sync, AllReduce, ErrInvalid)
 	case j.TotalSteps < 0 || !(j.TotalSamples >= 0) || math.IsInf(j.TotalSamples, 0):

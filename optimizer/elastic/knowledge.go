@@ -3,6 +3,7 @@ package elastic
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -74,12 +75,17 @@ type Summary struct {
 	// WorkerLimit is an own job's last limit on a worker's host memory, in bytes; 0 is unknown. It also
 	// stays in the job's state.
 	WorkerLimit float64 `json:"-"`
+	// Pauses, MaxDeviceBatch and Sharded are of own jobs, and stay in the job's state too.
+	Pauses         []Pause `json:"-"`
+	MaxDeviceBatch int     `json:"-"`
+	Sharded        bool    `json:"-"`
 }
 
 // WithState returns the summary with the fields that are stored only in its job's state.
 func (s Summary) WithState(state JobState) Summary {
 	s.Speeds, s.Started, s.Exhausted = state.usualSpeeds(), state.Started, state.Exhausted
 	s.WorkerLimit = state.Plan.Workers.Pod.Memory
+	s.Pauses, s.MaxDeviceBatch, s.Sharded = state.ownPauses(), state.Job.MaxDeviceBatch, state.Job.Sharded
 	return s
 }
 
@@ -134,6 +140,9 @@ func (s Summary) Validate() error {
 		if !v.valid() {
 			return fmt.Errorf("job summary: speed of %d workers is out of range: %w", v.Workers, ErrInvalid)
 		}
+	}
+	if slices.ContainsFunc(s.Pauses, invalidPause) {
+		return fmt.Errorf("job summary: a pause is out of range: %w", ErrInvalid)
 	}
 	return nil
 }

@@ -112,9 +112,12 @@ func (s *running) testedItself(n int) bool {
 	return ok && s.known[i].Source == ""
 }
 
-// logSpeed is the expected ln(pushes/s) of n workers: the measurement, or else the scaling model
-// corrected by its errors at the adjacent measured sizes. At least one size must be measured.
-func (s *running) logSpeed(n int) float64 {
+// logSpeed is the expected ln(pushes/s) of n workers, including their pauses. At least one size must be measured.
+func (s *running) logSpeed(n int) float64 { return s.withPauses(n, s.steppingLogSpeed(n)) }
+
+// steppingLogSpeed is the log speed between pauses: the measurement, or else the scaling model
+// corrected by its errors at the adjacent measured sizes.
+func (s *running) steppingLogSpeed(n int) float64 {
 	from := func(v Speed) float64 { return v.Log + s.modelled(n) - s.modelled(v.Workers) }
 	i, tested := s.locate(n)
 	switch {
@@ -147,9 +150,9 @@ func (s *running) lowLogSpeed(n int) float64 {
 	}
 	i, tested := findSize(known, n)
 	if tested || i == 0 {
-		return known[i].Log + math.Log(float64(n)/float64(known[i].Workers))
+		return s.withPauses(known[i].Workers, known[i].Log) + math.Log(float64(n)/float64(known[i].Workers))
 	}
-	return min(s.logSpeed(n), known[i-1].Log)
+	return min(s.logSpeed(n), s.withPauses(known[i-1].Workers, known[i-1].Log))
 }
 
 // setSizes lists the sizes to consider, including the given ones and those of past runs.

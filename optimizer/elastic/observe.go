@@ -16,15 +16,17 @@ func (s *running) observe(p Policy, r Report) {
 	if !first {
 		minutes = r.Time.Sub(s.Last.Time).Minutes()
 	}
-	window := minutes
-	if r.Seconds > 0 {
-		window = r.Seconds / 60
+	window, stepping := minutes, r.betweenPauses()
+	if stepping.Seconds > 0 {
+		window = stepping.Seconds / 60
 	}
 	// Where the size changed since the last report, the window may hold both.
 	steady := first || r.Workers == s.Last.Workers && !otherServers(r.Servers, s.Last.Servers)
+	straggling := s.straggling(p, stepping)
 	if r.StepsPerSecond > 0 && steady && s.Processes(r.Workers) == "" {
-		s.speed(r, min(window, minutes, maxWindow), s.straggling(p, r))
+		s.speed(stepping, min(window, minutes, maxWindow), straggling)
 	}
+	s.followClock(r, straggling)
 	s.pace(r, min(minutes, maxWindow)*60)
 	s.spend(r)
 	s.use(r)

@@ -102,7 +102,7 @@ func (s *running) usePast(speeds []Speed) {
 
 // Curve is the speed by size that an organisation's jobs of one description measured.
 type Curve struct {
-	// Summary has the description, and the speeds by ascending size.
+	// Summary has the description, and the speeds and pauses by ascending size.
 	Summary
 	// Jobs is the number of jobs that measured a speed.
 	Jobs int
@@ -127,7 +127,7 @@ func Curves(jobs []Summary) []Curve {
 		speeds, used := latestCurve(groups[d])
 		out = append(out, Curve{Jobs: len(used), Summary: Summary{
 			Topic: d.topic, MachineType: used[len(used)-1].MachineType, Mode: d.mode, Batch: d.batch, GlobalBatch: d.globalBatch,
-			Servers: d.servers, WorkerCores: d.workerCores, WorkerGPUs: d.workerGPUs, Speeds: speeds,
+			Servers: d.servers, WorkerCores: d.workerCores, WorkerGPUs: d.workerGPUs, Speeds: speeds, Pauses: pausesOf(used),
 		}})
 	}
 	return out

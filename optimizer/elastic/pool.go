@@ -84,6 +84,7 @@ func pool(jobs []*Summary) {
 func (s Summary) job() Job {
 	return Job{
 		Topic: s.Topic, MachineType: s.MachineType, Mode: s.Mode, Batch: s.Batch, GlobalBatch: s.GlobalBatch,
+		MaxDeviceBatch: s.MaxDeviceBatch, Sharded: s.Sharded,
 		Current: Plan{Workers: Group{Pod: Resources{CPU: s.WorkerCores, GPU: s.WorkerGPUs}}},
 	}
 }

@@ -20,6 +20,9 @@ type Report struct {
 	StepsPerSecond float64 `json:"steps_per_second"`
 	// Seconds that the speed was measured over; 0 is since the last report.
 	Seconds float64 `json:"seconds,omitempty"`
+	// PauseSeconds is the part of Seconds in which the job paused, as for an evaluation; 0 is none
+	// or unknown. StepsPerSecond is the mean over all of Seconds.
+	PauseSeconds float64 `json:"pause_seconds,omitempty"`
 	// Workers and Servers that ran.
 	Workers int `json:"workers"`
 	Servers int `json:"servers,omitempty"`
@@ -30,7 +33,16 @@ type Report struct {
 // sameAs says that two reports tell the same, but for their times and pods.
 func (r Report) sameAs(q Report) bool {
 	return r.Job == q.Job && r.Step == q.Step && r.Samples == q.Samples && r.StepsPerSecond == q.StepsPerSecond &&
-		r.Seconds == q.Seconds && r.Workers == q.Workers && r.Servers == q.Servers
+		r.Seconds == q.Seconds && r.PauseSeconds == q.PauseSeconds && r.Workers == q.Workers && r.Servers == q.Servers
+}
+
+// betweenPauses returns the report for only the time in which the job made steps.
+func (r Report) betweenPauses() Report {
+	if r.PauseSeconds > 0 && r.StepsPerSecond > 0 {
+		r.StepsPerSecond = min(r.StepsPerSecond*r.Seconds/(r.Seconds-r.PauseSeconds), maxStepsPerSecond)
+		r.Seconds, r.PauseSeconds = r.Seconds-r.PauseSeconds, 0
+	}
+	return r
 }
 
 // PodUsage is what one pod used and what it may use.
@@ -78,6 +90,10 @@ func (r Report) validate() error {
 		return fmt.Errorf("steps_per_second must be between 0 and %g: %g: %w", float64(maxStepsPerSecond), r.StepsPerSecond, ErrInvalid)
 	case !(r.Seconds >= 0 && r.Seconds <= maxSeconds):
 		return fmt.Errorf("seconds must be between 0 and %g: %g: %w", float64(maxSeconds), r.Seconds, ErrInvalid)
+	case !(r.PauseSeconds >= 0 && r.PauseSeconds <= r.Seconds):
+		return fmt.Errorf("pause_seconds must be between 0 and seconds, which is %g: %g: %w", r.Seconds, r.PauseSeconds, ErrInvalid)
+	case r.PauseSeconds > 0 && r.PauseSeconds == r.Seconds && r.StepsPerSecond > 0:
+		return fmt.Errorf("steps_per_second is %g, but all of its %g seconds were a pause: %w", r.StepsPerSecond, r.Seconds, ErrInvalid)
 	case r.Workers < 0 || r.Workers > MaxReplicas || r.Servers < 0 || r.Servers > MaxReplicas:
 		return fmt.Errorf("workers and servers must be between 0 and %d: %d and %d: %w", MaxReplicas, r.Workers, r.Servers, ErrInvalid)
 	case r.StepsPerSecond > 0 && r.Workers == 0:

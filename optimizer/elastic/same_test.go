@@ -16,7 +16,7 @@ func TestSame(t *testing.T) {
 	full := func() JobState {
 		return JobState{
 			Speeds: []Speed{{}}, Hot: []HotPod{{}}, Slow: []Suspect{{}}, Tried: []Tried{{}}, Events: []Event{{}},
-			Relative: []Speed{{}}, Plan: Plan{Replace: []string{""}},
+			Relative: []Speed{{}}, Pauses: []Pause{{}}, PastPauses: []Pause{{}}, Plan: Plan{Replace: []string{""}},
 		}
 	}
 	before := full()

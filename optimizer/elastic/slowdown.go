@@ -130,6 +130,7 @@ func (s *running) dismissDeviation(v *Speed) {
 	case d.Reports == 0:
 	case math.Abs(d.Log) <= spike:
 		s.absorb(v, d.Log, d.Minutes, d.Straggling)
+	case d.Reports == 1: // a pause or a hang, which the timeline tells apart
 	default:
 		s.lose(max(-math.Expm1(d.Log), 0), d.Minutes)
 	}
@@ -152,6 +153,7 @@ func (s *running) measureAgain(v *Speed) {
 	v.restart(sample{log: v.reported() + s.Slowdown + d.Log, minutes: d.Minutes, straggling: d.Straggling})
 	v.Slowed = false
 	s.forgetSlowdown()
+	s.restartTimeline()
 }
 
 // confirmDeviation records the reports that were held back as a change of speed.
@@ -170,6 +172,9 @@ func (s *running) setSlowdown(log float64) {
 		return
 	}
 	s.Slowdown = 0
+	if log > negligible {
+		s.restartTimeline()
+	}
 	for i := range s.Speeds {
 		v := &s.Speeds[i]
 		if log > negligible {

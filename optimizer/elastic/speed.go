@@ -32,6 +32,7 @@ func (s *running) speed(r Report, minutes, straggling float64) {
 	s.Speeds = slices.DeleteFunc(s.Speeds, func(v Speed) bool { return otherServers(v.Servers, r.Servers) })
 	if len(s.Speeds) == 0 {
 		s.forgetSlowdown()
+		s.restartTimeline()
 	}
 	if s.Deviation.Workers != r.Workers {
 		s.Deviation = Deviation{}
@@ -45,7 +46,9 @@ func (s *running) speed(r Report, minutes, straggling float64) {
 		if known := v.Minutes >= calm && v.Against == 0; known {
 			s.track(v, r.Time, x)
 		} else {
-			v.add(s.withoutSlowdown(x))
+			if restarted := v.add(s.withoutSlowdown(x)); restarted {
+				s.restartTimeline()
+			}
 		}
 		return
 	}
@@ -70,7 +73,7 @@ func (v *Speed) restart(x sample) {
 // add a log speed to the mean. The first ones after a start may be all wrong, as while a
 // graph compiles or a checkpoint is loaded: a mean gives way to reports in a row that
 // contradict it once they are half of all (as in Boyer and Moore's majority vote).
-func (v *Speed) add(x sample) {
+func (v *Speed) add(x sample) (restarted bool) {
 	off, minutes := x.log-v.reported(), x.minutes
 	switch {
 	case math.Abs(off) <= wrong:
@@ -82,7 +85,7 @@ func (v *Speed) add(x sample) {
 	}
 	if 2*math.Abs(v.Against) >= v.Minutes+minutes {
 		v.restart(x)
-		return
+		return true
 	}
 	if v.Minutes >= calm {
 		off = min(max(off, -spike), spike)
@@ -91,6 +94,7 @@ func (v *Speed) add(x sample) {
 	moreStraggling := (x.straggling - v.Straggling) * minutes / v.Minutes
 	v.Log += off*minutes/v.Minutes + moreStraggling
 	v.Straggling = max(v.Straggling+moreStraggling, 0)
+	return false
 }
 
 // speedOf so many workers; nil if it was not measured.
@@ -111,11 +115,14 @@ func (s *running) doubtful() bool {
 }
 
 // pushes a second of a report; rounds a second where workers share a kept batch.
-func (s *running) pushes(r Report) float64 {
+func (s *running) pushes(r Report) float64 { return s.pushesOf(r.StepsPerSecond, r.Workers) }
+
+// pushesOf converts the steps of so many workers to pushes.
+func (s *running) pushesOf(steps float64, workers int) float64 {
 	if s.Job.GlobalBatch > 0 {
-		return r.StepsPerSecond
+		return steps
 	}
-	return s.Job.Mode.Pushes(r.StepsPerSecond, r.Workers)
+	return s.Job.Mode.Pushes(steps, workers)
 }
 
 // otherServers says that two numbers of servers, of which 0 is unknown, differ.

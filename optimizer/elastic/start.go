@@ -89,7 +89,7 @@ func (d *draft) start(p prior, k Knowledge, free Cluster) {
 	d.plan.Workers.Replicas = s.sizes[wanted]
 	if runs > 0 {
 		s.Chosen.Workers.Replicas = runs
-		d.decide(Start, keeps(j, runs, s.sizes[wanted])+exhaustedText(j, p.own)+pods.words, evidence...)
+		d.decide(Start, keeps(j, runs, s.sizes[wanted])+exhaustedText(j, p.own)+deviceBatchText(j, p.own)+pods.words, evidence...)
 		return
 	}
 	best, room := 0, ""
@@ -129,7 +129,7 @@ func (d *draft) start(p prior, k Knowledge, free Cluster) {
 	if p.cap != nil {
 		evidence = append(evidence, Evidence{"cap of one parameter server", math.Exp(p.cap.Log), "pushes/s"})
 	}
-	failures := exhaustedText(j, p.own) + otherGPUsText(j, p.own)
+	failures := exhaustedText(j, p.own) + deviceBatchText(j, p.own) + otherGPUsText(j, p.own)
 	d.decide(Start, workers(s.sizes[best])+why+failures+pods.words+room, append(evidence, s.measurements()...)...)
 }
 
@@ -139,6 +139,7 @@ func (d *draft) firstSize(p prior, k Knowledge) (rung int, why string, measured 
 	s, j := d.s, d.s.Job
 	ownRuns, peerRuns := runtimesByOrganisation(k.Runtimes)
 	reported := curveFor(j, d.plan.Servers.Replicas, p.own)
+	s.PastPauses = reported.pauses(j)
 	hadDistantBatch := func(past Summary) bool { return past.sameSetup(j, d.plan.Servers.Replicas) && !past.carriesOver(j) }
 	if slices.ContainsFunc(p.own, hadDistantBatch) { // the runs may have had that batch too
 		ownRuns.SameWork = false

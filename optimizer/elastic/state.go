@@ -94,8 +94,13 @@ type JobState struct {
 	// Deviation is a change of speed that is not confirmed yet, and SpeedChange the last confirmed one.
 	Deviation   Deviation   `json:"deviation,omitzero"`
 	SpeedChange SpeedChange `json:"speed_change,omitzero"`
+	// Timeline measures the pauses on the current size. Pauses are those on the job's earlier sizes, and
+	// PastPauses those of earlier jobs like this one, by ascending size.
+	Timeline   Timeline `json:"timeline,omitzero"`
+	Pauses     []Pause  `json:"pauses,omitempty"`
+	PastPauses []Pause  `json:"past_pauses,omitempty"`
 	// Exhausted is the size at which this job ran out of memory. Plans have more than RuledOut
-	// workers, which covers earlier jobs' failures too.
+	// workers, which covers earlier jobs' failures too, but none that more workers would not remedy.
 	Exhausted Exhaustion `json:"exhausted,omitzero"`
 	RuledOut  int        `json:"ruled_out,omitempty"`
 }
@@ -208,7 +213,8 @@ func (s *JobState) memory(r Role) *RoleMemory {
 func (s *JobState) Same(t *JobState) bool {
 	sameSlowdown := s.Slowdown == t.Slowdown && s.LostShare == t.LostShare && s.Deviation == t.Deviation && s.SpeedChange == t.SpeedChange
 	sameExhaustion := s.Exhausted == t.Exhausted && s.RuledOut == t.RuledOut
-	return sameSlowdown && sameExhaustion && s.Started.Equal(t.Started) && s.Job.Told == t.Job.Told && s.Reports == t.Reports && s.Number == t.Number && s.Changes == t.Changes && s.LastChange.Equal(t.LastChange) &&
+	samePauses := s.Timeline.equal(t.Timeline) && slices.Equal(s.Pauses, t.Pauses) && slices.Equal(s.PastPauses, t.PastPauses)
+	return sameSlowdown && sameExhaustion && samePauses && s.Started.Equal(t.Started) && s.Job.Told == t.Job.Told && s.Reports == t.Reports && s.Number == t.Number && s.Changes == t.Changes && s.LastChange.Equal(t.LastChange) &&
 		s.Pushes == t.Pushes && s.FirstProgress == t.FirstProgress && s.Workers == t.Workers && s.Servers == t.Servers &&
 		s.Wanted == t.Wanted && s.Unconfirmed == t.Unconfirmed && s.Pending.Equal(t.Pending) && s.Ceiling == t.Ceiling && s.CeilingUntil.Equal(t.CeilingUntil) &&
 		s.Evicted.Equal(t.Evicted) && s.Plan.Equal(t.Plan) && slices.Equal(s.Speeds, t.Speeds) && slices.Equal(s.Hot, t.Hot) && s.HotPushes == t.HotPushes &&
@@ -281,5 +287,5 @@ func (s JobState) check() error {
 	if !(s.Pushes >= 0 && s.FirstProgress >= 0 && s.HotPushes >= 0 && s.SpentUSD >= 0) || math.IsInf(s.Pushes+s.FirstProgress+s.HotPushes+s.SpentUSD, 0) {
 		return fmt.Errorf("progress is out of range: %w", ErrInvalid)
 	}
-	return cmp.Or(s.checkSlowdown(), s.checkExhaustion(), s.Price.validate())
+	return cmp.Or(s.checkSlowdown(), s.checkPauses(), s.checkExhaustion(), s.Price.validate())
 }

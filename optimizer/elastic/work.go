@@ -27,7 +27,7 @@ func (s *running) posterior() *throughput.Belief {
 	if s.believed == s.Reports+1 {
 		return &s.belief
 	}
-	s.known = s.measured()
+	s.known, s.pauses = s.measured(), s.knownPauses()
 	points := s.points()
 	prior, known := s.Prior, s.Cap
 	if s.Unconfirmed && len(s.Speeds) == 1 && s.Speeds[0].Minutes >= hearsay {
@@ -55,7 +55,7 @@ func (s JobState) Expected() func(workers int) float64 {
 }
 
 // curve fills in the log speeds of the ladder: by the belief, and where a size was
-// measured, by what was measured.
+// measured, by what was measured. They include the job's pauses.
 func (s *running) curve(points []throughput.Point) {
 	ladder := s.rungs()
 	s.logs = slices.Grow(s.logs[:0], len(ladder.Units))
@@ -66,6 +66,12 @@ func (s *running) curve(points []throughput.Point) {
 		if i, ok := slices.BinarySearch(s.sizes, s.known[k].Workers); ok {
 			s.logs[i] += r
 		}
+	}
+	if len(s.known) == 0 || len(s.pauses) == 0 {
+		return
+	}
+	for i, n := range s.sizes {
+		s.logs[i] += s.logSpeed(n) - s.steppingLogSpeed(n)
 	}
 }
 
@@ -105,7 +111,7 @@ func (s *running) equip(r Report) {
 func (s JobState) WithGPUs(n int) JobState {
 	before := s.Job.Current.Workers.Pod.GPU
 	s.Job.Current.Workers.Pod.GPU, s.Plan.Workers.Pod.GPU = n, n
-	s.Past, s.Relative = nil, nil
+	s.Past, s.Relative, s.PastPauses = nil, nil, nil
 	if before == 0 {
 		s.Prior, s.Cap = s.Job.law().Unknown(), nil
 	}

@@ -423,7 +423,12 @@ type ElasticJob struct {
 	// When it was submitted, as the daemon has it; what a request says counts for nothing.
 	Submitted *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=submitted,proto3" json:"submitted,omitempty"`
 	// The job cannot resize while it runs, and is sized between runs instead.
-	FixedSize     bool `protobuf:"varint,12,opt,name=fixed_size,json=fixedSize,proto3" json:"fixed_size,omitempty"`
+	FixedSize bool `protobuf:"varint,12,opt,name=fixed_size,json=fixedSize,proto3" json:"fixed_size,omitempty"`
+	// The largest batch that a device takes at once. The job accumulates gradients if a device's share
+	// of the batch is larger. 0 is unknown.
+	MaxDeviceBatch uint32 `protobuf:"varint,13,opt,name=max_device_batch,json=maxDeviceBatch,proto3" json:"max_device_batch,omitempty"`
+	// The model's state is divided among the workers, as with FSDP or DeepSpeed.
+	Sharded       bool `protobuf:"varint,14,opt,name=sharded,proto3" json:"sharded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -542,6 +547,20 @@ func (x *ElasticJob) GetFixedSize() bool {
 	return false
 }
 
+func (x *ElasticJob) GetMaxDeviceBatch() uint32 {
+	if x != nil {
+		return x.MaxDeviceBatch
+	}
+	return 0
+}
+
+func (x *ElasticJob) GetSharded() bool {
+	if x != nil {
+		return x.Sharded
+	}
+	return false
+}
+
 // ElasticCost is the forecast for a plan, at catalog prices; 0 is unknown.
 type ElasticCost struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -555,8 +574,10 @@ type ElasticCost struct {
 	Tested         bool `protobuf:"varint,5,opt,name=tested,proto3" json:"tested,omitempty"`
 	MissesDeadline bool `protobuf:"varint,6,opt,name=misses_deadline,json=missesDeadline,proto3" json:"misses_deadline,omitempty"`
 	ExceedsBudget  bool `protobuf:"varint,7,opt,name=exceeds_budget,json=exceedsBudget,proto3" json:"exceeds_budget,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The share of the forecast time, from 0 to 1, that goes to recurring pauses such as evaluations.
+	PauseShare    float64 `protobuf:"fixed64,8,opt,name=pause_share,json=pauseShare,proto3" json:"pause_share,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ElasticCost) Reset() {
@@ -636,6 +657,13 @@ func (x *ElasticCost) GetExceedsBudget() bool {
 		return x.ExceedsBudget
 	}
 	return false
+}
+
+func (x *ElasticCost) GetPauseShare() float64 {
+	if x != nil {
+		return x.PauseShare
+	}
+	return 0
 }
 
 // ElasticEvidence is one figure behind a decision.
@@ -933,9 +961,12 @@ type ElasticReport struct {
 	// That the speed was measured over; 0 is since the last report.
 	Seconds float64 `protobuf:"fixed64,6,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	// That ran.
-	Workers       uint32             `protobuf:"varint,7,opt,name=workers,proto3" json:"workers,omitempty"`
-	Servers       uint32             `protobuf:"varint,8,opt,name=servers,proto3" json:"servers,omitempty"`
-	Pods          []*ElasticPodUsage `protobuf:"bytes,9,rep,name=pods,proto3" json:"pods,omitempty"`
+	Workers uint32             `protobuf:"varint,7,opt,name=workers,proto3" json:"workers,omitempty"`
+	Servers uint32             `protobuf:"varint,8,opt,name=servers,proto3" json:"servers,omitempty"`
+	Pods    []*ElasticPodUsage `protobuf:"bytes,9,rep,name=pods,proto3" json:"pods,omitempty"`
+	// The part of seconds in which the job paused, as for an evaluation; 0 is none or unknown.
+	// steps_per_second is the mean over all of the seconds.
+	PauseSeconds  float64 `protobuf:"fixed64,10,opt,name=pause_seconds,json=pauseSeconds,proto3" json:"pause_seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1031,6 +1062,13 @@ func (x *ElasticReport) GetPods() []*ElasticPodUsage {
 		return x.Pods
 	}
 	return nil
+}
+
+func (x *ElasticReport) GetPauseSeconds() float64 {
+	if x != nil {
+		return x.PauseSeconds
+	}
+	return 0
 }
 
 // ElasticEvent is something that happened to a job and that its reports do not tell.
@@ -2435,7 +2473,7 @@ const file_karasu_v1_elastic_proto_rawDesc = "" +
 	"\fElasticTopic\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x1c\n" +
 	"\tframework\x18\x02 \x01(\tR\tframework\x12\x1c\n" +
-	"\talgorithm\x18\x03 \x01(\tR\talgorithm\"\xbe\x03\n" +
+	"\talgorithm\x18\x03 \x01(\tR\talgorithm\"\x82\x04\n" +
 	"\n" +
 	"ElasticJob\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12-\n" +
@@ -2452,7 +2490,9 @@ const file_karasu_v1_elastic_proto_rawDesc = "" +
 	" \x01(\v2\x16.karasu.v1.ElasticPlanR\acurrent\x128\n" +
 	"\tsubmitted\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\tsubmitted\x12\x1d\n" +
 	"\n" +
-	"fixed_size\x18\f \x01(\bR\tfixedSize\"\xf2\x01\n" +
+	"fixed_size\x18\f \x01(\bR\tfixedSize\x12(\n" +
+	"\x10max_device_batch\x18\r \x01(\rR\x0emaxDeviceBatch\x12\x18\n" +
+	"\asharded\x18\x0e \x01(\bR\asharded\"\x93\x02\n" +
 	"\vElasticCost\x12 \n" +
 	"\fusd_per_hour\x18\x01 \x01(\x01R\n" +
 	"usdPerHour\x12\x1b\n" +
@@ -2461,7 +2501,9 @@ const file_karasu_v1_elastic_proto_rawDesc = "" +
 	"\busd_left\x18\x04 \x01(\x01R\ausdLeft\x12\x16\n" +
 	"\x06tested\x18\x05 \x01(\bR\x06tested\x12'\n" +
 	"\x0fmisses_deadline\x18\x06 \x01(\bR\x0emissesDeadline\x12%\n" +
-	"\x0eexceeds_budget\x18\a \x01(\bR\rexceedsBudget\"O\n" +
+	"\x0eexceeds_budget\x18\a \x01(\bR\rexceedsBudget\x12\x1f\n" +
+	"\vpause_share\x18\b \x01(\x01R\n" +
+	"pauseShare\"O\n" +
 	"\x0fElasticEvidence\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value\x12\x12\n" +
@@ -2484,7 +2526,7 @@ const file_karasu_v1_elastic_proto_rawDesc = "" +
 	"\x06memory\x18\x05 \x01(\x01R\x06memory\x12!\n" +
 	"\fmemory_limit\x18\x06 \x01(\x01R\vmemoryLimit\x12!\n" +
 	"\fstep_seconds\x18\a \x01(\x01R\vstepSeconds\x12\x10\n" +
-	"\x03gpu\x18\b \x01(\rR\x03gpu\"\xa7\x02\n" +
+	"\x03gpu\x18\b \x01(\rR\x03gpu\"\xcc\x02\n" +
 	"\rElasticReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12.\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
@@ -2494,7 +2536,9 @@ const file_karasu_v1_elastic_proto_rawDesc = "" +
 	"\aseconds\x18\x06 \x01(\x01R\aseconds\x12\x18\n" +
 	"\aworkers\x18\a \x01(\rR\aworkers\x12\x18\n" +
 	"\aservers\x18\b \x01(\rR\aservers\x12.\n" +
-	"\x04pods\x18\t \x03(\v2\x1a.karasu.v1.ElasticPodUsageR\x04pods\"\xb6\x01\n" +
+	"\x04pods\x18\t \x03(\v2\x1a.karasu.v1.ElasticPodUsageR\x04pods\x12#\n" +
+	"\rpause_seconds\x18\n" +
+	" \x01(\x01R\fpauseSeconds\"\xb6\x01\n" +
 	"\fElasticEvent\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12.\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +

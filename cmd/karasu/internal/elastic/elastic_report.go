@@ -41,9 +41,9 @@ rejected as a whole. Lines look like this:
    "servers":1,"pods":[{"name":"cnn-7-ps-0","role":"ps","cpu":3.9,"cpu_limit":4,"memory":6e9}]}
   {"job":"cnn-7","kind":"oom","role":"worker","pod":"cnn-7-worker-2","memory":8589934592}
 
-Optional fields: samples, seconds (the measurement window), and per pod memory_limit and
-step_seconds. The time defaults to now, for one report per job, and may be up to 10 minutes ahead.
-A file has at most 10080 lines.
+Optional fields: samples, seconds (the measurement window), pause_seconds (the part of it that went
+to evaluations or checkpoints), and per pod memory_limit and step_seconds. The time defaults to now,
+for one report per job, and may be up to 10 minutes ahead. A file has at most 10080 lines.
 
 To import a past job, put its start, reports and finish in one file:
 

@@ -76,7 +76,7 @@ func nodeSpeeds(finished []*service.Finished, c *catalog.Catalog) (out []nodeSpe
 		if !ok {
 			continue
 		}
-		for _, v := range curve.Measured() {
+		for _, v := range curve.WithPauses().Measured() {
 			if v.Workers%on.workersPerNode == 0 {
 				nodes := model.Configuration{MachineType: on.machineType, ScaleOut: v.Workers / on.workersPerNode}
 				out = append(out, nodeSpeed{nodes, math.Exp(v.Log)})
