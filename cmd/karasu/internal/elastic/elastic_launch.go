@@ -16,7 +16,7 @@ import (
 )
 
 // nextRun plans a fixed-size job. If byName, the flags override the description of its latest run.
-func (c elasticPlanCmd) nextRun(a *cmdutil.App, byName bool) (err error) {
+func (c elasticPlanCmd) nextRun(a *cmdutil.App, byName bool) error {
 	if c.SingleNode && (c.Format == "" || c.MaxWorkers == 0) {
 		return cmdutil.Usagef("--single-node needs --format, and the node's capacity as --max-workers")
 	}
@@ -28,10 +28,14 @@ func (c elasticPlanCmd) nextRun(a *cmdutil.App, byName bool) (err error) {
 	}
 	c.FixedSize = true
 	job := c.message()
+	var assumed []string
 	if byName {
-		if job, err = c.likeLatestRun(a); err != nil {
+		like, err := c.template(a)
+		if err != nil {
 			return err
 		}
+		job = c.appliedTo(like.run.GetJob())
+		assumed = like.assumptions(job)
 	}
 	if c.Format != "" && (job.GetMode() != "allreduce" || job.GetGlobalBatch() == 0) {
 		return cmdutil.Usagef("--format needs --mode allreduce and --global-batch, so that the size does not change what is trained")
@@ -40,6 +44,7 @@ func (c elasticPlanCmd) nextRun(a *cmdutil.App, byName bool) (err error) {
 	if err != nil {
 		return err
 	}
+	res.Notes = slices.Concat(assumed, res.GetNotes())
 	explain := func(w *bytes.Buffer) { printDecision(w, res.GetDecision(), res.GetNotes()...) }
 	if c.Format == "" {
 		return c.Show(a, res, explain)
@@ -87,24 +92,27 @@ func (c elasticPlanCmd) plan(a *cmdutil.App, job *karasuv1.ElasticJob) (*karasuv
 	return cmdutil.Call(a, cmdutil.Daemon.PlanElasticJob, &karasuv1.PlanElasticJobRequest{Job: job, Start: c.Start})
 }
 
-// likeLatestRun applies the flags to the latest run named JOB or, as by the callbacks, JOB@SUFFIX.
-func (c elasticPlanCmd) likeLatestRun(a *cmdutil.App) (*karasuv1.ElasticJob, error) {
+// template chooses among the runs named JOB or, as by the callbacks, JOB@SUFFIX.
+func (c elasticPlanCmd) template(a *cmdutil.App) (template, error) {
 	list, err := cmdutil.Call(a, cmdutil.Daemon.ListElasticJobs, &karasuv1.ListElasticJobsRequest{Finished: true})
 	if err != nil {
-		return nil, err
+		return template{}, err
 	}
 	runs := slices.DeleteFunc(list.GetJobs(), func(s *karasuv1.ElasticStatus) bool {
 		return !strings.HasPrefix(s.GetJob().GetId()+"@", model.NormalizeName(c.Job)+"@")
 	})
 	if len(runs) == 0 {
 		if study := c.pointToStudy(a); study != "" {
-			return nil, fmt.Errorf("job %q has sent no training reports: describe it with %s; or, %s", model.Clip(c.Job), strings.Join(c.missing(), ", "), study)
+			return template{}, fmt.Errorf("job %q has sent no training reports: describe it with %s; or, %s", model.Clip(c.Job), strings.Join(c.missing(), ", "), study)
 		}
-		return nil, fmt.Errorf("job %q has no runs: run it once at its usual size, or describe it with %s", model.Clip(c.Job), strings.Join(c.missing(), ", "))
+		return template{}, fmt.Errorf("job %q has no runs: run it once at its usual size, or describe it with %s", model.Clip(c.Job), strings.Join(c.missing(), ", "))
 	}
-	job := slices.MaxFunc(runs, func(a, b *karasuv1.ElasticStatus) int {
-		return a.GetStarted().AsTime().Compare(b.GetStarted().AsTime())
-	}).GetJob()
+	return templateAmong(runs), nil
+}
+
+// appliedTo returns a run's description with the flags applied.
+func (c elasticPlanCmd) appliedTo(run *karasuv1.ElasticJob) *karasuv1.ElasticJob {
+	job := proto.CloneOf(run)
 	job.Current.Workers.Replicas = 0
 	if c.Steps > 0 || c.Samples > 0 {
 		job.TotalSteps, job.TotalSamples = 0, 0
@@ -119,7 +127,7 @@ func (c elasticPlanCmd) likeLatestRun(a *cmdutil.App) (*karasuv1.ElasticJob, err
 	if !c.Start {
 		job.Id = "" // a killed run of that name may still be tracked
 	}
-	return job, nil
+	return job
 }
 
 // launch formats the workers for a launcher, with one process per GPU or per CPU worker.

@@ -23,6 +23,7 @@ type elasticPlanCmd struct {
 	MachineType    string    `help:"Worker machine type, such as t2.2xlarge." placeholder:"NAME"`
 	Batch          replicas  `help:"Batch size per worker." placeholder:"N"`
 	GlobalBatch    count     `help:"Total batch size, fixed for any number of workers." placeholder:"N"`
+	MaxDeviceBatch count     `help:"Largest batch per device; the job accumulates gradients beyond it. Default: as in the model's latest run." placeholder:"N"`
 	Steps          count     `help:"Length of the job in global steps." placeholder:"N"`
 	Samples        count     `help:"Length of the job in samples: 5e6." placeholder:"N"`
 	Workers        replicas  `help:"Workers already running. Default: the daemon chooses." placeholder:"N"`
@@ -59,7 +60,7 @@ To change a tracked job, pass --job with only bounds (--min-..., --max-..., --wo
 --target, --budget) or a length (--steps, --samples). The change takes effect immediately.
 
 With --fixed-size or --format, --job alone plans the next run from the description of the latest
-one; other flags override that description.
+one that was no smoke test; other flags override that description.
 
 Examples:
 
@@ -78,6 +79,7 @@ func (c elasticPlanCmd) message() *karasuv1.ElasticJob {
 	return &karasuv1.ElasticJob{
 		Id: c.Job, Topic: &karasuv1.ElasticTopic{Infrastructure: c.Infrastructure, Framework: c.Framework, Algorithm: c.Algorithm}, MachineType: c.MachineType, Mode: c.Mode,
 		Batch: uint32(c.Batch), GlobalBatch: uint32(c.GlobalBatch), TotalSteps: float64(c.Steps), TotalSamples: float64(c.Samples), FixedSize: c.FixedSize,
+		MaxDeviceBatch: uint32(min(c.MaxDeviceBatch, 1<<31)),
 		Bounds: &karasuv1.ElasticBounds{
 			MinWorkers: uint32(c.MinWorkers), MaxWorkers: uint32(c.MaxWorkers), WorkerMultiple: uint32(c.WorkerMultiple),
 			MinServers: uint32(c.MinServers), MaxServers: uint32(c.MaxServers), MaxGpus: uint32(min(c.MaxGPUs, 1<<31)), MaxPodCpu: float64(c.MaxPodCPU), MaxPodMemory: float64(c.MaxPodMemory),
