@@ -159,6 +159,13 @@ lightning:
 	test -x $(LIGHTNING)/bin/python || micromamba create -qy -p $(LIGHTNING) -c conda-forge python=3.12 pytorch-cpu pytorch-lightning=2.6.6 rich tqdm
 	KARASU_SLURM=1 KARASU_LIGHTNING=$(LIGHTNING) KARASU_REQUIRE_NAMESPACES=1 go test -count=1 -v -run '^TestLightning' ./cmd/karasu/e2e
 
+# Plans for a real Hugging Face job with evaluations, under torchrun on CPUs. Needs micromamba, iproute2 and user namespaces.
+.PHONY: huggingface
+HUGGINGFACE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/huggingface
+huggingface: build
+	test -x $(HUGGINGFACE)/bin/python || micromamba create -qy -p $(HUGGINGFACE) -c conda-forge python=3.12 pytorch-cpu transformers accelerate
+	PYTHONPATH=$(CURDIR)/scripts/python unshare -rn sh -c 'ip link set lo up && $(HUGGINGFACE)/bin/python -B scripts/python/examples/huggingface_check.py --karasu bin/karasu'
+
 # Restarts, kills, NAT and a failing name server, with real daemons in network namespaces. Needs root,
 # iproute2, nftables and dnsmasq.
 .PHONY: life

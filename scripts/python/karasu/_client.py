@@ -191,6 +191,8 @@ class Client:
         budget_usd: float = 0,
         fixed_size: bool = False,
         timer: StepTimer | None = None,
+        max_device_batch: int = 0,
+        sharded: bool = False,
     ) -> TrainingReporter:
         """Return a reporter for a training job, which its first report registers or resumes.
 
@@ -202,6 +204,10 @@ class Client:
         resized; its speed is used to plan the next run.
 
         With a timer, reports include each worker's step time, so that stragglers are named.
+
+        max_device_batch is the batch per device beyond which the job accumulates gradients, and
+        sharded marks a model that is divided among the workers. They show whether more workers
+        help after a lack of GPU memory.
         """
         description: Message = {
             "id": job,
@@ -222,6 +228,10 @@ class Client:
             description["bounds"].update(deadlineSeconds=_seconds(deadline), budgetUsd=budget_usd)
         if fixed_size:
             description["fixedSize"] = True
+        if max_device_batch:
+            description["maxDeviceBatch"] = max_device_batch
+        if sharded:
+            description["sharded"] = True
         seconds = _seconds(interval)
         return TrainingReporter(self._transport, description, seconds, self._job_timeout, timer)
 

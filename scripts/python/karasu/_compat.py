@@ -14,6 +14,25 @@ _LACKED_BY_0_5 = (*_LACKED_BY_0_8, "searchTarget")
 _LACKED_BY_0_3 = (*_LACKED_BY_0_5, "limitSeconds", "observeOnly", "pricing", "billedSeconds")
 _LACKED = (_LACKED_BY_0_8, _LACKED_BY_0_5, _LACKED_BY_0_3)
 
+# The fields of training jobs and their reports that releases up to 0.13 lack.
+_TRAINING_LACKED_BY_0_13 = ("maxDeviceBatch", "sharded", "pauseSeconds")
+
+
+def call_training(transport: Transport, method: str, request: Message, timeout: float) -> Message:
+    """Like call, for a request with a training job or its reports."""
+    deadline = time.monotonic() + timeout
+    try:
+        return transport.call(method, request, timeout)
+    except KarasuError as error:
+        if not any(f'unknown field "{name}"' in str(error) for name in _TRAINING_LACKED_BY_0_13):
+            raise
+    older = dict(request)
+    if "job" in request:
+        older["job"] = _without(request["job"], _TRAINING_LACKED_BY_0_13)
+    if "reports" in request:
+        older["reports"] = [_without(r, _TRAINING_LACKED_BY_0_13) for r in request["reports"]]
+    return transport.call(method, older, deadline - time.monotonic())
+
 
 def call(transport: Transport, method: str, request: Message, timeout: float) -> Message:
     """Call a method, and repeat the call without the newer fields if the daemon rejects one."""

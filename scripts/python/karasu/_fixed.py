@@ -16,6 +16,10 @@ from ._errors import log, tolerate
 from ._step_times import StepTimer
 from ._training import TrainingReporter
 
+# The max_device_batch from which split_batch has chosen each batch per device in this process. A
+# trainer knows only the result, but other sizes would split the batch by the limit.
+_limits: dict[int, int] = {}
+
 
 def launch_size() -> tuple[int, int]:
     """Return the number of nodes and of processes per node, as Lightning's Trainer takes them.
@@ -63,7 +67,13 @@ def split_batch(global_batch: int, max_device_batch: int, processes: int = 0) ->
     if remainder:
         raise ValueError(f"{processes} processes cannot share a batch of {global_batch} equally")
     batch = next(n for n in range(min(share, max_device_batch), 0, -1) if share % n == 0)
+    _limits[batch] = max_device_batch
     return batch, share // batch
+
+
+def device_batch_limit(batch: int, accumulation_steps: int) -> int:
+    """Return the max_device_batch of a run with this batch per device, or 0 if it has none."""
+    return _limits.get(batch, batch if accumulation_steps > 1 else 0)
 
 
 class FixedSizeCallback:
@@ -119,7 +129,16 @@ class FixedSizeCallback:
         if self._timer is not None:
             self._timer.forward_ended()
 
-    def _begin(self, processes: int, node_gpus: int, global_batch: int, total_steps: int) -> None:
+    def _begin(
+        self,
+        processes: int,
+        node_gpus: int,
+        global_batch: int,
+        total_steps: int,
+        *,
+        max_device_batch: int = 0,
+        sharded: bool = False,
+    ) -> None:
         self._end()  # Trainer starts over after running out of memory with auto_find_batch_size.
         gpus = min(node_gpus, 1) if self._single_node else node_gpus
         self._reporter = (self._client or Client()).training(
@@ -135,6 +154,8 @@ class FixedSizeCallback:
             interval=self._interval,
             fixed_size=True,
             timer=self._timer,
+            max_device_batch=max_device_batch,
+            sharded=sharded,
         )
         atexit.register(self._exit)
 

@@ -8,7 +8,7 @@ from typing import Any
 from transformers import TrainerCallback, TrainerState, TrainingArguments
 
 from ._errors import tolerate
-from ._fixed import FixedSizeCallback
+from ._fixed import FixedSizeCallback, device_batch_limit
 
 
 class KarasuCallback(FixedSizeCallback, TrainerCallback):
@@ -20,7 +20,13 @@ class KarasuCallback(FixedSizeCallback, TrainerCallback):
         return {**super().__getstate__(), "_hook": None}
 
     def on_train_begin(
-        self, args: TrainingArguments, state: TrainerState, *_: Any, model: Any = None, **__: Any
+        self,
+        args: TrainingArguments,
+        state: TrainerState,
+        *_: Any,
+        model: Any = None,
+        train_dataloader: Any = None,
+        **__: Any,
     ) -> None:
         """Describe the run."""
         self._time_steps()
@@ -33,13 +39,22 @@ class KarasuCallback(FixedSizeCallback, TrainerCallback):
         with tolerate("training is not reported"):
             if not state.is_world_process_zero:
                 return
-            batch = state.train_batch_size or args.train_batch_size
-            batch *= args.gradient_accumulation_steps * args.world_size
+            # After a resume, the state has the checkpoint's batch, which the loader may not use.
+            batch = getattr(train_dataloader, "total_batch_size", None)
+            batch = batch or args.train_batch_size * args.world_size
+            accumulation = args.gradient_accumulation_steps
             # Without a launcher, one process drives all of its node's GPUs.
             devices = args.world_size * max(args.n_gpu, 1)
             local = os.getenv("LOCAL_WORLD_SIZE") or devices // int(os.getenv("SLURM_NNODES") or 1)
             gpus = 0 if args.device.type == "cpu" else int(local)
-            self._begin(devices, gpus, self._global_batch or batch, state.max_steps)
+            self._begin(
+                devices,
+                gpus,
+                self._global_batch or batch * accumulation,
+                state.max_steps,
+                max_device_batch=device_batch_limit(batch // devices, accumulation),
+                sharded=_is_sharded(args),
+            )
 
     def on_step_end(self, args: TrainingArguments, state: TrainerState, *_: Any, **__: Any) -> None:
         """Record an optimizer step."""
@@ -57,3 +72,10 @@ class KarasuCallback(FixedSizeCallback, TrainerCallback):
         if self._hook is not None:
             self._hook.remove()
             self._hook = None
+
+
+def _is_sharded(args: TrainingArguments) -> bool:
+    """Recognise FSDP and DeepSpeed, whether the script or `accelerate launch` enables them."""
+    by_script = any(getattr(args, name, None) for name in ("fsdp", "deepspeed"))
+    variables = ("ACCELERATE_USE_FSDP", "ACCELERATE_USE_DEEPSPEED")
+    return by_script or any(os.getenv(name, "").lower() == "true" for name in variables)

@@ -7,12 +7,15 @@ from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
 from ._errors import tolerate
-from ._fixed import FixedSizeCallback
+from ._fixed import FixedSizeCallback, device_batch_limit
 
 if TYPE_CHECKING or find_spec("lightning"):
     from lightning.pytorch import Callback, Trainer
 else:
     from pytorch_lightning import Callback, Trainer
+
+# The strategies that divide a model's state among the processes, and their subclasses.
+SHARDING_STRATEGIES = {"FSDPStrategy", "DeepSpeedStrategy", "ModelParallelStrategy"}
 
 
 class KarasuCallback(FixedSizeCallback, Callback):
@@ -32,7 +35,16 @@ class KarasuCallback(FixedSizeCallback, Callback):
             steps = trainer.estimated_stepping_batches  # Infinite or -1 if unknown.
             # global_step counts the steps of every optimizer, but the estimate does not.
             known = 0 < steps < math.inf and len(trainer.optimizers) == 1
-            self._begin(trainer.world_size, gpus, batch, int(steps) if known else 0)
+            limit = device_batch_limit(_device_batch(trainer), trainer.accumulate_grad_batches)
+            strategies = {base.__name__ for base in type(trainer.strategy).__mro__}
+            self._begin(
+                trainer.world_size,
+                gpus,
+                batch,
+                int(steps) if known else 0,
+                max_device_batch=limit,
+                sharded=not SHARDING_STRATEGIES.isdisjoint(strategies),
+            )
 
     def on_before_backward(self, *_: Any) -> None:
         """Record the end of a forward pass."""
@@ -52,8 +64,14 @@ class KarasuCallback(FixedSizeCallback, Callback):
         self._end(exception)
 
 
+def _device_batch(trainer: Trainer) -> int:
+    """Return the data loader's batch size, or 0 if it has none."""
+    sampler = getattr(trainer.train_dataloader, "batch_sampler", None)
+    return int(getattr(sampler, "batch_size", None) or 0)
+
+
 def _global_batch(trainer: Trainer) -> int:
-    batch = getattr(getattr(trainer.train_dataloader, "batch_sampler", None), "batch_size", None)
+    batch = _device_batch(trainer)
     if not batch:
         raise ValueError("the data loader has no batch size; pass global_batch to KarasuCallback")
     return int(batch * trainer.accumulate_grad_batches * trainer.world_size)

@@ -7,8 +7,9 @@ from typing import Any
 import pytest
 
 from conftest import PATIENCE, Daemon, broken_server
-from karasu import Client, TrainingReporter, launch_size, split_batch
-from karasu._fixed import FixedSizeCallback
+from karasu import Client, KarasuError, TrainingReporter, launch_size, split_batch
+from karasu._compat import call_training
+from karasu._fixed import FixedSizeCallback, device_batch_limit
 
 JOB: dict[str, Any] = {"infrastructure": "local", "framework": "pytorch", "algorithm": "mlp"}
 
@@ -137,3 +138,51 @@ def test_all_ranks_agree_under_a_launcher_that_starts_them_later(
     assert (launch_size(), split_batch(2048, 16)) == ((1, 8), (16, 16))
     monkeypatch.setenv("LOCAL_WORLD_SIZE", "2")  # torchrun
     assert launch_size() == (4, 2)
+
+
+def test_a_run_states_its_pauses_and_its_last_evaluation(
+    client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    clock = SimpleNamespace(now=0.0)
+    monkeypatch.setattr("karasu._training.time", SimpleNamespace(monotonic=lambda: clock.now))
+    job = {**JOB, "algorithm": "pausing", "global_batch": 8, "total_steps": 90, "fixed_size": True}
+    reporter = client.training("pausing", workers=1, interval=1000, **job)
+    for step in range(1, 91):
+        clock.now += 2
+        advance(reporter, step)
+        clock.now += 40 if step % 30 == 0 else 0
+    reporter.finish()
+    run = status(client, "pausing")
+    assert (run["lastReport"]["seconds"], run["lastReport"]["pauseSeconds"]) == (298, 120)
+    planned = {**run["job"], "id": "", "bounds": {"maxWorkers": 1}, "current": {}}
+    cost = client.call("KarasuService/PlanElasticJob", {"job": planned})["decision"]["cost"]
+    assert (cost["secondsLeft"], cost["pauseShare"]) == pytest.approx((300, 0.4), rel=0.01)
+
+
+def test_a_job_that_accumulates_is_told_why_it_does_not_fit(
+    daemon: Daemon, caplog: pytest.LogCaptureFixture
+) -> None:
+    batch, accumulation = split_batch(3072, max_device_batch=20, processes=8)
+    callback = FixedSizeCallback("too-large", client=Client(home=daemon.home, job_timeout=1000))
+    callback._begin(8, 4, 3072, 100, max_device_batch=device_batch_limit(batch, accumulation))
+    callback._end(RuntimeError("CUDA out of memory"))
+    assert "a batch of 16 per device, which more workers would not lower" in caplog.text
+
+
+def test_the_limit_on_the_batch_per_device() -> None:
+    assert device_batch_limit(*split_batch(44, max_device_batch=30, processes=4)) == 30
+    assert (device_batch_limit(13, 2), device_batch_limit(13, 1)) == (13, 0)
+
+
+def test_an_earlier_daemon_gets_only_the_fields_that_it_knows() -> None:
+    def call(_method: str, request: dict[str, Any], _timeout: float) -> dict[str, Any]:
+        for name in ("sharded", "maxDeviceBatch", "pauseSeconds"):
+            if name in str(request):
+                raise KarasuError("invalid_argument", f'unknown field "{name}"')
+        return request
+
+    earlier: Any = SimpleNamespace(call=call)
+    start = {"job": {"id": "a", "sharded": True, "maxDeviceBatch": 4}, "start": True}
+    assert call_training(earlier, "", start, 1) == {"job": {"id": "a"}, "start": True}
+    reports = {"reports": [{"step": 1, "pauseSeconds": 2}]}
+    assert call_training(earlier, "", reports, 1) == {"reports": [{"step": 1}]}
