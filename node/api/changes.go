@@ -20,7 +20,8 @@ func (s *Server) logChanges(next connect.UnaryFunc) connect.UnaryFunc {
 		res, err := next(ctx, req)
 		who, hasToken := ctx.Value(callerKey{}).(caller)
 		procedure, scopes := path.Base(req.Spec().Procedure), procedureScopes[req.Spec().Procedure]
-		reports := slices.Contains(scopes, ScopeReport)
+		// An admin request stays one even if a job's token may make it in part, as with UpdateJob.
+		reports := slices.Contains(scopes, ScopeReport) && !slices.Contains(scopes, ScopeAdmin)
 		if s.opts.Logger == nil || slices.Contains(scopes, ScopeRead) || strings.HasPrefix(procedure, "List") || reports && !hasToken {
 			return res, err
 		}
