@@ -118,6 +118,9 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 		return cmdutil.Usagef("%w", err)
 	}
 	example, description := "8xm5.xlarge", "8 nodes of m5.xlarge"
+	if (&wrapper.Launcher{Words: job.Command}).CountsRanks() && job.Request.GetInfrastructure() == "" {
+		example, description = "4xrank", "4 ranks"
+	}
 	if daemonHasAnswered := errors.Unwrap(err) == nil; daemonHasAnswered {
 		if latest, _ := newjob.LatestRun(a, job.Request.GetJob()); latest != nil { // without one, any example serves
 			example = report.Configuration(latest.GetConfiguration())

@@ -198,12 +198,6 @@ func (l *ledger) workload() (w model.Workload, inferred bool) {
 	latest := cmp.Or(onStandIn, l.latest(), &model.Run{})
 	w = latest.Workload.WholeRun()
 	w.Job, w.InputBytes = l.status.GetJob(), 0
-	framework, algorithm := jobs.UnknownFramework, model.ClassBatch
-	if isOnlyMeasured := l.status.GetBaseline() == nil && l.ranOnSlurm(); isOnlyMeasured { // its search may still name the program
-		framework, algorithm = model.Unlabelled, model.Unlabelled
-	}
-	w.Framework = cmp.Or(w.Framework, given.GetFramework(), framework)
-	w.Algorithm = cmp.Or(w.Algorithm, given.GetAlgorithm(), algorithm)
 	stated := given.GetBaseline().GetMachineType()
 	if _, isShape := model.ParseExecutorShape(stated); w.Infrastructure == model.Unlabelled && !isShape {
 		if namesMachine := stated != "" && !catalog.IsStandIn(w.Infrastructure, stated); namesMachine {
@@ -213,13 +207,20 @@ func (l *ledger) workload() (w model.Workload, inferred bool) {
 	if onStandIn == nil { // no infrastructure has a stand-in among its machine types
 		w.Infrastructure = cmp.Or(given.GetInfrastructure(), w.Infrastructure, l.cloudOf(stated))
 	}
+	framework, algorithm := jobs.UnknownFramework, model.ClassBatch
+	isOnlyMeasured, beginsUnlabelled := l.status.GetBaseline() == nil && l.ranOnSlurm(), w.Infrastructure == model.Unlabelled
+	if isOnlyMeasured || beginsUnlabelled { // a search may still name the program
+		framework, algorithm = model.Unlabelled, model.Unlabelled
+	}
+	w.Framework = cmp.Or(w.Framework, given.GetFramework(), framework)
+	w.Algorithm = cmp.Or(w.Algorithm, given.GetAlgorithm(), algorithm)
 	w = w.Normalize()
 	isUnconfirmed := latest.AutoNamed || doubt.AwaitsConfirmation(latest.Doubt)
 	return w, isUnconfirmed || w.Topic() != latest.Workload.Topic()
 }
 
 // cloudOf returns the cloud that has a machine type, or else one with a similar name, whose
-// catalog can then suggest it.
+// catalog can then suggest it. A size that only counts a unit, such as ranks, is unlabelled.
 func (s *Service) cloudOf(machineType string) string {
 	machines := s.advisor.Catalog
 	if _, executor := model.ParseExecutorShape(machineType); !executor && machineType != "" {
@@ -228,6 +229,9 @@ func (s *Service) cloudOf(machineType string) string {
 				if _, known := machines.ResourcesOf(cloud, machineType); known || !exact && len(machines.Suggest(cloud, machineType)) > 0 {
 					return cloud
 				}
+			}
+			if catalog.IsStandIn(model.Unlabelled, machineType) {
+				return model.Unlabelled
 			}
 		}
 	}
