@@ -2727,7 +2727,7 @@ type TrialSpending struct {
 	Failed  uint32 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
 	// It also covers trials that added no run. It is in USD if the search has a cost_basis, and else in core hours.
 	Cost float64 `protobuf:"fixed64,4,opt,name=cost,proto3" json:"cost,omitempty"`
-	// The further trials that the cost covers. They were made before the job changed, and count only towards a stated limit.
+	// The further trials that the cost covers. They were made before the job or its command changed.
 	EarlierTrials uint32 `protobuf:"varint,5,opt,name=earlier_trials,json=earlierTrials,proto3" json:"earlier_trials,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -158,9 +158,13 @@ type Logbook struct {
 	// That of the latest command that was measured or checked.
 	Outline *CommandOutline `protobuf:"bytes,80,opt,name=outline,proto3,oneof" json:"outline,omitempty"`
 	// How often the count of trials has begun again since the job's runtimes last changed clearly.
-	Renewals      uint32 `protobuf:"varint,81,opt,name=renewals,proto3" json:"renewals,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Renewals uint32 `protobuf:"varint,81,opt,name=renewals,proto3" json:"renewals,omitempty"`
+	// The number of leading trials that were made for earlier versions of the job. Release 0.13.0 and earlier did not store it.
+	TrialsBeforeVersion *uint32 `protobuf:"varint,140,opt,name=trials_before_version,json=trialsBeforeVersion,proto3,oneof" json:"trials_before_version,omitempty"`
+	// The same for a version that has not begun yet, although its first trial has shown a clear change; 0 is none.
+	TrialsBeforeChange uint32 `protobuf:"varint,141,opt,name=trials_before_change,json=trialsBeforeChange,proto3" json:"trials_before_change,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Logbook) Reset() {
@@ -224,6 +228,20 @@ func (x *Logbook) GetOutline() *CommandOutline {
 func (x *Logbook) GetRenewals() uint32 {
 	if x != nil {
 		return x.Renewals
+	}
+	return 0
+}
+
+func (x *Logbook) GetTrialsBeforeVersion() uint32 {
+	if x != nil && x.TrialsBeforeVersion != nil {
+		return *x.TrialsBeforeVersion
+	}
+	return 0
+}
+
+func (x *Logbook) GetTrialsBeforeChange() uint32 {
+	if x != nil {
+		return x.TrialsBeforeChange
 	}
 	return 0
 }
@@ -589,7 +607,9 @@ type ScriptRequest struct {
 	BillingFactors map[uint32]float64 `protobuf:"bytes,110,rep,name=billing_factors,json=billingFactors,proto3" json:"billing_factors,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	// In a search that compares models of GPU: what Slurm bills for a second on each size, such as "2xgpu.a100-8cpu-1gpu".
 	// It ranks the sizes that have no price.
-	BillingRates  map[string]float64 `protobuf:"bytes,140,rep,name=billing_rates,json=billingRates,proto3" json:"billing_rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	BillingRates map[string]float64 `protobuf:"bytes,140,rep,name=billing_rates,json=billingRates,proto3" json:"billing_rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	// The command line states the size, so the script may have another.
+	SizeIsStated  bool `protobuf:"varint,141,opt,name=size_is_stated,json=sizeIsStated,proto3" json:"size_is_stated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -659,6 +679,13 @@ func (x *ScriptRequest) GetBillingRates() map[string]float64 {
 	return nil
 }
 
+func (x *ScriptRequest) GetSizeIsStated() bool {
+	if x != nil {
+		return x.SizeIsStated
+	}
+	return false
+}
+
 // LoggedTrial is one attempt to run a job. Costs are in the unit of TrialSpending.
 type LoggedTrial struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -679,7 +706,8 @@ type LoggedTrial struct {
 	Crashed bool `protobuf:"varint,10,opt,name=crashed,proto3" json:"crashed,omitempty"`
 	// A JSON document of up to 256 KiB, with which a client compares the trial with later ones.
 	Details []byte `protobuf:"bytes,11,opt,name=details,proto3" json:"details,omitempty"`
-	// The job has changed since, so the trial counts only towards a cost limit that the user has stated.
+	// The job or its command has changed since, so the trial does not count towards max_runs. Its cost counts until a version
+	// begins, and always if the user has stated a cost limit.
 	Uncounted     bool `protobuf:"varint,80,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1645,15 +1673,18 @@ var File_karasu_v1_trials_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\n" +
-	"\x16karasu/v1/trials.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x1akarasu/v1/production.proto\"\xf5\x01\n" +
+	"\x16karasu/v1/trials.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x1akarasu/v1/production.proto\"\xfc\x02\n" +
 	"\aLogbook\x12+\n" +
 	"\x05setup\x18\x01 \x01(\v2\x15.karasu.v1.TrialSetupR\x05setup\x12+\n" +
 	"\x05terms\x18\x02 \x01(\v2\x15.karasu.v1.TrialTermsR\x05terms\x12.\n" +
 	"\x06trials\x18\x03 \x03(\v2\x16.karasu.v1.LoggedTrialR\x06trials\x128\n" +
 	"\aoutline\x18P \x01(\v2\x19.karasu.v1.CommandOutlineH\x00R\aoutline\x88\x01\x01\x12\x1a\n" +
-	"\brenewals\x18Q \x01(\rR\brenewalsB\n" +
+	"\brenewals\x18Q \x01(\rR\brenewals\x128\n" +
+	"\x15trials_before_version\x18\x8c\x01 \x01(\rH\x01R\x13trialsBeforeVersion\x88\x01\x01\x121\n" +
+	"\x14trials_before_change\x18\x8d\x01 \x01(\rR\x12trialsBeforeChangeB\n" +
 	"\n" +
-	"\b_outline\"n\n" +
+	"\b_outlineB\x18\n" +
+	"\x16_trials_before_version\"n\n" +
 	"\n" +
 	"TrialSetup\x12\x16\n" +
 	"\x06sizing\x18\x01 \x01(\fR\x06sizing\x12\x1d\n" +
@@ -1690,13 +1721,14 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x0eCommandOutline\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x18\n" +
 	"\ascripts\x18\x02 \x01(\tR\ascripts\x12\x12\n" +
-	"\x04work\x18\x03 \x01(\tR\x04work\"\xaa\x03\n" +
+	"\x04work\x18\x03 \x01(\tR\x04work\"\xd1\x03\n" +
 	"\rScriptRequest\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +
 	"\x12time_limit_seconds\x18\x03 \x01(\x01R\x10timeLimitSeconds\x12U\n" +
 	"\x0fbilling_factors\x18n \x03(\v2,.karasu.v1.ScriptRequest.BillingFactorsEntryR\x0ebillingFactors\x12P\n" +
-	"\rbilling_rates\x18\x8c\x01 \x03(\v2*.karasu.v1.ScriptRequest.BillingRatesEntryR\fbillingRates\x1aA\n" +
+	"\rbilling_rates\x18\x8c\x01 \x03(\v2*.karasu.v1.ScriptRequest.BillingRatesEntryR\fbillingRates\x12%\n" +
+	"\x0esize_is_stated\x18\x8d\x01 \x01(\bR\fsizeIsStated\x1aA\n" +
 	"\x13BillingFactorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +

@@ -39,23 +39,27 @@ func (s *Search) EndCheck(outcome versions.Outcome, notice string) {
 		check.State.KnownChange = new(check.GetSuspicion())
 	}
 	check.Awaited, check.TrialsOnAwaited = nil, 0
+	if ended := check.GetRemeasurement(); outcome == versions.Changed && ended != nil && !ended.GetOnlyDates() {
+		s.logbook.TrialsBeforeVersion = new(ended.GetLoggedTrials())
+	}
 	if outcome != versions.Pending {
-		check.ReplacedTrials, check.Remeasurement = nil, nil
+		check.ReplacedTrials, check.Remeasurement, s.logbook.TrialsBeforeChange = nil, nil, 0
 	}
 	s.Check = check
 }
 
 // DropCheck accepts the job's older runs without one.
 func (s *Search) DropCheck() {
-	s.Check = nil
+	s.Check, s.logbook.TrialsBeforeChange = nil, 0
 	if terms := s.logbook.GetTerms(); terms != nil {
 		terms.ChangedCommand = ""
 	}
 }
 
-// FollowOtherVersion reopens the search with a fresh count of trials, because its runs so far no longer count.
+// FollowOtherVersion reopens the search with fresh default limits, because its runs so far no longer count.
 func (s *Search) FollowOtherVersion() {
 	s.resetCount(len(s.logbook.GetTrials()))
+	s.logbook.TrialsBeforeVersion, s.logbook.TrialsBeforeChange = new(uint32(len(s.logbook.GetTrials()))), 0
 	s.logbook.Terms, s.logbook.Outline = nil, nil
 	s.Check, s.halt, s.unavailable = nil, nil, nil
 }
@@ -63,7 +67,7 @@ func (s *Search) FollowOtherVersion() {
 // ForgetTrials lets all of the search's limits begin again, because its runs are deleted.
 func (s *Search) ForgetTrials() {
 	s.FollowOtherVersion()
-	s.logbook.Trials = claimedTrials(s.logbook)
+	s.logbook.Trials, s.logbook.TrialsBeforeVersion = claimedTrials(s.logbook), nil
 }
 
 // isChecking reports whether the search still uses older runs that it suspects.

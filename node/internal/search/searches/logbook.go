@@ -68,11 +68,12 @@ func spending(logbook *karasuv1.Logbook) *karasuv1.TrialSpending {
 	}
 	spent := &karasuv1.TrialSpending{Stopped: count(karasuv1.Outcome_OUTCOME_TIMEOUT), Failed: count(karasuv1.Outcome_OUTCOME_FAILED)}
 	spent.Trials = count(karasuv1.Outcome_OUTCOME_OK) + spent.Stopped + spent.Failed
-	for _, t := range logbook.GetTrials() {
+	firstOfVersion := int(max(trialsBeforeVersion(logbook), logbook.GetTrialsBeforeChange()))
+	for i, t := range logbook.GetTrials() {
 		switch {
 		case !t.GetUncounted():
 			spent.Cost += t.GetCost()
-		case !logbook.GetTerms().GetMaxCostPerVersion():
+		case i >= firstOfVersion, !logbook.GetTerms().GetMaxCostPerVersion():
 			spent.Cost += t.GetCost()
 			spent.EarlierTrials++
 		}

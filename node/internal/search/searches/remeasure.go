@@ -156,7 +156,7 @@ func (s *Search) WithdrawRemeasurement(trials []model.Run) {
 // WithdrawCheck forgets the check of a changed command, and sets that command's trials aside.
 func (s *Search) WithdrawCheck(trials []model.Run) {
 	s.SetAside = append(s.SetAside, trials...)
-	s.Check, s.logbook.Outline = nil, s.logbook.GetTerms().GetOutline()
+	s.Check, s.logbook.Outline, s.logbook.TrialsBeforeChange = nil, s.logbook.GetTerms().GetOutline(), 0
 }
 
 // Refute takes the older trials out of the count, as far as the new ones have shown them to be of other work.
@@ -166,6 +166,7 @@ func (s *Search) Refute(compared versions.Remeasurement) {
 	case compared.OnlyDates: // each day's input may take another time
 	case compared.ExceedsNoise():
 		s.resetCount(earlier)
+		s.logbook.TrialsBeforeChange = cmp.Or(s.logbook.GetTrialsBeforeChange(), uint32(earlier))
 	default:
 		s.renewCount(earlier)
 	}
