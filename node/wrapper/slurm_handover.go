@@ -52,13 +52,17 @@ func (l *Launcher) TimeLimitOn(size model.Configuration) float64 {
 	return c.timed(c.own, wire.FromConfiguration(size), true).TimeLimitSeconds()
 }
 
-// noteLimit explains what the time limit and the memory of a Slurm job have changed about a run.
+// noteLimit explains what the time limit and the memory of a Slurm job have changed about a run, and warns of an edit.
 func (j *Job) noteLimit(kind command, size *karasuv1.Configuration) {
 	c, onSlurm := kind.(*slurmCommand)
 	if !onSlurm || c.site.sizing.timingOn(size.GetMachineType()) == nil {
 		return
 	}
-	for _, note := range c.resourcesOn(size.GetMachineType()).describe(c.site.sizing.Timing.Result, int(size.GetScaleOut())) {
+	t, r := c.site.sizing.Timing, c.resourcesOn(size.GetMachineType())
+	if t.hasNotSeen(c.scriptDigest()) && int(size.GetScaleOut()) != r.OwnSize {
+		j.Note("%s", EditedWarning)
+	}
+	for _, note := range r.describe(t.Result, int(size.GetScaleOut())) {
 		j.Note("%s", note)
 	}
 }
@@ -107,7 +111,7 @@ func (c *slurmCommand) timedSizing(ctx context.Context, search *karasuv1.SearchS
 		Curve: curve, IsWholeRun: !model.Workload{Dataset: search.GetSettings().GetWorkload().GetDataset()}.IsPerStep(),
 		Result:   cmp.Or(int(search.GetScaling().GetChosenNodes()), int(search.GetIncumbent().GetConfiguration().GetScaleOut()), curve[len(curve)-1].Size),
 		Searched: c.request(sized.MachineType), FitsTime: true, PeakMiB: search.GetRequest().GetPeakMib(),
-		EarlierRequest: sized.largestRequest(),
+		EarlierRequest: sized.largestRequest(), LatestScript: c.scriptDigest(),
 	}
 	isStudy := search.GetSettings().GetMinEfficiency() > 0
 	for _, step := range search.GetSteps() {
@@ -184,6 +188,9 @@ type Handover struct {
 // WasLost reports whether the objection is a production run that was lost on the answer.
 func (h Handover) WasLost() bool { return h.Objection == string(handover.Lost) }
 
+// IsResized reports whether the objection is an edit of the size in the job's script.
+func (h Handover) IsResized() bool { return h.Objection == string(handover.Resized) }
+
 // HandOver returns what production gets of an answer, which may be nil. It applies the daemon's decision in the search to the
 // job's present script. search is nil if the job's has been deleted.
 func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.SearchState, doubts []*karasuv1.Doubt) Handover {
@@ -194,7 +201,11 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	followsSearch := handover.Origin(decided.GetOrigin()).FollowsSearch()
 	mayLackOwnSize := hasNotRun || decided.GetObjection() != ""
 	needsScript := own != nil && followsSearch && mayLackOwnSize
-	if decided == nil || needsScript {
+	// Nor does it know of an edit before the job's next run.
+	objection := handover.Objection(decided.GetObjection())
+	isResized, isKnown := s.isResized(answer)
+	missesEdit := isKnown && own != nil && (isResized && objection == handover.None || !isResized && objection == handover.Resized)
+	if decided == nil || needsScript || missesEdit {
 		decided = s.decide(answer, own, search, doubts)
 	}
 	if decided.GetOverrides() {
@@ -227,6 +238,9 @@ func (s Searched) sizeOfScript(answer *karasuv1.Configuration) *karasuv1.Configu
 func (s Searched) decide(answer, own *karasuv1.Configuration, search *karasuv1.SearchState, doubts []*karasuv1.Doubt) *karasuv1.ProductionSize {
 	inDoubt := slices.ContainsFunc(doubts, func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
 	objection := handover.ObjectionTo(search, s.tuning.GetHistory(), inDoubt, int(own.GetScaleOut()))
+	if isResized, _ := s.isResized(answer); isResized && own != nil {
+		objection = cmp.Or(objection, handover.Resized)
+	}
 	f := handover.Facts{Own: own, Search: &handover.Search{Result: answer, Objection: objection}}
 	fallback := s.tuning.GetBaseline()
 	if own == nil && objection == handover.Lost && answer.GetMachineType() == fallback.GetMachineType() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/production/handover"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -56,10 +57,19 @@ func (s Searched) After(status *karasuv1.TuningStatus) Searched {
 	return s
 }
 
-// Present returns the daemon's decision, which may be nil, with the size that a study's result gets under the present script.
+// Present returns the daemon's decision, which may be nil, with the size that a study's job gets under its present script.
 func (s Searched) Present(decided *karasuv1.ProductionSize) *karasuv1.ProductionSize {
 	t := s.sizing.timingOn(decided.GetMachineType())
 	followsResult := s.tuning == nil || s.tuning.GetFollowsStudy()
+	if isResized, isKnown := s.isResized(report.ProductionConfiguration(decided)); isKnown && followsResult {
+		own := &karasuv1.Configuration{MachineType: decided.GetMachineType(), ScaleOut: uint32(max(s.present.Size, 1))}
+		switch objection := handover.Objection(decided.GetObjection()); {
+		case isResized && (objection == handover.None || objection == handover.Resized):
+			return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: handover.Own, Objection: handover.Resized}.Message()
+		case objection == handover.Resized:
+			decided = &karasuv1.ProductionSize{MachineType: decided.GetMachineType()}
+		}
+	}
 	if t == nil || decided.GetOverrides() || !followsResult {
 		return decided
 	}
@@ -73,6 +83,23 @@ func (s Searched) Present(decided *karasuv1.ProductionSize) *karasuv1.Production
 		present.Origin = string(handover.Result)
 	}
 	return present
+}
+
+// EditedWarning is for a size from a search that has not seen the job's present script.
+const EditedWarning = "warning: the script has changed since its search, so the size that it found may no longer suit it; to measure it again, repeat karasu search run"
+
+// IsEdited reports whether the commands in the job's script have changed since its search last ran.
+func (s Searched) IsEdited() bool {
+	return s.present != nil && s.sizing.Timing != nil && s.sizing.Timing.hasNotSeen(s.present.Script)
+}
+
+// isResized applies [handover.IsResized] to the present script. That is unknown unless the script has been read.
+func (s Searched) isResized(answer *karasuv1.Configuration) (isResized, isKnown bool) {
+	t := s.sizing.timingOn(answer.GetMachineType())
+	if t == nil || s.present == nil {
+		return false, false
+	}
+	return handover.IsResized(t.Searched.Size, s.present.Size, t.Result), true
 }
 
 // HasOtherBill reports whether an edit of the script's memory has changed how the bills of its sizes compare.

@@ -157,6 +157,7 @@ func (l *Launcher) RequestTerms(ctx context.Context, terms *karasuv1.TrialTerms,
 	machineType := c.site.sizing.MachineType
 	memory := c.memoryOn(machineType)
 	terms.ScriptHasNoSize = memory.Layout.Own == 0 && !c.hasNodes()
+	terms.Script.SizeIsStated = c.own.StatesSize(memory.Layout)
 	terms.Script.BillingFactors = billingFactors(handover.Request{OwnSize: memory.Layout.Own, Memory: memory}, listed)
 
 	result := int(search.GetIncumbent().GetConfiguration().GetScaleOut())

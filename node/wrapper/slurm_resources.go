@@ -28,6 +28,8 @@ type timing struct {
 	slurm.Allowance
 	// Searched is what the search's command asked for.
 	Searched resourceRequest
+	// LatestScript is the digest of the script that the search has last seen. Searched keeps that of its trials.
+	LatestScript string `json:",omitempty"`
 	// EarlierRequest covers the commands of the same search before that one.
 	EarlierRequest largestRequest `json:",omitzero"`
 }
@@ -74,6 +76,11 @@ func (t *timing) isUnproven() bool { return t != nil && !t.FitsTime }
 
 func (t *timing) isEdited(r resourceRequest) bool {
 	return t.Searched.Script != "" && t.Searched.Script != r.Script
+}
+
+// hasNotSeen reports whether a script has been edited, and the search has not been repeated since.
+func (t *timing) hasNotSeen(script string) bool {
+	return t.isEdited(resourceRequest{Script: script}) && script != t.LatestScript
 }
 
 // hasWholeTrialsOf reports whether the curve's sizes have completed the commands of a script.

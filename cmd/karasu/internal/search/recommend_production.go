@@ -25,6 +25,9 @@ func (c RecommendCmd) searched(a *cmdutil.App, r *karasuv1.RecommendResponse) (w
 		a.Note("warning: cannot check the job's runs under karasu run: %s", line)
 	}
 	searched = a.Spool().WithPresentScript(a.Ctx, searched, c.Job, a.Getenv).After(tuning)
+	if searched.IsEdited() {
+		a.Note("%s", wrapper.EditedWarning)
+	}
 	if isStudy := r.GetScaling() != nil; !isStudy && searched.HasOtherBill() {
 		a.Note("warning: the script's memory has changed since its search, so another size may now be billed less; repeat karasu search run to find it")
 	}
@@ -66,8 +69,11 @@ func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *kar
 			kept = "its baseline"
 		}
 		hint := "; repeat karasu search run to see why"
-		if handed.WasLost() { // its note says what to do
+		switch {
+		case handed.WasLost(): // its note says what to do
 			hint = ""
+		case handed.IsResized():
+			hint = "; repeat that command to compare other sizes with it"
 		}
 		a.Note("warning: %s, so this is %s%s", report.Clean(handed.Objection), kept, hint)
 	}
@@ -91,7 +97,7 @@ func (c RecommendCmd) noteOtherSize(a *cmdutil.App, r *karasuv1.RecommendRespons
 	answer, handed := c.handed(a, searched, r)
 	isOther := answer != nil && !proto.Equal(handed.Size, answer)
 	if isOther {
-		a.Note("recommend --format and the first karasu run use %s instead of %s, because %s",
+		a.Note("recommend --format and the next karasu run use %s instead of %s, because %s",
 			report.Configuration(handed.Size), report.Configuration(answer), cmp.Or(report.Clean(handed.Objection), "that does not suit the job's request"))
 	}
 	if isOther || !searched.IsKnown() {

@@ -19,7 +19,16 @@ const (
 	Doubtful   Objection = "the job's trials are in doubt"
 	Unfinished Objection = "the job's study is unfinished"
 	Lost       Objection = "a production run on the result of the job's search was lost"
+	// Resized applies only if there is no other objection. See [IsResized].
+	Resized Objection = "the size in the job's script has changed since its last karasu search run"
 )
+
+// IsResized reports whether a user has given a Slurm script another size than it had in its search, and than that search's
+// result. The user then knows something that the search does not. A script that states no size has 0, and gets 1.
+func IsResized(searched, present, result int) bool {
+	present = max(present, 1)
+	return present != max(searched, 1) && present != result
+}
 
 // ObjectionTo judges a search for a job of some size. inDoubt is true if an open doubt concerns the job's own
 // answers. The search is nil if it has been deleted, and only its runs remain.

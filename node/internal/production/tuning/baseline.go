@@ -84,7 +84,9 @@ func (l *ledger) facts(r *karasuv1.BeginRunRequest, c change) handover.Facts {
 		f.LargestTrial = l.largestTrial(r)
 	}
 	hasRun := len(l.status.GetHistory()) > 0
-	f.HasOnlyDefault = c.returnsToDefault || r.GetSizeUnstated() && !hasRun
+	// A Slurm script with a new size is judged as before its first run, so that undoing the edit restores its search's result.
+	editsSearchedScript := c.size != nil && l.terms.GetScript() != nil && (f.Present.FromSearch || f.Present.AwaitsSearch)
+	f.HasOnlyDefault = c.returnsToDefault || r.GetSizeUnstated() && (!hasRun || editsSearchedScript)
 	if hasRun {
 		f.HasFallenBack, f.EndsWithLoss = l.failedProbation() != nil, l.production().EndsWithLossOn(f.Present.Size)
 		f.HasNewTrial, f.HasNewVersion = l.hasNewTrial(), l.hasSearchedNewVersion()

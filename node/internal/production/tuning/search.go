@@ -41,6 +41,9 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 		Result: result, IsStudy: searched.GetMinEfficiency() > 0,
 		Objection: handover.ObjectionTo(state, l.production(), inDoubt, int(compared.GetScaleOut())),
 	}
+	if mayTakeResult := f.HasOnlyDefault || f.Present.AwaitsSearch; mayTakeResult && l.hasResizedScript(result) {
+		f.Search.Objection = cmp.Or(f.Search.Objection, handover.Resized)
+	}
 	if len(l.status.GetHistory()) > 0 {
 		r = l.withStoredGoal(r)
 	}
@@ -48,6 +51,14 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 		f.Search.TargetSeconds, f.Search.Measured = target, measuredSizes(r, measurements(state), result)
 	}
 	return nil
+}
+
+// hasResizedScript compares the size in the script of the job's latest request with the one that its search saw there.
+func (l *ledger) hasResizedScript(result *karasuv1.Configuration) bool {
+	searched, present := l.terms.GetScript(), l.state.GetSettings().GetBaseline()
+	sawScript := (searched.GetScaleOut() > 0 || l.terms.GetScriptHasNoSize()) && !searched.GetSizeIsStated()
+	isComparable := sawScript && !l.statesSize() && present.GetMachineType() == searched.GetMachineType() && present != nil
+	return isComparable && handover.IsResized(int(searched.GetScaleOut()), int(present.GetScaleOut()), int(result.GetScaleOut()))
 }
 
 // withStoredGoal returns a request with the job's target, and with its latest input unless it states one.
