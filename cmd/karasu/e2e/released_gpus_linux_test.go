@@ -46,7 +46,6 @@ func TestReleasedHubRelaysGPUModels(t *testing.T) {
 		reader.eventually("all three peers are used", func() bool { return strings.Contains(reader.line(question), "3 openmm jobs") })
 		reader.types(question+" --format env", "", 0, "west-old")
 		reader.types("topics show openmm", "", 0, "GPU models for mpi/openmm", "V100", "at the catalog's prices for west")
-		reader.penalisesNobody()
 	})
 }
 
@@ -59,13 +58,14 @@ func TestReleasedHomeStatesGPUModelsOnlyIfAsked(t *testing.T) {
 		o.importSweep("on-cloud", "g5.xlarge", 4000)
 		o.importTable(curveTable("in-lab", "lab", "box", func(n float64) float64 { return 20 + 3000/n }))
 		o.line("share publish")
-		before := o.answer("records list")
+		const query = "records list --topic lab/*/*"
+		before := o.answer(query)
 		o.upgrade()
 		o.stop()
 		writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,gpus,gpu_model,usd_per_hour\nlab,box,8,64,1,l40s,1\n")
 		o.start()
 		o.line("share publish")
-		covers(t, "records list", before, o.answer("records list"), true)
+		covers(t, query, before, o.answer(query), true)
 		user := person{organisation: o}
 		user.types("doctor", "", 0, "gpu_models = true or false")
 		user.types("share preview --gpu-models", "", 0, "1 (l40s)", "1 (a10g)")

@@ -22,6 +22,7 @@ func testRetractionsLimitsAndAllocationsAreKept(t *testing.T, r release, o *orga
 		w.importSweep(job, "m5.xlarge", 4000)
 	}
 	w.line("share publish")
+	w.line("records export sent.karasu") // or the retraction would be needless, and be deleted
 	w.line("share retract --job retracted")
 	retractions, err := os.ReadFile(filepath.Join(o.home, "retractions.json"))
 	if err != nil {
@@ -45,9 +46,10 @@ func testRetractionsLimitsAndAllocationsAreKept(t *testing.T, r release, o *orga
 	w.line("share publish")
 
 	want := map[string]any{}
-	for _, query := range []string{"runs list", "share retract", "search list", "records list"} {
+	for _, query := range []string{"runs list", "share retract", "search list", "records list --topic aws-ec2/*/*"} {
 		want[query] = w.answer(query)
 	}
+	delete(want["share retract"].(object), "unconfirmed_retractions") // a restored home doubts what it has sent
 	user := person{organisation: o}
 	user.types("runs list --job slow", "", 0, "timeout")
 	user.types("runs list --job md", "", 0, "1xmain-2cpu")
