@@ -60,7 +60,7 @@ func openJSON(text io.Reader, known func(string) bool) (rows, error) {
 		return nil, err
 	}
 	j := &jsonRows{in: in, at: make(map[string]int), lists: make(map[string]bool), known: known, knownNames: make(map[string]bool)}
-	j.object = j.readLine
+	j.object = j.readFirstLine
 	if m := documentStart.FindSubmatch(head); m != nil {
 		j.object = documentReader(in, m[1][0] == '[')
 	}
@@ -88,6 +88,27 @@ func (j *jsonRows) next() ([]string, int, error) { return j.ahead.next() }
 
 // documentStart matches a list of objects, or an indented object.
 var documentStart = lazyregexp.New(`^\s*(\[\s*[{\]]|\{\s*\n\s+")`)
+
+// readFirstLine reads lines until the first one that is not blank, which decides how the text is read. If that begins an
+// object which the next lines continue, the text is a document, and otherwise it has one object per line.
+func (j *jsonRows) readFirstLine() ([]byte, error) {
+	line, err := j.readLine()
+	if err != nil || len(bytes.TrimSpace(line)) == 0 {
+		return line, err
+	}
+	j.object = j.readLine
+	decode := func(text []byte) error { return json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)) }
+	if isCutShort := errors.Is(decode(line), io.ErrUnexpectedEOF); !isCutShort {
+		return line, nil
+	}
+	ahead, _ := j.in.Peek(j.in.Size()) // a later read meets any error again
+	err = decode(slices.Concat(line, ahead))
+	if isContinued := len(bytes.TrimSpace(ahead)) > 0 && (err == nil || errors.Is(err, io.ErrUnexpectedEOF)); !isContinued {
+		return line, nil
+	}
+	j.object, j.line = documentReader(io.MultiReader(bytes.NewReader(line), j.in), false), 0
+	return j.object()
+}
 
 // documentReader returns the objects of a list, or a sequence of indented objects, one by one.
 func documentReader(in io.Reader, list bool) func() ([]byte, error) {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -192,6 +191,7 @@ func (x *xlsxRows) read() ([]string, int, error) {
 
 func (x *xlsxRows) cells() ([]string, error) {
 	var record []string
+	next := 0
 	for {
 		token, err := x.part.token()
 		if end, ok := token.(xml.EndElement); err != nil || ok && end.Name.Local == "row" {
@@ -201,16 +201,20 @@ func (x *xlsxRows) cells() ([]string, error) {
 		if !ok || e.Name.Local != "c" {
 			continue
 		}
-		column := len(record)
+		column := next
 		if reference := attribute(e, "r"); reference != "" {
 			column = columnIndex(reference)
 		}
-		if column < len(record) || column >= maxSheetColumns {
+		if column < next || column >= maxSheetColumns {
 			return nil, fmt.Errorf("row %d has an invalid cell reference", x.row)
 		}
-		record = slices.Grow(record, column+1-len(record))[:column+1]
-		if record[column], err = x.cell(e, column); err != nil {
+		text, err := x.cell(e, column)
+		if err != nil {
 			return nil, err
+		}
+		// A cell that has only a format can lie in the sheet's last column, and must not widen the row.
+		if next = column + 1; text != "" {
+			record = append(append(record, make([]string, column-len(record))...), text)
 		}
 	}
 }
