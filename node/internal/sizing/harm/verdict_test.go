@@ -36,3 +36,25 @@ func TestOnlyALargerSizeIsPresumedToBeLessLate(t *testing.T) {
 		}
 	}
 }
+
+// A run that missed its deadline is excused by the forecast of a still later baseline, until the baseline refutes that.
+func TestAPunctualBaselineWithdrawsTheExcuseOfALateRun(t *testing.T) {
+	missed := history.Tuning{Chosen: true, Late: true, Deadline: 1500, Expected: history.Expectation{Seconds: 1100, BaselineSeconds: 3000}}
+	baseline := func(seconds float64) *Attempt {
+		return &Attempt{Tuning: history.Tuning{Late: seconds > missed.Deadline}, Baseline: true, Result: Succeeded, Seconds: seconds}
+	}
+	for name, c := range map[string]struct {
+		later []*Attempt
+		want  Verdict
+	}{
+		"unchecked":        {nil, Good},
+		"late as forecast": {[]*Attempt{baseline(3000)}, Good},
+		"punctual":         {[]*Attempt{baseline(1200)}, Late},
+		"punctual by luck": {[]*Attempt{baseline(1490), baseline(1510)}, Good},
+	} {
+		a := &Attempt{Tuning: missed, Result: Succeeded, Seconds: 1600}
+		if got := a.judge(setting{later: c.later}); got != c.want {
+			t.Errorf("%s: the miss is %s, want %s", name, got, c.want)
+		}
+	}
+}
