@@ -62,12 +62,15 @@ func runsPerMonth(j *sizing.Assessment) *float64 {
 // runs at the current size, and the share of the completed ones' cost that the backtest saves.
 func addSavings(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 	recent, times := lastMonth(j)
-	var completed, failed float64
+	var completed, onCurrent, failed float64
 	for _, r := range recent {
-		if usd := times * *cmp.Or(j.Machine(r.Configuration).Spent(&r.Run), new(0.0)); r.Outcome == j.Latest.Outcome {
-			completed += usd
-		} else {
+		usd := times * *cmp.Or(j.Machine(r.Configuration).Spent(&r.Run), new(0.0))
+		if r.Outcome != j.Latest.Outcome {
 			failed += usd
+			continue
+		}
+		if completed += usd; r.Configuration == j.Current() {
+			onCurrent += usd
 		}
 	}
 	out.Kind = j.Latest.Log.Kind()
@@ -81,15 +84,15 @@ func addSavings(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 	if a.GetProposed().CostUsd != nil {
 		a.SavingUsd = out.GetCostUsd() - a.GetProposed().GetCostUsd()
 	}
-	share := a.GetSavingUsd() / out.GetCostUsd()
-	if now, b := j.Backtest(policy.Choice(j.Current())), a.GetBacktest(); j.InputBytes > 0 || a.GetAction() == report.ActionUndo && share > 0 {
+	share, unaffected := a.GetSavingUsd()/out.GetCostUsd(), 0.0
+	switch now, b := j.Backtest(policy.Choice(j.Current())), a.GetBacktest(); {
+	case j.InputBytes > 0 || a.GetAction() == report.ActionUndo && share > 0:
 		completed = out.GetRunsPerMonth() * out.GetCostUsd()
-	} else if now != nil && now.Spent > 0 {
+	case alternatesSizes(recent, j.Current()): // the runs on its other sizes will go on as they are
+		unaffected = completed - onCurrent
+	case now != nil && now.Spent > 0:
 		// Earlier runs may have had another size, and that saving is already made.
 		current := now.Projected / now.Spent
-		if alternatesSizes(recent, j.Current()) { // its cheaper runs will go on, and cannot be saved on twice
-			current = min(current, 1)
-		}
 		if completed *= current; report.ProposesChange(out) && b.GetSpentUsd() > 0 {
 			share = 1 - b.GetProjectedUsd()/b.GetSpentUsd()/current
 		}
@@ -98,7 +101,7 @@ func addSavings(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 		a.SavingUsd, share = 0, 0
 	}
 	if a.SavingUsd = cmp.Or(a.GetSavingUsd(), share*out.GetCostUsd()); times > 0 {
-		out.MonthlyCostUsd, a.MonthlySavingUsd = new(completed+failed), new(share*completed)
+		out.MonthlyCostUsd, a.MonthlySavingUsd = new(completed+failed), new(share*(completed-unaffected))
 	}
 }
 
