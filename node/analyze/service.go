@@ -16,6 +16,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/internal/peers/prediction"
 	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -239,7 +240,7 @@ func (s *Service) Fleet(ctx context.Context, r *karasuv1.AnalyzeFleetRequest) (*
 func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *related, wait time.Duration) (pending int, err error) {
 	priced, old := s.prices.refresh(), s.cache
 	s.cache = make(map[string]*cached, len(jobs))
-	group, ctx := errgroup.WithContext(ctx)
+	group, ctx := errgroup.WithContext(prediction.SharingRuns(ctx))
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	var began time.Time
 	for _, j := range jobs {

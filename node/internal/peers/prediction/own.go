@@ -164,7 +164,7 @@ func (f *ownFit) failed() bool {
 // histories groups the organisation's runs of an algorithm by context; apart is how many
 // were on machines of the other kind.
 func (a *Models) histories(ctx context.Context, of Scope) (all []predict.History, skipped predict.Skipped, apart int, err error) {
-	runs, err := a.Runs(ctx, of)
+	runs, err := a.readRuns(ctx, of)
 	if err != nil {
 		return nil, skipped, 0, err
 	}
