@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/base/importid"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/wire"
@@ -43,7 +44,10 @@ func (s *Service) ImportExecutions(ctx context.Context, req *connect.Request[kar
 	}
 	h := naming.Hints{Infrastructure: req.Msg.GetHints().GetInfrastructure(), MachineType: req.Msg.GetHints().GetMachineType()}
 	if n, ok := s.Node.(grouper); ok {
-		return reply(n.ImportBatch(ctx, executions, h, req.Msg.GetContinued()))
+		if len(req.Msg.GetImportId()) > importid.MaxLength {
+			return nil, Invalid("import_id is longer than %d bytes", importid.MaxLength)
+		}
+		return reply(n.ImportBatch(importid.With(ctx, req.Msg.GetImportId()), executions, h, req.Msg.GetContinued()))
 	}
 	done, err := s.Node.ImportExecutions(ctx, executions, h)
 	return reply(&karasuv1.ImportExecutionsResponse{Executions: done}, err)

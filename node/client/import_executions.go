@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 
 	"connectrpc.com/connect"
@@ -30,6 +32,8 @@ type ExecutionSender struct {
 	// batch moved to another job or topic.
 	Moved func(result *karasuv1.ImportedExecution)
 
+	// id identifies the import to the daemon.
+	id      string
 	sent    bool
 	request *karasuv1.ImportExecutionsRequest
 	labels  []string
@@ -47,7 +51,8 @@ func (s *ExecutionSender) Add(ctx context.Context, label string, e model.Executi
 		}
 	}
 	if s.request == nil {
-		s.request = &karasuv1.ImportExecutionsRequest{Hints: hints, Continued: s.sent}
+		s.id = cmp.Or(s.id, rand.Text())
+		s.request = &karasuv1.ImportExecutionsRequest{Hints: hints, Continued: s.sent, ImportId: s.id}
 	}
 	s.request.Executions, s.labels, s.size = append(s.request.Executions, m), append(s.labels, label), s.size+n
 	return dropped, nil

@@ -1960,7 +1960,10 @@ type ImportExecutionsRequest struct {
 	// Of all of them; empty fields leave stored hints as they are.
 	Hints *ExecutionHints `protobuf:"bytes,2,opt,name=hints,proto3" json:"hints,omitempty"`
 	// Set on all but the first request of an import, so that job names do not depend on its order.
-	Continued     bool `protobuf:"varint,60,opt,name=continued,proto3" json:"continued,omitempty"`
+	Continued bool `protobuf:"varint,60,opt,name=continued,proto3" json:"continued,omitempty"`
+	// A random text of up to 64 bytes that is the same in all requests of one import, so that other imports between
+	// them do not change its job names. Requests without one count as the latest import that had none.
+	ImportId      string `protobuf:"bytes,61,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2014,6 +2017,13 @@ func (x *ImportExecutionsRequest) GetContinued() bool {
 		return x.Continued
 	}
 	return false
+}
+
+func (x *ImportExecutionsRequest) GetImportId() string {
+	if x != nil {
+		return x.ImportId
+	}
+	return ""
 }
 
 type ImportExecutionsResponse struct {
@@ -3571,13 +3581,14 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"\x04last\x18\x04 \x01(\rR\x04last\"[\n" +
 	"\x0eExecutionHints\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12!\n" +
-	"\fmachine_type\x18\x02 \x01(\tR\vmachineType\"\x9e\x01\n" +
+	"\fmachine_type\x18\x02 \x01(\tR\vmachineType\"\xbb\x01\n" +
 	"\x17ImportExecutionsRequest\x124\n" +
 	"\n" +
 	"executions\x18\x01 \x03(\v2\x14.karasu.v1.ExecutionR\n" +
 	"executions\x12/\n" +
 	"\x05hints\x18\x02 \x01(\v2\x19.karasu.v1.ExecutionHintsR\x05hints\x12\x1c\n" +
-	"\tcontinued\x18< \x01(\bR\tcontinued\"\x8c\x01\n" +
+	"\tcontinued\x18< \x01(\bR\tcontinued\x12\x1b\n" +
+	"\timport_id\x18= \x01(\tR\bimportId\"\x8c\x01\n" +
 	"\x18ImportExecutionsResponse\x12<\n" +
 	"\n" +
 	"executions\x18\x01 \x03(\v2\x1c.karasu.v1.ImportedExecutionR\n" +

@@ -23,9 +23,8 @@ type families struct {
 	byName map[string]family
 	// executions is the store's count after the last import. Another count means deletions.
 	executions int
-	// beforeImport holds, by origin, the earlier job of each run that the latest import has placed
-	// or moved, which is empty for a new run. The store does not know this, so it outlasts byName.
-	beforeImport map[string]string
+	// imports outlasts byName, because the store does not know which names are provisional.
+	imports openImports
 	// jobs holds, by origin, the job of each run whose log alone would name it otherwise.
 	jobs sync.Map
 }
@@ -121,7 +120,7 @@ func (im *Importer) regroupAll(ctx context.Context) error {
 
 // regroup decides the jobs of executions that are about to be stored, and returns the origins of
 // the stored ones that must move. The caller holds families.mu.
-func (im *Importer) regroup(ctx context.Context, executions []model.Execution, h naming.Hints) (moved []string, err error) {
+func (im *Importer) regroup(ctx context.Context, executions []model.Execution, h naming.Hints, before earlierJobs) (moved []string, err error) {
 	f := &im.families
 	if n, _, err := im.private.CountExecutions(ctx); err != nil || n != f.executions || f.byName == nil {
 		f.byName = map[string]family{}
@@ -157,7 +156,7 @@ func (im *Importer) regroup(ctx context.Context, executions []model.Execution, h
 		f.of(m)[origin] = m
 	}
 	for name := range touched {
-		origins, err := im.assignProvisionally(ctx, f.byName[name])
+		origins, err := im.assignProvisionally(ctx, f.byName[name], before)
 		if err != nil {
 			return nil, err
 		}
@@ -169,8 +168,7 @@ func (im *Importer) regroup(ctx context.Context, executions []model.Execution, h
 
 // assignProvisionally is assign within an import. A run only has a claim to the job that it was in
 // before the import, so names do not depend on how the logs are divided into requests.
-func (im *Importer) assignProvisionally(ctx context.Context, members family) (moved []string, err error) {
-	before := im.families.beforeImport
+func (im *Importer) assignProvisionally(ctx context.Context, members family, before earlierJobs) (moved []string, err error) {
 	for origin, m := range members {
 		m.Stored = m.placed
 		if job, isProvisional := before[origin]; isProvisional {

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/modeltest"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/base/importid"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -19,6 +20,8 @@ import (
 type namingHome struct {
 	*testing.T
 	im *Importer
+	// id identifies the import of the next requests.
+	id string
 }
 
 func newNamingHome(t *testing.T) namingHome {
@@ -43,7 +46,7 @@ func (h namingHome) must(err error) {
 
 func (h namingHome) request(continued bool, logs ...model.Execution) {
 	h.Helper()
-	_, err := h.im.ImportBatch(h.Context(), logs, naming.Hints{MachineType: "exec-4c-16g"}, continued)
+	_, err := h.im.ImportBatch(importid.With(h.Context(), h.id), logs, naming.Hints{MachineType: "exec-4c-16g"}, continued)
 	h.must(err)
 }
 
@@ -77,6 +80,14 @@ func TestOneImportGivesTheSameNamesWhateverHappensBetweenItsRequests(t *testing.
 			_, err := h.im.rename(h.Context(), true)
 			h.must(err)
 		},
+		"another import": func(h namingHome) {
+			h.id = "other"
+			h.request(false, other)
+		},
+		"an import without an identity": func(h namingHome) {
+			h.id = ""
+			h.request(false, other)
+		},
 		"a deletion": func(h namingHome) {
 			h.request(true, other)
 			_, _, err := h.im.private.DeleteRuns(h.Context(), []string{model.OriginID(other.Origin)})
@@ -88,6 +99,7 @@ func TestOneImportGivesTheSameNamesWhateverHappensBetweenItsRequests(t *testing.
 		for seed := range uint64(4) {
 			t.Run(fmt.Sprintf("%s/order %d", name, seed), func(t *testing.T) {
 				h, logs := newNamingHome(t), logsOfOneName()
+				h.id = "large"
 				for i, next := range rand.New(rand.NewPCG(seed, 0)).Perm(len(logs)) {
 					h.request(i > 0, logs[next])
 					interrupt(h)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/base/importid"
 	"github.com/karasu-project/karasu/node/internal/base/watchdog"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -57,7 +58,6 @@ func New(home config.Home, cfg config.Config, machines *catalog.Catalog, db *pri
 		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	im := &Importer{home: home, catalog: machines, private: db, logger: logger, watched: newWatched(home, cfg.Watches), oneMeasure: map[string]bool{}}
-	im.families.beforeImport = map[string]string{}
 	im.setRules(cfg, rules)
 	return im, nil
 }
@@ -157,7 +157,7 @@ func (im *Importer) ImportExecutions(ctx context.Context, executions []model.Exe
 }
 
 // ImportBatch is ImportExecutions for one request of an import, and also returns the earlier
-// executions that it moved. continued is false for the first request.
+// executions that it moved. continued is false for the first request. The context may identify the import.
 func (im *Importer) ImportBatch(ctx context.Context, executions []model.Execution, h naming.Hints, continued bool) (_ *karasuv1.ImportExecutionsResponse, err error) {
 	if len(executions) > MaxExecutions {
 		return nil, &model.FieldError{Field: "executions", Problem: fmt.Sprintf("exceed the limit of %d per request: %d", MaxExecutions, len(executions))}
@@ -182,11 +182,8 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 			f.byName = nil // some of their members are not stored
 		}
 	}()
-	if !continued {
-		f.beforeImport = map[string]string{}
-	}
 	out := &karasuv1.ImportExecutionsResponse{}
-	moved, err := im.regroup(ctx, executions, h)
+	moved, err := im.regroup(ctx, executions, h, f.imports.enter(importid.From(ctx), continued))
 	if err == nil && len(moved) > 0 {
 		out.Moved, err = im.move(context.WithoutCancel(ctx), moved)
 	}

@@ -54,7 +54,7 @@ func (im *Importer) ChangeJobs(change func() error) error {
 	im.families.mu.Lock()
 	defer im.families.mu.Unlock()
 	im.families.byName = nil
-	clear(im.families.beforeImport)
+	im.families.imports = nil
 	clear(im.oneMeasure)
 	im.classes.unload()
 	return change()
