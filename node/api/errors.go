@@ -93,6 +93,7 @@ func classify(err error) (connect.Code, string) {
 		{search.ErrUnsupported, connect.CodeInvalidArgument, "unsupported_search"},
 		{context.Canceled, connect.CodeCanceled, "canceled"},
 		{context.DeadlineExceeded, connect.CodeDeadlineExceeded, "deadline_exceeded"},
+		{private.ErrBatchTooLarge, connect.CodeInvalidArgument, "too_large"},
 		{private.ErrTooLarge, connect.CodeInternal, "too_large"},
 		{private.ErrDiskFull, connect.CodeInternal, "disk_full"},
 		{private.ErrCorrupt, connect.CodeInternal, "store_corrupt"},

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +20,8 @@ import (
 	"github.com/karasu-project/karasu/node/api"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // fakeNode answers with its version and refuses every run.
@@ -28,7 +31,10 @@ func (fakeNode) Status(context.Context) (*karasuv1.StatusResponse, error) {
 	return &karasuv1.StatusResponse{Version: "here"}, nil
 }
 
-func (fakeNode) ImportRuns(context.Context, []model.Run) (int, int, error) {
+func (fakeNode) ImportRuns(ctx context.Context, runs []model.Run) (int, int, error) {
+	if len(runs) > private.MaxBatch { // the store refuses those before it needs a database
+		return new(private.DB).AddRuns(ctx, runs)
+	}
 	return 0, 0, &model.FieldError{Field: "runtime", Problem: "is odd"}
 }
 
@@ -84,6 +90,15 @@ func TestErrorsHaveCodes(t *testing.T) {
 	bad := &karasuv1.ImportRunsRequest{Runs: []*karasuv1.Run{{}}}
 	if _, err = unixClient(socket).ImportRuns(t.Context(), connect.NewRequest(bad)); connect.CodeOf(err) != connect.CodeInvalidArgument {
 		t.Errorf("an empty run: error %v, want an invalid argument", err)
+	}
+	run := wire.FromRun(model.Run{
+		Workload:      model.Workload{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "sort", Job: "nightly"},
+		Configuration: model.Configuration{MachineType: "m5.xlarge", ScaleOut: 2}, Outcome: model.OK, RuntimeSeconds: 60,
+	})
+	tooMany := &karasuv1.ImportRunsRequest{Runs: slices.Repeat([]*karasuv1.Run{run}, private.MaxBatch+1)}
+	_, err = unixClient(socket).ImportRuns(t.Context(), connect.NewRequest(tooMany))
+	if connect.CodeOf(err) != connect.CodeInvalidArgument || !strings.Contains(err.Error(), "at most 2000") {
+		t.Errorf("too many runs: error %v, want an invalid argument", err)
 	}
 }
 

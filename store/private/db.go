@@ -27,6 +27,8 @@ var (
 	ErrDiskFull = kv.ErrDiskFull
 	// ErrTooLarge says that a batch or a search is too large to be stored at once.
 	ErrTooLarge = kv.ErrTooLarge
+	// ErrBatchTooLarge says that a caller has passed more than [MaxBatch] items. It wraps ErrTooLarge.
+	ErrBatchTooLarge = fmt.Errorf("%w", ErrTooLarge)
 	// ErrClosed says that the database has been closed.
 	ErrClosed = kv.ErrClosed
 )

@@ -32,7 +32,7 @@ func (d *DB) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, 
 		return 0, 0, err
 	}
 	if len(ids) > MaxBatch {
-		return 0, 0, fmt.Errorf("%w: %d runs in one request, at most %d", ErrTooLarge, len(ids), MaxBatch)
+		return 0, 0, fmt.Errorf("%w: %d runs in one request, at most %d", ErrBatchTooLarge, len(ids), MaxBatch)
 	}
 	err = d.update(func(t *indexTxn) error {
 		gone, jobs := make(map[string]bool, len(ids)), map[string]bool{}

@@ -279,7 +279,7 @@ func (d *DB) AttachMetrics(ctx context.Context, metrics map[string]model.Metrics
 		return 0, 0, err
 	}
 	if len(metrics) > MaxBatch {
-		return 0, 0, fmt.Errorf("%w: %d runs in one request, at most %d", ErrTooLarge, len(metrics), MaxBatch)
+		return 0, 0, fmt.Errorf("%w: %d runs in one request, at most %d", ErrBatchTooLarge, len(metrics), MaxBatch)
 	}
 	var p packer
 	defer p.close()

@@ -61,7 +61,7 @@ func validateReplacements(replacements []Replacement) ([]Replacement, error) {
 		}
 		ids, runs = ids+len(r.IDs), runs+len(r.Runs)
 		if max(ids, runs) > MaxBatch {
-			return nil, fmt.Errorf("%w: more than %d IDs or runs in one request; send fewer replacements", ErrTooLarge, MaxBatch)
+			return nil, fmt.Errorf("%w: more than %d IDs or runs in one request; send fewer replacements", ErrBatchTooLarge, MaxBatch)
 		}
 		var err error
 		if clean[i].Runs, err = validate(r.Runs); err != nil {

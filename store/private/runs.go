@@ -48,7 +48,7 @@ func (d *DB) AddRuns(ctx context.Context, runs []model.Run) (added, unchanged in
 // validate returns the runs normalised.
 func validate(runs []model.Run) ([]model.Run, error) {
 	if len(runs) > MaxBatch {
-		return nil, fmt.Errorf("%w: %d runs in one request, at most %d", ErrTooLarge, len(runs), MaxBatch)
+		return nil, fmt.Errorf("%w: %d runs in one request, at most %d", ErrBatchTooLarge, len(runs), MaxBatch)
 	}
 	clean := slices.Clone(runs)
 	for i := range clean {
