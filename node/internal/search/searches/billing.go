@@ -39,6 +39,18 @@ func billingFactor(script *karasuv1.ScriptRequest, c model.Configuration) float6
 	return cmp.Or(script.GetBillingFactors()[uint32(c.ScaleOut)], 1)
 }
 
+// billingRatio returns what Slurm bills for a unit of the objective on a step's size, over what it bills on a trial's.
+func (l limits) billingRatio(step *karasuv1.SearchStep, t *karasuv1.LoggedTrial) float64 {
+	script := l.terms().GetScript()
+	stepRate, isStepBilled := script.GetBillingRates()[sizeOfStep(step).String()]
+	trialRate, isTrialBilled := script.GetBillingRates()[sizeOf(t).String()]
+	stepHours, trialHours := step.GetCoreHours()/step.GetRun().GetRuntimeSeconds(), t.GetEstimate().GetObjectivePerSecond() // of cores, per second
+	if hasRates := isStepBilled && isTrialBilled && !l.isPriced(); hasRates && stepHours > 0 && trialHours > 0 {
+		return max(stepRate, freeRate) / stepHours / (max(trialRate, freeRate) / trialHours)
+	}
+	return billingFactor(script, sizeOfStep(step)) / billingFactor(script, sizeOf(t))
+}
+
 // checkRequest validates what the terms say about the bill and the usage of a Slurm job.
 func checkRequest(terms *karasuv1.TrialTerms) error {
 	factors, rates := terms.GetScript().GetBillingFactors(), terms.GetScript().GetBillingRates()

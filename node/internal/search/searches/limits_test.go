@@ -60,3 +60,17 @@ func TestCoreHoursLimitATrialAsDollarsDo(t *testing.T) {
 		}
 	}
 }
+
+func TestATrialOnCheaperGPUsMayRunLonger(t *testing.T) {
+	a100, t4 := &karasuv1.Configuration{MachineType: "gpu.a100", ScaleOut: 1}, &karasuv1.Configuration{MachineType: "gpu.t4", ScaleOut: 2}
+	best := &karasuv1.SearchStep{Run: &karasuv1.Run{Configuration: a100, RuntimeSeconds: 100}, CoreHours: new(200.0), TypicalObjective: new(200.0)}
+	script := &karasuv1.ScriptRequest{BillingRates: map[string]float64{"1xgpu.a100": 80, "2xgpu.t4": 20}}
+	l := limits{
+		&karasuv1.SearchState{Settings: &karasuv1.SearchSettings{}, Steps: []*karasuv1.SearchStep{best}},
+		&karasuv1.Logbook{Terms: &karasuv1.TrialTerms{Script: script}},
+	}
+	trial := &karasuv1.LoggedTrial{Configuration: t4, Estimate: &karasuv1.TrialEstimate{ObjectivePerSecond: 4}}
+	if got := l.lostAfter(trial); math.Round(got) != 440 {
+		t.Errorf("a trial at a quarter of the best rate has lost after %g s, want 440", got)
+	}
+}
