@@ -27,7 +27,6 @@ const observedReason = "the job is only observed, so it keeps its own settings"
 
 // review links and judges the runs, and writes the next run's configuration into the status.
 func (l *ledger) review(ctx context.Context, rerun bool) (*view, error) {
-	rerun = rerun || l.whyGPUsVary() != ""
 	if err := l.matchImports(ctx); err != nil {
 		return nil, err
 	}
@@ -89,7 +88,13 @@ func (l *ledger) guard(w model.Workload) policy.Guard {
 
 // decide consults the policy.
 func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
+	// A job whose GPUs vary makes no trial, just as a rerun makes none.
+	whyGPUsVary, isRerun := l.whyGPUsVary(), g.Rerun
+	g.Rerun = isRerun || whyGPUsVary != ""
 	d := j.Tune(g)
+	if whyGPUsVary != "" && !isRerun && d.Reason == policy.NoTrialInRerun {
+		d.State, d.Reason = search.TuningSettled, whyGPUsVary
+	}
 	resume := "karasu tune resume --job " + terminal.ShellWord(l.status.GetJob())
 	switch {
 	case d.State == policy.Suspended && l.state.GetSuspension() != "":

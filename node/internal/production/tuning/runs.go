@@ -108,7 +108,6 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if err := l.configure(ctx, r); err != nil {
 		return nil, err
 	}
-	l.remark = cmp.Or(l.remark, l.whyGPUsVary())
 	v, err := l.review(ctx, r.GetNoTrial())
 	if err != nil {
 		return nil, err

@@ -203,7 +203,7 @@ func (t tuner) decide(obstacle string) {
 	case t.holdsBaseline() && d.Incumbent == baseline:
 		t.run(baseline, search.TuningSettled, t.whyHeld())
 	case g.Rerun:
-		t.run(d.Incumbent, search.TuningFallback, "a rerun makes no trial")
+		t.run(d.Incumbent, search.TuningFallback, NoTrialInRerun)
 	case g.TrialPending:
 		t.run(d.Incumbent, search.TuningWaiting, "another run of this job is already a trial")
 	case t.unseenInput() && !t.rules.Inadequate(baseline):
@@ -294,3 +294,6 @@ func (t tuner) confirmedSaving() float64 {
 	saving, _ := savings.Measured(t.job, t.forecasts, t.decision.Incumbent)
 	return saving
 }
+
+// NoTrialInRerun is the reason of a decision that only [Guard.Rerun] has kept from a trial.
+const NoTrialInRerun = "a rerun makes no trial"
