@@ -75,6 +75,8 @@ var (
 	namesGPU = lazyregexp.New(`^(gpu|card|graphicscard)(model|type|name)?$`)
 	// mayNameGPU matches those that can also hold other things.
 	mayNameGPU = lazyregexp.New(`gpu|card|device|accelerator|hardware|model`)
+	// geForceNumber also matches the cards that have no specification, such as the 2070.
+	geForceNumber = lazyregexp.New(`^[1-9]0[5-9]0$`)
 	// lacksGPU matches the cell of a run without one.
 	lacksGPU = lazyregexp.New(`(?i)^(|-|n/?a|none|no|false)$|cpu`)
 )
@@ -85,20 +87,28 @@ func holdsGPUModels(c guess.Column) bool {
 	if !mayNameGPU.MatchString(key) || len(c.Cells) == 0 {
 		return false
 	}
-	isSurelyOfGPUs, known := namesGPU.MatchString(key), 0
-	for _, cell := range c.Cells {
+	cells := c.Cells
+	if mayBeRowOfUnits := len(cells) > 1 && lacksGPU.MatchString(cells[0]) && !strings.Contains(cells[0], "cpu"); mayBeRowOfUnits {
+		cells = cells[1:]
+	}
+	isSurelyOfGPUs, known, hasNumbers := namesGPU.MatchString(key), 0, false
+	for _, cell := range cells {
 		_, isKnown := gpu.Lookup(gpu.Parse(cell))
-		isNumber := strings.Trim(cell, "0123456789.") == ""
-		mayBeCount := isNumber && !(isKnown && isSurelyOfGPUs)
-		if mayBeCount || lacksGPU.MatchString(cell) {
+		isKnown = isKnown || isSurelyOfGPUs && geForceNumber.MatchString(cell)
+		isNumber := cell != "" && strings.Trim(cell, "0123456789.") == ""
+		if mayBeCount := isNumber && (!isKnown || !isSurelyOfGPUs); mayBeCount {
 			return false
 		}
-		if isKnown {
+		if hasNumbers = hasNumbers || isNumber; isKnown {
 			known++
 		}
 	}
-	// Other names are then those of slices or of rare cards.
-	return known == len(c.Cells) || isSurelyOfGPUs && 2*known >= len(c.Cells)
+	// Runs without a GPU make the column one of series, unless its numbers would then pass for counts.
+	if slices.ContainsFunc(cells, lacksGPU.MatchString) && !hasNumbers {
+		return false
+	}
+	// Other names are those of slices or of rare cards.
+	return known == len(cells) || isSurelyOfGPUs && 2*known >= len(cells)
 }
 
 // findGPUModels returns the lower-case name of the only column of models, or "". It skips those that the user has given another role.
