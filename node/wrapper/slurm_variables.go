@@ -29,12 +29,14 @@ func (s *sizing) environment(size *karasuv1.Configuration) []string {
 		return platform.Environment(size)
 	}
 	units, described := int(size.GetScaleOut()), size
+	// A job with a history on its partition has its own size under that name.
+	isOwnType := strings.EqualFold(s.MachineType, size.GetMachineType()) || strings.EqualFold(inPartition(s.MachineType, s.Node), size.GetMachineType())
 	switch choice := s.choiceOf(size.GetMachineType()); {
 	case choice != nil && s.Inferred:
 		described = &karasuv1.Configuration{MachineType: choice.Partition, ScaleOut: uint32(choice.Layout.FewestNodes(units))}
 	case choice != nil:
 		described = &karasuv1.Configuration{MachineType: catalog.OnNode(choice.MachineType, choice.Partition), ScaleOut: size.GetScaleOut()}
-	case s.Inferred && strings.EqualFold(s.MachineType, size.GetMachineType()):
+	case s.Inferred && isOwnType:
 		partition := cmp.Or(s.Partition, slurm.PartitionOf(s.Node))
 		described = &karasuv1.Configuration{MachineType: partition, ScaleOut: uint32(s.Layout.FewestNodes(units))}
 	case s.Node.Parent != "":
