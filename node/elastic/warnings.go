@@ -38,7 +38,7 @@ func (s *Service) warnings(earlier []elastic.JobState) (notes []string) {
 		if after.SpeedChange != before.SpeedChange {
 			notes = append(notes, fmt.Sprintf("job %q: %s", id, after.SpeedChange))
 		}
-		if after.Exhausted.Workers > before.Exhausted.Workers {
+		if after.Exhausted != before.Exhausted {
 			notes = append(notes, fmt.Sprintf("job %q: %s", id, after.MemoryRemedy()))
 		}
 		known := map[string]bool{}

@@ -90,7 +90,7 @@ func (j Job) keeps(k Job) error {
 	return nil
 }
 
-// changes says in words which bounds and lengths differ; empty is none.
+// changes says in words which bounds, lengths and limits on the batch differ; empty is none.
 func (j Job) changes(k Job) string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	b, n := j.Bounds, k.Bounds
@@ -107,6 +107,7 @@ func (j Job) changes(k Job) string {
 		{"max_pod_memory", b.MaxPodMemory, n.MaxPodMemory, units.FormatMemory},
 		{"deadline_seconds", b.DeadlineSeconds, n.DeadlineSeconds, number}, {"budget_usd", b.BudgetUSD, n.BudgetUSD, number},
 		{"total_steps", float64(j.TotalSteps), float64(k.TotalSteps), number}, {"total_samples", j.TotalSamples, k.TotalSamples, number},
+		{"max_device_batch", float64(j.MaxDeviceBatch), float64(k.MaxDeviceBatch), number},
 	} {
 		text := func(v float64) string {
 			if v == 0 {
@@ -129,6 +130,9 @@ func (s *running) amend(j Job) {
 		before, _ = s.Last.progressOf(s)
 	}
 	s.Job = j
+	if s.hasLoweredDeviceBatch() {
+		s.RuledOut = s.RuledOutOtherwise
+	}
 	s.setSizes(s.Plan.Workers.Replicas, s.Chosen.Workers.Replicas)
 	s.Wanted = min(s.Wanted, s.sizes[len(s.sizes)-1])
 	if longer {

@@ -3,6 +3,7 @@ package elastic
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // A lack of GPU memory is one of a batch per device. More workers help only if they lower that batch, or if
@@ -42,11 +43,18 @@ func (j Job) needsSmallerBatch(workers int) bool {
 	return j.MaxDeviceBatch > 0 && !j.Sharded && batchIsFixed
 }
 
+// failedJob is the job as it was when it ran out of memory.
+func (s Summary) failedJob() Job {
+	j := s.job()
+	j.MaxDeviceBatch = s.Exhausted.MaxDeviceBatch
+	return j
+}
+
 // failedBatch is the batch per device with which a job ran out of memory; 0 is unknown.
-func (s Summary) failedBatch() int { return s.job().deviceBatch(s.Exhausted.Workers) }
+func (s Summary) failedBatch() int { return s.failedJob().deviceBatch(s.Exhausted.Workers) }
 
 func (s Summary) needsSmallerBatch() bool {
-	return s.lackedGPUMemory() && s.job().needsSmallerBatch(s.Exhausted.Workers)
+	return s.lackedGPUMemory() && s.failedJob().needsSmallerBatch(s.Exhausted.Workers)
 }
 
 // hadLargerDeviceBatch reports whether j's limit keeps it below the batch with which a job ran out of GPU memory.
@@ -89,7 +97,7 @@ func deviceBatchText(j Job, own []Summary) string {
 		return ""
 	case failed.needsSmallerBatch() && !failed.wasOutgrown(own):
 		return "; warning: an earlier run " + smallerBatchRemedy(failed.failedBatch())
-	case failed.MaxDeviceBatch == 0:
+	case failed.Exhausted.MaxDeviceBatch == 0:
 		return "; if the job accumulates gradients, more workers do not lower its batch per device, so lower that instead"
 	case failed.failedBatch() > 1:
 		return fmt.Sprintf("; that holds for a batch of %d per device, so a lower max_device_batch may fit on fewer", failed.failedBatch())
@@ -106,13 +114,38 @@ func smallerBatchRemedy(batch int) string {
 		"set max_device_batch below %[1]d, shard the model, or use GPUs with more memory", batch)
 }
 
+// failure is the part of the job's summary that describes its lack of memory.
+func (s *JobState) failure() Summary {
+	j := s.Job
+	return Summary{Batch: j.Batch, GlobalBatch: j.GlobalBatch, WorkerGPUs: j.Current.Workers.Pod.GPU, Sharded: j.Sharded, Exhausted: s.Exhausted}
+}
+
+// hasLoweredDeviceBatch reports whether the job's limit is now below the batch with which it ran out of GPU memory.
+func (s *JobState) hasLoweredDeviceBatch() bool {
+	return s.Exhausted.Workers > 0 && s.failure().hadLargerDeviceBatch(s.Job)
+}
+
+// awaitsSmallerBatch reports whether the job ran out of GPU memory with a batch per device that it still has, and that
+// more workers would not lower. A job that still reports an hour after its last failure has been corrected in another way.
+func (s *JobState) awaitsSmallerBatch() bool {
+	if s.Exhausted.Workers == 0 || s.hasLoweredDeviceBatch() {
+		return false
+	}
+	isRecentFailure := func(e Event) bool {
+		return e.Kind == OutOfGPUMemory && (s.Last == nil || s.Last.Time.Sub(e.Time) < time.Hour)
+	}
+	failed := s.failure()
+	hasOutgrownIt := s.Job.GlobalBatch > 0 && s.Job.deviceShare(s.Plan.Workers.Replicas) < failed.failedBatch()
+	return failed.needsSmallerBatch() && !hasOutgrownIt && slices.ContainsFunc(s.Events, isRecentFailure)
+}
+
 // MemoryRemedy says that the job ran out of memory and what to change, or is empty if it did not.
 func (s *JobState) MemoryRemedy() string {
 	switch e := s.Exhausted; {
 	case e.Workers == 0:
 		return ""
 	case e.Workers > s.RuledOut:
-		return "it " + smallerBatchRemedy(s.Job.deviceBatch(e.Workers))
+		return "it " + smallerBatchRemedy(s.failure().failedBatch())
 	}
 	return fmt.Sprintf("it ran out of memory, so it needs more workers than %d, larger ones or a smaller batch", s.RuledOut)
 }

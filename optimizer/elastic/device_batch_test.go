@@ -95,3 +95,69 @@ func TestARunningJobThatAccumulatesDoesNotGrowForGPUMemory(t *testing.T) {
 		t.Errorf("%s; %s", d.Reason, remedy)
 	}
 }
+
+// limitTo amends the job's limit on its batch per device.
+func (s *session) limitTo(limit int) {
+	s.t.Helper()
+	j := s.c.jobs["a"].Job
+	j.MaxDeviceBatch = limit
+	if _, err := s.c.Amend(minutes(s.minute), j, Cluster{}); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func TestARunningJobKeepsItsSizeUntilItsBatchPerDeviceFits(t *testing.T) {
+	for name, correct := range map[string]func(*session){
+		"a lower limit":       func(s *session) { s.limitTo(8) },
+		"an hour of training": func(s *session) { s.run(60, 2, 1) },
+	} {
+		j := accumulating(3072, 16)
+		j.FixedSize, j.TotalSteps = false, 1_000_000
+		s := died(t, j, 2, OutOfGPUMemory)
+		s.run(20, 2, 1)
+		if d := s.decide(); d.Changes() || !strings.Contains(d.Reason, "set max_device_batch below 16") {
+			t.Errorf("before %s: %s", name, d.Reason)
+		}
+		correct(s)
+		s.run(20, 2, 1)
+		if d := s.decide(); d.Plan.Workers.Replicas <= 2 {
+			t.Errorf("after %s: %s", name, d.Reason)
+		}
+	}
+}
+
+func TestAFailureKeepsItsBatchPerDeviceWhenTheLimitIsLowered(t *testing.T) {
+	for _, limit := range []int{16, 256} { // with and without accumulation
+		j := accumulating(2048, limit)
+		s := died(t, j, 2, OutOfGPUMemory)
+		s.limitTo(8)
+		if got := s.c.jobs["a"].RuledOut; got != 0 {
+			t.Errorf("limit %d: %d workers are still ruled out", limit, got)
+		}
+		own := []Summary{s.finish()}
+		if got, text := own[0].failedBatch(), deviceBatchText(accumulating(2048, 8), own); got != limit || text != "" {
+			t.Errorf("limit %d: the failure has a batch of %d: %q", limit, got, text)
+		}
+	}
+}
+
+func TestALowerLimitDoesNotRemedyALackOfHostMemory(t *testing.T) {
+	s := died(t, accumulating(2048, 256), 2, OutOfMemory)
+	notice(t, s.c, Event{Job: "a", Time: minutes(0), Kind: OutOfGPUMemory, Role: Worker})
+	s.limitTo(8)
+	if got := s.c.jobs["a"].RuledOut; got != 2 {
+		t.Errorf("%d workers are ruled out, want 2", got)
+	}
+}
+
+func TestASizeFailsUntilALaterRunHasALowerBatchPerDevice(t *testing.T) {
+	for _, limit := range []int{16, 256} { // with and without accumulation
+		s := died(t, accumulating(2048, limit), 2, OutOfGPUMemory)
+		state := s.c.jobs["a"].JobState
+		own := []Summary{s.finish()}
+		before, after := state.FailingSize(own), state.FailingSize(append(own, fitted(t, accumulating(2048, 8), 4)))
+		if before != 2 || after != 0 {
+			t.Errorf("limit %d: it fails on %d workers and then on %d, want 2 and 0", limit, before, after)
+		}
+	}
+}

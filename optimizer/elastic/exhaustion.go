@@ -18,6 +18,8 @@ type Exhaustion struct {
 	// Memory is a worker's limit on host memory, in bytes. It is 0 if GPU memory ran out, or if the
 	// limit is unknown.
 	Memory float64 `json:"memory,omitempty"`
+	// MaxDeviceBatch is the job's limit at that time, which it may have changed since.
+	MaxDeviceBatch int `json:"max_device_batch,omitempty"`
 }
 
 // exhaust records the running size after an out-of-memory event, unless more memory per pod
@@ -38,11 +40,14 @@ func (s *running) exhaust(e Event) {
 	if e.Kind == OutOfGPUMemory {
 		limit = 0
 	}
-	if n >= s.Exhausted.Workers {
-		s.Exhausted = Exhaustion{Workers: n, Memory: limit}
+	if n >= s.Exhausted.Workers || s.hasLoweredDeviceBatch() {
+		s.Exhausted = Exhaustion{Workers: n, Memory: limit, MaxDeviceBatch: j.MaxDeviceBatch}
 	}
 	if e.Kind == OutOfGPUMemory && j.needsSmallerBatch(n) {
 		return
+	}
+	if e.Kind != OutOfGPUMemory {
+		s.RuledOutOtherwise = max(s.RuledOutOtherwise, n)
 	}
 	s.RuledOut = max(s.RuledOut, n)
 	s.setSizes(s.Plan.Workers.Replicas)
@@ -60,6 +65,22 @@ func ruledOut(j Job, own []Summary) (largest int) {
 			continue
 		}
 		largest = max(largest, failed.tooFewFor(j, available))
+	}
+	return largest
+}
+
+// FailingSize returns the largest number of workers on which a repeat of the job is known to run out of memory, or 0.
+// Unlike RuledOut, it includes failures that more workers would not remedy, and allows for the batch per device of later own jobs.
+func (s *JobState) FailingSize(own []Summary) int {
+	j, largest := s.Job, s.RuledOut
+	j.MaxDeviceBatch, j.Current.Workers.Replicas = 0, 0
+	j.MaxDeviceBatch = cmp.Or(withUsualDeviceBatch(j, own).MaxDeviceBatch, s.Job.MaxDeviceBatch)
+	if j.MaxDeviceBatch != s.Job.MaxDeviceBatch {
+		largest = ruledOut(j, own)
+	}
+	for _, failed := range only(memoryFailures(j, own), Summary.needsSmallerBatch) {
+		withAsManyGPUs := failed.Exhausted.Workers * failed.WorkerGPUs / max(j.Current.Workers.Pod.GPU, 1)
+		largest = max(largest, min(withAsManyGPUs, failed.tooFewFor(j, 0)))
 	}
 	return largest
 }
@@ -138,11 +159,12 @@ func (s Summary) disprovedBy(other Summary) bool {
 func (s *running) avoidExhausted(own []Summary) error {
 	j := s.Job
 	s.RuledOut = ruledOut(j, own)
-	if runs := j.Current.Workers.Replicas; runs > 0 {
+	runs := j.Current.Workers.Replicas
+	if runs > 0 {
 		s.RuledOut = min(s.RuledOut, runs-1)
-		return nil
 	}
-	if j.FixedSize && slices.Max(j.sizes()) <= s.RuledOut {
+	s.RuledOutOtherwise = s.RuledOut
+	if runs == 0 && j.FixedSize && slices.Max(j.sizes()) <= s.RuledOut {
 		return fmt.Errorf("job %q: earlier runs show that %s run out of memory, and its bounds allow no more: "+
 			"raise max_workers, use larger workers, a smaller batch or a lower max_device_batch, or forget the failed run with karasu elastic finish JOB --forget: %w", model.Clip(j.ID), workers(s.RuledOut), ErrInvalid)
 	}
@@ -198,12 +220,12 @@ func (d *draft) leaveExhausted() bool {
 // Urgent reports whether the job ran out of memory and its plan should be decided without delay.
 func (s *JobState) Urgent() bool {
 	tooSmall := !s.Job.FixedSize && s.Plan.Workers.Replicas <= s.RuledOut
-	return s.Workers.Exceeded || s.Servers.Exceeded || tooSmall
+	return s.Workers.Exceeded || s.Servers.Exceeded || tooSmall || s.awaitsSmallerBatch()
 }
 
 func (s *JobState) checkExhaustion() error {
 	e := s.Exhausted
-	if min(e.Workers, s.RuledOut) < 0 || max(e.Workers, s.RuledOut) > MaxReplicas {
+	if min(e.Workers, e.MaxDeviceBatch, s.RuledOut, s.RuledOutOtherwise) < 0 || max(e.Workers, s.RuledOut, s.RuledOutOtherwise) > MaxReplicas {
 		return fmt.Errorf("the size that ran out of memory is out of range: %w", ErrInvalid)
 	}
 	return Resources{Memory: e.Memory}.validate("exhausted memory")

@@ -21,6 +21,8 @@ func (d *draft) size(c *candidate, r room) {
 		processes = s.Processes(s.Last.Workers)
 	}
 	switch {
+	case s.awaitsSmallerBatch():
+		d.none("%s: the job %s", workers(s.Plan.Workers.Replicas), smallerBatchRemedy(s.failure().failedBatch()))
 	case processes != "":
 		d.none("it reports %d workers, %s: these seem to be processes, so their speed cannot be used to size the job", s.Last.Workers, processes)
 	case s.Last == nil || len(s.Speeds) == 0:

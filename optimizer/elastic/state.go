@@ -103,6 +103,8 @@ type JobState struct {
 	// workers, which covers earlier jobs' failures too, but none that more workers would not remedy.
 	Exhausted Exhaustion `json:"exhausted,omitzero"`
 	RuledOut  int        `json:"ruled_out,omitempty"`
+	// RuledOutOtherwise is what RuledOut would be without this job's own lack of GPU memory.
+	RuledOutOtherwise int `json:"ruled_out_otherwise,omitempty"`
 }
 
 // KnownCap is the most pushes a second of one server, known from elsewhere: the
@@ -212,7 +214,7 @@ func (s *JobState) memory(r Role) *RoleMemory {
 // nothing.
 func (s *JobState) Same(t *JobState) bool {
 	sameSlowdown := s.Slowdown == t.Slowdown && s.LostShare == t.LostShare && s.Deviation == t.Deviation && s.SpeedChange == t.SpeedChange
-	sameExhaustion := s.Exhausted == t.Exhausted && s.RuledOut == t.RuledOut
+	sameExhaustion := s.Exhausted == t.Exhausted && s.RuledOut == t.RuledOut && s.RuledOutOtherwise == t.RuledOutOtherwise
 	samePauses := s.Timeline.equal(t.Timeline) && slices.Equal(s.Pauses, t.Pauses) && slices.Equal(s.PastPauses, t.PastPauses)
 	return sameSlowdown && sameExhaustion && samePauses && s.Started.Equal(t.Started) && s.Job.Told == t.Job.Told && s.Reports == t.Reports && s.Number == t.Number && s.Changes == t.Changes && s.LastChange.Equal(t.LastChange) &&
 		s.Pushes == t.Pushes && s.FirstProgress == t.FirstProgress && s.Workers == t.Workers && s.Servers == t.Servers &&

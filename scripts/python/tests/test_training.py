@@ -169,6 +169,20 @@ def test_a_job_that_accumulates_is_told_why_it_does_not_fit(
     assert "a batch of 16 per device, which more workers would not lower" in caplog.text
 
 
+def test_a_resumed_job_states_its_lower_batch_per_device(client: Client) -> None:
+    job: dict[str, Any] = {**JOB, "workers": 2, "worker_gpus": 4, "global_batch": 2048}
+    failed = client.training("lowered", max_device_batch=16, **job)
+    advance(failed, 0, 100, 200)
+    failed.failed(RuntimeError("CUDA out of memory"))
+    advance(failed, 300, 400)
+    assert "set max_device_batch below 16" in failed.reason
+
+    resumed = client.training("lowered", max_device_batch=8, **job)
+    advance(resumed, 400, 500, 600)
+    assert status(client, "lowered")["job"]["maxDeviceBatch"] == 8
+    assert "memory" not in resumed.reason
+
+
 def test_the_limit_on_the_batch_per_device() -> None:
     assert device_batch_limit(*split_batch(44, max_device_batch=30, processes=4)) == 30
     assert (device_batch_limit(13, 2), device_batch_limit(13, 1)) == (13, 0)
