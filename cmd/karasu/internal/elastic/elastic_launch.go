@@ -34,7 +34,7 @@ func (c elasticPlanCmd) nextRun(a *cmdutil.App, byName bool) error {
 		if err != nil {
 			return err
 		}
-		job = c.appliedTo(like.run.GetJob())
+		job = c.appliedTo(like)
 		assumed = like.assumptions(job)
 	}
 	if c.Format != "" && (job.GetMode() != "allreduce" || job.GetGlobalBatch() == 0) {
@@ -110,10 +110,10 @@ func (c elasticPlanCmd) template(a *cmdutil.App) (template, error) {
 	return templateAmong(runs), nil
 }
 
-// appliedTo returns a run's description with the flags applied.
-func (c elasticPlanCmd) appliedTo(run *karasuv1.ElasticJob) *karasuv1.ElasticJob {
-	job := proto.CloneOf(run)
-	job.Current.Workers.Replicas = 0
+// appliedTo returns a template's description with the flags applied.
+func (c elasticPlanCmd) appliedTo(like template) *karasuv1.ElasticJob {
+	job := proto.CloneOf(like.run.GetJob())
+	job.Current.Workers.Replicas, job.MaxDeviceBatch = 0, like.maxDeviceBatch
 	if c.Steps > 0 || c.Samples > 0 {
 		job.TotalSteps, job.TotalSamples = 0, 0
 	}

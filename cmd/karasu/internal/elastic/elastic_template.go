@@ -9,13 +9,8 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-)
-
-// A smoke test is a run that was over within smokeTestTime, and was to do less than smokeTestShare of another run's work.
-const (
-	smokeTestTime  = 10 * time.Minute
-	smokeTestShare = .1
 )
 
 // template is the run whose description the next run is assumed to have.
@@ -23,6 +18,8 @@ type template struct {
 	run *karasuv1.ElasticStatus
 	// smokeTests is the number of later runs that were passed over.
 	smokeTests int
+	// maxDeviceBatch replaces that of the run.
+	maxDeviceBatch uint32
 }
 
 // templateAmong returns the latest of one or more runs that is no smoke test.
@@ -30,31 +27,37 @@ func templateAmong(runs []*karasuv1.ElasticStatus) template {
 	runs = slices.SortedStableFunc(slices.Values(runs), func(a, b *karasuv1.ElasticStatus) int {
 		return b.GetStarted().AsTime().Compare(a.GetStarted().AsTime())
 	})
-	var most float64
-	for _, run := range runs {
-		most = max(most, samplesOf(run))
+	states := make([]*elastic.JobState, len(runs))
+	for i, run := range runs {
+		states[i] = extentOf(run)
 	}
-	isFullRun := func(run *karasuv1.ElasticStatus) bool {
-		samples := samplesOf(run)
-		return samples == 0 || samples >= smokeTestShare*most || timeSpent(run) >= smokeTestTime
-	}
-	i := slices.IndexFunc(runs, isFullRun) // the run with the most samples is one
-	return template{runs[i], i}
+	i := elastic.LatestFullRun(states)
+	return template{runs[i], i, latestDeviceLimit(runs[:i+1], runs[i].GetJob())}
 }
 
-// samplesOf returns the samples that a run was to train on, or else those that it reached; 0 is unknown.
-func samplesOf(run *karasuv1.ElasticStatus) float64 {
-	job, last := run.GetJob(), run.GetLastReport()
-	batch := cmp.Or(job.GetGlobalBatch(), job.GetBatch(), 1)
-	return cmp.Or(job.GetTotalSamples(), cmp.Or(job.GetTotalSteps(), last.GetStep())*float64(batch))
+// extentOf returns what [elastic.LatestFullRun] reads of a run.
+func extentOf(run *karasuv1.ElasticStatus) *elastic.JobState {
+	job := run.GetJob()
+	state := &elastic.JobState{Started: run.GetStarted().AsTime(), Job: elastic.Job{
+		Batch: int(job.GetBatch()), GlobalBatch: int(job.GetGlobalBatch()), TotalSteps: int64(job.GetTotalSteps()), TotalSamples: job.GetTotalSamples(),
+	}}
+	if last := run.GetLastReport(); last != nil {
+		state.Last = &elastic.Report{Time: last.GetTime().AsTime(), Step: int64(last.GetStep())}
+	}
+	return state
 }
 
-// timeSpent is the time from a run's start to its last report.
-func timeSpent(run *karasuv1.ElasticStatus) time.Duration {
-	if run.GetLastReport() == nil {
-		return 0
+// latestDeviceLimit returns the latest max_device_batch that a run with a job's batch stated, or 0.
+// A smoke test counts, because it is how a user checks that a lower limit fits.
+func latestDeviceLimit(newestFirst []*karasuv1.ElasticStatus, like *karasuv1.ElasticJob) uint32 {
+	for _, run := range newestFirst {
+		job := run.GetJob()
+		sameBatch := cmp.Or(job.GetGlobalBatch(), job.GetBatch()) == cmp.Or(like.GetGlobalBatch(), like.GetBatch())
+		if sameBatch && job.GetMaxDeviceBatch() > 0 {
+			return job.GetMaxDeviceBatch()
+		}
 	}
-	return run.GetLastReport().GetTime().AsTime().Sub(run.GetStarted().AsTime())
+	return 0
 }
 
 // assumptions name the run, and the length and batch of the job that is planned after it.

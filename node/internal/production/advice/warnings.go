@@ -57,7 +57,7 @@ func ForecastWarnings(j *sizing.Assessment) Warnings {
 	runs := history.Chronological(j.History.Runs)
 	w.addIf(j.Latest.Workload.IsPerStep(), report.FindingPerStep)
 	if training.IsDerived(j.Latest.Workload) {
-		w.addText(shortTrials, "The runtimes are extrapolated from the speeds that training jobs reported, and exclude start-up and pauses.")
+		w.addText(shortTrials, "The runtimes are extrapolated from the speeds that training jobs reported. They include recurring pauses, but not start-up.")
 	} else if slices.ContainsFunc(runs, func(r *history.Run) bool { return r.Timing == model.TimingExtrapolated }) {
 		w.addText(shortTrials, "The runtimes of short trials are extrapolated from the beginning of the job.")
 	}

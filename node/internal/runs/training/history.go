@@ -1,6 +1,7 @@
 package training
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -45,21 +46,19 @@ func (h *History) allSeries() []*series {
 }
 
 // TrainingRuns returns the runtimes that reported speeds imply for the latest finished training job of a name.
-// It returns none if that job's length is unknown.
+// It passes over smoke tests, and returns none if that job's length is unknown.
 func (h *History) TrainingRuns(name string) []model.Run {
-	var latest *service.Finished
-	var its *series
-	for _, s := range h.allSeries() {
-		for _, f := range s.jobs {
-			if hasName(f.State.Job, name) && (latest == nil || f.At.After(latest.At)) {
-				latest, its = f, s
-			}
-		}
+	all := h.allSeries()
+	var finished []*service.Finished
+	for _, s := range all {
+		finished = append(finished, s.jobs...)
 	}
+	latest := latestFullRun(finished, name)
 	if latest == nil || pushesOf(latest.State.Job) == 0 {
 		return nil
 	}
-	return its.runs(latest, name)
+	its := slices.IndexFunc(all, func(s *series) bool { return slices.Contains(s.jobs, latest) })
+	return all[its].runs(latest, name)
 }
 
 // Runs returns the stored runs that a filter selects, followed by the derived ones.
@@ -95,6 +94,7 @@ func (h *History) derived(ctx context.Context, f private.Filter) (out []model.Ru
 			continue
 		}
 		name := nameOf(latest.State.Job)
+		latest = cmp.Or(latestFullRun(s.jobs, name), latest)
 		namesakes, err := h.Store.SelectWorkloads(ctx, private.Filter{Job: name})
 		if err != nil {
 			return nil, err

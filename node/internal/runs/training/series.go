@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	service "github.com/karasu-project/karasu/node/elastic"
@@ -24,8 +25,9 @@ type series struct {
 	// jobs are oldest first.
 	jobs   []*service.Finished
 	speeds []nodeSpeed
-	// tooSmall has, for each job, the largest size on which it is known to run out of memory, if there is one.
-	tooSmall map[*service.Finished]model.Configuration
+	// own has the summaries of all finished jobs of the topic, including those that failed before they had a speed.
+	own     []elastic.Summary
+	catalog *catalog.Catalog
 }
 
 // nodeSpeed is the measured speed of workers that fill whole nodes.
@@ -39,9 +41,12 @@ func seriesOf(finished []*service.Finished, c *catalog.Catalog) (all []*series) 
 		topic   model.Topic
 		dataset string
 	}
-	byKey := map[key]*series{}
+	byKey, own := map[key]*series{}, map[model.Topic][]elastic.Summary{}
 	for _, f := range finished {
 		j := f.State.Job
+		if f.Summary.Informative() {
+			own[j.Topic] = append(own[j.Topic], f.Summary)
+		}
 		if len(f.Summary.Speeds) == 0 || j.Mode.Servers() {
 			continue
 		}
@@ -50,16 +55,13 @@ func seriesOf(finished []*service.Finished, c *catalog.Catalog) (all []*series) 
 			k.dataset = fmt.Sprintf("%sbatch of %d", datasetPrefix, j.Batch)
 		}
 		if byKey[k] == nil {
-			byKey[k] = &series{dataset: k.dataset, tooSmall: map[*service.Finished]model.Configuration{}}
+			byKey[k] = &series{dataset: k.dataset, catalog: c}
 			all = append(all, byKey[k])
 		}
 		byKey[k].jobs = append(byKey[k].jobs, f)
-		if on, fillsNodes := placementOf(c, j); fillsNodes && f.State.RuledOut >= on.workersPerNode {
-			byKey[k].tooSmall[f] = model.Configuration{MachineType: on.machineType, ScaleOut: f.State.RuledOut / on.workersPerNode}
-		}
 	}
 	for _, s := range all {
-		s.speeds = nodeSpeeds(s.jobs, c)
+		s.speeds, s.own = nodeSpeeds(s.jobs, c), own[s.jobs[0].State.Job.Topic]
 	}
 	return all
 }
@@ -86,6 +88,29 @@ func nodeSpeeds(finished []*service.Finished, c *catalog.Catalog) (out []nodeSpe
 	return out
 }
 
+// tooSmall returns the largest size on which a job is known to run out of memory, if there is one.
+func (s *series) tooSmall(f *service.Finished) (model.Configuration, bool) {
+	on, fillsNodes := placementOf(s.catalog, f.State.Job)
+	if workers := f.State.FailingSize(s.own); fillsNodes && workers >= on.workersPerNode {
+		return model.Configuration{MachineType: on.machineType, ScaleOut: workers / on.workersPerNode}, true
+	}
+	return model.Configuration{}, false
+}
+
+// latestFullRun returns the job of a name that ended last and was no smoke test, or nil.
+func latestFullRun(finished []*service.Finished, name string) *service.Finished {
+	named := slices.DeleteFunc(slices.Clone(finished), func(f *service.Finished) bool { return !hasName(f.State.Job, name) })
+	if len(named) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(named, func(a, b *service.Finished) int { return b.At.Compare(a.At) })
+	states := make([]*elastic.JobState, len(named))
+	for i, f := range named {
+		states[i] = &f.State
+	}
+	return named[elastic.LatestFullRun(states)]
+}
+
 // runs returns one for each measured size, with the time that a job of the series would train there.
 // A size on which that job runs out of memory has a failed run instead.
 func (s *series) runs(of *service.Finished, name string) (out []model.Run) {
@@ -95,7 +120,7 @@ func (s *series) runs(of *service.Finished, name string) (out []model.Run) {
 	if pushes == 0 {
 		w, pushes = w.PerUnit(), unitPushes
 	}
-	tooSmall, ranOut := s.tooSmall[of]
+	tooSmall, ranOut := s.tooSmall(of)
 	if ranOut {
 		out = append(out, model.Run{Workload: w, Configuration: tooSmall, Outcome: model.Failed, Start: of.State.Started, Trial: true})
 	}
