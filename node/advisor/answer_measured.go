@@ -7,13 +7,13 @@ import (
 )
 
 // renderMeasured answers for a Slurm job that is only measured. It has the forecast for the latest allocation, and ranks no size.
-func renderMeasured(q question, ev *evaluation) *karasuv1.RecommendResponse {
+func (a *Advisor) renderMeasured(q question, ev *evaluation) *karasuv1.RecommendResponse {
 	latest, asked := ev.job.Current(), q.tuned.GetStatus().GetBaseline()
 	out := &karasuv1.RecommendResponse{
 		Objective: ev.goal.ObjectiveNames(), Confidence: ev.requiredConfidence(), Goal: advice.Goal(q.goal.PricedIf(!ev.costReplaced)),
 		TargetSeconds: ev.goal.Deadline, BudgetUsd: ev.goal.BudgetUSD, CostBasis: ev.prices.basis(latest.MachineType),
 		JobModel: ev.jobModel(), LevelKnown: ev.levelKnown(), NeverCompleted: ev.neverCompleted(), Basis: "the job's own runs",
-		Caveats:    []string{ev.job.Obstacle().Reason},
+		Caveats: []string{ev.job.Obstacle().Reason}, Best: a.bestSoFar(ev),
 		Production: &karasuv1.ProductionSize{MachineType: asked.GetMachineType(), ScaleOut: asked.GetScaleOut(), Origin: string(handover.AsWritten)},
 	}
 	if ev.job.Runs() > 0 {

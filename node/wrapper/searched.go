@@ -23,6 +23,9 @@ type Searched struct {
 	// present is the request of the job's script as it is now, or nil. lacksScript is true if that was not found.
 	present     *resourceRequest
 	lacksScript bool
+	// machines and infrastructure are those of [Searched.InCatalog].
+	machines       *catalog.Catalog
+	infrastructure string
 	// tuning may be nil.
 	tuning *karasuv1.TuningStatus
 }

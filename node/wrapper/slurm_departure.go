@@ -1,8 +1,11 @@
 package wrapper
 
 import (
+	"context"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 // followOwnOptions replaces the sizing of the job's search, if the command now asks for another partition, or
@@ -31,6 +34,18 @@ func (c *slurmCommand) followOwnOptions() {
 	}
 	now.departed, now.Inferred = true, searched.Inferred
 	c.site.sizing = now
+}
+
+// followOwnOptionsOn is [slurmCommand.followOwnOptions] for a command whose site is not known yet. It does nothing if Slurm does not answer.
+func (c *slurmCommand) followOwnOptionsOn(ctx context.Context, machines *catalog.Catalog, infrastructure string) {
+	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
+	defer cancel()
+	cluster, _, err := c.client().Describe(ctx)
+	if err != nil {
+		return
+	}
+	c.site.Cluster, c.site.Catalog, c.site.Infrastructure, c.site.Extensible = &cluster, machines, infrastructure, true
+	c.followOwnOptions()
 }
 
 // departsFromSearch reports whether [slurmCommand.followOwnOptions] has replaced the sizing.

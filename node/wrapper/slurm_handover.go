@@ -55,6 +55,9 @@ func (l *Launcher) TimeLimitOn(size model.Configuration) float64 {
 // noteLimit explains what the time limit and the memory of a Slurm job have changed about a run, and warns of an edit.
 func (j *Job) noteLimit(kind command, size *karasuv1.Configuration) {
 	c, onSlurm := kind.(*slurmCommand)
+	if onSlurm && c.departsFromSearch() {
+		j.Note("warning: %s%s", handover.Departed, DepartedHint)
+	}
 	if !onSlurm || c.site.sizing.timingOn(size.GetMachineType()) == nil {
 		return
 	}
@@ -191,9 +194,18 @@ func (h Handover) WasLost() bool { return h.Objection == string(handover.Lost) }
 // IsResized reports whether the objection is an edit of the size in the job's script.
 func (h Handover) IsResized() bool { return h.Objection == string(handover.Resized) }
 
+// HasDeparted reports whether the objection is an edit of the partition or the threads in the job's script.
+func (h Handover) HasDeparted() bool { return h.Objection == string(handover.Departed) }
+
+// DepartedHint ends a warning of such an edit.
+const DepartedHint = "; to measure the script as it is now, repeat karasu search run with --restart"
+
 // HandOver returns what production gets of an answer, which may be nil. It applies the daemon's decision in the search to the
 // job's present script. search is nil if the job's has been deleted.
 func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.SearchState, doubts []*karasuv1.Doubt) Handover {
+	if own := s.departure(answer); own != nil {
+		return Handover{Size: own, Objection: string(handover.Departed)}
+	}
 	own := s.sizeOfScript(answer)
 	decided := search.GetProduction()
 	// Until the job runs, the daemon knows at most the size that its search last saw in the script.

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/production/handover"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -45,10 +46,26 @@ func (s Spool) WithPresentScript(ctx context.Context, searched Searched, job str
 		searched.lacksScript = true
 		return searched
 	}
+	if searched.machines != nil {
+		c.followOwnOptionsOn(ctx, searched.machines, searched.infrastructure)
+	}
+	if c.departsFromSearch() {
+		searched.sizing = c.site.sizing
+		return searched
+	}
 	searched.sizing = c.withPresentAllowance(ctx)
+	if c.keepsPartition && !searched.sizing.comparesGPUs() {
+		searched.sizing.Partition = firstPartition(c.own)
+	}
 	searched.sizing.Layout = c.layoutFor(searched.sizing.MachineType)
 	searched.present = new(c.request(searched.sizing.MachineType))
 	return searched
+}
+
+// InCatalog returns a job's search for which [Spool.WithPresentScript] also follows a change of the script's partition or threads.
+func (s Searched) InCatalog(machines *catalog.Catalog, infrastructure string) Searched {
+	s.machines, s.infrastructure = machines, infrastructure
+	return s
 }
 
 // After returns a job's search with its runs under karasu run. The status may be nil.
@@ -59,6 +76,9 @@ func (s Searched) After(status *karasuv1.TuningStatus) Searched {
 
 // Present returns the daemon's decision, which may be nil, with the size that a study's job gets under its present script.
 func (s Searched) Present(decided *karasuv1.ProductionSize) *karasuv1.ProductionSize {
+	if own := s.departure(report.ProductionConfiguration(decided)); own != nil {
+		return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: handover.Own, Objection: handover.Departed}.Message()
+	}
 	t := s.sizing.timingOn(decided.GetMachineType())
 	followsResult := s.tuning == nil || s.tuning.GetFollowsStudy()
 	if isResized, isKnown := s.isResized(report.ProductionConfiguration(decided)); isKnown && followsResult {
@@ -91,6 +111,14 @@ const EditedWarning = "warning: the script has changed since its search, so the 
 // IsEdited reports whether the commands in the job's script have changed since its search last ran.
 func (s Searched) IsEdited() bool {
 	return s.present != nil && s.sizing.Timing != nil && s.sizing.Timing.hasNotSeen(s.present.Script)
+}
+
+// departure returns the size in the present script, if that no longer asks for the machine type of an answer. It is nil otherwise.
+func (s Searched) departure(answer *karasuv1.Configuration) *karasuv1.Configuration {
+	if s.sizing == nil || !s.sizing.departed || answer.GetMachineType() == s.sizing.MachineType {
+		return nil
+	}
+	return &karasuv1.Configuration{MachineType: s.sizing.MachineType, ScaleOut: uint32(max(s.sizing.Layout.Own, 1))}
 }
 
 // isResized applies [handover.IsResized] to the present script. That is unknown unless the script has been read.

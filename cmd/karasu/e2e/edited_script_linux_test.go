@@ -78,6 +78,50 @@ func TestAScriptWithANewSizeKeepsItUntilItIsSearched(t *testing.T) {
 	}
 }
 
+func TestEveryCommandFollowsAScriptThatAsksForOtherResources(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ request, size, option string }{
+		"partition": {"--ntasks=8 --partition=gpu", "8xgpu-1cpu", "--partition=gpu"},
+		"threads":   {"--ntasks=8 --cpus-per-task=2", "8xmain-2cpu", "--partition=main"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const warning = "asks for other resources than in its search"
+			w := newWorkplace(t, newLocalHome(t, "uni", ""), ranksScript)
+			w.types(studyOfRanks, "", 0, "Best: 4x")
+			w.editScript("--ntasks=8", c.request)
+			for range 2 { // before and after its first run
+				w.types("recommend --job md", "", 0, "use "+c.size, warning)
+				w.types(optionsOfMD, "", 0, "--ntasks=8", c.option, warning, "--restart")
+				w.types(productionOfMD, "", 0, "md on "+c.size, warning, "--restart")
+			}
+			w.types(strings.Replace(studyOfRanks, submitMD, " --restart"+submitMD, 1), "", 0, "Best: 4"+c.size[1:])
+			if out := w.types(productionOfMD, "", 0); strings.Contains(out, warning) {
+				t.Errorf("after a new search, karasu run prints:\n%s", out)
+			}
+		})
+	}
+}
+
+// 0.13.0 gave a script the result of its search even if its size had been edited before its first run.
+func TestReleasedScriptThatWasResizedGetsItsSize(t *testing.T) {
+	withRelease(t, "0.13.0", func(t *testing.T, _ release, o *organisation) {
+		w := newWorkplace(t, o, ranksScript)
+		w.types(studyOfRanks, "", 0, "Best: 4x")
+		w.editScript("--ntasks=8", "--ntasks=6")
+		w.types(productionOfMD, "", 0, "md on 4x")
+		w.stop()
+		o.program = binary
+		o.start()
+		for range 2 {
+			w.types(optionsOfMD, "", 0, "--ntasks=6")
+			w.types(productionOfMD, "", 0, "md on 6x")
+		}
+		w.editScript("--ntasks=6", "--ntasks=8")
+		w.types(productionOfMD, "", 0, "md on 4x")
+	})
+}
+
 // TestSlurmScripts follows users who edit a script, on a cluster that samples and limits memory.
 func TestSlurmScripts(t *testing.T) {
 	t.Parallel()

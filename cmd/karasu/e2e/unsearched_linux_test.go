@@ -123,8 +123,8 @@ func TestAnAllocationIsNeverRecommended(t *testing.T) {
 	t.Parallel()
 	const body = "\necho $((200 + 6400 / (SLURM_NTASKS * SLURM_CPUS_PER_TASK))) >$ELAPSED"
 	for name, c := range map[string]struct{ request, variables string }{
-		"threads":           {"--cpus-per-task=", ""},
-		"ranks":             {"--ntasks=", ""},
+		"threads":           {"--cpus-per-task=", "KARASU_MACHINE_TYPE=main-4cpu\nKARASU_UNITS=1"},
+		"ranks":             {"--ntasks=", "KARASU_UNITS=4"},
 		"threads on a node": {"--nodes=1 --cpus-per-task=", "KARASU_NODES=1\nKARASU_MACHINE_TYPE=main"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -138,11 +138,22 @@ func TestAnAllocationIsNeverRecommended(t *testing.T) {
 				if options := w.line(optionsOfMD + goal); options != "" {
 					t.Errorf("%s prints %s", optionsOfMD+goal, options)
 				}
-				if variables := w.line("recommend --job md --format env" + goal); strings.TrimSpace(variables) != c.variables {
+				if variables := w.line("recommend --job md --format env" + goal); !strings.HasSuffix(strings.TrimSpace(variables), c.variables) {
 					t.Errorf("the variables for the goal %q are %q, want %q", goal, variables, c.variables)
 				}
 			}
 		})
+	}
+}
+
+func TestAnEarlierAllocationIsNoCandidate(t *testing.T) {
+	t.Parallel()
+	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --ntasks=1 --cpus-per-task=2"+anHour)
+	w.line(productionOfMD)
+	w.editScript("--ntasks=1 --cpus-per-task=2", "--nodes=1 --ntasks=4")
+	w.line(productionOfMD)
+	if options := w.line(optionsOfMD); strings.Contains(options, "--cpus-per-task") || !strings.Contains(options, "--nodes=1") {
+		t.Errorf("%s prints %s", optionsOfMD, options)
 	}
 }
 

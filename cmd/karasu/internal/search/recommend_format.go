@@ -95,9 +95,16 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if reason := mixedJob(r); reason != "" {
 		return errors.New(reason)
 	}
-	// Even its node and partition may have been edited since the latest run, so sbatch gets no option at all.
-	if report.IsOnlyMeasured(r) && (c.Format == "sbatch" || len(r.GetPredictions()) == 0) {
-		return cmdutil.ScreenOf(a.Stderr).Print(func(w *bytes.Buffer) { report.PrintRecommendation(w, settings, r) })
+	if report.IsOnlyMeasured(r) {
+		// Scripts fail on a variable that is unset, so the variables describe the latest run.
+		if lacksSize := len(r.GetPredictions()) == 0; lacksSize && c.Format == "env" && r.GetLatest() != nil {
+			a.Note("warning: these variables describe the job's latest run, and are no advice")
+			r.Predictions = []*karasuv1.Prediction{r.GetLatest()}
+		}
+		// Even its node and partition may have been edited since the latest run, so sbatch gets no option at all.
+		if c.Format == "sbatch" || len(r.GetPredictions()) == 0 {
+			return cmdutil.ScreenOf(a.Stderr).Print(func(w *bytes.Buffer) { report.PrintRecommendation(w, settings, r) })
+		}
 	}
 	machines, err := a.Catalog("")
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -23,6 +24,11 @@ func (c RecommendCmd) searched(a *cmdutil.App, r *karasuv1.RecommendResponse) (w
 	if err != nil && connect.CodeOf(err) != connect.CodeNotFound && searched.IsKnown() {
 		line, _ := cmdutil.Describe(err) // a script still needs its size
 		a.Note("warning: cannot check the job's runs under karasu run: %s", line)
+	}
+	if machines, err := a.Catalog(""); err == nil && searched.IsKnown() { // a script still needs its size
+		if infrastructure, err := newjob.InfrastructureOf(a, c.Job, ""); err == nil {
+			searched = searched.InCatalog(machines, infrastructure)
+		}
 	}
 	searched = a.Spool().WithPresentScript(a.Ctx, searched, c.Job, a.Getenv).After(tuning)
 	if searched.IsEdited() {
@@ -72,6 +78,8 @@ func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *kar
 		switch {
 		case handed.WasLost(): // its note says what to do
 			hint = ""
+		case handed.HasDeparted():
+			hint = wrapper.DepartedHint
 		case handed.IsResized():
 			hint = "; repeat that command to compare other sizes with it"
 		}

@@ -21,6 +21,8 @@ const (
 	Lost       Objection = "a production run on the result of the job's search was lost"
 	// Resized applies only if there is no other objection. See [IsResized].
 	Resized Objection = "the size in the job's script has changed since its last karasu search run"
+	// Departed is known only to clients. The daemon sees the size of such a script as one that its user has stated.
+	Departed Objection = "the job's script now asks for other resources than in its search"
 )
 
 // IsResized reports whether a user has given a Slurm script another size than it had in its search, and than that search's

@@ -85,7 +85,9 @@ func (l *ledger) facts(r *karasuv1.BeginRunRequest, c change) handover.Facts {
 	}
 	hasRun := len(l.status.GetHistory()) > 0
 	// A Slurm script with a new size is judged as before its first run, so that undoing the edit restores its search's result.
-	editsSearchedScript := c.size != nil && l.terms.GetScript() != nil && (f.Present.FromSearch || f.Present.AwaitsSearch)
+	// That includes a script which was given its size under a release that did not compare it with the search's.
+	hasNewSize := c.size != nil || f.Present.FromSearch && l.hasResizedScript(f.Present.Size)
+	editsSearchedScript := hasNewSize && l.terms.GetScript() != nil && (f.Present.FromSearch || f.Present.AwaitsSearch)
 	f.HasOnlyDefault = c.returnsToDefault || r.GetSizeUnstated() && (!hasRun || editsSearchedScript)
 	if hasRun {
 		f.HasFallenBack, f.EndsWithLoss = l.failedProbation() != nil, l.production().EndsWithLossOn(f.Present.Size)

@@ -75,10 +75,11 @@ func (j *Job) Obstacle() Obstacle {
 // IsOnlyMeasured reports whether the job's present size is merely what Slurm allocated to its script. Only a search learns
 // how that script requests other sizes: twice its CPUs could mean twice the threads, or two copies of its program.
 func (j *Job) IsOnlyMeasured() bool {
-	hasSearch := j.IsSearched || j.History.Search.Size.ScaleOut > 0
 	isLaterTrial := func(r *history.Run) bool { return r.Trial && r.Start.After(j.Latest.Start) }
-	return job.IsAllocation(j.Latest.Origin) && !hasSearch && !slices.ContainsFunc(j.History.Runs, isLaterTrial)
+	return job.IsAllocation(j.Latest.Origin) && !j.hasSearch() && !slices.ContainsFunc(j.History.Runs, isLaterTrial)
 }
+
+func (j *Job) hasSearch() bool { return j.IsSearched || j.History.Search.Size.ScaleOut > 0 }
 
 // Mixed reports whether the history holds another program or environment beside that of the latest
 // run: among the recent runs, or repeatedly since that one began. No size is right for both. The

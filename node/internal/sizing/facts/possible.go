@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 // WhyImpossible returns why the job's partition or its command cannot provide a size, or "".
@@ -22,7 +23,19 @@ func (j *Job) WhyImpossible(c model.Configuration) string {
 	if j.IsUnsuited(c) {
 		return "this size did not suit the request of the job's latest run"
 	}
+	if j.isOnlyAllocated(c.MachineType) {
+		return "only a search can find out how the job's script would request it"
+	}
 	return ""
+}
+
+// isOnlyAllocated reports whether a machine type is a part of a node that merely describes what Slurm once gave the job's script.
+func (j *Job) isOnlyAllocated(machineType string) bool {
+	if j.hasSearch() || j.Runs() == 0 || machineType == j.Current().MachineType || !catalog.IsPart(machineType) {
+		return false
+	}
+	runs := seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration.MachineType == machineType })
+	return len(runs) > 0 && !slices.ContainsFunc(runs, func(r *history.Run) bool { return !job.IsAllocation(r.Origin) })
 }
 
 // IsUnsuited reports whether the job's command has excluded a size. That may be for its bill, so no saving must be claimed for it.
