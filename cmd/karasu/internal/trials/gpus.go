@@ -25,7 +25,7 @@ func (r *Runner) varyingGPUs() futility {
 	choices := r.Launch.Launcher.GPUNodes()
 	for _, t := range r.presentTrials() {
 		if t.GotOtherGPUs && len(choices) > 0 {
-			return futility{reason: fmt.Sprintf("Slurm gives the job different models of GPU; name one, as in --gres=gpu:MODEL:1, or compare them with --machine-types %s",
+			return futility{reason: fmt.Sprintf("Slurm gives the job different models of GPU; name one, as in --gres=gpu:MODEL:1, or compare them with --restart --machine-types %s",
 				strings.Join(choices, ","))}
 		}
 	}

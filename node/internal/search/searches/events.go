@@ -89,10 +89,18 @@ func (s *Search) SetTerms(terms *karasuv1.TrialTerms) {
 
 // LogTrial adds a trial or replaces it. Its size is claimed for as long as its phase says so.
 func (s *Search) LogTrial(t *karasuv1.LoggedTrial) {
-	size := sizeOf(t)
-	if earlier := putTrial(s.logbook, t); earlier != nil && !isClaimed(t) {
-		size = sizeOf(earlier) // a client that crashed may never have learned it
+	earlier := putTrial(s.logbook, t)
+	// A client that crashed may never have learned the earlier size, and Slurm may have given the trial another.
+	if earlier != nil {
+		s.followTrials(sizeOf(earlier))
 	}
+	if earlier == nil || isClaimed(t) {
+		s.followTrials(sizeOf(t))
+	}
+}
+
+// followTrials claims a size if a trial holds it, and otherwise releases it.
+func (s *Search) followTrials(size model.Configuration) {
 	isHeld := slices.ContainsFunc(claimedTrials(s.logbook), func(other *karasuv1.LoggedTrial) bool { return sizeOf(other) == size })
 	switch {
 	case !isHeld:

@@ -26,6 +26,7 @@ func TestEventsLeadToStatesThatSurviveStorage(t *testing.T) {
 	}{
 		{"a trial is claimed", log("a", karasuv1.TrialPhase_TRIAL_PHASE_CLAIMED, nodes(4)), Waiting},
 		{"an earlier one on its size arrives", log("b", karasuv1.TrialPhase_TRIAL_PHASE_SETTLED, nodes(4)), Waiting},
+		{"it gets another size", log("a", karasuv1.TrialPhase_TRIAL_PHASE_CLAIMED, nodes(6)), Waiting},
 		{"it is withdrawn by its ID alone", log("a", karasuv1.TrialPhase_TRIAL_PHASE_WITHDRAWN, nil), Open},
 		{"a limit is reached", func() { s.Halt("a limit", nil) }, Halted},
 		{"a size is claimed by hand", func() { s.Claim(four, false) }, Waiting},
