@@ -32,6 +32,41 @@ func (g Gate) BillingFactor(c *search.Candidate) float64 {
 	return billingFactor(g.script(), c.Configuration)
 }
 
+// Bill has Slurm's rates from a search that compared models of GPU, by the size's name. Other searches have none.
+type Bill map[string]float64
+
+// Bill returns the rates by which the search ranks its sizes.
+func (s *Search) Bill() Bill { return s.logbook.GetTerms().GetScript().GetBillingRates() }
+
+// Apply ranks the unpriced candidates of advice by the bill, and reports whether it covers any of them. Advice may have
+// sizes that the search lacked. One of those is billed in proportion to the dearest size of its machine type. A machine
+// type without a rate gets the highest factor of the others, so that it is not chosen for its core hours alone.
+func (b Bill) Apply(all []search.Candidate) (isApplied bool) {
+	perUnit := map[string]float64{}
+	for name, rate := range b {
+		if size, err := model.ParseConfiguration(name); err == nil {
+			perUnit[size.MachineType] = max(perUnit[size.MachineType], rate/float64(size.ScaleOut))
+		}
+	}
+	factors, highest := make([]float64, len(all)), 0.0
+	for i, c := range all {
+		unitRate, isBilled := perUnit[c.Configuration.MachineType]
+		c.BillingFactor = 0
+		if coreHours, isKnown := c.Value(search.CoreHours, time.Hour.Seconds()); isBilled && isKnown {
+			rate := cmp.Or(b[c.Configuration.String()], unitRate*float64(c.Configuration.ScaleOut))
+			factors[i] = max(rate, freeRate) / coreHours
+			highest = max(highest, factors[i])
+		}
+	}
+	if highest == 0 {
+		return false
+	}
+	for i := range all {
+		all[i].BillingFactor = cmp.Or(factors[i], highest)
+	}
+	return true
+}
+
 func billingFactor(script *karasuv1.ScriptRequest, c model.Configuration) float64 {
 	if c.MachineType != script.GetMachineType() {
 		return 1

@@ -30,10 +30,22 @@ func (p *Planner) Candidates() []model.Configuration {
 func (p *Planner) fitsGoal(c model.Configuration) bool {
 	j := p.job
 	leavesType := c.MachineType != j.Own().MachineType && c.MachineType != j.History.Search.Size.MachineType
-	if leavesType && j.Objective() == search.CoreHours && !p.missesLimitsOnOwnType() {
+	comparesOnlyOneType := j.Objective() == search.CoreHours || p.hasSearchedUnpricedGPUs()
+	if leavesType && comparesOnlyOneType && !p.missesLimitsOnOwnType() {
 		return false
 	}
 	return j.Listed.Admits(c)
+}
+
+// hasSearchedUnpricedGPUs reports whether the job's search has chosen GPUs that have no price. It may have ranked
+// them by Slurm's bill, which the engine lacks, so less time on another model shows no saving.
+func (p *Planner) hasSearchedUnpricedGPUs() bool {
+	searched := p.job.History.Search.Size
+	if searched.MachineType == "" {
+		return false
+	}
+	m := p.job.Machine(searched)
+	return m.Resources.Accelerated && !m.Rate.Known()
 }
 
 // missesLimitsOnOwnType reports whether all measured and listed sizes of the job's machine type miss a limit.
