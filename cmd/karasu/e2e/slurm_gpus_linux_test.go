@@ -120,6 +120,31 @@ func TestSlurmComparesGPUs(t *testing.T) {
 	c.user("partitions", func(_ *testing.T, u *slurmUser) {
 		u.followGPUGuide("p-t4,p-v100,p-a100", "--gpus=t4:1", "p-v100", "4xv100")
 	})
+	c.user("bill", func(t *testing.T, u *slurmUser) {
+		// The A100 takes half the core hours of the V100, and is billed four times as much for a run. The T4 is billed twice as much.
+		u.script(strings.Replace(onNodes, "mixed", "p-t4", 1), "torchrun")
+		output := u.search("--target 1h --machine-types p-t4,p-v100,p-a100 --nodes 1 --min-runs 3 -- sbatch md.sh").
+			ends(0, "Best: 1xp-v100", "Against 1xp-t4 at 17.3 billing hours", "saves 8.67 billing hours (50%)", "pays off after")
+		output += u.must("search", "status", "--job", "md")
+		if strings.Contains(output, "measured better") {
+			t.Errorf("the dearer size is said to have measured better:\n%s", output)
+		}
+		u.begin("recommend --job md --target 50m --format sbatch").ends(0, "--partition=p-v100", "ranked by Slurm's bill")
+		u.begin("recommend --job md --target 10m --format sbatch").ends(0, "--partition=p-a100")
+		u.begin("recommend --job md --target 50m --objective core-hours --format sbatch").ends(0, "--partition=p-a100")
+	})
+	c.user("bill-in-production", func(t *testing.T, u *slurmUser) {
+		u.script(strings.Replace(oneGPU, "mixed", "p-v100", 1), "case $SLURMD_NODENAME in a*) sleep 6 ;; *) sleep 12 ;; esac")
+		u.search("--machine-types p-v100,p-a100 --unit gpu --nodes 1 --min-runs 2 --no-stoppable -- sbatch md.sh").ends(0, "Best: 1xp-v100", "p-a100-4cpu-1gpu, ok")
+		for range 2 {
+			u.begin("run --job md --target 5m -- sbatch --wait md.sh").ends(0, "md on 1xp-v100")
+		}
+		u.begin("recommend --job md --format sbatch").ends(0, "--partition=p-v100")
+		output := u.must("recommend", "--job", "md") + u.must("analyze", "--job", "md")
+		if t.Log(output); strings.Contains(output, "Use 1xp-a100") || strings.Contains(output, "would be optimal") {
+			t.Error("the advice prefers the dearer model")
+		}
+	})
 	c.user("names", func(_ *testing.T, u *slurmUser) {
 		u.script(oneGPU, "torchrun")
 		u.begin("catalog slurm").ends(0, "mixed.a100", "the A100 GPUs of mixed")
@@ -136,14 +161,19 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		u.begin("run --job md -- sbatch md.sh").ends(0, "md on 1xmixed.t4-4cpu-1gpu")
 		u.lastGot("mixed", "1xt4")
 	})
-	c.user("any-type", func(_ *testing.T, u *slurmUser) {
+	c.user("any-type", func(t *testing.T, u *slurmUser) {
 		u.script(oneGPU, "torchrun")
 		u.offers("a100")
 		u.search("--nodes 1,2 --unit gpu --min-runs 1 --max-runs 1 -- ./sbatch md.sh").ends(0, "continues on that machine type")
 		u.offers("t4")
-		u.search("--min-runs 2 -- ./sbatch md.sh").ends(0, "counts for that machine type", "different models of GPU")
+		const comparison = "--restart --machine-types mixed.a100,mixed.t4,mixed.v100"
+		output := u.search("--min-runs 2 -- ./sbatch md.sh").ends(0, "counts for that machine type", "different models of GPU", comparison)
+		if strings.Contains(output, "has claimed") {
+			t.Errorf("the trial has kept its claim:\n%s", output)
+		}
 		got := u.gpusGot()
 		u.hasConfigurations(got[0][1][:2]+"mixed.a100-4cpu-1gpu", got[1][1][:2]+"mixed.t4-4cpu-1gpu")
+		u.search(comparison+" --max-runs 2 -- sbatch md.sh").ends(0, "ranked by Slurm's bill", "Best: ")
 	})
 	c.user("production", func(t *testing.T, u *slurmUser) {
 		u.script(onNodes, "torchrun")

@@ -29,6 +29,8 @@ type baseline struct {
 	// search's first guess, and no saving is printed.
 	FromUser bool `json:"from_user"`
 
+	// seconds is the runtime behind Cost.
+	seconds float64
 	// logSD is the standard error of ln(Cost).
 	logSD float64
 	// untriedType is true if no run has completed on its machine type. The prediction then cannot show a saving.
@@ -47,9 +49,10 @@ func (c searchRunCmd) baseline(a *cmdutil.App, launcher *wrapper.Launcher, r tri
 			return step.GetValid() && proto.Equal(step.GetRun().GetConfiguration(), compared)
 		})
 		isFirstTrial := runs == 1 && proto.Equal(r.State.GetSteps()[0].GetRun().GetConfiguration(), compared)
+		seconds, _ := medianOn(r, compared, adjustedSeconds)
 		return &baseline{
 			Configuration: report.Configuration(compared), Cost: cost, Measured: true, Runs: runs, MissedLimits: !metLimits, FromUser: fromUser,
-			logSD: measurementSD(r, runs), isUnchecked: isFirstTrial && r.End != trials.Concluded,
+			seconds: seconds, logSD: measurementSD(r, runs), isUnchecked: isFirstTrial && r.End != trials.Concluded,
 			isDoubtful: c.statedBaseline(launcher) == nil && r.State.GetFirstTrialDisagrees(),
 		}
 	}
@@ -70,7 +73,10 @@ func (c searchRunCmd) baseline(a *cmdutil.App, launcher *wrapper.Launcher, r tri
 		run := step.GetRun()
 		return run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && strings.EqualFold(run.GetConfiguration().GetMachineType(), compared.GetMachineType())
 	})
-	return &baseline{Configuration: report.Configuration(compared), Cost: cost, FromUser: fromUser, logSD: predictionSD(res.GetCurrent()), untriedType: !triedType}
+	return &baseline{
+		Configuration: report.Configuration(compared), Cost: cost, FromUser: fromUser,
+		seconds: res.GetCurrent().GetRuntimeSeconds(), logSD: predictionSD(res.GetCurrent()), untriedType: !triedType,
+	}
 }
 
 // statedBaseline returns the size of --baseline or of the job's own command, or nil if there is neither.

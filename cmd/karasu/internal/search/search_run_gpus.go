@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"slices"
 
+	"connectrpc.com/connect"
+
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
 // listsSearchedTypes reports whether the command resumes a search that has exactly the machine types that it lists.
@@ -38,6 +41,17 @@ func noteRanking(a *cmdutil.App, launcher *wrapper.Launcher, runner *trials.Runn
 	}
 }
 
+// ranksByBill reports whether a search compares models of GPU by Slurm's bill. Only some wording depends on it,
+// so it is false if the daemon does not say.
+func ranksByBill(a *cmdutil.App, s *karasuv1.SearchState) bool {
+	director, err := cmdutil.Service(a, karasuv1connect.NewTrialServiceClient)
+	if err != nil || trials.Priced(s) {
+		return false
+	}
+	res, err := director.GetLogbook(a.Ctx, connect.NewRequest(&karasuv1.GetLogbookRequest{Job: s.GetSettings().GetWorkload().GetJob()}))
+	return err == nil && len(res.Msg.GetLogbook().GetTerms().GetScript().GetBillingRates()) > 0
+}
+
 // bill is what Slurm bills for a run on one size.
 type bill struct {
 	Configuration  string  `json:"configuration"`
@@ -61,6 +75,32 @@ func billsOf(r trials.Result) (bills []bill) {
 	slices.SortStableFunc(bills, func(a, b bill) int { return cmp.Compare(a.Hours, b.Hours) })
 	return bills
 }
+
+// asRanked returns a conclusion that has a baseline, with its costs in billing hours if the search is ranked by them.
+// The search's own cost is converted at the average rate of its runs.
+func (out *conclusion) asRanked(r trials.Result) conclusion {
+	ranked := *out
+	if len(out.Bills) == 0 {
+		return ranked
+	}
+	hours := func(size string, seconds float64) float64 { return r.BillingRates[size] * seconds / 3600 }
+	var billed, coreHours float64
+	for _, step := range r.State.GetSteps() {
+		size := report.Configuration(step.GetRun().GetConfiguration())
+		if _, isBilled := r.BillingRates[size]; isBilled {
+			billed, coreHours = billed+hours(size, step.GetRun().GetRuntimeSeconds()), coreHours+step.GetCoreHours()
+		}
+	}
+	if coreHours > 0 {
+		ranked.SearchCost *= billed / coreHours
+	}
+	bestSeconds, _ := medianOn(r, r.Best.GetRun().GetConfiguration(), adjustedSeconds)
+	ranked.BestCost, ranked.Baseline = hours(out.Best, bestSeconds), new(*out.Baseline)
+	ranked.Baseline.Cost = hours(out.Baseline.Configuration, out.Baseline.seconds)
+	return ranked
+}
+
+func billingHours(hours float64) string { return report.CoreHours(hours) + " billing hours" }
 
 func printBills(w *bytes.Buffer, bills []bill) {
 	if len(bills) == 0 {
