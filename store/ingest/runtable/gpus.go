@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -77,6 +78,8 @@ var (
 	mayNameGPU = lazyregexp.New(`gpu|card|device|accelerator|hardware|model`)
 	// geForceNumber also matches the cards that have no specification, such as the 2070.
 	geForceNumber = lazyregexp.New(`^[1-9]0[5-9]0$`)
+	// namesSlice matches the profile of a MIG slice, as in a100_3g.20gb.
+	namesSlice = lazyregexp.New(`[1-7]g\.\d+gb`)
 	// lacksGPU matches the cell of a run without one.
 	lacksGPU = lazyregexp.New(`(?i)^(|-|n/?a|none|no|false)$|cpu`)
 )
@@ -94,7 +97,7 @@ func holdsGPUModels(c guess.Column) bool {
 	isSurelyOfGPUs, known, hasNumbers := namesGPU.MatchString(key), 0, false
 	for _, cell := range cells {
 		_, isKnown := gpu.Lookup(gpu.Parse(cell))
-		isKnown = isKnown || isSurelyOfGPUs && geForceNumber.MatchString(cell)
+		isKnown = isKnown || isSurelyOfGPUs && (geForceNumber.MatchString(cell) || namesSlice.MatchString(cell))
 		isNumber := cell != "" && strings.Trim(cell, "0123456789.") == ""
 		if mayBeCount := isNumber && (!isKnown || !isSurelyOfGPUs); mayBeCount {
 			return false
@@ -107,8 +110,8 @@ func holdsGPUModels(c guess.Column) bool {
 	if slices.ContainsFunc(cells, lacksGPU.MatchString) && !hasNumbers {
 		return false
 	}
-	// Other names are those of slices or of rare cards.
-	return known == len(cells) || isSurelyOfGPUs && 2*known >= len(cells)
+	// Other names are those of rare cards.
+	return known == len(cells) || isSurelyOfGPUs && known > 0
 }
 
 // findGPUModels returns the lower-case name of the only column of models, or "". It skips those that the user has given another role.
@@ -127,6 +130,32 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 		return ""
 	}
 	return found[0]
+}
+
+// keepsSeriesOfModels reports whether the home has a job for a model of the table, and notes that. Releases up to 0.13.0
+// made each model a series. Another reading would replace those jobs, which scripts may name.
+func (t *Table) keepsSeriesOfModels(named *plan, header []string, records [][]string, column string) bool {
+	const maxLookups = 32
+	at := named.raw[column]
+	if t.opts.StoredOn == nil || named.provides("machine_type") {
+		return false
+	}
+	former := *named
+	former.series, former.ignored = nil, nil
+	former.useSeries([]string{header[at]})
+	asked := map[string]bool{}
+	for _, record := range records {
+		job := former.withSeries(cmp.Or(named.get(record, "job"), jobOfFile(t.path)), record)
+		if asked[job] || len(asked) == maxLookups {
+			continue
+		}
+		if asked[job] = true; catalog.IsUnit(t.opts.StoredOn(job)) {
+			t.note("the job %q exists, so each model of GPU remains a job of its own; to compare the models in one job, add --map %s",
+				model.Clip(job), shellQuoted(column+"=machine_type"))
+			return true
+		}
+	}
+	return false
 }
 
 // useGPUModels adopts the column of models in a table that has machine types, if it changes any of them.

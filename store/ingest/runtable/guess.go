@@ -96,7 +96,7 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 	}
 	t.findMachineColumn(named, records)
 	var models *guess.Column
-	if name := t.findGPUModels(named, header, records); name != "" {
+	if name := t.findGPUModels(named, header, records); name != "" && !t.keepsSeriesOfModels(named, header, records, name) {
 		models = new(columnOf(header, records, named.raw[name]))
 	}
 	columns := t.openColumns(named, header, records)
