@@ -45,7 +45,7 @@ func (p *Planner) hasSearchedUnpricedGPUs() bool {
 		return false
 	}
 	m := p.job.Machine(searched)
-	return m.Resources.Accelerated && !m.Rate.Known()
+	return m.Accelerated && !m.Rate.Known()
 }
 
 // missesLimitsOnOwnType reports whether all measured and listed sizes of the job's machine type miss a limit.
