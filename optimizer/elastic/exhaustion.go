@@ -70,17 +70,25 @@ func ruledOut(j Job, own []Summary) (largest int) {
 }
 
 // FailingSize returns the largest number of workers on which a repeat of the job is known to run out of memory, or 0.
-// Unlike RuledOut, it includes failures that more workers would not remedy, and allows for the batch per device of later own jobs.
+// Unlike RuledOut, it includes failures that more workers would not remedy, and those of later own jobs, whose lower batch per device it adopts.
+// A size on which the job itself has fitted stays possible, because a later failure there means that the job has changed.
 func (s *JobState) FailingSize(own []Summary) int {
 	j, largest := s.Job, s.RuledOut
 	j.MaxDeviceBatch, j.Current.Workers.Replicas = 0, 0
-	j.MaxDeviceBatch = cmp.Or(withUsualDeviceBatch(j, own).MaxDeviceBatch, s.Job.MaxDeviceBatch)
-	if j.MaxDeviceBatch != s.Job.MaxDeviceBatch {
-		largest = ruledOut(j, own)
+	usual, stated := withUsualDeviceBatch(j, own).MaxDeviceBatch, s.Job.MaxDeviceBatch
+	j.MaxDeviceBatch = stated
+	if isLower := usual > 0 && (stated == 0 || usual < stated); isLower {
+		j.MaxDeviceBatch, largest = usual, 0
 	}
+	largest = max(largest, ruledOut(j, own))
 	for _, failed := range only(memoryFailures(j, own), Summary.needsSmallerBatch) {
 		withAsManyGPUs := failed.Exhausted.Workers * failed.WorkerGPUs / max(j.Current.Workers.Pod.GPU, 1)
 		largest = max(largest, min(withAsManyGPUs, failed.tooFewFor(j, 0)))
+	}
+	for _, v := range s.Speeds {
+		if hasFitted := v.Workers > s.Exhausted.Workers && v.Workers > s.RuledOut; hasFitted {
+			largest = min(largest, v.Workers-1)
+		}
 	}
 	return largest
 }
