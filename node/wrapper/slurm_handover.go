@@ -216,7 +216,8 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	// Nor does it know of an edit before the job's next run.
 	objection := handover.Objection(decided.GetObjection())
 	isResized, isKnown := s.isResized(answer)
-	missesEdit := isKnown && own != nil && (isResized && objection == handover.None || !isResized && objection == handover.Resized)
+	missesNewSize, missesReversal := isResized && objection == handover.None, !isResized && objection == handover.Resized
+	missesEdit := isKnown && own != nil && (missesNewSize || missesReversal)
 	if decided == nil || needsScript || missesEdit {
 		decided = s.decide(answer, own, search, doubts)
 	}
