@@ -57,7 +57,11 @@ func ForecastWarnings(j *sizing.Assessment) Warnings {
 	runs := history.Chronological(j.History.Runs)
 	w.addIf(j.Latest.Workload.IsPerStep(), report.FindingPerStep)
 	if training.IsDerived(j.Latest.Workload) {
-		w.addText(shortTrials, "The runtimes are extrapolated from the speeds that training jobs reported. They include recurring pauses, but not start-up.")
+		text := "The runtimes are extrapolated from the speeds that training jobs reported. They include recurring pauses, but not start-up."
+		if lackedMemory := slices.ContainsFunc(runs, func(r *history.Run) bool { return r.Outcome == model.Failed }); lackedMemory {
+			text += " A run lacked memory, and more nodes may not help if the job accumulates gradients; karasu elastic plan says what to change."
+		}
+		w.addText(shortTrials, text)
 	} else if slices.ContainsFunc(runs, func(r *history.Run) bool { return r.Timing == model.TimingExtrapolated }) {
 		w.addText(shortTrials, "The runtimes of short trials are extrapolated from the beginning of the job.")
 	}
