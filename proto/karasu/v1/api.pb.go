@@ -787,8 +787,14 @@ type StatusResponse struct {
 	// which it did not know. They are listed until the user repeats or undoes the retraction.
 	RetractedAgainJobs   []string `protobuf:"bytes,31,rep,name=retracted_again_jobs,json=retractedAgainJobs,proto3" json:"retracted_again_jobs,omitempty"`
 	RetractedAgainTopics []string `protobuf:"bytes,32,rep,name=retracted_again_topics,json=retractedAgainTopics,proto3" json:"retracted_again_topics,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// The home's published records that no hub has confirmed, although it has had the time to.
+	UnconfirmedRecords uint32 `protobuf:"varint,33,opt,name=unconfirmed_records,json=unconfirmedRecords,proto3" json:"unconfirmed_records,omitempty"`
+	// The programs, as framework/algorithm, that were asked about and whose records have not all arrived yet.
+	ArrivingPrograms []string `protobuf:"bytes,34,rep,name=arriving_programs,json=arrivingPrograms,proto3" json:"arriving_programs,omitempty"`
+	// The home stores its peers' records only for the programs that it publishes or asks about.
+	KeepsUsedPrograms bool `protobuf:"varint,35,opt,name=keeps_used_programs,json=keepsUsedPrograms,proto3" json:"keeps_used_programs,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -1043,6 +1049,27 @@ func (x *StatusResponse) GetRetractedAgainTopics() []string {
 		return x.RetractedAgainTopics
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetUnconfirmedRecords() uint32 {
+	if x != nil {
+		return x.UnconfirmedRecords
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetArrivingPrograms() []string {
+	if x != nil {
+		return x.ArrivingPrograms
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetKeepsUsedPrograms() bool {
+	if x != nil {
+		return x.KeepsUsedPrograms
+	}
+	return false
 }
 
 type ImportRunsRequest struct {
@@ -3814,8 +3841,10 @@ type RecommendResponse struct {
 	// As in SearchState, if the answer is that of the job's stopped search, or a measured size with a parallel efficiency.
 	CloseCall            *CloseCall       `protobuf:"bytes,131,opt,name=close_call,json=closeCall,proto3" json:"close_call,omitempty"`
 	UnmeasuredNeighbours []*Configuration `protobuf:"bytes,132,rep,name=unmeasured_neighbours,json=unmeasuredNeighbours,proto3" json:"unmeasured_neighbours,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// The peers' records of the job's program have not all arrived yet.
+	ProgramArriving bool `protobuf:"varint,133,opt,name=program_arriving,json=programArriving,proto3" json:"program_arriving,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RecommendResponse) Reset() {
@@ -4126,6 +4155,13 @@ func (x *RecommendResponse) GetUnmeasuredNeighbours() []*Configuration {
 		return x.UnmeasuredNeighbours
 	}
 	return nil
+}
+
+func (x *RecommendResponse) GetProgramArriving() bool {
+	if x != nil {
+		return x.ProgramArriving
+	}
+	return false
 }
 
 // Sources describes the jobs in the pooled model of a program, the organisation's own included.
@@ -5924,7 +5960,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"spotDriver\x12\x12\n" +
 	"\x04flex\x18\f \x01(\bR\x04flex\x12!\n" +
 	"\fglue_version\x18\r \x01(\rR\vglueVersion\"\x0f\n" +
-	"\rStatusRequest\"\xf5\t\n" +
+	"\rStatusRequest\"\x83\v\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x17\n" +
@@ -5961,7 +5997,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x14unfinished_departure\x18\x1d \x01(\tR\x13unfinishedDeparture\x12\x1c\n" +
 	"\twithdrawn\x18\x1e \x01(\bR\twithdrawn\x120\n" +
 	"\x14retracted_again_jobs\x18\x1f \x03(\tR\x12retractedAgainJobs\x124\n" +
-	"\x16retracted_again_topics\x18  \x03(\tR\x14retractedAgainTopics\"7\n" +
+	"\x16retracted_again_topics\x18  \x03(\tR\x14retractedAgainTopics\x12/\n" +
+	"\x13unconfirmed_records\x18! \x01(\rR\x12unconfirmedRecords\x12+\n" +
+	"\x11arriving_programs\x18\" \x03(\tR\x10arrivingPrograms\x12.\n" +
+	"\x13keeps_used_programs\x18# \x01(\bR\x11keepsUsedPrograms\"7\n" +
 	"\x11ImportRunsRequest\x12\"\n" +
 	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"N\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +
@@ -6221,7 +6260,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
 	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
-	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\xc5\r\n" +
+	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\xf1\r\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -6274,7 +6313,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x12unmeasured_command\x18\x82\x01 \x01(\bR\x11unmeasuredCommand\x124\n" +
 	"\n" +
 	"close_call\x18\x83\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
-	"\x15unmeasured_neighbours\x18\x84\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighboursB\a\n" +
+	"\x15unmeasured_neighbours\x18\x84\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12*\n" +
+	"\x10program_arriving\x18\x85\x01 \x01(\bR\x0fprogramArrivingB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +

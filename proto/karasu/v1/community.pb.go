@@ -34,7 +34,9 @@ type CommunityOverview struct {
 	Topics      []*CommunityTopic `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`
 	TotalTopics uint32            `protobuf:"varint,4,opt,name=total_topics,json=totalTopics,proto3" json:"total_topics,omitempty"`
 	// The community names and peer ids that the node has joined, if it forwards its members' records there.
-	ForwardsTo    []string `protobuf:"bytes,5,rep,name=forwards_to,json=forwardsTo,proto3" json:"forwards_to,omitempty"`
+	ForwardsTo []string `protobuf:"bytes,5,rep,name=forwards_to,json=forwardsTo,proto3" json:"forwards_to,omitempty"`
+	// The usable records of all topics. Releases up to 0.13.0 omit it.
+	TotalRecords  uint64 `protobuf:"varint,6,opt,name=total_records,json=totalRecords,proto3" json:"total_records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -102,6 +104,13 @@ func (x *CommunityOverview) GetForwardsTo() []string {
 		return x.ForwardsTo
 	}
 	return nil
+}
+
+func (x *CommunityOverview) GetTotalRecords() uint64 {
+	if x != nil {
+		return x.TotalRecords
+	}
+	return 0
 }
 
 type CommunityOrganisation struct {
@@ -411,14 +420,15 @@ var File_karasu_v1_community_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_community_proto_rawDesc = "" +
 	"\n" +
-	"\x19karasu/v1/community.proto\x12\tkarasu.v1\"\x83\x02\n" +
+	"\x19karasu/v1/community.proto\x12\tkarasu.v1\"\xa8\x02\n" +
 	"\x11CommunityOverview\x12F\n" +
 	"\rorganisations\x18\x01 \x03(\v2 .karasu.v1.CommunityOrganisationR\rorganisations\x12/\n" +
 	"\x13total_organisations\x18\x02 \x01(\rR\x12totalOrganisations\x121\n" +
 	"\x06topics\x18\x03 \x03(\v2\x19.karasu.v1.CommunityTopicR\x06topics\x12!\n" +
 	"\ftotal_topics\x18\x04 \x01(\rR\vtotalTopics\x12\x1f\n" +
 	"\vforwards_to\x18\x05 \x03(\tR\n" +
-	"forwardsTo\"E\n" +
+	"forwardsTo\x12#\n" +
+	"\rtotal_records\x18\x06 \x01(\x04R\ftotalRecords\"E\n" +
 	"\x15CommunityOrganisation\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\arecords\x18\x02 \x01(\rR\arecords\"d\n" +

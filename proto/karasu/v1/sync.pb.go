@@ -328,7 +328,12 @@ type SyncOpen struct {
 	SinceDay uint32 `protobuf:"varint,4,opt,name=since_day,json=sinceDay,proto3" json:"since_day,omitempty"`
 	// The sender honours Record.keep_until. Otherwise the other side leaves the records whose
 	// not_after has passed out of the session.
-	KeepsLasting  bool `protobuf:"varint,5,opt,name=keeps_lasting,json=keepsLasting,proto3" json:"keeps_lasting,omitempty"`
+	KeepsLasting bool `protobuf:"varint,5,opt,name=keeps_lasting,json=keepsLasting,proto3" json:"keeps_lasting,omitempty"`
+	// Of the initiator: it holds only topics that its patterns match, so the responder leaves all other
+	// topics out of its root and its list. A responder that ignores this merely lists more.
+	HoldsOnlyWanted bool `protobuf:"varint,6,opt,name=holds_only_wanted,json=holdsOnlyWanted,proto3" json:"holds_only_wanted,omitempty"`
+	// Of the initiator: the patterns are only those that it wants first, and it compares no other topic.
+	IsPartial     bool `protobuf:"varint,7,opt,name=is_partial,json=isPartial,proto3" json:"is_partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -398,6 +403,20 @@ func (x *SyncOpen) GetKeepsLasting() bool {
 	return false
 }
 
+func (x *SyncOpen) GetHoldsOnlyWanted() bool {
+	if x != nil {
+		return x.HoldsOnlyWanted
+	}
+	return false
+}
+
+func (x *SyncOpen) GetIsPartial() bool {
+	if x != nil {
+		return x.IsPartial
+	}
+	return false
+}
+
 // SyncTopicTags lists topics. Both sides number them in the order in which they come:
 // first the responder's, which lists what it holds, then those that only the
 // initiator holds.
@@ -449,7 +468,9 @@ type SyncTopicTag struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	// Tag of the fingerprint of the topic within the scope.
-	Tag           uint64 `protobuf:"fixed64,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag uint64 `protobuf:"fixed64,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	// The topic's usable records. Only a hub states them, and only in a partial session.
+	Records       uint32 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -494,6 +515,13 @@ func (x *SyncTopicTag) GetTopic() string {
 func (x *SyncTopicTag) GetTag() uint64 {
 	if x != nil {
 		return x.Tag
+	}
+	return 0
+}
+
+func (x *SyncTopicTag) GetRecords() uint32 {
+	if x != nil {
+		return x.Records
 	}
 	return 0
 }
@@ -1094,18 +1122,22 @@ const file_karasu_v1_sync_proto_rawDesc = "" +
 	"\x06topics\x18\t \x01(\v2\x18.karasu.v1.SyncTopicTagsH\x00R\x06topics\x12/\n" +
 	"\x06ranges\x18\n" +
 	" \x01(\v2\x15.karasu.v1.SyncRangesH\x00R\x06rangesB\a\n" +
-	"\x05frame\"\x92\x01\n" +
+	"\x05frame\"\xdd\x01\n" +
 	"\bSyncOpen\x12\x12\n" +
 	"\x04root\x18\x01 \x01(\fR\x04root\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x1a\n" +
 	"\bpatterns\x18\x03 \x03(\tR\bpatterns\x12\x1b\n" +
 	"\tsince_day\x18\x04 \x01(\rR\bsinceDay\x12#\n" +
-	"\rkeeps_lasting\x18\x05 \x01(\bR\fkeepsLasting\"@\n" +
+	"\rkeeps_lasting\x18\x05 \x01(\bR\fkeepsLasting\x12*\n" +
+	"\x11holds_only_wanted\x18\x06 \x01(\bR\x0fholdsOnlyWanted\x12\x1d\n" +
+	"\n" +
+	"is_partial\x18\a \x01(\bR\tisPartial\"@\n" +
 	"\rSyncTopicTags\x12/\n" +
-	"\x06topics\x18\x01 \x03(\v2\x17.karasu.v1.SyncTopicTagR\x06topics\"6\n" +
+	"\x06topics\x18\x01 \x03(\v2\x17.karasu.v1.SyncTopicTagR\x06topics\"P\n" +
 	"\fSyncTopicTag\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\x06R\x03tag\":\n" +
+	"\x03tag\x18\x02 \x01(\x06R\x03tag\x12\x18\n" +
+	"\arecords\x18\x03 \x01(\rR\arecords\":\n" +
 	"\n" +
 	"SyncRanges\x12,\n" +
 	"\x06ranges\x18\x01 \x03(\v2\x14.karasu.v1.SyncRangeR\x06ranges\"\x98\x02\n" +
