@@ -111,11 +111,12 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 			}
 			return
 		}
-		sharecmd.PrintMethods(w, methods, sharecmd.PreviewAdvice)
+		fmt.Fprintln(w)
+		sharecmd.PrintRevealed(w, methods)
 		if c.joins() && !known {
 			fmt.Fprintln(w, report.LastingNotice)
 		}
-		fmt.Fprintf(w, "\nNext: %s\n", a.DaemonCommand())
+		fmt.Fprintf(w, "Next: %s\n", a.DaemonCommand())
 	})
 }
 

@@ -28,9 +28,9 @@ func (c *Community) Print(w *bytes.Buffer, ownTopics []string) {
 	}
 	switch {
 	case c.Overview == nil:
-		fmt.Fprintln(w, "\nThe hubs run an earlier release, which cannot list their organisations and topics.")
+		fmt.Fprintln(w, "The hubs run an earlier release, which cannot list their organisations and topics.")
 	case c.Overview.GetTotalOrganisations() == 0:
-		fmt.Fprintln(w, "\nNo organisation has published anything here yet.")
+		fmt.Fprintln(w, "No organisation has published anything here yet.")
 	default:
 		c.printOrganisations(w)
 		c.printTopics(w, ownTopics)
@@ -48,7 +48,7 @@ func (c *Community) printOrganisations(w *bytes.Buffer) {
 	if more := total - uint32(len(names)); more > 0 {
 		names = append(names, report.Number(more)+" more")
 	}
-	fmt.Fprintf(w, "\n%s here: %s. These names are not verified.\n",
+	fmt.Fprintf(w, "%s here: %s. These names are not verified.\n",
 		report.Plural(total, "organisation publishes", "organisations publish"), report.Listed(names))
 }
 

@@ -95,7 +95,7 @@ func makesLasting(a *cmdutil.App, home node.Home) bool {
 	return err != nil || preview.GetPolicy().GetLasting()
 }
 
-// printLifetime says how long the home's records will last. own is nil for a home that is yet to be created.
+// printLifetime says how long the home's records will last, and how to retract them. own is nil for a home that is yet to be created.
 func (c JoinCmd) printLifetime(w *bytes.Buffer, own *karasuv1.PreviewShareResponse, home node.Home) {
 	grant, _ := home.Grant() // the preview has already reported a damaged one
 	switch {
@@ -106,7 +106,7 @@ func (c JoinCmd) printLifetime(w *bytes.Buffer, own *karasuv1.PreviewShareRespon
 	default:
 		fmt.Fprintln(w, "Published records expire unless your daemon renews them. For five years, set lasting = true and no valid_for under [share] in config.toml.")
 	}
-	fmt.Fprintln(w, "Retracting a record needs this home's key, so keep the home or a backup of it.")
+	fmt.Fprintln(w, "To retract your records, run karasu leave. That needs this home's key, so keep the home or a backup of it.")
 }
 
 // checkDeclined rejects --share-all-methods if config.toml would overrule it. Other faults of that
@@ -240,7 +240,6 @@ func (c JoinCmd) preview(a *cmdutil.App, conn *client.Conn, home node.Home, toke
 		fmt.Fprintf(w, "\n%s (%s) invites %s to circle %s.\n", report.Clean(token.IssuerName), token.Issuer.ID, report.Clean(token.Name), token.Circle)
 		fmt.Fprintf(w, "It has %s: %s.\n", report.Counted(plan.MemberCount, "member"), report.Clean(strings.Join(plan.Members, ", ")))
 		fmt.Fprintln(w, "Current and future members see your organisation's name, addresses, topics and any records above.")
-		printLaterRuns(w, own)
 		c.printLifetime(w, own, home)
 		for _, address := range plan.Removed {
 			fmt.Fprintf(w, "Joining removes this peer from config.toml: %s\n", report.Clean(address))
@@ -260,27 +259,30 @@ func (c JoinCmd) printPreview(a *cmdutil.App, preview func(w *bytes.Buffer)) err
 	return cmdutil.ScreenOf(out).Print(preview)
 }
 
-// printPublication shows what a home would publish. own is nil for a home that is yet to be created.
+// printPublication shows what a home would publish, now and later. own is nil for a home that is yet to be created.
 func (c JoinCmd) printPublication(a *cmdutil.App, w *bytes.Buffer, own *karasuv1.PreviewShareResponse, home node.Home, organisation string) {
 	methods := own.GetMethods()
 	if own == nil {
 		fmt.Fprintf(w, "A new home for %s will be created in %s. It has no runs to publish yet.\n", report.Clean(organisation), home.ConfigDir)
 		methods = c.trial().Apply(share.DefaultPolicy()).Methods()
 	} else {
-		sharecmd.PrintPreview(a, w, own)
+		sharecmd.PrintRecords(a, w, own)
 	}
-	sharecmd.PrintMethods(w, methods, "Or add --share-all-methods to this command; with --dry-run, it only shows the records.")
+	if len(own.GetRecords())+len(own.GetOtherRecords()) > 0 {
+		fmt.Fprintln(w)
+	}
+	if mode := modeOf(own); mode != share.Off {
+		fmt.Fprintf(w, "Later runs are published as %s. Raw runs and job names stay private.\n", strings.Replace(string(mode), "both", "summaries and models", 1))
+	}
+	sharecmd.PrintRevealed(w, methods)
+	if own != nil {
+		fmt.Fprintln(w, sharecmd.PreviewAdvice)
+	}
 }
 
 // trial returns the kinds of record that the flags add to the policy.
 func (c JoinCmd) trial() share.Trial {
 	return share.Trial{Runtimes: c.Predictors, Stages: c.Predictors, Throughput: c.Predictors, AllMethods: c.AllMethods, Lasting: c.lasting}
-}
-
-func printLaterRuns(w *bytes.Buffer, own *karasuv1.PreviewShareResponse) {
-	if mode := modeOf(own); mode != share.Off {
-		fmt.Fprintf(w, "Later runs are published as %s. Raw runs and job names stay private.\n", strings.Replace(string(mode), "both", "summaries and models", 1))
-	}
 }
 
 func modeOf(own *karasuv1.PreviewShareResponse) share.Mode {

@@ -168,15 +168,12 @@ func (j *communityJoin) describe(w *bytes.Buffer, own *karasuv1.PreviewShareResp
 		w.WriteString("As a reader, you publish no run data.\n")
 	} else {
 		j.printPublication(j.app, w, own, j.home, cmp.Or(j.Org, "your organisation"))
-		w.WriteString("\n")
-		printLaterRuns(w, own)
 	}
+	w.WriteString("This network is open: anyone can see your records and topics, your organisation's name and addresses, and the names of all communities that it has joined.\n")
 	j.printLifetime(w, own, j.home)
-	w.WriteString("This network is open: anyone can join it and see your organisation's name, addresses, topics and published records.\n")
-	w.WriteString("Anyone who connects to your daemon also learns the names of all communities that this home has joined.\n")
 	j.printForwarding(w, own)
 	if j.follows || j.settings.FollowsHubs() {
-		w.WriteString("Your answers leave out the records that the hubs exclude. karasu peers ignore lists those, and can override them.\n")
+		w.WriteString("Your answers leave out records that the hubs exclude; see: karasu peers ignore\n")
 	}
 	if j.settings.HasJoined() {
 		w.WriteString("This home also stays in what it has joined before. To move instead, first run: karasu leave\n")
@@ -197,7 +194,6 @@ func (j *communityJoin) printForwarding(w *bytes.Buffer, own *karasuv1.PreviewSh
 		fmt.Fprintf(w, "The hubs have joined %s, so your records are published there too.\n", report.Listed(further))
 	}
 	if j.settings.Network.Role != p2p.Hub {
-		w.WriteString("Your daemon forwards this community's records to its other members, unless it also has records from elsewhere. It then sends only yours.\n")
 		return
 	}
 	w.WriteString("Warning: this home is a hub, so it forwards all present and future records of its members to this community, even as a reader.\n")

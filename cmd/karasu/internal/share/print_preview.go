@@ -21,9 +21,26 @@ func PrintPreview(a *cmdutil.App, w *bytes.Buffer, m *karasuv1.PreviewShareRespo
 	sharePreviewCmd{unnamed: a.Unnamed()}.print(w, m)
 }
 
-// PrintMethods states which methods a node contributes to, what each reveals, and the settings that add
-// the others. next is the command's own advice, for the case that share.all_methods is all that is needed.
-func PrintMethods(w *bytes.Buffer, methods []*karasuv1.SharedMethod, next string) {
+// PrintRecords is [PrintPreview] without the jobs that are withheld.
+func PrintRecords(a *cmdutil.App, w *bytes.Buffer, m *karasuv1.PreviewShareResponse) {
+	sharePreviewCmd{unnamed: a.Unnamed()}.printRecords(w, m)
+}
+
+// PrintRevealed states what the records of the shared methods reveal. It prints nothing if no method is shared.
+func PrintRevealed(w *bytes.Buffer, methods []*karasuv1.SharedMethod) {
+	var revealed []string
+	for _, m := range methods {
+		if m.GetShared() != share.NotShared {
+			revealed = append(revealed, m.GetReveals())
+		}
+	}
+	if len(revealed) > 0 {
+		fmt.Fprintf(w, "Records reveal %s.\n", report.Clean(strings.Join(revealed, "; ")))
+	}
+}
+
+// printMethods states which methods a node contributes to, what each reveals, and the settings that add the others.
+func printMethods(w *bytes.Buffer, methods []*karasuv1.SharedMethod) {
 	if len(methods) == 0 { // the daemon is of an earlier release
 		return
 	}
@@ -42,9 +59,9 @@ func PrintMethods(w *bytes.Buffer, methods []*karasuv1.SharedMethod, next string
 	needs = slices.Compact(needs)
 	fmt.Fprintf(w, "To contribute to all four, set %s under [share] in config.toml. A running daemon needs a restart.\n", report.Clean(strings.Join(needs, " and ")))
 	if slices.Equal(needs, []string{share.AllMethodsKey + " = true"}) {
-		fmt.Fprintln(w, next)
+		fmt.Fprintln(w, "To see the records first: karasu share preview --all-methods")
 	}
 }
 
-// PreviewAdvice names the command that shows the records of all methods.
-const PreviewAdvice = "To see the records first: karasu share preview --all-methods"
+// PreviewAdvice names the command that has the details which other commands omit.
+const PreviewAdvice = "To see what is withheld, and what else you can share: karasu share preview"
