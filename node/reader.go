@@ -50,13 +50,13 @@ func (a *App) leaving(r *commons.Record, via string, peers []peer.ID) error {
 // would reveal their topics to the first peer. A reader that has exported nothing loses all its records.
 func (a *App) discardUnsent(ctx context.Context) error {
 	// After a restore, the audit log lacks what was sent since the backup.
-	if a.hold.Active() {
+	if a.hold.Active() || a.commons.HasReceived() {
 		return nil
 	}
 	exported := make(map[commons.ID]bool)
-	for _, h := range a.commons.Held(nil) {
+	for _, h := range a.commons.HeldOwn(nil) {
 		hasLeft := !a.audit.NeverNamed(h.Topic, h.Key)
-		hasMetPeer := !h.Own || hasLeft && h.Kind == karasuv1.RecordKind_RECORD_KIND_ANNOUNCEMENT
+		hasMetPeer := hasLeft && h.Kind == karasuv1.RecordKind_RECORD_KIND_ANNOUNCEMENT
 		if hasMetPeer {
 			return nil
 		}

@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -64,6 +65,8 @@ type Options struct {
 	// Now returns the current time, which decides whether a record has expired. If it is nil, time.Now is
 	// used.
 	Now func() time.Time
+	// Loading, if set, is told what fraction of the stored records [OpenDB] has read, whenever that has grown.
+	Loading func(fraction float64)
 }
 
 // DB stores records. It keeps the signed envelopes on disk, and about 600 bytes of metadata per record in
@@ -73,13 +76,18 @@ type DB struct {
 	// index has its own lock. Never acquire mu while holding the index's lock.
 	index    *Index
 	ownCache ownCache
+	// versions numbers the counts of topics.
+	versions atomic.Uint64
 
 	mu    sync.RWMutex
 	slots map[slot][]*meta
 	byID  map[ID]*meta
-	// topics holds the set of slots in each topic. To identify a slot, the set stores the slot's first
-	// record.
-	topics map[model.Topic]map[*meta]struct{}
+	// topics, authors and own group the slots; see groups.go.
+	topics  map[model.Topic]*topicGroup
+	authors map[peer.ID]*authorGroup
+	own     slotSet
+	// bytes is the total size of the stored envelopes.
+	bytes  int64
 	floors map[slot]uint64
 	// base is a number that this node's new revisions must exceed. It is 0 unless the database was
 	// restored from a backup, and it does not change while the database is open.
@@ -104,10 +112,10 @@ func OpenDB(dir string, opts Options) (*DB, error) {
 	}
 	d := &DB{
 		kv: k, index: NewIndex(k.Now), slots: make(map[slot][]*meta), byID: make(map[ID]*meta),
-		topics: make(map[model.Topic]map[*meta]struct{}), floors: make(map[slot]uint64),
+		topics: make(map[model.Topic]*topicGroup), authors: make(map[peer.ID]*authorGroup), own: slotSet{}, floors: make(map[slot]uint64),
 		rotations: make(map[peer.ID]Rotation), revocations: make(map[revoked]Revocation),
 	}
-	if err = d.load(); err == nil && len(d.rotations)+len(d.revocations) > 0 {
+	if err = d.load(opts.Loading); err == nil && len(d.rotations)+len(d.revocations) > 0 {
 		_, err = d.drop(d.ended)
 	}
 	if err != nil {
@@ -117,12 +125,18 @@ func OpenDB(dir string, opts Options) (*DB, error) {
 }
 
 // load builds the in-memory index from the stored records.
-func (d *DB) load() error {
+func (d *DB) load(progress func(fraction float64)) error {
+	var firstByte byte
 	return d.kv.View(func(t *kv.Txn) error {
 		err := t.Each([]byte{recordPrefix}, func(key, value []byte) error {
 			r, own, err := decodeStored(key, value)
 			if err != nil {
 				return err
+			}
+			// The records come in the order of their IDs, which are hashes and so are spread evenly.
+			if r.ID[0] > firstByte && progress != nil {
+				firstByte = r.ID[0]
+				progress(float64(firstByte) / (math.MaxUint8 + 1))
 			}
 			m := metaOf(r, own)
 			m.confirmed = value[0]&flagConfirmed != 0
@@ -168,10 +182,11 @@ func decodeStored(key, value []byte) (*Record, bool, error) {
 func (d *DB) replace(s slot, newRecords []*meta) {
 	d.noteRotation(s, newRecords)
 	d.noteRevocation(s, newRecords)
-	for i, m := range d.slots[s] {
-		if i == 0 {
-			delete(d.topics[s.topic], m)
-		}
+	oldRecords := d.slots[s]
+	if len(oldRecords) > 0 {
+		d.ungroup(oldRecords)
+	}
+	for _, m := range oldRecords {
 		delete(d.byID, m.id)
 		if !slices.Contains(newRecords, m) {
 			d.index.remove(m)
@@ -182,9 +197,6 @@ func (d *DB) replace(s slot, newRecords []*meta) {
 	}
 	if len(newRecords) == 0 {
 		delete(d.slots, s)
-		if len(d.topics[s.topic]) == 0 {
-			delete(d.topics, s.topic)
-		}
 		return
 	}
 	d.slots[s] = newRecords
@@ -195,10 +207,7 @@ func (d *DB) replace(s slot, newRecords []*meta) {
 			d.updateShortIndex(m, d.kv.Now().Unix())
 		}
 	}
-	if d.topics[s.topic] == nil {
-		d.topics[s.topic] = make(map[*meta]struct{})
-	}
-	d.topics[s.topic][newRecords[0]] = struct{}{}
+	d.group(newRecords)
 }
 
 // Put stores a record that has passed [Open] and returns the outcome. If isOwn is true, the record is

@@ -3,6 +3,7 @@ package commons
 import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -51,4 +52,19 @@ func (d *DB) DiscardNetworkExcept(organisation peer.ID, kept map[peer.ID]bool) (
 		}
 		return m.author != organisation || m.kind != karasuv1.RecordKind_RECORD_KIND_DELEGATION
 	})
+}
+
+// DiscardTopics deletes the received records of the topics that match, and returns how many it deleted.
+func (d *DB) DiscardTopics(matchTopic func(model.Topic) bool) (int, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var slots []slot
+	for _, set := range d.slotsIn(matchTopic) {
+		for first := range set {
+			if _, isOwn := d.own[first]; !isOwn {
+				slots = append(slots, first.slot)
+			}
+		}
+	}
+	return d.deleteSlots(slots)
 }

@@ -58,7 +58,13 @@ func (d *DB) Exclude(exclusions []Exclusion) error {
 	for _, x := range exclusions {
 		d.exclusions[x.Author] = append(d.exclusions[x.Author], x)
 	}
-	_, err := d.dropLocked(d.blocked)
+	for _, g := range d.topics {
+		g.counts.Store(nil)
+	}
+	var err error
+	if slices.ContainsFunc(exclusions, func(x Exclusion) bool { return x.Block }) {
+		_, err = d.dropLocked(d.blocked)
+	}
 	d.kv.Notify()
 	return err
 }

@@ -58,19 +58,50 @@ type Held struct {
 func (d *DB) Held(matchTopic func(model.Topic) bool) []Held {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	now := d.kv.Now().Unix()
-	var out []Held
-	for s, held := range d.slots {
-		if matchTopic != nil && !matchTopic(s.topic) {
-			continue
-		}
-		for _, m := range held {
-			out = append(out, d.describe(m, held, now))
+	return d.describeSlots(d.slotsIn(matchTopic)...)
+}
+
+// HeldBy is like [DB.Held], but returns only the records of one author.
+func (d *DB) HeldBy(author peer.ID, matchTopic func(model.Topic) bool) []Held {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.describeSlots(d.slotsBy(author).inTopics(matchTopic))
+}
+
+// HeldOwn is like [DB.Held], but returns only the records that this node stored as its own.
+func (d *DB) HeldOwn(matchTopic func(model.Topic) bool) []Held {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return slices.DeleteFunc(d.describeSlots(d.own.inTopics(matchTopic)), func(h Held) bool { return !h.Own })
+}
+
+// HasReceived reports whether any stored record is not this node's own.
+func (d *DB) HasReceived() bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	for _, m := range d.byID {
+		if !m.own {
+			return true
 		}
 	}
-	names := make(map[model.Topic]string, len(d.topics))
-	for t := range d.topics {
-		names[t] = t.String()
+	return false
+}
+
+// describeSlots describes the records of some slots in the order of [DB.Held]. The caller must hold d.mu.
+func (d *DB) describeSlots(sets ...slotSet) []Held {
+	now := d.kv.Now().Unix()
+	var out []Held
+	names := make(map[model.Topic]string)
+	for _, slots := range sets {
+		for first := range slots {
+			if names[first.topic] == "" {
+				names[first.topic] = first.topic.String()
+			}
+			held := d.recordsOf(first)
+			for _, m := range held {
+				out = append(out, d.describe(m, held, now))
+			}
+		}
 	}
 	slices.SortFunc(out, func(a, b Held) int {
 		if a.Topic != b.Topic {

@@ -1,11 +1,9 @@
 package commons
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -33,9 +31,16 @@ type Index struct {
 
 // topicNode holds a topic's records by day.
 type topicNode struct {
-	days  map[Day]*node
-	sum   Fingerprint // cached fingerprint of all records in the topic
-	known bool
+	days map[Day]*node
+	// all and recent cache the fingerprints of the whole topic, and of the later first day that was last asked for.
+	all, recent topicSum
+}
+
+// topicSum is the fingerprint of a topic's records from one day on.
+type topicSum struct {
+	firstDay Day
+	sum      Fingerprint
+	known    bool
 }
 
 // NewIndex returns an empty index. The given clock function decides which records have expired.
@@ -66,7 +71,7 @@ func (x *Index) insert(m *meta) {
 		t.days[day] = n
 	}
 	if n.insert(m, DayDepth) {
-		x.known, t.known = false, false
+		x.known, t.all.known, t.recent.known = false, false, false
 	}
 }
 
@@ -82,7 +87,7 @@ func (x *Index) remove(m *meta) {
 	if n == nil || !n.remove(m.id, DayDepth) {
 		return
 	}
-	x.known, t.known = false, false
+	x.known, t.all.known, t.recent.known = false, false, false
 	if n.count == 0 {
 		delete(t.days, day)
 	}
@@ -107,6 +112,12 @@ func (x *Index) Root(firstDay Day) Fingerprint {
 	return sum
 }
 
+// RootOf is like [Index.Root], but covers only the topics that match. It equals the root of an index that has no
+// others.
+func (x *Index) RootOf(firstDay Day, matchTopic func(model.Topic) bool) Fingerprint {
+	return fingerprintOfTopics(slices.DeleteFunc(x.Topics(firstDay), func(p Part) bool { return !matchTopic(p.Range.Topic) }))
+}
+
 // Topics returns the range and fingerprint of each topic, sorted by name. It considers only records
 // created on or after firstDay, and omits topics that have no such records.
 func (x *Index) Topics(firstDay Day) []Part {
@@ -122,25 +133,19 @@ func (x *Index) topicParts(firstDay Day) []Part {
 			parts = append(parts, Part{Range{Topic: topic}, sum})
 		}
 	}
-	slices.SortFunc(parts, func(a, b Part) int {
-		return cmp.Or(
-			strings.Compare(a.Range.Topic.Infrastructure, b.Range.Topic.Infrastructure),
-			strings.Compare(a.Range.Topic.Framework, b.Range.Topic.Framework),
-			strings.Compare(a.Range.Topic.Algorithm, b.Range.Topic.Algorithm),
-		)
-	})
+	slices.SortFunc(parts, func(a, b Part) int { return compareTopics(a.Range.Topic, b.Range.Topic) })
 	return parts
 }
 
 func (t *topicNode) fingerprint(topic model.Topic, firstDay Day) Fingerprint {
-	if firstDay == 0 && t.known {
-		return t.sum
+	cached := &t.all
+	if firstDay > 0 {
+		cached = &t.recent
 	}
-	sum := fingerprintOfDays(t.dayParts(topic, firstDay))
-	if firstDay == 0 {
-		t.sum, t.known = sum, true
+	if !cached.known || cached.firstDay != firstDay {
+		*cached = topicSum{firstDay, fingerprintOfDays(t.dayParts(topic, firstDay)), true}
 	}
-	return sum
+	return cached.sum
 }
 
 // dayParts returns the range and fingerprint of each day on which the topic has records, oldest first. It

@@ -100,9 +100,9 @@ func previewed(r *commons.Record, shared bool) *karasuv1.PreviewedRecord {
 func (s *Service) otherRecords(preview *share.Preview) ([]*karasuv1.PreviewedRecord, error) {
 	var out []*karasuv1.PreviewedRecord
 	var announced *karasuv1.Announcement
-	for _, h := range s.commons.Held(nil) {
+	for _, h := range s.commons.HeldOwn(nil) {
 		control := h.Topic == commons.ControlTopic()
-		if !h.Own || h.State == commons.Lapsed || !control && h.State != commons.Withdraws {
+		if h.State == commons.Lapsed || !control && h.State != commons.Withdraws {
 			continue
 		}
 		r, err := s.commons.Get(h.ID)
@@ -135,7 +135,7 @@ func (s *Service) nextAnnouncement(preview *share.Preview) *karasuv1.Announcemen
 	for _, r := range preview.Records {
 		own[r.Record.Topic]++
 	}
-	published := s.commons.AuthorTopics()[s.signer.Writer().Organisation]
+	published := s.commons.UsageOf(s.signer.Writer().Organisation).Topics
 	ownStored := make(map[model.Topic]int)
 	for _, t := range s.commons.Topics() {
 		ownStored[t.Topic] = t.Own

@@ -92,8 +92,8 @@ func (p publishedKinds) of(w model.Workload) share.Mode {
 	keys := p.byTopic[w.Topic()]
 	if keys == nil {
 		keys = map[string]bool{}
-		for _, h := range p.service.commons.Held(func(t model.Topic) bool { return t == w.Topic() }) {
-			if h.Own && h.State == commons.Counts {
+		for _, h := range p.service.commons.HeldOwn(func(t model.Topic) bool { return t == w.Topic() }) {
+			if h.State == commons.Counts {
 				keys[h.Key] = true
 			}
 		}

@@ -96,7 +96,7 @@ func (s *Service) NoteReturned(records []*commons.Record) error {
 }
 
 func (s *Service) ownInEffect() []commons.Held {
-	return slices.DeleteFunc(s.commons.Held(nil), func(h commons.Held) bool { return !h.Own || h.State != commons.Counts })
+	return slices.DeleteFunc(s.commons.HeldOwn(nil), func(h commons.Held) bool { return h.State != commons.Counts })
 }
 
 // reviewRecovered gives up the studies whose job somebody has retracted, or whose user is ignored.

@@ -66,8 +66,8 @@ func (s *Service) retractAgain(ctx context.Context) error {
 // withdrawnSlots returns the slots in which the commons has a retraction of this node.
 func (s *Service) withdrawnSlots() map[slot]bool {
 	withdrawn := writableCopy(s.retractions.read().Forgotten)
-	for _, h := range s.commons.Held(nil) {
-		if h.Own && h.State == commons.Withdraws && h.Author == s.signer.Writer().Organisation {
+	for _, h := range s.commons.HeldOwn(nil) {
+		if h.State == commons.Withdraws && h.Author == s.signer.Writer().Organisation {
 			withdrawn[slotOf(h.Topic, h.Key)] = true
 		}
 	}

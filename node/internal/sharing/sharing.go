@@ -138,10 +138,13 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		Pseudonyms: share.NewPseudonymizer(secret).Inheriting(o.Private.InheritedPseudonym).Declaring(o.Catalog),
 		Lookup:     o.Lookup, Stages: stageSource{o.Private.DB}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
-			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor, Held: o.Commons.Held,
+			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor,
+			Held: func(match func(model.Topic) bool) []commons.Held {
+				return o.Commons.HeldBy(o.Signer.Writer().Organisation, match)
+			},
 			UsersFile: o.QuotaFile,
 		},
-		Commons: ownRecords{o.Commons}, Held: o.Commons.Held, LastsUntil: o.Commons.LastsUntil, Recovered: s.recovered,
+		Commons: ownRecords{o.Commons}, Held: o.Commons.HeldOwn, LastsUntil: o.Commons.LastsUntil, Recovered: s.recovered,
 		Publish: s.keepingRetractions(o.Publish), Now: o.Commons.Now, Logger: o.Logger.With("component", "share"),
 	}
 	return s, nil

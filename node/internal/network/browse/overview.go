@@ -55,7 +55,9 @@ func (o *Overview) count() *karasuv1.CommunityOverview {
 		return cmp.Or(cmp.Compare(b.GetRecords(), a.GetRecords()), cmp.Compare(a.GetName(), b.GetName()))
 	})
 	var topics []*karasuv1.CommunityTopic
+	var records uint64
 	for _, s := range o.Commons.Served() {
+		records += uint64(s.Records)
 		topics = append(topics, &karasuv1.CommunityTopic{Name: s.Topic.String(), Organisations: uint32(s.Organisations), Records: uint32(s.Records)})
 	}
 	slices.SortStableFunc(topics, func(a, b *karasuv1.CommunityTopic) int {
@@ -63,7 +65,7 @@ func (o *Overview) count() *karasuv1.CommunityOverview {
 	})
 	return &karasuv1.CommunityOverview{
 		Organisations: first(organisations, maxOverviewOrganisations), TotalOrganisations: uint32(len(organisations)),
-		Topics: first(topics, commons.MaxServed), TotalTopics: uint32(len(topics)),
+		Topics: first(topics, commons.MaxServed), TotalTopics: uint32(len(topics)), TotalRecords: records,
 	}
 }
 

@@ -94,13 +94,14 @@ func (s Service) exportable() ([]*commons.Record, error) {
 func (s Service) readExportable() ([]*commons.Record, error) {
 	var keys, knowledge []*commons.Record
 	organisation := s.Signer.Writer().Organisation
-	for _, h := range s.Commons.Held(nil) {
-		ours := h.Own || h.Author == organisation
+	// A host may still have records that it signed with its own key, before it was delegated to.
+	fromBefore := slices.DeleteFunc(s.Commons.HeldOwn(nil), func(h commons.Held) bool { return h.Author == organisation })
+	for _, h := range slices.Concat(s.Commons.HeldBy(organisation, nil), fromBefore) {
 		control := h.Topic == commons.ControlTopic()
 		// Membership lists name a circle's members, and announcements count their records.
 		aboutOthers := control && h.Kind != karasuv1.RecordKind_RECORD_KIND_DELEGATION
 		onlyRevealsTopic := !control && h.Kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION && s.NeverLeft(h)
-		if !ours || aboutOthers || onlyRevealsTopic || h.State == commons.Lapsed {
+		if aboutOthers || onlyRevealsTopic || h.State == commons.Lapsed {
 			continue
 		}
 		r, err := s.Commons.Get(h.ID)

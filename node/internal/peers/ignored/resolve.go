@@ -94,7 +94,7 @@ func (s *Service) resolveWorkload(author peer.ID, digits string) (pseudonym, top
 		return "", "", api.Invalid("give at least %d digits of the workload, as karasu topics show prints them: %q", minDigits, digits)
 	}
 	topics := make(map[string]string) // by pseudonym
-	for _, h := range s.runData()[author] {
+	for _, h := range s.runData(author) {
 		candidate, _, _ := strings.Cut(h.Key, "/")
 		if h.Key == commons.SummaryKey(candidate) || h.Key == commons.ModelKey(candidate) {
 			topics[candidate] = h.Topic.String()

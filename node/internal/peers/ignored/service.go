@@ -234,7 +234,6 @@ func (s *Service) describe(entries ...entry) ([]*karasuv1.IgnoredEvidence, error
 	if len(entries) == 0 {
 		return nil, nil
 	}
-	records := s.runData()
 	out := make([]*karasuv1.IgnoredEvidence, len(entries))
 	for i, e := range entries {
 		if e.User != "" {
@@ -249,7 +248,7 @@ func (s *Service) describe(entries ...entry) ([]*karasuv1.IgnoredEvidence, error
 			OrganisationId: e.Organisation.String(), Organisation: e.Name, Workload: e.Workload, Topic: e.Topic, StopForwarding: e.StopForwarding,
 			Hub: e.Hub.String(), Announced: e.Announced,
 		}
-		for _, h := range records[e.Organisation] {
+		for _, h := range s.runData(e.Organisation) {
 			if x.Covers(h) {
 				out[i].Records++
 			}
@@ -258,13 +257,8 @@ func (s *Service) describe(entries ...entry) ([]*karasuv1.IgnoredEvidence, error
 	return out, nil
 }
 
-// runData returns the stored records that are or could be evidence, by author.
-func (s *Service) runData() map[peer.ID][]commons.Held {
-	records := make(map[peer.ID][]commons.Held)
-	for _, h := range s.opts.Commons.Held(func(t model.Topic) bool { return t != commons.ControlTopic() }) {
-		if h.State == commons.Counts || h.State == commons.Ignored {
-			records[h.Author] = append(records[h.Author], h)
-		}
-	}
-	return records
+// runData returns an author's stored records that are or could be evidence.
+func (s *Service) runData(author peer.ID) []commons.Held {
+	records := s.opts.Commons.HeldBy(author, func(t model.Topic) bool { return t != commons.ControlTopic() })
+	return slices.DeleteFunc(records, func(h commons.Held) bool { return h.State != commons.Counts && h.State != commons.Ignored })
 }

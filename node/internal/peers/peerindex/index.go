@@ -4,10 +4,10 @@
 package peerindex
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -51,6 +51,7 @@ type watchedCommons interface {
 type Index struct {
 	sources     Sources
 	unsubscribe func()
+	lister      lister
 	// ownPools has the pools without any peer's job.
 	ownPools poolCache
 	// asked has the name of each published program whose pool has been needed.
@@ -59,6 +60,8 @@ type Index struct {
 	mu sync.Mutex
 	// shelves has the records of every program, whether or not they are decoded.
 	shelves map[labels.Program]*shelf
+	// programs has the program of each of their topics.
+	programs map[model.Topic]labels.Program
 	// changed signals that shelves is outdated. It is nil if the commons cannot tell.
 	changed <-chan struct{}
 	// isCurrent is true if shelves was complete for the writer self at the time built.
@@ -69,7 +72,7 @@ type Index struct {
 
 // New returns an index that decodes records when they are first needed. The caller must close it.
 func New(sources Sources) *Index {
-	x := &Index{sources: sources, unsubscribe: func() {}}
+	x := &Index{sources: sources, unsubscribe: func() {}, lister: listerOf(sources.Commons)}
 	if c, isWatched := sources.Commons.(watchedCommons); isWatched {
 		x.changed, x.unsubscribe = c.Subscribe()
 	}
@@ -79,55 +82,6 @@ func New(sources Sources) *Index {
 // Close ends the subscription to the commons.
 func (x *Index) Close() { x.unsubscribe() }
 
-// isOutdated takes a pending signal. The caller holds x.mu.
-func (x *Index) isOutdated(self commons.Writer, now time.Time) bool {
-	select {
-	case <-x.changed:
-		x.isCurrent = false
-	default:
-	}
-	mayHaveNewRecords := !x.isCurrent || x.changed == nil
-	// A clock that was set back can make an expired record usable again.
-	return mayHaveNewRecords || self != x.self || now.Before(x.built)
-}
-
-// shelf lists one program's records, and keeps what has been decoded of them.
-type shelf struct {
-	// ids are sorted, and so in a pseudorandom order that does not depend on their arrival.
-	ids       []commons.ID
-	spellings []labels.Label
-	// whole has all records, and excerpt only the first few. Each is nil until it is needed, and may be outdated.
-	whole, excerpt *Program
-}
-
-// list brings the shelves up to date with every record that was stored before the call. The caller holds x.mu.
-func (x *Index) list() {
-	self, now := x.sources.Self(), x.now()
-	if !x.isOutdated(self, now) {
-		return
-	}
-	byLabel := map[labels.Label][]commons.ID{}
-	for _, e := range x.peerEntries() {
-		if l := labels.Of(e.Topic); e.Topic != commons.ControlTopic() {
-			byLabel[l] = append(byLabel[l], e.ID)
-		}
-	}
-	shelves := map[labels.Program]*shelf{}
-	for l, ids := range byLabel {
-		name := x.sources.Labels.Program(l)
-		s := cmp.Or(shelves[name], &shelf{})
-		s.ids, s.spellings = append(s.ids, ids...), append(s.spellings, l)
-		shelves[name] = s
-	}
-	for name, s := range shelves {
-		slices.SortFunc(s.ids, func(a, b commons.ID) int { return bytes.Compare(a[:], b[:]) })
-		if old := x.shelves[name]; old != nil && self == x.self {
-			s.whole, s.excerpt = old.whole, old.excerpt
-		}
-	}
-	x.shelves, x.isCurrent, x.self, x.built = shelves, true, self, now
-}
-
 func (x *Index) now() time.Time {
 	if c, ok := x.sources.Commons.(watchedCommons); ok {
 		return c.Now()
@@ -135,16 +89,19 @@ func (x *Index) now() time.Time {
 	return time.Time{}
 }
 
-// Labels returns every label under which peers have published, in no order. It decodes nothing.
+// Labels returns every label under which peers have published. It decodes nothing.
 func (x *Index) Labels() (all []labels.Label) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.isCurrent = false // an expiry has no signal
 	x.list()
 	for _, s := range x.shelves {
-		all = append(all, s.spellings...)
+		for _, t := range s.topics {
+			all = append(all, labels.Of(t.Topic))
+		}
 	}
-	return all
+	slices.SortFunc(all, labels.Label.Compare)
+	return slices.Compact(all)
 }
 
 // Of returns what peers have published of a program, which may be nothing.
@@ -208,17 +165,17 @@ func (x *Index) readListed(match func(labels.Program) bool, decode decoder) (pro
 }
 
 func (x *Index) wholeOf(name labels.Program, s *shelf) (_ *Program, err error) {
-	s.whole, err = x.updated(cmp.Or(s.whole, &Program{Name: name}), s.ids)
+	s.whole, err = x.updated(cmp.Or(s.whole, &Program{Name: name}), x.lowestIDs(s, math.MaxInt))
 	return s.whole, err
 }
 
 // excerptOf decodes only a program's share of excerptRecords.
 func (x *Index) excerptOf(name labels.Program, s *shelf) (_ *Program, err error) {
 	share := max(excerptRecords/len(x.shelves), minExcerpt)
-	if len(s.ids) <= share {
+	if s.records <= share {
 		return x.wholeOf(name, s)
 	}
-	s.excerpt, err = x.updated(cmp.Or(s.excerpt, &Program{Name: name, isExcerpt: true}), s.ids[:share])
+	s.excerpt, err = x.updated(cmp.Or(s.excerpt, &Program{Name: name, isExcerpt: true}), x.lowestIDs(s, share))
 	return s.excerpt, err
 }
 
@@ -255,16 +212,6 @@ func (x *Index) updated(old *Program, ids []commons.ID) (*Program, error) {
 	p.Spellings = spellingsOf(p.records, func(d decoded) bool { return d.summary != nil || d.isRuntimeModel })
 	p.ModelSpellings = spellingsOf(p.records, func(d decoded) bool { return d.isRuntimeModel })
 	return p, nil
-}
-
-// peerEntries lists the usable records, without the node's own if the commons can skip them.
-func (x *Index) peerEntries() []commons.Entry {
-	if c, ok := x.sources.Commons.(interface {
-		UsableFromOthers(commons.Writer) []commons.Entry
-	}); ok {
-		return c.UsableFromOthers(x.sources.Self())
-	}
-	return x.sources.Commons.Usable(nil)
 }
 
 // Revisions returns a non-zero number for each topic in which peers have published runs
