@@ -62,7 +62,11 @@ func TestRecipeWithdrawsTheRecordsOfALostDatabase(t *testing.T) {
 
 func TestUpgradeGuideHasAListForEveryRelease(t *testing.T) {
 	for _, r := range releases {
-		if strings.TrimSpace(sectionOf(t, upgradeGuide, "From "+r.version)) == "" {
+		page, heading := upgradeGuide, "From "+r.version
+		if !strings.Contains(readPage(t, page), "\n## "+heading+"\n") {
+			page = "docs/reference/earlier-releases.md"
+		}
+		if strings.TrimSpace(sectionOf(t, page, heading)) == "" {
 			t.Errorf("the list for %s is empty", r.version)
 		}
 	}
