@@ -213,12 +213,8 @@ func (e *Exchange) follow() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for t, j := range e.topics {
-		if j.why != announced || wanted[t] {
-			continue
-		}
-		delete(e.topics, t)
-		if err := e.leave(t, j); err != nil {
-			e.opts.Logger.Error("cannot leave topic", "topic", t.String(), "error", err)
+		if j.why == announced && !wanted[t] {
+			e.drop(t)
 		}
 	}
 }

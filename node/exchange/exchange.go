@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/event"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -52,6 +53,10 @@ type Exchange struct {
 	full chan struct{}
 	// refusing is a semaphore that limits the inbound streams on which a refusal is being sent.
 	refusing chan struct{}
+	// served is the latest result of [Options.Served].
+	served atomic.Bool
+	// limitNotice logs once that the node has reached its limit of topics.
+	limitNotice sync.Once
 
 	// ctx is cancelled when the exchange closes.
 	ctx    context.Context
@@ -119,15 +124,16 @@ func (e *Exchange) Start(ctx context.Context) error {
 		return err
 	}
 	e.validator.prepare()
-	held := e.opts.Store.Index().Topics(0)
-	topics := make([]model.Topic, 0, len(held))
-	for _, p := range held {
-		topics = append(topics, p.Range.Topic)
-	}
 	if _, err := e.join(commons.ControlTopic(), published); err != nil {
 		return errors.Join(err, e.Close())
 	}
-	e.joinLearned(topics)
+	// A node that may be served assumes so at first, since it would otherwise join topics only to leave them.
+	e.served.Store(e.opts.Served != nil)
+	e.joinOwn()
+	e.joinLearned(e.storedTopics())
+	if e.opts.Served != nil {
+		e.work.Go(e.followHub)
+	}
 	e.work.Go(e.announceLoop)
 	for _, id := range e.syncPeers() {
 		e.greet(id)

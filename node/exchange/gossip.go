@@ -30,7 +30,9 @@ type joinedTopic struct {
 	topic *pubsub.Topic
 	sub   *pubsub.Subscription
 	peers *pubsub.TopicEventHandler
-	why   interest
+	// stop ends the goroutine that reads peers.
+	stop context.CancelFunc
+	why  interest
 }
 
 // interest is the reason why a topic was joined. If several reasons apply, the one with the highest value
@@ -72,7 +74,7 @@ func (e *Exchange) hasCapacity(why interest) bool {
 	case why == announced && followed >= e.opts.MaxTopics/2:
 		return false
 	}
-	return brought < e.opts.MaxTopics
+	return brought < e.maxUnused()
 }
 
 // Join subscribes to a topic, even if no pattern matches it, and starts fetching its records. It is
@@ -103,7 +105,9 @@ func (e *Exchange) join(topic model.Topic, why interest) (fresh bool, err error)
 		return fresh, nil
 	}
 	if topic != commons.ControlTopic() && !e.hasCapacity(why) {
-		e.counters.refused(TopicLimit)
+		if why >= published || !e.served.Load() { // a served node omits topics by choice
+			e.counters.refused(TopicLimit)
+		}
 		return false, fmt.Errorf("%w: %d", ErrTooManyTopics, len(e.topics))
 	}
 	name := topic.String()
@@ -129,16 +133,28 @@ func (e *Exchange) join(topic model.Topic, why interest) (fresh bool, err error)
 		j.sub.Cancel()
 		return false, errors.Join(fmt.Errorf("join %s: %w", name, err), closeTopic(j.topic), e.opts.PubSub.UnregisterTopicValidator(name))
 	}
+	joined, stop := context.WithCancel(e.ctx)
+	j.stop = stop
 	e.topics[topic] = j
 	e.work.Go(func() { e.receive(j.sub) })
-	e.work.Go(func() { e.welcome(j.peers) })
+	e.work.Go(func() { e.welcome(joined, j.peers) })
 	return true, nil
+}
+
+// drop leaves a joined topic while the exchange goes on running. The caller holds e.mu.
+func (e *Exchange) drop(topic model.Topic) {
+	j := e.topics[topic]
+	delete(e.topics, topic)
+	if err := e.leave(topic, j); err != nil {
+		e.opts.Logger.Error("cannot leave topic", "topic", topic.String(), "error", err)
+	}
 }
 
 // leave undoes join.
 func (e *Exchange) leave(topic model.Topic, j *joinedTopic) error {
 	j.sub.Cancel()
 	j.peers.Cancel()
+	j.stop()
 	err := errors.Join(closeTopic(j.topic), e.opts.PubSub.UnregisterTopicValidator(topic.String()))
 	if errors.Is(err, context.Canceled) {
 		return nil // The gossip layer is already closed.
@@ -159,9 +175,9 @@ func closeTopic(t *pubsub.Topic) error {
 
 // welcome schedules a sync session with each peer that joins the topic, because that peer has missed the
 // topic's earlier gossip.
-func (e *Exchange) welcome(events *pubsub.TopicEventHandler) {
+func (e *Exchange) welcome(ctx context.Context, events *pubsub.TopicEventHandler) {
 	for {
-		ev, err := events.NextPeerEvent(e.ctx)
+		ev, err := events.NextPeerEvent(ctx)
 		if err != nil {
 			return
 		}
@@ -248,6 +264,15 @@ func (e *Exchange) writeLoop() {
 	}
 }
 
+// joinOwn joins the topics in which this node's organisation published before the node started.
+func (e *Exchange) joinOwn() {
+	for _, t := range e.opts.Store.AuthorTopics()[e.opts.Self().Organisation] {
+		if _, err := e.join(t, published); err != nil && !errors.Is(err, ErrTooManyTopics) {
+			e.opts.Logger.Error("cannot join topic", "topic", t.String(), "error", err)
+		}
+	}
+}
+
 // joinLearned joins those of the given topics that match this node's patterns. Callers pass the topics of
 // received or stored records.
 func (e *Exchange) joinLearned(topics []model.Topic) {
@@ -258,7 +283,9 @@ func (e *Exchange) joinLearned(topics []model.Topic) {
 		fresh, err := e.join(t, learned)
 		switch {
 		case errors.Is(err, ErrTooManyTopics):
-			e.opts.Logger.Warn("cannot join topic; its records are received by reconciliation only", "topic", t.String(), "limit", e.opts.MaxTopics)
+			e.limitNotice.Do(func() {
+				e.opts.Logger.Info("the records of further topics arrive by reconciliation instead of gossip", "topics", e.maxUnused())
+			})
 		case errors.Is(err, ErrNotStarted):
 			return
 		case err != nil:

@@ -82,6 +82,13 @@ func (o *offender) timeLeft(now time.Time) time.Duration {
 	return max(o.since.Add(greylistTime).Sub(now), 0)
 }
 
+// watches reports whether any offence of a peer is on record.
+func (g *greylist) watches(id peer.ID) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.peers[id] != nil
+}
+
 // listed reports whether a peer is greylisted.
 func (g *greylist) listed(id peer.ID, now time.Time) bool {
 	g.mu.Lock()
@@ -147,7 +154,10 @@ func (e *Exchange) Offenders() []Offender { return e.greylist.offenders(e.opts.N
 
 // Greylisted reports whether a peer is currently ignored because it sent too
 // much invalid data.
-func (e *Exchange) Greylisted(id peer.ID) bool { return e.greylist.listed(id, e.opts.Now()) }
+func (e *Exchange) Greylisted(id peer.ID) bool {
+	// GossipSub asks for every peer of every topic in each heartbeat, so spare the clock for honest peers.
+	return e.greylist.watches(id) && e.greylist.listed(id, e.opts.Now())
+}
 
 // Pardon removes all peers from the greylist and returns how many there were.
 func (e *Exchange) Pardon() int { return e.greylist.pardon(e.opts.Now()) }

@@ -119,7 +119,8 @@ type Options struct {
 	AnnounceOwnOnly bool
 	// AnnounceInterval overrides [DefaultAnnounceInterval].
 	AnnounceInterval time.Duration
-	// TopicScore, if set, holds the GossipSub peer score parameters for every joined topic.
+	// TopicScore, if set, holds the GossipSub peer score parameters for every joined topic. They cost time
+	// in proportion to peers x topics^2 in every heartbeat, and so suit only a node with few topics.
 	TopicScore *pubsub.TopicScoreParams
 	// Reconciler is the sync protocol to use. The default is the one that [NewRanges] returns.
 	Reconciler Reconciler
@@ -140,6 +141,10 @@ type Options struct {
 	// Outside, if set, reports that a connected peer is in another network, so that no session with it can
 	// succeed. It must be safe for concurrent use.
 	Outside func(peer.ID) bool
+	// Served, if set, reports whether a connected hub stores every topic that this node wants. The node then
+	// gossips in the topics that it publishes in or joined with [Exchange.Join], and in at most 16 others.
+	// Served must be safe for concurrent use.
+	Served func() bool
 	// Organisation, if set, is the display name with which Seal signs. An announcement with another name is replaced.
 	Organisation string
 	// Superseded, if set, is called when a peer sends an outdated revision of one of this node's own

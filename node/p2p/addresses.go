@@ -19,7 +19,7 @@ func (n *Network) mayDial(id peer.ID, a ma.Multiaddr) bool {
 	case n.isChosen(id), n.isRelay(id), hasPeer(n.bootstrapPeers(), id):
 		return true
 	case isCircuit(a):
-		return !n.served()
+		return !n.Served()
 	case isPrivate(a) && n.isPublicHub():
 		// Hosting providers take packets to private addresses for a scan.
 		_, err := n.host.Peerstore().Get(id, neighbourKey)

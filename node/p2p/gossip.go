@@ -23,6 +23,10 @@ const (
 	meshDegree     = 6
 	meshDegreeLow  = 5
 	meshDegreeHigh = 12
+	// hubBackoff is how long a peer must wait before it asks again for a place in a hub's mesh. Most members of
+	// a large community get no place, and with the default of a minute each would ask in vain 1,200 times a
+	// day per topic. They still learn of new records by IHAVE gossip.
+	hubBackoff = 10 * time.Minute
 	// historyLength is how many heartbeats a message stays in the cache (30 s).
 	historyLength = 30
 	// historyGossip is the number of heartbeats during which a message is advertised in IHAVE gossip. It
@@ -51,10 +55,13 @@ const (
 )
 
 // newGossip builds the gossip layer, which stops when ctx is done.
-func newGossip(ctx context.Context, h host.Host, filter *subscriptionFilter, scores *scores, m *mesh, logger *slog.Logger) (*pubsub.PubSub, error) {
+func newGossip(ctx context.Context, h host.Host, role Role, filter *subscriptionFilter, scores *scores, m *mesh, logger *slog.Logger) (*pubsub.PubSub, error) {
 	params := pubsub.DefaultGossipSubParams()
 	params.D, params.Dlo, params.Dhi = meshDegree, meshDegreeLow, meshDegreeHigh
 	params.HistoryLength, params.HistoryGossip = historyLength, historyGossip
+	if role == Hub {
+		params.PruneBackoff = hubBackoff
+	}
 
 	opts := []pubsub.Option{
 		pubsub.WithGossipSubParams(params),

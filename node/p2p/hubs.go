@@ -38,8 +38,8 @@ func (n *Network) isHub(id peer.ID) bool {
 // hub is connected, a leaf seeks no other peers. The function must be safe for concurrent use.
 func (n *Network) RelyOn(storesAll func(hub peer.ID) bool) { n.storesAll.Store(&storesAll) }
 
-// served reports that further peers would bring this node nothing that its hubs do not.
-func (n *Network) served() bool {
+// Served reports that further peers would bring this node nothing that its hubs do not.
+func (n *Network) Served() bool {
 	storesAll := n.storesAll.Load()
 	return storesAll != nil && n.settings.Role == Leaf && slices.ContainsFunc(n.Hubs(), *storesAll)
 }

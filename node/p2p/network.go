@@ -141,7 +141,7 @@ func New(ctx context.Context, priv crypto.PrivKey, cfg Config, logger *slog.Logg
 	n.scores = &scores{logger: n.logger}
 	n.host.SetStreamHandler(helloProtocol, n.serveHello)
 	//nolint:contextcheck // the gossip layer lives as long as the network
-	if n.gossip, err = newGossip(n.ctx, n.Host(), n.filter, n.scores, n.mesh, n.logger.With("layer", "gossip")); err != nil {
+	if n.gossip, err = newGossip(n.ctx, n.Host(), s.Role, n.filter, n.scores, n.mesh, n.logger.With("layer", "gossip")); err != nil {
 		n.cancel()
 		return nil, errors.Join(err, n.host.Close())
 	}

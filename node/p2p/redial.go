@@ -62,7 +62,7 @@ func (n *Network) redialLoop() {
 		}
 		n.closeNeedlessCircuits()
 		targets := n.targets()
-		if n.served() {
+		if n.Served() {
 			anchors := n.anchors()
 			targets = slices.DeleteFunc(targets, func(t peer.AddrInfo) bool { return !hasPeer(anchors, t.ID) })
 		}

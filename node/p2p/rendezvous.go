@@ -37,8 +37,8 @@ const (
 )
 
 // dhtDiscovery holds the state of peer discovery through the DHT, and is used by only one goroutine. Every
-// node advertises itself under one shared rendezvous name, and under the name of each topic that it has
-// joined.
+// node advertises itself under one shared rendezvous name, and, unless it is served, under the name of
+// each topic that it has joined.
 type dhtDiscovery struct {
 	n    *Network
 	disc *routing.RoutingDiscovery
@@ -72,10 +72,10 @@ func (n *Network) rendezvousLoop() {
 			continue
 		}
 		clear(m.strangers)
-		served := n.served()
+		served := n.Served()
 		m.findAnyPeers()
 		end := time.Now().Add(jitter(n.settings.DiscoveryInterval))
-		for open && time.Now().Before(end) && n.served() == served {
+		for open && time.Now().Before(end) && n.Served() == served {
 			m.dialNewMembers()
 			m.findTopicPeers(time.Now())
 			open = n.sleep(min(topicCheck, time.Until(end)))
@@ -97,7 +97,7 @@ func (m *dhtDiscovery) dialNewMembers() {
 // findAnyPeers advertises this node under the rendezvous name that all nodes share, and dials the peers
 // found under that name.
 func (m *dhtDiscovery) findAnyPeers() {
-	if m.n.served() { // it seeks nobody, but a member with other topics may seek it
+	if m.n.Served() { // it seeks nobody, but a member with other topics may seek it
 		if time.Since(m.listed) >= advertiseAgain && m.advertise(m.n.settings.Rendezvous) {
 			m.listed = time.Now()
 		}
@@ -113,8 +113,12 @@ func (m *dhtDiscovery) findAnyPeers() {
 
 // findTopicPeers advertises the joined topics in the DHT, and looks up more peers for the topics that have
 // too few. Topics with the fewest connected peers are looked up first. Ties go to the topic whose last
-// lookup is oldest.
+// lookup is oldest. A served node does neither, because its hub advertises the topics and has their records.
 func (m *dhtDiscovery) findTopicPeers(now time.Time) {
+	if m.n.Served() {
+		clear(m.firstLookedUp)
+		return
+	}
 	joined := slices.DeleteFunc(m.n.gossip.GetTopics(), func(t string) bool { return !strings.HasPrefix(t, topicPrefix) })
 	slices.Sort(joined)
 	for _, known := range []map[string]time.Time{m.advertised, m.lookedUp, m.firstLookedUp} {
@@ -129,10 +133,6 @@ func (m *dhtDiscovery) findTopicPeers(now time.Time) {
 		if m.advertise(t) {
 			m.advertised[t] = now
 		}
-	}
-	if m.n.served() {
-		clear(m.firstLookedUp)
-		return
 	}
 	peers := make(map[string]int, len(joined))
 	lacking := slices.DeleteFunc(joined, func(t string) bool {

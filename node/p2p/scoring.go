@@ -7,8 +7,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Peer scoring follows the GossipSub v1.1 specification, section "Peer scoring". The main term is P4
-// (invalid messages).
+// Peer scoring follows the GossipSub v1.1 specification, section "Peer scoring". A daemon uses only P5 (the
+// application's score, see [Network.ScoreBy]) and P7 (behaviour). The terms per topic are in [TopicScore].
 //
 // P3 and P3b (mesh delivery rate and failures) are disabled. Minutes or hours pass between a topic's
 // messages, so a low delivery rate is normal. P6 (IP colocation) is disabled because it would penalise
@@ -62,7 +62,10 @@ const (
 )
 
 // TopicScore returns the score parameters of a topic, for
-// [pubsub.Topic.SetScoreParams].
+// [pubsub.Topic.SetScoreParams]. Their main term is P4 (invalid messages).
+//
+// A daemon does not set them. GossipSub scores every peer of every topic in each heartbeat, and each score visits
+// all of that peer's scored topics, so the cost is peers x topics^2.
 func TopicScore() *pubsub.TopicScoreParams {
 	fade := pubsub.ScoreParameterDecayWithBase(scoreMemory, scoreInterval, zeroScore)
 	return &pubsub.TopicScoreParams{

@@ -1,0 +1,55 @@
+package exchange
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+func TestServedNodeGossipsInFewTopics(t *testing.T) {
+	t.Parallel()
+	const others = 3 * servedTopics
+	hub := startNode(t, nil)
+	for i := range others {
+		hub.publish(model.Topic{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: fmt.Sprint("program", i)}, i)
+	}
+	var served atomic.Bool
+	served.Store(true)
+	member := startNode(t, func(o *Options) { o.Served, o.SyncInterval = served.Load, 200*time.Millisecond })
+	member.publish(pagerank, 1)
+	member.stop()
+	member.start()
+	if err := member.ex.Join(kmeans); err != nil {
+		t.Fatal(err)
+	}
+	member.connect(hub)
+	joins := func(unused int) func() bool {
+		return func() bool {
+			topics := member.ex.Topics()
+			return len(topics) == unused+2 && slices.Contains(topics, pagerank) && slices.Contains(topics, kmeans)
+		}
+	}
+	eventually(t, "all records arrive", func() bool { return member.db.Len() == others+1 })
+	eventually(t, "it joins the topics that it uses, and few others", joins(servedTopics))
+	if refused := member.ex.Stats().Rejected; refused[TopicLimit] > 0 {
+		t.Errorf("omitted topics count as refusals: %v", refused)
+	}
+
+	served.Store(false)
+	eventually(t, "it joins all topics without a hub", joins(others))
+	served.Store(true)
+	eventually(t, "it leaves them when the hub returns", joins(servedTopics))
+
+	all := hub.ex.Topics()
+	left := all[slices.IndexFunc(all, func(t model.Topic) bool { return !slices.Contains(member.ex.Topics(), t) })]
+	eventually(t, "the hub knows that", func() bool { return len(hub.ex.TopicPeers(left)) == 0 })
+	late := seal(t, newKey(t), left, 1, nil)
+	if _, err := hub.db.Put(t.Context(), late, false); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "a record of such a topic still arrives", func() bool { return member.holds(late) })
+}
