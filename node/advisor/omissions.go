@@ -17,7 +17,7 @@ import (
 func describeOmission(reason search.Omission, accelerated bool) (name, text string) {
 	switch reason {
 	case search.OneConfiguration:
-		return "one-configuration", "ran on only one configuration"
+		return "one-configuration", "ran on only one size"
 	case search.NeverCompleted:
 		return "never-completed", "never completed, so the cause of failure is unknown"
 	case search.OtherMachines:
@@ -40,7 +40,7 @@ func omissionsOf(pool *search.Sources, accelerated bool) (out []*karasuv1.Source
 	return out
 }
 
-// omissionText is "2 kmeans jobs that ran on only one configuration".
+// omissionText is "2 kmeans jobs that ran on only one size".
 func omissionText(o *karasuv1.Sources_Omission, algorithm string) string {
 	return english.Plural(int(o.GetJobs()), algorithm+" job", "") + " that " + o.GetText()
 }

@@ -41,7 +41,7 @@ func (ev *evaluation) ruledOutCaveats(ranked []int, asked goal.Sizes) (out []str
 	optimal := slices.DeleteFunc(ev.predictedFront(ranked), func(i int) bool { return !ev.isRuledOut(i) })
 	if len(optimal) > 1 {
 		c, reason := objection(optimal[0])
-		return append(out, fmt.Sprintf("the job's history rules out %d configurations that would be optimal, such as %s: %s", len(optimal), c, reason))
+		return append(out, fmt.Sprintf("the job's history rules out %d sizes that would be optimal, such as %s: %s", len(optimal), c, reason))
 	}
 	// If no size is within the limits, the front is empty, and the closest one is the best.
 	if best := append(optimal, ranked[0])[0]; ev.isRuledOut(best) {

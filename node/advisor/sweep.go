@@ -78,7 +78,7 @@ func (a *Advisor) answerDeadline(ctx context.Context, req *karasuv1.SweepRequest
 	}
 	chosen := f.predictions[picked.choice]
 	if veto := chosen.GetVeto(); veto != "" {
-		f.basis.Notes = append(f.basis.Notes, "the job's history rules out even the chosen configuration: "+veto)
+		f.basis.Notes = append(f.basis.Notes, "the job's history rules out even the chosen size: "+veto)
 	} else if f.job != nil {
 		size := f.options[picked.choice].Configuration
 		f.basis.Notes = slices.Concat(f.basis.Notes, f.job.backtestNote(size), f.job.job.Option(size).Caveats())

@@ -88,7 +88,7 @@ func DescribeCandidates(s *karasuv1.SearchSettings) string {
 	}
 	switch types := anyOf(s.GetMachineTypes(), "machine types"); {
 	case len(configurations) > 0:
-		return anyOf(configurations, "configurations")
+		return anyOf(configurations, "sizes")
 	case len(nodes) == 0:
 		return types
 	case types == "" && len(nodes) > maxListedSizes: // without a machine type, the unit is unknown

@@ -34,7 +34,7 @@ func ContributorVerdict(v karasuv1.Verdict) string {
 // PoolText says what a program's pooled model is based on, whether its organisations agree, and which jobs it omits.
 func PoolText(p *karasuv1.PooledProgram) string {
 	if p.GetWorkloads() == 0 {
-		return fmt.Sprintf("No workload of %s has run on two configurations and completed, so there is no pooled model.", Clean(p.GetName()))
+		return fmt.Sprintf("No workload of %s has run on two sizes and completed, so there is no pooled model.", Clean(p.GetName()))
 	}
 	if len(p.GetOmitted()) == 0 {
 		return describePool(p)

@@ -27,7 +27,7 @@ func printTradeOff(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasu
 		fmt.Fprintf(w, "There is no trade-off: %s is the whole Pareto front of %s.\n", Clean(name(first)), Clean(goal))
 		return
 	}
-	fmt.Fprintf(w, "The Pareto front of %s has %d configurations.", Clean(goal), len(front))
+	fmt.Fprintf(w, "The Pareto front of %s has %d sizes.", Clean(goal), len(front))
 	if shown := len(r.GetPredictions()); shown < len(front) {
 		fmt.Fprintf(w, " These %d span it; --explain lists all.", shown)
 	}

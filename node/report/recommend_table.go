@@ -30,7 +30,7 @@ func eachRanked(predictions []*karasuv1.Prediction, current *karasuv1.Prediction
 
 func printPredictions(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, rows []*karasuv1.Prediction, current *karasuv1.Prediction) {
 	meets := "MEETS " + strings.ToUpper(LimitsOf(settings))
-	t := NewTable(">#", "CONFIGURATION", ">RUNTIME", ">P10", ">P90", ">COST", ">CORE HOURS", ">ENERGY", ">CARBON", ">"+meets, "")
+	t := NewTable(">#", "SIZE", ">RUNTIME", ">P10", ">P90", ">COST", ">CORE HOURS", ">ENERGY", ">CARBON", ">"+meets, "")
 	eachRanked(rows, current, func(rank string, p *karasuv1.Prediction) {
 		mark, coreHours := "", Unknown
 		if p != current && isTrial(r, p) {
@@ -49,7 +49,7 @@ func printPredictions(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *kar
 
 // printRatios shows the runtime, the cost and the other objectives relative to the first prediction.
 func printRatios(w *bytes.Buffer, settings *karasuv1.SearchSettings, rows []*karasuv1.Prediction, current *karasuv1.Prediction) {
-	names, columns := []string{"runtime", "cost"}, []string{">#", "CONFIGURATION", ">RUNTIME", ">COST"}
+	names, columns := []string{"runtime", "cost"}, []string{">#", "SIZE", ">RUNTIME", ">COST"}
 	for _, name := range []string{"core-hours", "energy", "carbon"} {
 		if minimises(settings, name) {
 			names, columns = append(names, name), append(columns, ">"+ObjectiveColumn(name))

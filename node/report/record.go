@@ -111,7 +111,7 @@ func printSummary(w *bytes.Buffer, s *karasuv1.RunSummary) {
 		level = fmt.Sprintf("%g", s.GetLevel())
 	}
 	fmt.Fprintf(w, "  workload %s, input %s, mean log runtime %s, noise scale %g\n", Clean(s.GetWorkload()), PublishedInput(s.GetInputSizeLog2(), s.GetInputBytes()), level, s.GetNoiseScale())
-	t := NewTable("  CONFIGURATION", ">VCPUS", ">GIB", ">GPUS", ">LOG RUNTIME", ">OK", ">FAILED", ">TIMEOUT", "METRICS P10/P50/P90")
+	t := NewTable("  SIZE", ">VCPUS", ">GIB", ">GPUS", ">LOG RUNTIME", ">OK", ">FAILED", ">TIMEOUT", "METRICS P10/P50/P90")
 	for _, c := range s.GetConfigurations() {
 		logRuntime := fmt.Sprintf("%+g", c.GetLogRuntime())
 		if c.GetOkRuns()+c.GetTimeoutRuns() == 0 {
@@ -124,7 +124,7 @@ func printSummary(w *bytes.Buffer, s *karasuv1.RunSummary) {
 		t.Add(fmt.Sprintf("  %dx%s", c.GetScaleOut(), machine), fmt.Sprintf("%g", c.GetVcpus()), fmt.Sprintf("%g", c.GetMemoryGib()),
 			publishedAccelerators(c.GetAccelerators()), logRuntime, Number(c.GetOkRuns()), Number(c.GetFailedRuns()), Number(c.GetTimeoutRuns()), Metrics(c.GetMetrics()))
 	}
-	t.Print(w, "  no configurations")
+	t.Print(w, "  no sizes")
 }
 
 // PublishedInput prints what is shared of an input size.

@@ -52,7 +52,7 @@ func MeasuredPoints(s *karasuv1.Scaling) []*karasuv1.ScalingSize {
 
 // PrintScaling prints some points of a job's curve beside the peers' curve, and marks the chosen size.
 func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.ScalingSize) {
-	t := NewTable("CONFIGURATION", ">RUNS", ">RUNTIME", ">CORE HOURS", ">SPEED-UP", ">EFFICIENCY", ">PEERS", "")
+	t := NewTable("SIZE", ">RUNS", ">RUNTIME", ">CORE HOURS", ">SPEED-UP", ">EFFICIENCY", ">PEERS", "")
 	for _, p := range points {
 		runs, coreHours, peers, mark := "forecast", Unknown, Unknown, ""
 		if p.GetRuns() > 0 {

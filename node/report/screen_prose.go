@@ -9,7 +9,7 @@ import (
 var (
 	// hangingPrefix matches what the further lines of a paragraph are indented past: labels in columns, a bullet or the program's name.
 	hangingPrefix = lazyregexp.New(`^ *(?:(?:\S+(?: \S+){0,2}  +){1,2}|karasu: |reason: |Note: |Warning: |\d+\. |- )?`)
-	answerLine    = lazyregexp.New(`^(?:Best: |Incumbent: |Worth it: |Not worth it: |(?:\S+: |No completed run .*\. )?(?:Use \d|Start with \d|Keep as is))`)
+	answerLine    = lazyregexp.New(`^(?:Result: |Best so far: |Worth it: |Not worth it: |(?:\S+: |No completed run .*\. )?(?:Use \d|Start with \d|Keep as is))`)
 	warningLine   = lazyregexp.New(`^ *(?:karasu: )?(?i:warning)\b|^The runs of .* are in doubt`)
 	// countedSize matches a size that only counts. A cluster's partition may be called core or gpu, so 4xgpu need not be four GPUs.
 	countedSize = lazyregexp.New(`^( *\(?)(\d+)x(rank|node|worker)([,.:;)]*)$`)

@@ -47,8 +47,8 @@ func TestProseOnAScreen(t *testing.T) {
 			t.Errorf("%s: got\n%s\nwant\n%s", tt.name, got, tt.want)
 		}
 	}
-	got := proseOn(Screen{Width: 30, Styled: true}, "Best: 2\nWarning: slow\nDone\n")
-	if want := "\x1b[1mBest: 2\x1b[0m\n\x1b[33mWarning: slow\x1b[0m\nDone\n"; got != want {
+	got := proseOn(Screen{Width: 30, Styled: true}, "Result: 2\nWarning: slow\nDone\n")
+	if want := "\x1b[1mResult: 2\x1b[0m\n\x1b[33mWarning: slow\x1b[0m\nDone\n"; got != want {
 		t.Errorf("styled: %q", got)
 	}
 }

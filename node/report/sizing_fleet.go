@@ -218,7 +218,7 @@ func printFleetNotes(w *bytes.Buffer, jobs []*karasuv1.JobAnalysis) {
 		fmt.Fprintln(w, "Stopped jobs count in the spend, but not in savings.")
 	}
 	if stageless {
-		fmt.Fprintln(w, "For jobs without stages, karasu recommend --job NAME ranks configurations to try.")
+		fmt.Fprintln(w, "For jobs without stages, karasu recommend --job NAME ranks sizes to try.")
 	}
 	if len(bases) > 0 {
 		fmt.Fprintln(w, Clean(commonCostBasis(slices.Collect(maps.Keys(bases)))))

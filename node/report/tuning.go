@@ -178,7 +178,7 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 	if len(history) == 0 {
 		return
 	}
-	table := NewTable("START", "STATE", "CONFIGURATION", "RESULT", ">INPUT", ">RUNTIME", ">COST", ">ON BASELINE", "NOTE")
+	table := NewTable("START", "STATE", "SIZE", "RESULT", ">INPUT", ">RUNTIME", ">COST", ">ON BASELINE", "NOTE")
 	var overhead float64
 	for _, r := range history[max(0, len(history)-shownTunedRuns):] {
 		runtime := ""

@@ -117,7 +117,7 @@ func (s *site) recommendNewJob(ctx context.Context, v *topicView) (*newJobAnswer
 	if err != nil {
 		return nil, err
 	}
-	a := &newJobAnswer{RecommendResponse: res, Headline: "No configuration can be recommended.", Absolute: res.GetLevelKnown() && !res.GetNoEvidence()}
+	a := &newJobAnswer{RecommendResponse: res, Headline: "No size can be recommended.", Absolute: res.GetLevelKnown() && !res.GetNoEvidence()}
 	if len(res.GetPredictions()) > 0 {
 		a.Headline = report.RecommendationHeadline(settings, res)
 	}

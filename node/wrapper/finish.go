@@ -74,7 +74,7 @@ func (j *Job) finish(ctx context.Context, a *attempt, e *entry, signals signalQu
 		j.Note("the result is saved and will be reported later, if %s is kept and a later command uses the same data folder", j.Spool.dir)
 	}
 	if err := cmp.Or(uncached, j.setLastGood(r.GetRun(), baseline, good, deadline)); err != nil && unsaved == nil {
-		j.Note("cannot save the last good configuration: %v", err)
+		j.Note("cannot save the last good size: %v", err)
 	}
 }
 

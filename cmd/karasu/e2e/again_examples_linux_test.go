@@ -292,7 +292,7 @@ func TestASlurmJobIsMeasuredAgain(t *testing.T) {
 	writeFile(t, w.slurm, "quota", "8")
 	study := func(serial, parallel int, best string) {
 		writeFile(t, w.folder, "md.sh", "#!/bin/bash\n"+fmt.Sprintf(journeyScript, 8, 900, serial, parallel))
-		w.types(studyOfMD+submitMD, "", 0, "Best: "+best)
+		w.types(studyOfMD+submitMD, "", 0, "Result: "+best)
 	}
 	study(1500, 12000, "4x")
 	study(1500, 24000, "8x")

@@ -97,12 +97,12 @@ var changeExamples = map[string]func(*changingJob){
 	},
 	"a restart gives labels": func(j *changingJob) {
 		j.line("search run --job md --efficiency 70% -- sh md.sh {ranks}")
-		j.types("search run --job md --efficiency 70% --restart --machine-types m5.xlarge "+j.labels()+" -- sh md.sh {ranks}", "", 0, "Best: 6xm5.xlarge")
+		j.types("search run --job md --efficiency 70% --restart --machine-types m5.xlarge "+j.labels()+" -- sh md.sh {ranks}", "", 0, "Result: 6xm5.xlarge")
 	},
 	"an edit that changes nothing keeps the runs and their records": func(j *changingJob) {
 		j.search("")
 		j.editScript()
-		j.types("search run --job md -- sh md.sh {nodes}", "", 0, "so they still count", "Best: 24x")
+		j.types("search run --job md -- sh md.sh {nodes}", "", 0, "so they still count", "Result: 24x")
 		j.types("jobs show md", "", 0, "Publication: published")
 	},
 	"workloads stay apart": func(j *changingJob) {

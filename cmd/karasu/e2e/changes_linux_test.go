@@ -198,9 +198,9 @@ func TestAJobChangesAtASite(t *testing.T) {
 	t.Parallel()
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), fmt.Sprintf(journeyScript, 4, 900, 2000, 8000)).atSite()
 	writeFile(t, w.slurm, "quota", "8")
-	w.types(studyOfMD+submitMD, "", 0, "Best: 3x")
+	w.types(studyOfMD+submitMD, "", 0, "Result: 3x")
 	writeFile(t, w.folder, "md.sh", "#!/bin/bash\n"+fmt.Sprintf(journeyScript, 4, 900, 1000, 40000))
-	w.types(studyOfMD+submitMD, "", 0, "version 2 begins", "Best: 8x")
+	w.types(studyOfMD+submitMD, "", 0, "version 2 begins", "Result: 8x")
 	w.types("jobs set md --name water", "", 0, "water,", "instead of")
 	w.elsewhere().types("run --job water"+submitMD, "", 0, "water on 8x")
 
@@ -222,6 +222,6 @@ func testNewVersion(_ *testing.T, u *slurmUser) {
 	u.script("sleep $((5 + 6 / SLURM_JOB_NUM_NODES))")
 	u.search(study).ends(0)
 	u.script("sleep $((44 / SLURM_JOB_NUM_NODES))")
-	u.search(study).ends(0, "version 2 begins", "Best: 2xbatch")
+	u.search(study).ends(0, "version 2 begins", "Result: 2xbatch")
 	u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 2xbatch")
 }

@@ -36,7 +36,7 @@ func TestProductionWarnsOfAnEditedScript(t *testing.T) {
 			}
 		}
 	}
-	w.types(studyOfRanks, "", 0, "Best: 4x")
+	w.types(studyOfRanks, "", 0, "Result: 4x")
 	w.editScript("WORK=3200", "# a comment\nWORK=3200")
 	warns(false, "a comment")
 	w.editScript("WORK=3200", "WORK=3200; true")
@@ -51,7 +51,7 @@ func TestAScriptWithANewSizeKeepsItUntilItIsSearched(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorkplace(t, newLocalHome(t, "uni", ""), ranksScript)
-			w.types(studyOfRanks, "", 0, "Best: 4x")
+			w.types(studyOfRanks, "", 0, "Result: 4x")
 			if hasRun {
 				w.types(productionOfMD, "", 0, "md on 4x")
 			}
@@ -88,14 +88,14 @@ func TestEveryCommandFollowsAScriptThatAsksForOtherResources(t *testing.T) {
 			t.Parallel()
 			const warning = "asks for other resources than in its search"
 			w := newWorkplace(t, newLocalHome(t, "uni", ""), ranksScript)
-			w.types(studyOfRanks, "", 0, "Best: 4x")
+			w.types(studyOfRanks, "", 0, "Result: 4x")
 			w.editScript("--ntasks=8", c.request)
 			for range 2 { // before and after its first run
 				w.types("recommend --job md", "", 0, "use "+c.size, warning)
 				w.types(optionsOfMD, "", 0, "--ntasks=8", c.option, warning, "--restart")
 				w.types(productionOfMD, "", 0, "md on "+c.size, warning, "--restart")
 			}
-			w.types(strings.Replace(studyOfRanks, submitMD, " --restart"+submitMD, 1), "", 0, "Best: 4"+c.size[1:])
+			w.types(strings.Replace(studyOfRanks, submitMD, " --restart"+submitMD, 1), "", 0, "Result: 4"+c.size[1:])
 			if out := w.types(productionOfMD, "", 0); strings.Contains(out, warning) {
 				t.Errorf("after a new search, karasu run prints:\n%s", out)
 			}
@@ -107,7 +107,7 @@ func TestEveryCommandFollowsAScriptThatAsksForOtherResources(t *testing.T) {
 func TestReleasedScriptThatWasResizedGetsItsSize(t *testing.T) {
 	withRelease(t, "0.13.0", func(t *testing.T, _ release, o *organisation) {
 		w := newWorkplace(t, o, ranksScript)
-		w.types(studyOfRanks, "", 0, "Best: 4x")
+		w.types(studyOfRanks, "", 0, "Result: 4x")
 		w.editScript("--ntasks=8", "--ntasks=6")
 		w.types(productionOfMD, "", 0, "md on 4x")
 		w.stop()
@@ -149,7 +149,7 @@ func TestSlurmScripts(t *testing.T) {
 			}
 			pasted := runs(job.request+" --mem=2G", largeMiB)
 			if job.isStudied {
-				u.search(fmt.Sprint("--efficiency 70% --unit core --nodes 1,4,8", submitMD, " ", smallMiB)).ends(0, "Best: 4x")
+				u.search(fmt.Sprint("--efficiency 70% --unit core --nodes 1,4,8", submitMD, " ", smallMiB)).ends(0, "Result: 4x")
 			}
 			runs(job.laterRequest+runs(job.laterRequest+pasted, smallMiB), largeMiB)
 		})
@@ -171,7 +171,7 @@ func TestSlurmScripts(t *testing.T) {
 	c.user("edited-after-study", func(t *testing.T, u *slurmUser) {
 		const body = `awk "BEGIN { print 0.33 + 2.67 / $SLURM_NTASKS }" >"${KARASU_RUNTIME_FILE:-/dev/null}"; sleep 2`
 		u.script("#SBATCH -n8", body)
-		u.search("--efficiency 70% --unit task --nodes 1,4,8"+submitMD).ends(0, "Best: 4x")
+		u.search("--efficiency 70% --unit task --nodes 1,4,8"+submitMD).ends(0, "Result: 4x")
 		u.script("#SBATCH -n8", body, "sleep 1")
 		u.begin(productionOfMD).ends(0, "md on 4x", changeWarning)
 		u.script("#SBATCH -n6", body)

@@ -20,7 +20,7 @@ func afterImport(t *testing.T, limitMinutes int, table string) *workplace {
 func TestAnImportedSizeBeyondThePartitionIsNoResult(t *testing.T) {
 	t.Parallel()
 	w := afterImport(t, 600, "nodes,runtime_s\n1,20600\n4,5600\n16,1800\n")
-	w.types(studyOfMD+submitMD, "", 0, "Best: 8xmain")
+	w.types(studyOfMD+submitMD, "", 0, "Result: 8xmain")
 	w.types(optionsOfMD, "", 0, "--nodes=8 ")
 	w.types("run --job md --dry-run"+submitMD, "", 0, "md on 8xmain")
 }
@@ -29,12 +29,12 @@ func TestImportingATableAgainChangesNoStudy(t *testing.T) {
 	t.Parallel()
 	for _, study := range []string{studyOfMD, "search run --job md --efficiency 70% "} {
 		w := afterImport(t, 600, "nodes,runtime_s\n1,20600\n2,10600\n4,5600\n")
-		w.types(study+submitMD, "", 0, "Best: 8xmain")
+		w.types(study+submitMD, "", 0, "Result: 8xmain")
 		w.submitted()
 		w.line("import csv md.csv")
-		w.types(resumeMD+submitMD, "", 0, "Best: 8xmain")
+		w.types(resumeMD+submitMD, "", 0, "Result: 8xmain")
 		w.line("import csv md.csv --size nodes=nodes --time runtime_s=seconds --infrastructure slurm --framework mpi --algorithm gromacs --machine-type main")
-		w.types(resumeMD+submitMD, "", 0, "Best: 8xmain")
+		w.types(resumeMD+submitMD, "", 0, "Result: 8xmain")
 		if trials := strings.Join(w.submitted(), "; "); trials != "" {
 			t.Errorf("the study has made further trials: %q", trials)
 		}
@@ -49,7 +49,7 @@ func TestADatedHistorySetsAStudyNoDeadline(t *testing.T) {
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), fmt.Sprintf(journeyScript, 8, 600, 2500, 10500))
 	writeFile(t, w.folder, "md.csv", "date,nodes,seconds\n2026-11-02,1,13000\n2026-11-03,2,7750\n2026-12-01,8,3810\n2026-12-08,8,3850\n2026-12-15,8,3790\n2026-12-22,8,3820\n")
 	w.line("import csv md.csv")
-	w.types(studyOfMD+submitMD, "", 0, "Best: 3xmain, 1h40m", "sbatch --nodes 3 ")
+	w.types(studyOfMD+submitMD, "", 0, "Result: 3xmain, 1h40m", "sbatch --nodes 3 ")
 }
 
 // afterGPUTable returns a job on the 4 GPUs of one node, in a partition that has the name of the table's unit.
@@ -67,7 +67,7 @@ func TestABareTableOfGPUsIsContinuedInGPUs(t *testing.T) {
 	if options := strings.TrimSpace(w.line(optionsOfMD)); options != "" {
 		t.Errorf("a number of GPUs became %s", options)
 	}
-	w.types("search run --job md --framework pytorch --algorithm bert --efficiency 70%"+submitMD, "", 0, "a size counts GPUs", "labels to 2 earlier runs", "Best: 2xgpu-")
+	w.types("search run --job md --framework pytorch --algorithm bert --efficiency 70%"+submitMD, "", 0, "a size counts GPUs", "labels to 2 earlier runs", "Result: 2xgpu-")
 	w.line("import csv md.csv --size gpus=gpus --time seconds=seconds --infrastructure slurm --framework pytorch --algorithm bert --machine-type gpu")
 	w.types(optionsOfMD, "", 0, "--gres=gpu:2")
 }

@@ -83,7 +83,7 @@ func runJourney(t *testing.T, seed uint64) {
 		j := drawJourney(t, seed)
 		start.take(j)
 		result := j.types(j.search()+j.shortFlags+submitMD, "", 0)
-		best := j.sizeIn(result, `Best: (\d+)x`)
+		best := j.sizeIn(result, `Result: (\d+)x`)
 		if !j.seeksCheapest {
 			j.checkAnswer(best, result)
 		}
@@ -92,7 +92,7 @@ func runJourney(t *testing.T, seed uint64) {
 			func() { j.submitFormatted(best) },
 			func() { j.find(j.line("recommend --job md"), fmt.Sprintf(`(Use|Keep) %dx`, best)) },
 			func() { j.types("run --job md"+submitMD, "", 0, fmt.Sprintf("md on %dx", best)) },
-			func() { j.types(resumeMD+submitMD, "", 0, fmt.Sprintf("Best: %dx", best)) },
+			func() { j.types(resumeMD+submitMD, "", 0, fmt.Sprintf("Result: %dx", best)) },
 			j.publish,
 		}
 		for _, at := range j.random.Perm(len(steps)) {
@@ -109,7 +109,7 @@ func TestOneTrialTellsAQuotaFromAWrongCommand(t *testing.T) {
 	writeFile(t, w.slurm, "quota", "0")
 	w.types(studyOfMD+submitMD, "", 1, "correct the command")
 	writeFile(t, w.slurm, "quota", "6")
-	w.types(studyOfMD+submitMD, "", 0, "did not start on 8xmain", "Best: 6xmain")
+	w.types(studyOfMD+submitMD, "", 0, "did not start on 8xmain", "Result: 6xmain")
 }
 
 // journeyScript takes the nodes, the limit, and the serial and parallel seconds. A run has 10^11 steps.

@@ -19,7 +19,7 @@ func TestPersonalFirstCommand(t *testing.T) {
 	p := newNamespace(t).person("ada")
 	const job = " -- ../../../scripts/examples/kmeans {nodes} {machine_type} 20"
 	p.types("search run --job segments --infrastructure aws-ec2 --framework spark --algorithm kmeans --input 20GB"+job, "", 0,
-		createdHome+filepath.Dir(p.configFile()), "Best: ", "Not published now: this personal home")
+		createdHome+filepath.Dir(p.configFile()), "Result: ", "Not published now: this personal home")
 	p.hasNoSocket("--all")
 	p.types("share publish", "", 0, "publishes nothing until")
 	p.types("share preview", "", 0, "Run data would be published in 2 records")
@@ -47,7 +47,7 @@ func TestPersonalSearchOutlastsItsDaemon(t *testing.T) {
 	// Each trial lasts until the daemon has exited.
 	job := writeFile(t, p.home, "job", fmt.Sprintf(`for i in $(seq 300); do test -e %s/daemon.lease || break; sleep 0.1; done
 echo $((600 / $1)) >"$KARASU_RUNTIME_FILE"`, p.dataDir()))
-	p.types("search run --job j --infrastructure aws-ec2 --framework spark --algorithm kmeans --min-runs 2 --max-runs 2 -- sh "+job+" {nodes} {machine_type}", "", 0, "Best: ")
+	p.types("search run --job j --infrastructure aws-ec2 --framework spark --algorithm kmeans --min-runs 2 --max-runs 2 -- sh "+job+" {nodes} {machine_type}", "", 0, "Result: ")
 	if exits, runs := strings.Count(p.daemonLog(), "reason=idle"), p.status().Runs; exits < 2 || runs != 2 {
 		t.Errorf("got %d idle exits and %d runs, want 2 of each", exits, runs)
 	}

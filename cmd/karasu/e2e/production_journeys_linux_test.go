@@ -138,7 +138,7 @@ func (j *workingJob) study() studied {
 	}
 	out := j.types(studyOfMD+flags+submitMD, "", 0)
 	j.t.Log(out)
-	best, _ := strconv.Atoi(regexp.MustCompile(`(?:Best:|best measured size is) (\d+)x`).FindStringSubmatch(out)[1])
+	best, _ := strconv.Atoi(regexp.MustCompile(`(?:Result:|best measured size is) (\d+)x`).FindStringSubmatch(out)[1])
 	if isWhole && !j.canComplete(best) {
 		j.t.Errorf("the best size is %d, whose trial crashed", best)
 	}

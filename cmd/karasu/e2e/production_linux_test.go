@@ -21,7 +21,7 @@ func TestAResultThatLosesItsFirstRunIsGivenUpUntilTuningIsResumed(t *testing.T) 
 	j.importBenchmark()
 	j.line("catalog slurm") // the study would check a table without labels, and find the failure itself
 	j.line("import csv md.csv --job md --infrastructure slurm --framework mpi --algorithm gromacs --machine-type main")
-	j.types(studyOfMD+submitMD, "", 0, "Best: 4x", "only 60% of the total memory")
+	j.types(studyOfMD+submitMD, "", 0, "Result: 4x", "only 60% of the total memory")
 	j.types(optionsOfMD, "", 0, "--mem=28800M", "only 60% of the total memory")
 	j.types("run --job md --rerun"+submitMD, "", 0, "md on 4x", "returns to 8x", "md on 8x", "run succeeded")
 	j.types(productionOfMD, "", 0, "md on 8x", "karasu tune resume --job md")
@@ -32,7 +32,7 @@ func TestAResultThatLosesItsFirstRunIsGivenUpUntilTuningIsResumed(t *testing.T) 
 
 func TestProbationHoldsWhileTheDaemonIsDown(t *testing.T) {
 	j := jobOnEightNodes(t, func(*workingJob) {})
-	j.types(studyOfMD+submitMD, "", 0, "Best: 4x")
+	j.types(studyOfMD+submitMD, "", 0, "Result: 4x")
 	j.types(productionOfMD, "", 0, "md on 4x")
 	j.stop()
 	j.peakMiB = 130000
@@ -48,13 +48,13 @@ func TestAHiddenCrashIsNeitherTheCheapestSizeNorPublished(t *testing.T) {
 	const search = "search run --job md --algorithm gromacs --target 3h --nodes 1,2,4,8 "
 	j.types(search+"--max-runs 1"+submitMD, "", 0, "signs of a crash", "keep the script's own size")
 	j.types("share preview", "", 0, "signs of a crash")
-	j.types(search+"--min-runs 4"+submitMD, "", 0, "counts as failed", "Best: 4x")
+	j.types(search+"--min-runs 4"+submitMD, "", 0, "counts as failed", "Result: 4x")
 	j.types(productionOfMD, "", 0, "md on 4x")
 }
 
 func TestANewErrorThatTheOwnSizePrintsTooIsHarmless(t *testing.T) {
 	j := jobOnEightNodes(t, func(*workingJob) {})
-	j.types(studyOfMD+submitMD, "", 0, "Best: 4x")
+	j.types(studyOfMD+submitMD, "", 0, "Result: 4x")
 	j.warning = "notify: command not found"
 	writeFile(t, j.folder, "md.sh", "#!/bin/bash\n"+j.script())
 	for _, size := range []string{"4x", "8x", "4x", "4x"} {
@@ -66,8 +66,8 @@ func TestAStudyMeasuresTheOwnSizeOrSaysThatItCouldNot(t *testing.T) {
 	t.Parallel()
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), `#SBATCH --nodes=7 --ntasks-per-node=8
 echo $(((3000 + 7000 / SLURM_NNODES) * 2 / (SLURM_NNODES == 7 ? 5 : 2))) >$ELAPSED`)
-	w.types(studyOfMD+"--max-runs 3"+submitMD, "", 0, "Best: 2x", "has not measured the script's own size, 7", "its limits did not allow")
-	w.types(studyOfMD+submitMD, "", 0, "Best: 7x")
+	w.types(studyOfMD+"--max-runs 3"+submitMD, "", 0, "Result: 2x", "has not measured the script's own size, 7", "its limits did not allow")
+	w.types(studyOfMD+submitMD, "", 0, "Result: 7x")
 }
 
 func TestAStudyOfAScriptThatAlwaysFailsEndsOnItsOwnSize(t *testing.T) {
@@ -85,7 +85,7 @@ func TestAStudyOnALaptop(t *testing.T) {
 
 	w.types(study+"later --max-runs 1"+needing+"1", "", 0)
 	w.types("run --job later --no-detached"+needing+"1", "", 0, "later on 1x")
-	out := w.types(study+"later"+needing+"1", "", 0, "Best: 4x", "Not published now: it lacks labels")
+	out := w.types(study+"later"+needing+"1", "", 0, "Result: 4x", "Not published now: it lacks labels")
 	if strings.Contains(out, "To move it") {
 		t.Errorf("the user has stated no size:\n%s", out)
 	}

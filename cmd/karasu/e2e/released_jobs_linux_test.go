@@ -17,10 +17,10 @@ func testJobsKeepTheirState(t *testing.T, _ release, released *organisation) {
 	script := writeFile(t, folder, "md.sh", "echo $((60 + 2400 / $1)) >$KARASU_RUNTIME_FILE")
 	command := " --no-detached -- sh " + script + " {nodes}"
 	study := cloudStudy + "--baseline 32xc5.xlarge" + command
-	member.types(study, "", 0, "Best: 16x")
+	member.types(study, "", 0, ": 16x")
 	member.line("jobs set md --new-version")
 	writeFile(t, folder, "md.sh", "echo $((400 + 3200 / $1)) >$KARASU_RUNTIME_FILE")
-	member.types(study, "", 0, "Best: 4x")
+	member.types(study, "", 0, ": 4x")
 	writeFile(t, folder, "md.sh", "exit 1")
 	member.types("run --job md"+command, "", 1, "md on 4x", "returns to 32x")
 	member.line("jobs set md --name ocean")

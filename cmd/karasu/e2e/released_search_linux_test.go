@@ -22,9 +22,9 @@ func testUnfinishedShortStudy(t *testing.T, _ release, o *organisation) {
 	w.types(optionsOfMD, "", 0, "--nodes=1 --ntasks=2 --ntasks-per-node=2 --partition=main\n", "unfinished")
 	w.types(resumeMD+"--max-runs 2"+submitMD, "", 0, "resuming after 1 trial", "a size counts tasks", "in 2 trials")
 	w.restore()
-	w.types(resumeMD+submitMD, "", 0, "Best: 4xmain-1cpu", "extrapolated")
+	w.types(resumeMD+submitMD, "", 0, "Result: 4xmain-1cpu", "extrapolated")
 	w.submitted()
-	w.types(resumeMD+"--work 18000000"+submitMD, "", 0, "is read again", "Best: 4xmain-1cpu")
+	w.types(resumeMD+"--work 18000000"+submitMD, "", 0, "is read again", "Result: 4xmain-1cpu")
 	if jobs := strings.Join(w.submitted(), ""); jobs != "" {
 		t.Errorf("reading the trials again has submitted %s", jobs)
 	}
@@ -55,14 +55,14 @@ func testSearchAtOlderSite(t *testing.T, _ release, site *organisation) {
 	writeFile(t, w.folder, "etl.sh", "echo $((600 + 2400 / $1)) >$KARASU_RUNTIME_FILE")
 	const excluding = "search run --job etl --infrastructure aws-ec2 --framework spark --algorithm sort --machine-types m5.large,c5.large " +
 		"--nodes 2,4 --min-runs 4 --exclude c5.large -- sh etl.sh {nodes} {machine_type}"
-	w.types(excluding, "", 0, "Best: 2xm5.large", "in 2 trials")
+	w.types(excluding, "", 0, "Result: 2xm5.large", "in 2 trials")
 	if _, claims := w.searched("etl"); claims > 0 {
 		t.Errorf("%d claims remain", claims)
 	}
 
 	w.upgradeSite()
 	w.types(resumeMD+"--max-runs 3"+submitMD, "", 0, "resuming after 2 trials")
-	w.elsewhere().types(resumeMD+submitMD, "", 0, "resuming after 3 trials", "Best: 24xmain-1cpu")
+	w.elsewhere().types(resumeMD+submitMD, "", 0, "resuming after 3 trials", "Result: 24xmain-1cpu")
 }
 
 func TestReleasedSearchAtTodaysDaemon(t *testing.T) {
@@ -76,7 +76,7 @@ func testAlternatingCommands(t *testing.T, _ release, site *organisation) {
 	w := newWorkplace(t, site, taskScript).atSite()
 	w.line(studyOfMD + "--max-runs 2" + submitMD)
 	w.program = released
-	w.types(resumeMD+submitMD, "", 0, "Best: 24xmain-1cpu")
+	w.types(resumeMD+submitMD, "", 0, ": 24xmain-1cpu")
 	writeFile(t, w.folder, "md.sh", "#!/bin/bash\n"+coreScript+"\n")
 	w.line(studyOfMD + "--restart" + submitMD)
 	want := w.line(optionsOfMD)
@@ -122,6 +122,6 @@ func TestReleasedSearchIsInTheFirstBackup(t *testing.T) {
 		w.upgrade()
 		w.restore()
 		w.types(optionsOfMD, "", 0, "--cpus-per-task=")
-		w.types(resumeMD+submitMD, "", 0, "resuming after 2 trials", "Best: 4xmain-1cpu")
+		w.types(resumeMD+submitMD, "", 0, "resuming after 2 trials", "Result: 4xmain-1cpu")
 	})
 }

@@ -134,7 +134,7 @@ func testQueuedStudy(t *testing.T, r release, o *organisation) {
 	if err := os.WriteFile(filepath.Join(dir, "state"), []byte("1|COMPLETED|10:00|2|main|n1|0|None|\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, jobs := o.line(queued), submitted(); !strings.Contains(out, "Best: 2xmain") || len(jobs) != 1 {
+	if out, jobs := o.line(queued), submitted(); !strings.Contains(out, "Result: 2xmain") || len(jobs) != 1 {
 		t.Errorf("the queued trial was submitted as %q, and gave:\n%s", jobs, out)
 	}
 }

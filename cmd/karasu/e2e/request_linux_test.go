@@ -41,13 +41,13 @@ func TestASearchForTheLowestCostRanksByTheBill(t *testing.T) {
 	t.Parallel()
 	j := &threadedJob{tariff: tariffs[2], serial: 2000, parallel: 10000, mib: 8192, minutes: 600, maxMinutes: 9999}
 	j.install(t)
-	j.types("search run --job md --algorithm flow"+submitMD, "", 0, "Best: 4x")
+	j.types("search run --job md --algorithm flow"+submitMD, "", 0, "Result: 4x")
 	for range 4 {
 		if cores, _, _ := j.produce(); cores != 4 {
 			t.Errorf("production got %d cores, although its memory pays for 4", cores)
 		}
 	}
-	j.types("search run --job cores --algorithm flow --solo --objective core-hours"+submitMD, "", 0, "Best: 1x", "Slurm would bill")
+	j.types("search run --job cores --algorithm flow --solo --objective core-hours"+submitMD, "", 0, "Result: 1x", "Slurm would bill")
 	j.types("analyze --job cores", "", 0, "since production does not get 1x")
 
 	claimsSaving := regexp.MustCompile(`would (save|be cheaper|be optimal)`)
@@ -64,7 +64,7 @@ func TestAJobThatOutgrowsItsScriptsMemoryKeepsItsResult(t *testing.T) {
 	t.Parallel()
 	j := &threadedJob{tariff: tariffs[0], serial: 1200, parallel: 10000, peakMiB: 1500, mib: 1024, minutes: 600, maxMinutes: 9999}
 	j.install(t)
-	j.types(studyOfMD+submitMD, "", 0, "Best: 4x")
+	j.types(studyOfMD+submitMD, "", 0, "Result: 4x")
 	j.setInput(100)
 	j.types(productionOfMD, "", 1, "returns to 8x", "--mem=2G")
 	j.askFor(2048)
@@ -91,7 +91,7 @@ func TestATaskOfAnArrayIsMeasuredButKeepsItsSize(t *testing.T) {
 	const task = " -- sbatch --wait --array=7 md.sh"
 	j := &threadedJob{tariff: tariffs[0], serial: 1200, parallel: 10000, mib: 1024, minutes: 600, maxMinutes: 9999}
 	j.install(t)
-	j.types(studyOfMD+task, "", 0, "Best: 4x")
+	j.types(studyOfMD+task, "", 0, "Result: 4x")
 	j.submitted()
 	j.types("run --job md"+task, "", 0, "run succeeded", "--time=")
 	if jobs := j.submitted(); len(jobs) != 1 || !strings.Contains(jobs[0], "threads=8 ") {
@@ -190,7 +190,7 @@ func TestAChainKeepsItsResultAtItsTimeLimit(t *testing.T) {
 	j := &threadedJob{tariff: tariffs[0], serial: 1200, parallel: 10000, mib: 1024, minutes: 30, maxMinutes: 9999}
 	j.install(t)
 	writeFile(t, j.folder, "md.sh", "#!/bin/bash\n"+j.script()+"\nfalse && scontrol requeue 7\n")
-	j.types(studyOfMD+submitMD, "", 0, "Best: 4x")
+	j.types(studyOfMD+submitMD, "", 0, "Result: 4x")
 	j.setInput(100)
 	for range 4 {
 		j.types(productionOfMD, "", 1, "md on 4x")

@@ -101,7 +101,7 @@ func (s standIn) searchByHand(o *organisation, job string, trials int) {
 	}
 }
 
-// searched is a search's runs, each as "CONFIGURATION SECONDS OUTCOME", and its number of claims.
+// searched is a search's runs, each as "SIZE SECONDS OUTCOME", and its number of claims.
 func (o *organisation) searched(job string) (runs []string, claims int) {
 	o.t.Helper()
 	var status struct {

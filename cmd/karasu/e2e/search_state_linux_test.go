@@ -213,13 +213,13 @@ echo $((60 + 2400 / $1)) >$KARASU_RUNTIME_FILE`
 	})
 	w.elsewhere().types(search, "", 0, "the result lacks 16xc5.xlarge")
 	_, _ = first.Process.Kill(), first.Wait()
-	w.elsewhere().types(search, "", 0, "the claim on 16xc5.xlarge is released", "Best: 16xc5.xlarge")
+	w.elsewhere().types(search, "", 0, "the claim on 16xc5.xlarge is released", "Result: 16xc5.xlarge")
 }
 
 func TestOnlyAScriptThatStartsProcessesIsSizedByItsVariable(t *testing.T) {
 	t.Parallel()
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), coreScript+"\nmkdir -p out-$KARASU_NODES")
-	w.types(studyOfMD+submitMD, "", 0, "a size counts cores", "Best: 4x")
+	w.types(studyOfMD+submitMD, "", 0, "a size counts cores", "Result: 4x")
 	writeFile(t, w.folder, "md.sh", "#!/bin/bash\n"+coreScript+"\n: srun -N $KARASU_NODES md\n")
 	w.types(studyOfMD+"--restart --max-runs 1"+submitMD, "", 0, "a size counts nodes")
 }
@@ -235,5 +235,5 @@ func TestNoTrialIsExpectedToExceedTheScriptsLimit(t *testing.T) {
 	if got := w.submitted(); !slices.Equal(got, []string{"nodes=8 tasks=64 threads=1 gpus=0"}) {
 		t.Errorf("the further trials are %q", got)
 	}
-	w.types(studyOfMD+"--restart"+submitMD, "", 0, "(1 stopped)", "Best: 8xmain", "no trial is made on 2xmain and 3xmain", "time limit of 1h", "--trial-time")
+	w.types(studyOfMD+"--restart"+submitMD, "", 0, "(1 stopped)", "Result: 8xmain", "no trial is made on 2xmain and 3xmain", "time limit of 1h", "--trial-time")
 }

@@ -190,8 +190,8 @@ func TestLifeAtASite(t *testing.T) {
 	const study = "search run --job md --algorithm gromacs --efficiency 70% --nodes 1,2,4 --min-runs 3"
 	command := " -- sh " + script + " {nodes}"
 	seen := ada.types("recommend --algorithm gromacs --json", "", 0, "own history")
-	seen += ada.types(study+command, "", 0, "Best: 4xnode", "ready for peers")
-	seen += ada.types(study+" --restart"+command, "", 0, "version 2 begins", "Best: 4xnode")
+	seen += ada.types(study+command, "", 0, "Result: 4xnode", "ready for peers")
+	seen += ada.types(study+" --restart"+command, "", 0, "version 2 begins", "Result: 4xnode")
 	seen += ada.types("status", "", 0, "user          ada", "6 of 1 workload")
 	seen += ada.types("recommend --job md", "", 0, "4xnode")
 	seen += ada.types("predict --job md --nodes 4", "", 0, "3 runs of this job")

@@ -57,7 +57,7 @@ func TestStudyMovesToASite(t *testing.T) {
 	if got := user.line(advice); got != want {
 		t.Errorf("the advice at the site is %s, want %s", got, want)
 	}
-	user.types(study, "", 0, "Best: 4xfat-1cpu", "ready for peers")
+	user.types(study, "", 0, "Result: 4xfat-1cpu", "ready for peers")
 	if got := user.status().Runs; got != trials {
 		t.Errorf("the study has %d trials at the site, want the %d of the home", got, trials)
 	}

@@ -32,7 +32,7 @@ func (c *slurmCluster) addUsersOfAdvice() {
 	c.user("added-cores", func(_ *testing.T, u *slurmUser) {
 		// Before release 24.11, Slurm raises the threads only with --ntasks-per-node.
 		u.script("#SBATCH -p capped --ntasks-per-node=1 -c16 --mem=4G", "set -e; srun -n1 "+spike(400), efficientOnFour)
-		u.search("--efficiency 70% --unit core --nodes 1,2,4,16"+submitMD).ends(0, "Best: 4x", "--mem=256M, the most that its cores may have")
+		u.search("--efficiency 70% --unit core --nodes 1,2,4,16"+submitMD).ends(0, "Result: 4x", "--mem=256M, the most that its cores may have")
 	})
 	c.user("task-of-array", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n1 --mem=4G --time=600 --array=1-90", "sleep 2; exit $((SLURM_ARRAY_TASK_ID - 7))")
@@ -50,7 +50,7 @@ func (c *slurmCluster) addUsersOfAdvice() {
 	})
 	c.user("killed-after-probation", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n1 -c8 --mem=1G", "sleep 1; if [ -e large ]; then srun "+spike(3000)+"; exit; fi", efficientOnFour)
-		u.search("--efficiency 70% --unit core --nodes 1,4,8"+submitMD).ends(0, "Best: 4x")
+		u.search("--efficiency 70% --unit core --nodes 1,4,8"+submitMD).ends(0, "Result: 4x")
 		u.begin(productionOfMD).ends(0, "md on 4x")
 		writeFile(u.t, u.dir, "large", "")
 		u.begin(productionOfMD).ends(1, "returns to 8x")

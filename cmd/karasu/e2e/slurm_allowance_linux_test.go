@@ -25,7 +25,7 @@ func testAllowances(c *slurmCluster) {
 		writeFile(t, u.dir, "md.csv", "nodes,runtime_s\n1,12000\n2,9000\n4,6000\n")
 		u.line("catalog slurm")
 		u.line("import csv md.csv --job md --infrastructure slurm --framework mpi --algorithm gromacs --machine-type batch")
-		u.search("--efficiency 70% --nodes 1,2,4 -- sbatch md.sh").ends(0, "Best: 1x")
+		u.search("--efficiency 70% --nodes 1,2,4 -- sbatch md.sh").ends(0, "Result: 1x")
 		for _, edit := range []struct {
 			directive string
 			nodes     int

@@ -41,7 +41,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) {
 			u.script(s.directives, statesRuntime(s.variable))
-			u.search(s.flags).ends(0, "Best: "+s.best+",")
+			u.search(s.flags).ends(0, "Result: "+s.best+",")
 			if got := u.must("recommend", "--job", "md", "--format", "sbatch"); got != s.options+"\n" {
 				t.Errorf("the options are %s, want %s", got, s.options)
 			}
@@ -86,7 +86,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) { // the user gets an answer, and peers get nothing
 			u.script("#SBATCH "+s.directives, statesRuntime(s.variable))
-			u.search(plainStudy).ends(0, "Best: "+s.best+",", s.cause, "held from publication")
+			u.search(plainStudy).ends(0, "Result: "+s.best+",", s.cause, "held from publication")
 			u.must("recommend", "--job", "md", "--format", "sbatch")
 			u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on "+s.best)
 			if records := u.status().OwnRecords; records > 0 {
@@ -96,14 +96,14 @@ func TestSlurmAtACentre(t *testing.T) {
 	}
 	c.user("process", func(t *testing.T, u *slurmUser) {
 		u.script("#SBATCH -p gpu -c2", "echo $((6400 / SLURM_CPUS_PER_TASK)) >$KARASU_RUNTIME_FILE")
-		u.search(plainStudy).ends(0, "Best: 32xgpu-1cpu,")
+		u.search(plainStudy).ends(0, "Result: 32xgpu-1cpu,")
 		beyondOneNode := regexp.MustCompile(`(3[3-9]|[4-9]\d|\d{3})xgpu-1cpu|\dx(batch|all|debug|granted|later)`)
 		for _, command := range []string{"recommend", "predict sweep", "analyze"} {
 			if out := u.begin(command+" --job md --target 150s").ends(0, "units of gpu-1cpu"); beyondOneNode.MatchString(out) {
 				t.Errorf("%s offers one process more than its node:\n%s", command, out)
 			}
 		}
-		u.search(plainStudy).ends(0, "Best: 32xgpu-1cpu,")
+		u.search(plainStudy).ends(0, "Result: 32xgpu-1cpu,")
 	})
 	c.user("serial", func(_ *testing.T, u *slurmUser) {
 		// The loop ends after six seconds of CPU time, however busy this machine is.
@@ -120,7 +120,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	})
 	c.user("workers", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n4", "test $SLURM_NTASKS -gt 1 || exit 1", statesRuntime("SLURM_NTASKS"))
-		u.search(plainStudy).ends(0, "Best: 4xbatch-1cpu,")
+		u.search(plainStudy).ends(0, "Result: 4xbatch-1cpu,")
 	})
 	c.user("domains", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -n8", "test $SLURM_NTASKS = 8 && sleep 3")
@@ -140,7 +140,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	})
 	c.user("exclusive", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -p gpu -N1 -n2 --gres=gpu:1 --exclusive", "sleep 2")
-		u.search("--unit node --nodes 1 -- sbatch md.sh").ends(0, "Best: 1xgpu-32cpu-1gpu,")
+		u.search("--unit node --nodes 1 -- sbatch md.sh").ends(0, "Result: 1xgpu-32cpu-1gpu,")
 	})
 	c.user("crashed", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes, "test $SLURM_NNODES = 1 && echo 600 >$KARASU_RUNTIME_FILE")
@@ -150,25 +150,25 @@ func TestSlurmAtACentre(t *testing.T) {
 	c.user("routed", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --ntasks-per-node=32", statesRuntime("SLURM_NNODES"))
 		u.siteCommand("sbatch", `SBATCH_PARTITION=gpu exec sbatch "$@"`)
-		u.search("--nodes 1 -- ./sbatch md.sh").ends(0, "Best: 1xgpu,", "in 1 trial")
+		u.search("--nodes 1 -- ./sbatch md.sh").ends(0, "Result: 1xgpu,", "in 1 trial")
 	})
 	c.user("unconfirmed", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes, "sleep 2")
 		u.siteCommand("sbatch", `sbatch "$@" >/dev/null; echo "sbatch: error: Socket timed out on send/recv operation" >&2; exit 1`)
-		u.search("--nodes 2 -- ./sbatch md.sh").ends(0, "Best: 2xbatch")
+		u.search("--nodes 2 -- ./sbatch md.sh").ends(0, "Result: 2xbatch")
 		u.hasJobs("COMPLETED")
 	})
 	c.user("private", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes, statesRuntime("SLURM_NNODES"))
 		u.siteCommand("sbatch", `exec sbatch "$@"`)
 		u.siteCommand("sinfo", `echo "slurm_load_node: Access/permission denied" >&2; exit 1`)
-		u.search(strings.Replace(allAtOnce, "sbatch", "./sbatch", 1)).ends(0, "Best: 4xbatch.64c,", "in 3 trials")
+		u.search(strings.Replace(allAtOnce, "sbatch", "./sbatch", 1)).ends(0, "Result: 4xbatch.64c,", "in 3 trials")
 	})
 	c.user("either", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --time=5 --partition=later,debug", "sleep 2")
 		search := u.search("--nodes 1 -- sbatch md.sh").awaits("is pending: Partition")
 		u.slurm.must("scontrol", "update", "PartitionName=later", "State=UP")
-		search.ends(0, "Best: 1xlater")
+		search.ends(0, "Result: 1xlater")
 	})
 	c.user("logout", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes, untilReleased)
@@ -178,7 +178,7 @@ func TestSlurmAtACentre(t *testing.T) {
 		time.Sleep(200 * time.Millisecond) // so that the signals arrive in this order
 		search.signal(syscall.SIGHUP).ends(129, "stays with Slurm")
 		u.release()
-		u.search("--nodes 2 -- sbatch md.sh").ends(0, "Best: 2xbatch")
+		u.search("--nodes 2 -- sbatch md.sh").ends(0, "Result: 2xbatch")
 		u.hasJobs("COMPLETED")
 	})
 }

@@ -8,7 +8,7 @@ import (
 
 func testFixedRanks(_ *testing.T, u *slurmUser) {
 	u.script("#SBATCH --nodes=2", "sleep 12; test $SLURM_JOB_NUM_NODES = 2")
-	u.search("--target 30s --max-runs 2 -- sbatch md.sh").ends(0, "Best: 2xbatch")
+	u.search("--target 30s --max-runs 2 -- sbatch md.sh").ends(0, "Result: 2xbatch")
 }
 
 // testOutgrownPartition has a target that only more nodes than the partition allows would meet.
@@ -72,7 +72,7 @@ func testNewLimit(_ *testing.T, u *slurmUser) {
 func testChangedOptions(_ *testing.T, u *slurmUser) {
 	// Slurm's whole seconds could make one size seem twice as slow, which would rule it out.
 	u.script("#SBATCH -n2", "sleep 1; echo 1 >$KARASU_RUNTIME_FILE")
-	u.search("--unit task --nodes 4 --objective runtime -- sbatch md.sh").ends(0, "Best: 4xbatch")
+	u.search("--unit task --nodes 4 --objective runtime -- sbatch md.sh").ends(0, "Result: 4xbatch")
 	for _, c := range []struct{ options, want string }{{"-p gpu", "md on 2xgpu"}, {"-n3", "md on 3xbatch"}, {"-c2", "md on 2xbatch-2cpu"}} {
 		u.begin("run --job md -- sbatch "+c.options+" md.sh").ends(0, c.want)
 		u.begin("run --job md -- sbatch md.sh").ends(0, "md on 4xbatch")
@@ -86,7 +86,7 @@ func testChangedOptions(_ *testing.T, u *slurmUser) {
 // testTimeLimit has a job that outgrows the result of its search: first by its forecast, and then unforeseen.
 func testTimeLimit(_ *testing.T, u *slurmUser) {
 	u.script("#SBATCH --nodes=1 --ntasks-per-node=2 --time=1", "sleep $((${1:-20} / SLURM_JOB_NUM_NODES))")
-	u.search("--nodes 1,4 --input 1GB --max-runs 1 -- sbatch md.sh").ends(0, "Best: 1xbatch")
+	u.search("--nodes 1,4 --input 1GB --max-runs 1 -- sbatch md.sh").ends(0, "Result: 1xbatch")
 	u.begin("run --job md --input 5GB --dry-run -- sbatch md.sh").ends(0, "md on 4xbatch", "time limit of 1m0s")
 	u.begin("run --job md --input 1GB -- sbatch md.sh 200").ends(143, "md on 1xbatch", "TIMEOUT")
 	u.begin("tune status --job md").ends(0, "1 failure")

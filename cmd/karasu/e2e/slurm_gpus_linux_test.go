@@ -89,14 +89,14 @@ func (u *slurmUser) followGPUGuide(machineTypes, request, partition, gpus string
 	script := strings.NewReplacer("--partition=gpu", "--partition=mixed", "--gres=gpu:1", request).Replace(examples[0].commands)
 	u.slurm.must("chmod", "a+r", writeFile(u.t, u.dir, "train.sh", script))
 	search := strings.NewReplacer("karasu ", "", "\\\n", "", "gpu.t4,gpu.v100,gpu.a100", machineTypes).Replace(examples[1].commands)
-	u.t.Log(u.begin(search).ends(0, "a size counts GPUs", "ranked by Slurm's bill", "Best: "+gpus[:2], "BILLING HOURS"))
+	u.t.Log(u.begin(search).ends(0, "a size counts GPUs", "ranked by Slurm's bill", "Result: "+gpus[:2], "BILLING HOURS"))
 	for _, job := range u.gpusGot() {
 		if job[2] != job[0] {
 			u.t.Errorf("a trial in %s had the KARASU_MACHINE_TYPE %s", job[0], job[2])
 		}
 	}
 	trials := len(u.gpusGot())
-	if u.begin(search).ends(0, "Best: "+gpus[:2]); len(u.gpusGot()) != trials {
+	if u.begin(search).ends(0, "Result: "+gpus[:2]); len(u.gpusGot()) != trials {
 		u.t.Errorf("repeating the search has made further trials: %q", u.gpusGot())
 	}
 	options := u.must("recommend", "--job", "bert", "--format", "sbatch")
@@ -124,7 +124,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		// The A100 takes half the core hours of the V100, and is billed four times as much for a run. The T4 is billed twice as much.
 		u.script(strings.Replace(onNodes, "mixed", "p-t4", 1), "torchrun")
 		output := u.search("--target 1h --machine-types p-t4,p-v100,p-a100 --nodes 1 --min-runs 3 -- sbatch md.sh").
-			ends(0, "Best: 1xp-v100", "Against 1xp-t4 at 17.3 billing hours", "saves 8.67 billing hours (50%)", "pays off after")
+			ends(0, "Result: 1xp-v100", "Against 1xp-t4 at 17.3 billing hours", "saves 8.67 billing hours (50%)", "pays off after")
 		output += u.must("search", "status", "--job", "md")
 		if strings.Contains(output, "measured better") {
 			t.Errorf("the dearer size is said to have measured better:\n%s", output)
@@ -135,7 +135,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 	})
 	c.user("bill-in-production", func(t *testing.T, u *slurmUser) {
 		u.script(strings.Replace(oneGPU, "mixed", "p-v100", 1), "case $SLURMD_NODENAME in a*) sleep 6 ;; *) sleep 12 ;; esac")
-		u.search("--machine-types p-v100,p-a100 --unit gpu --nodes 1 --min-runs 2 --no-stoppable -- sbatch md.sh").ends(0, "Best: 1xp-v100", "p-a100-4cpu-1gpu, ok")
+		u.search("--machine-types p-v100,p-a100 --unit gpu --nodes 1 --min-runs 2 --no-stoppable -- sbatch md.sh").ends(0, "Result: 1xp-v100", "p-a100-4cpu-1gpu, ok")
 		for range 2 {
 			u.begin("run --job md --target 5m -- sbatch --wait md.sh").ends(0, "md on 1xp-v100")
 		}
@@ -155,7 +155,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 	})
 	c.user("own-type", func(_ *testing.T, u *slurmUser) {
 		u.script(strings.Replace(oneGPU, "gpu:1", "gpu:v100:1", 1), "torchrun")
-		u.search("--efficiency 70% --min-runs 3 -- sbatch md.sh").ends(0, "Best: 4xmixed.v100-4cpu-1gpu")
+		u.search("--efficiency 70% --min-runs 3 -- sbatch md.sh").ends(0, "Result: 4xmixed.v100-4cpu-1gpu")
 		u.hasConfigurations("1xmixed.v100-4cpu-1gpu", "2xmixed.v100-4cpu-1gpu", "4xmixed.v100-4cpu-1gpu")
 		u.script(strings.Replace(oneGPU, "gpu:1", "gpu:t4:1", 1), "torchrun")
 		u.begin("run --job md -- sbatch md.sh").ends(0, "md on 1xmixed.t4-4cpu-1gpu")
@@ -173,7 +173,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		}
 		got := u.gpusGot()
 		u.hasConfigurations(got[0][1][:2]+"mixed.a100-4cpu-1gpu", got[1][1][:2]+"mixed.t4-4cpu-1gpu")
-		u.search(comparison+" --max-runs 2 -- sbatch md.sh").ends(0, "ranked by Slurm's bill", "Best: ")
+		u.search(comparison+" --max-runs 2 -- sbatch md.sh").ends(0, "ranked by Slurm's bill", "Result: ")
 	})
 	c.user("production", func(t *testing.T, u *slurmUser) {
 		u.script(onNodes, "torchrun")

@@ -68,7 +68,7 @@ PartitionName=debug MaxTime=1`, false)
 // testQueueWait has a wait beyond the target, which must neither count nor stop the trial.
 func testQueueWait(t *testing.T, u *slurmUser, with launch) {
 	u.script("sleep 2")
-	u.search("--nodes 8 --target 12s"+with(u, "--begin=now+16")).ends(0, "is pending: BeginTime", "Best: 8xbatch")
+	u.search("--nodes 8 --target 12s"+with(u, "--begin=now+16")).ends(0, "is pending: BeginTime", "Result: 8xbatch")
 	run := u.hasRuns("ok")[0]
 	var result struct {
 		Cost float64 `json:"search_cost"`
@@ -158,7 +158,7 @@ func testSizeLimits(t *testing.T, u *slurmUser) {
 		t.Errorf("the partition with GPUs is wrong:\n%s", out)
 	}
 
-	u.search("--nodes 2,8,24 --min-runs 3 -- sbatch -p small md.sh").ends(0, "skipping 24xsmall, because a job in the partition small can have 1 to 4 nodes", "Best: 2xsmall")
+	u.search("--nodes 2,8,24 --min-runs 3 -- sbatch -p small md.sh").ends(0, "skipping 24xsmall, because a job in the partition small can have 1 to 4 nodes", "Result: 2xsmall")
 	u.hasJobs("COMPLETED")
 
 	// Slurm accepts the first of these jobs, and would leave it pending for ever.
@@ -214,7 +214,7 @@ func testOwnOptions(t *testing.T, u *slurmUser) {
 // testProduction follows a search into production, where the script's own size no longer applies.
 func testProduction(t *testing.T, u *slurmUser) {
 	u.script("#SBATCH --nodes=2", "sleep $((32 / SLURM_JOB_NUM_NODES / SLURM_JOB_NUM_NODES + 2))")
-	u.search("--nodes 2,8,16 --min-runs 3 --no-stoppable --target 9s -- sbatch md.sh").ends(0, "Best: 8xbatch", "sbatch --nodes 8 md.sh")
+	u.search("--nodes 2,8,16 --min-runs 3 --no-stoppable --target 9s -- sbatch md.sh").ends(0, "Result: 8xbatch", "sbatch --nodes 8 md.sh")
 	u.begin("run --job md --dry-run -- sbatch --wait -N {nodes} md.sh").ends(0, "sbatch --wait --nodes 8 md.sh")
 	u.begin("run --job md -- sbatch --wait --begin=now+12 md.sh").ends(0, "is pending")
 	u.begin("tune status --job md").ends(0, "0 missed deadlines")
@@ -251,7 +251,7 @@ func testHiddenSlurm(_ *testing.T, u *slurmUser) {
 	u.script("sleep 11")
 	u.must("catalog", "slurm")
 	u.search("--framework mpi --machine-types batch --nodes 2 -- env -u X sbatch --wait -N {nodes} md.sh").ends(0, "includes the wait in Slurm's queue", "held from publication")
-	u.begin("search run --job array --algorithm x --framework mpi --machine-types batch --nodes 2 -- sbatch --wait --array=1-2 -N {nodes} md.sh").ends(0, "Best: 2xbatch", "held from publication")
+	u.begin("search run --job array --algorithm x --framework mpi --machine-types batch --nodes 2 -- sbatch --wait --array=1-2 -N {nodes} md.sh").ends(0, "Result: 2xbatch", "held from publication")
 }
 
 // TestSlurmForgetsJobs has a controller that forgets a job soon after it has ended, and no accounting.
@@ -264,7 +264,7 @@ func TestSlurmForgetsJobs(t *testing.T) {
 	})
 	c.user("requeued", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --nodelist=n2", "test -e again && exec sleep 2", "touch again; sleep 100")
-		u.requeue(u.search("--nodes 1 -- sbatch md.sh")).ends(0, "was requeued", "Best: 1xbatch", "in 1 trial")
+		u.requeue(u.search("--nodes 1 -- sbatch md.sh")).ends(0, "was requeued", "Result: 1xbatch", "in 1 trial")
 		u.hasJobs("COMPLETED", "COMPLETED")
 		u.hasRuns("ok")
 	})
@@ -295,14 +295,14 @@ func TestSlurmWithAccounting(t *testing.T) {
 	t.Parallel()
 	c := startSlurm(t, "accounted", 4, "MinJobAge=2\nAccountingStorageEnforce=limits,qos", true)
 	c.user("unfollowed", func(_ *testing.T, u *slurmUser) {
-		u.abandonUntilForgotten().ends(0, "Best: 1xbatch")
+		u.abandonUntilForgotten().ends(0, "Result: 1xbatch")
 		u.hasRuns("ok")
 	})
 	c.user("refused", testRefusedInProduction)
 	c.user("new-limit", testNewLimit)
 	c.user("qos", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --qos=short --clusters=accounted --nodes=2", "sleep 1")
-		u.search("--nodes 2,4 --min-runs 2 -- sbatch md.sh").ends(0, "Slurm's reason is QOSMaxNodePerJobLimit", "Best: 2xbatch")
+		u.search("--nodes 2,4 --min-runs 2 -- sbatch md.sh").ends(0, "Slurm's reason is QOSMaxNodePerJobLimit", "Result: 2xbatch")
 		u.hasRuns("ok")
 
 		// A production run must not wait for ever on a size that its script does not ask for.

@@ -14,7 +14,7 @@ func TestSlurmFirstCommand(t *testing.T) {
 	p.inside = append(c.enter(p.home), "env", "-i", "HOME="+p.home, "PATH="+os.Getenv("PATH"), "SLURM_CONF="+c.dir+"/slurm.conf")
 	writeFile(t, p.home, "md.sh", "#!/bin/bash\nsleep $((16 / SLURM_JOB_NUM_NODES))\n")
 	p.types("search run --job md --algorithm gromacs --efficiency 40% --nodes 1,2,4 --min-runs 3 --max-runs 3 --parallel 3 -- sbatch md.sh", "", 0,
-		createdHome, "Best: 4xbatch")
+		createdHome, "Result: 4xbatch")
 	p.hasNoSocket("--all")
 	p.exitSoon()
 	p.types("status", "", 0, "3 of 1 workload", "0 own")
@@ -33,5 +33,5 @@ func testGuidesSample(t *testing.T, u *slurmUser) {
 	const sample = "scripts/examples/wave.sh"
 	writeFile(t, u.dir, "wave.sh", readPage(t, sample))
 	command := examplesOf(readPage(t, "docs/guides/slurm.md"))[0].commands
-	u.begin(strings.NewReplacer("karasu ", "", sample, "wave.sh").Replace(command)).ends(0, "a size counts tasks", "Best: ")
+	u.begin(strings.NewReplacer("karasu ", "", sample, "wave.sh").Replace(command)).ends(0, "a size counts tasks", "Result: ")
 }

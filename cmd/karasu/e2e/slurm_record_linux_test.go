@@ -31,7 +31,7 @@ func TestSlurmRecords(t *testing.T) {
 	} {
 		c.user(name, func(_ *testing.T, u *slurmUser) {
 			u.script(wholeNodes+" --nodes=4", body)
-			u.search("--nodes 4 -- sbatch md.sh").ends(0, "Best: 4xbatch,")
+			u.search("--nodes 4 -- sbatch md.sh").ends(0, "Result: 4xbatch,")
 			u.begin("run --job md -- sbatch md.sh").ends(0, "run succeeded")
 			u.hasRuns("ok", "ok")
 		})
@@ -46,14 +46,14 @@ func TestSlurmRecords(t *testing.T) {
 	})
 	c.user("account", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --account=group", statesRuntime("SLURM_NNODES"))
-		u.search(allAtOnce).ends(0, "it alone exceeds the limit", "Best: 2xbatch,")
+		u.search(allAtOnce).ends(0, "it alone exceeds the limit", "Result: 2xbatch,")
 	})
 	c.user("override", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --partition=capped --qos=large", untilReleased, statesRuntime("SLURM_NNODES"))
 		u.slurm.must(append(u.inside, "KARASU_RUNTIME_FILE=/dev/null", "sbatch", "--nodes=4", "md.sh")...)
 		search := u.search(allAtOnce).awaits("4xcapped: Slurm job").awaits("is pending: QOSMaxCpuPerUser")
 		u.release()
-		search.ends(0, "Best: 4xcapped,")
+		search.ends(0, "Result: 4xcapped,")
 		u.hasJobs("COMPLETED", "COMPLETED", "COMPLETED", "COMPLETED")
 	})
 	c.user("whole", func(_ *testing.T, u *slurmUser) {
@@ -83,7 +83,7 @@ func testControllerOutage(t *testing.T, u *slurmUser) {
 	u.script(wholeNodes+" --nodes=1", "test $SLURM_NNODES != 1 || touch outage", statesRuntime("SLURM_NNODES"))
 	u.siteCommand("sbatch", `rm outage 2>/dev/null || exec sbatch "$@"
 echo "sbatch: error: Batch job submission failed: Unable to contact slurm controller (connect failure)" >&2; exit 1`)
-	u.search("--nodes 1,4 --min-runs 2 --efficiency 70% -- ./sbatch md.sh").ends(0, "Unable to contact", "Best: 4xbatch,")
+	u.search("--nodes 1,4 --min-runs 2 --efficiency 70% -- ./sbatch md.sh").ends(0, "Unable to contact", "Result: 4xbatch,")
 
 	u.slurm.must(append(u.inside, "touch", "outage")...)
 	u.begin("run --job md -- ./sbatch md.sh").ends(1, "md on 4xbatch")

@@ -44,7 +44,7 @@ func TestSlurmRequests(t *testing.T) {
 	})
 	c.user("array", func(t *testing.T, u *slurmUser) {
 		u.script("#SBATCH --cpus-per-task=8 --array=1-3 --output=%N-%A-%a.out", "sleep 3; echo $SLURM_CPUS_PER_TASK >cores-$SLURM_ARRAY_TASK_ID", efficientOnFour, "echo 'ValueError: harmless'")
-		u.search("--efficiency 70% --unit core --nodes 1,4,8 -- sbatch --array=7 md.sh").ends(0, "Best: 4x", "but printed: ValueError")
+		u.search("--efficiency 70% --unit core --nodes 1,4,8 -- sbatch --array=7 md.sh").ends(0, "Result: 4x", "but printed: ValueError")
 		u.slurm.must(slices.Concat(u.inside, strings.Fields("sbatch --wait "+u.line(optionsOfMD)+" md.sh"))...)
 		if got := u.slurm.must("sh", "-c", "cat "+u.dir+"/cores-[123]"); got != "4\n4\n4" {
 			t.Errorf("the tasks had these cores: %q", got)
@@ -76,7 +76,7 @@ func TestSlurmRequests(t *testing.T) {
 func testLowerBill(t *testing.T, u *slurmUser, partition string) {
 	request := "#SBATCH --nodes=1 --cpus-per-task=16 --time=600 --partition=" + partition
 	u.script(request+" --mem=4G", hold("100"), efficientOnFour)
-	out := u.search("--efficiency 70% --unit core --nodes 1,4,16"+submitMD).ends(0, "Best: 4x", "Slurm bills 2.01 times as much", "of its 4G")
+	out := u.search("--efficiency 70% --unit core --nodes 1,4,16"+submitMD).ends(0, "Result: 4x", "Slurm bills 2.01 times as much", "of its 4G")
 	u.begin(productionOfMD).ends(0, "md on 16x")
 	u.script(request+" "+regexp.MustCompile(`try (--mem=\w+ --time=\d+)`).FindStringSubmatch(out)[1], hold("100"), efficientOnFour)
 	out = u.begin(productionOfMD).ends(0, "md on 4x")

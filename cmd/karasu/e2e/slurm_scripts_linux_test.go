@@ -19,7 +19,7 @@ func TestSlurmKeepsScriptsWorking(t *testing.T) {
 	)
 	c.user("inferred", func(t *testing.T, u *slurmUser) {
 		u.script(halfNode, scalesByTasks, logsVariables)
-		u.search(plainStudy).ends(0, "Best: 32xbatch-16cpu,")
+		u.search(plainStudy).ends(0, "Result: 32xbatch-16cpu,")
 		u.printsFormat("env", "KARASU_NODES=8\nKARASU_MACHINE_TYPE=batch\nKARASU_UNITS=32")
 		u.begin("run --job md -- sbatch md.sh").ends(0)
 		for line := range strings.SplitSeq(u.slurm.must("cat", u.dir+"/seen"), "\n") {
@@ -30,20 +30,20 @@ func TestSlurmKeepsScriptsWorking(t *testing.T) {
 	})
 	c.user("chosen", func(_ *testing.T, u *slurmUser) {
 		u.script(halfNode, "test $KARASU_NODES = $SLURM_NTASKS || exit 1", scalesByTasks)
-		u.search("--unit task "+plainStudy).ends(0, "Best: 32xbatch-16cpu,")
+		u.search("--unit task "+plainStudy).ends(0, "Result: 32xbatch-16cpu,")
 		u.printsFormat("env", "KARASU_NODES=32\nKARASU_MACHINE_TYPE=batch-16cpu\nKARASU_UNITS=32")
 	})
 	c.user("ranks", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --nodes=1 --ntasks-per-node=4", "srun -n $((KARASU_NODES * 4)) true || exit 1", scalesByTasks)
-		u.search(plainStudy).ends(0, "a size counts nodes", "Best: 8xbatch-4cpu,")
+		u.search(plainStudy).ends(0, "a size counts nodes", "Result: 8xbatch-4cpu,")
 		u.printsFormat("env", "KARASU_NODES=8\nKARASU_MACHINE_TYPE=batch\nKARASU_UNITS=8")
 	})
 	c.user("dated", func(t *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --nodes=2", "echo $((100 + 4000 / SLURM_NNODES)) >$KARASU_RUNTIME_FILE")
 		for night := 1; night <= 4; night++ { // the second measures the changed command again
-			answer := "Best: "
+			answer := "Result: "
 			if night > 2 { // a counter is an edit, and the limit leaves no trial to check it
-				answer = "The best size for the earlier command was "
+				answer = "The result for the earlier command was "
 			}
 			u.search(fmt.Sprintf("--max-runs %d %s out-day%[1]d", night, plainStudy)).ends(0, fmt.Sprintf("in %d trial", night), answer)
 		}

@@ -66,7 +66,7 @@ func TestSlurmShortTrials(t *testing.T) {
 	c.user("target", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, amdahl)
 		u.search(shortStudy + threeSizes + "-- sbatch md.sh").ends(0)
-		u.search("--work 30000 --target 50m -- sbatch md.sh").ends(0, "over 3 configurations", "Best: 8xbatch, 39m", "in 3 trials")
+		u.search("--work 30000 --target 50m -- sbatch md.sh").ends(0, "over 3 sizes", "Result: 8xbatch, 39m", "in 3 trials")
 		rows := u.slurm.must("sacct", "-aXP", "--name="+u.name, "--format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,NCPUS,DerivedExitCode")
 		if strings.Count(rows, "|CANCELLED") != 3 {
 			u.t.Errorf("an import would take the trials for whole runs:\n%s", rows)
@@ -79,14 +79,14 @@ func TestSlurmShortTrials(t *testing.T) {
 	c.user("time-limit", testShrunkJobFinishes)
 	c.user("longest-limit", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes+" --nodes=8 --partition=hour", amdahl)
-		u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "Best: 4xhour", "To run the job on 8xhour")
+		u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "Result: 4xhour", "To run the job on 8xhour")
 		u.getsNodes(8, "longest time limit, 1h")
 		u.search("--work 900000 -- sbatch md.sh").ends(0, "sbatch --nodes 4 --mem-per-cpu 100M md.sh") // it always runs to its limit
 		u.getsNodes(4)
 	})
 	c.user("hidden-crash", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes+" --nodes=2", "if [ $SLURM_NNODES = 1 ]; then sleep 2; echo ERROR: out of memory; exit 1; else "+amdahl+"; fi | tee log")
-		u.search(shortStudy+"--nodes 1,2 -- sbatch md.sh").ends(0, "the job printed: ERROR: out of memory", "Best: 2xbatch")
+		u.search(shortStudy+"--nodes 1,2 -- sbatch md.sh").ends(0, "the job printed: ERROR: out of memory", "Result: 2xbatch")
 	})
 	c.user("terminal", func(_ *testing.T, u *slurmUser) { // tqdm draws nothing on a terminal without rows
 		u.shortScript("srun python3 solver.py '0.2 if not os.isatty(1) or os.get_terminal_size().lines else 600'")
@@ -106,12 +106,12 @@ func TestSlurmShortTrials(t *testing.T) {
 	})
 	c.user("cores", func(_ *testing.T, u *slurmUser) { // it has a time limit of its own
 		isUntouched := u.shortScript("#SBATCH -c2 --export=NONE", "export N=$SLURM_CPUS_PER_TASK", "timeout 8 "+amdahl, "echo done")
-		u.search(shortStudy+threeSizes+"--unit core -- sbatch md.sh").ends(0, "Best: 4xbatch-1cpu,", "efficiency of 81%")
+		u.search(shortStudy+threeSizes+"--unit core -- sbatch md.sh").ends(0, "Result: 4xbatch-1cpu,", "efficiency of 81%")
 		isUntouched()
 	})
 	c.user("gpus", func(_ *testing.T, u *slurmUser) {
 		u.shortScript("#SBATCH -p gpu --gres=gpu:1 --ntasks=1", "export N=$SLURM_GPUS_ON_NODE", amdahl)
-		u.search(shortStudy+"-- sbatch md.sh").ends(0, "Best: 2xgpu-1cpu-1gpu,", "efficiency of 93%")
+		u.search(shortStudy+"-- sbatch md.sh").ends(0, "Result: 2xgpu-1cpu-1gpu,", "efficiency of 93%")
 	})
 	c.user("fixed", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, "N=1 srun -N1 -n2 "+amdahl)
@@ -123,7 +123,7 @@ func TestSlurmShortTrials(t *testing.T) {
 	})
 	c.user("hang", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, "python3 solver.py '600 if n == 4 and step > 30 else 0.4 * (0.08 + 0.92 / n)'")
-		u.search(shortStudy+"--nodes 1,2,4 --min-runs 3 --parallel 3 -- sbatch md.sh").ends(0, "its progress stopped", "Best: 2xbatch,")
+		u.search(shortStudy+"--nodes 1,2,4 --min-runs 3 --parallel 3 -- sbatch md.sh").ends(0, "its progress stopped", "Result: 2xbatch,")
 		u.begin("recommend --job md --format sbatch").ends(0, "--nodes=2 ")
 	})
 	c.user("crash", func(_ *testing.T, u *slurmUser) {
@@ -139,7 +139,7 @@ func testShrunkJobFinishes(t *testing.T, u *slurmUser) {
 	u.shortScript(wholeNodes+" --nodes=8 --time=1", "python3 solver.py '0.4 * (0.08 + 0.92 / n) if step <= 550 else sys.exit()'")
 	u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "--time 2", "own size, 8xbatch, the best one takes 1.59 times as long")
 	u.getsNodes(4, "--time=2")
-	u.search("--work 550 -- sbatch md.sh").ends(0, "Best: 4xbatch, 1m8s")
+	u.search("--work 550 -- sbatch md.sh").ends(0, "Result: 4xbatch, 1m8s")
 	u.printsFormat("sbatch", "--nodes=4 --partition=batch --time=2 --mem-per-cpu=100M")
 	u.begin("run --job md --dry-run -- sbatch --time=1 md.sh").ends(0, "md on 8xbatch")
 	u.begin("run --job md -- sbatch md.sh").ends(0, "md on 4xbatch")
@@ -154,7 +154,7 @@ func testShortStudyIntoProduction(t *testing.T, u *slurmUser) {
 	isUntouched := u.shortScript(wholeNodes+" --nodes=2 --time=24:00:00", `test "$1" = quick && exec sleep 3`, "srun "+amdahl)
 	u.search(shortTrial+"--target 1h -- sbatch md.sh").ends(2, "need --work")
 	// The power of ten depends on which of the parallel trials ends first.
-	u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "a trial can take 10s", "Best: 4xbatch,", "0,000 steps", "efficiency of 81%", "ready for peers")
+	u.search(shortStudy+threeSizes+"-- sbatch md.sh").ends(0, "a trial can take 10s", "Result: 4xbatch,", "0,000 steps", "efficiency of 81%", "ready for peers")
 	isUntouched()
 	u.begin("search status --job md --svg "+u.dir+".svg").ends(0, "for a fixed number of steps")
 	u.begin("recommend --job md --target 1h").ends(2, "with --work")
@@ -182,7 +182,7 @@ func testShortStudyIntoProduction(t *testing.T, u *slurmUser) {
 	}
 
 	// The same trials give the runtime of a real run, and a command without the flags makes no whole trial.
-	u.search("--work 30000 -- sbatch md.sh").ends(0, "Best: 4xbatch, 1h2m", "in 3 trials")
+	u.search("--work 30000 -- sbatch md.sh").ends(0, "Result: 4xbatch, 1h2m", "in 3 trials")
 	u.search("-- sbatch md.sh").ends(0, "extrapolated to 30,000 steps")
 	u.search("--trial-time 20s -- sbatch md.sh").ends(2, "trials took 10s")
 	u.search("--restart -- sbatch md.sh").ends(1, "in the real folder")
@@ -222,7 +222,7 @@ func testCorrectedPattern(_ *testing.T, u *slurmUser) {
 	u.search("--trial-time 10s --nodes 4 -- sbatch md.sh").ends(1, "no progress was found", "--progress")
 	u.search(`--progress (step).\d+ -- sbatch md.sh`).ends(1, `matched "step", which is no number`)
 	u.hasJobs("CANCELLED")
-	u.search(`--progress step.(\d+) -- sbatch md.sh`).ends(0, "Best: 4xbatch,", "in 1 trial")
+	u.search(`--progress step.(\d+) -- sbatch md.sh`).ends(0, "Result: 4xbatch,", "in 1 trial")
 	u.hasJobs("CANCELLED")
 	isUntouched()
 }
@@ -245,7 +245,7 @@ func testInterruptedShortTrials(t *testing.T, u *slurmUser) {
 	if !slowPoll(func() bool { return len(u.slurm.ended(u.name)) == 3 }) {
 		t.Fatal("the job did not end")
 	}
-	search("-- sbatch").ends(0, "Best: 4xbatch,", "in 1 trial")
+	search("-- sbatch").ends(0, "Result: 4xbatch,", "in 1 trial")
 	u.hasJobs("CANCELLED", "CANCELLED", "CANCELLED")
 	isUntouched()
 }
@@ -291,7 +291,7 @@ func TestSlurmShortTrialHazards(t *testing.T) {
 				u.hasJobs()
 				line = "--yes " + line
 			}
-			out := u.search(line).ends(0, "Best: 2xbatch")
+			out := u.search(line).ends(0, "Result: 2xbatch")
 			if text, _ := os.ReadFile(state); (string(text) != "real\n") != h.changes {
 				t.Errorf("the real file has %q:\n%s", text, out)
 			}

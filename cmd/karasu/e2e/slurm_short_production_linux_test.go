@@ -41,7 +41,7 @@ func TestSlurmShortTrialsBesideProduction(t *testing.T) {
 	})
 	c.user("read-only", func(_ *testing.T, u *slurmUser) {
 		u.shortScript("ls "+u.outsideFolder("corpus", "root"), amdahl)
-		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Best: 2x")
+		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Result: 2x")
 	})
 	c.user("way-back", func(t *testing.T, u *slurmUser) {
 		helper := writeFile(t, u.outsideFolder("bin", "nobody"), "run.sh", "cd "+u.dir+"\n"+amdahl)
@@ -52,31 +52,31 @@ func TestSlurmShortTrialsBesideProduction(t *testing.T) {
 	c.user("variables", func(_ *testing.T, u *slurmUser) {
 		u.inside = append(u.inside, "CASE="+u.dir)
 		isUntouched := u.shortScript(`test "$script $interval" = "in.melt 5000" || exit 3`, `touch "$CASE/a" "$1/b" || exit 4`, amdahl)
-		u.search(oneShortTrial+"--yes -- sbatch --export=ALL,script=in.melt,interval=5000 md.sh "+u.dir).ends(0, "Best: 2x")
+		u.search(oneShortTrial+"--yes -- sbatch --export=ALL,script=in.melt,interval=5000 md.sh "+u.dir).ends(0, "Result: 2x")
 		isUntouched()
 	})
 	c.user("singleton", func(_ *testing.T, u *slurmUser) {
 		u.shortScript("#SBATCH --dependency=singleton --job-name=singleton", `test $SLURM_JOB_NAME = singleton || exit 3`, amdahl)
 		production := u.slurm.must("sbatch", "--parsable", "--uid=nobody", "--hold", "--job-name=singleton", "--wrap=true")
 		defer u.slurm.must("scancel", strings.TrimSpace(production))
-		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Best: 2x")
+		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Result: 2x")
 	})
 	c.user("array", func(_ *testing.T, u *slurmUser) {
 		u.shortScript("#SBATCH --array=3-10%1", `test $SLURM_ARRAY_TASK_ID = 3 || exit 3`, amdahl)
 		u.search("-- sbatch md.sh").ends(2, "a job array has no single runtime")
-		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Best: 2x")
+		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Result: 2x")
 		u.hasJobs("CANCELLED")
 	})
 	c.user("percent", func(_ *testing.T, u *slurmUser) {
 		u.workIn(filepath.Join(u.dir, "water_5%NaCl"))
 		u.shortScript(amdahl)
-		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Best: 2x")
+		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Result: 2x")
 	})
 	c.user("elsewhere", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(amdahl)
 		u.slurm.must("chmod", "go-w", filepath.Dir(u.dir))
 		u.search(oneShortTrial+"-- sbatch md.sh").ends(1, "--copy-dir")
-		u.search(oneShortTrial+"--copy-dir trials --no-copy solver.py -- sbatch md.sh").ends(0, "Best: 2x", "changes the real ones:\n  solver.py")
+		u.search(oneShortTrial+"--copy-dir trials --no-copy solver.py -- sbatch md.sh").ends(0, "Result: 2x", "changes the real ones:\n  solver.py")
 	})
 	c.user("buffered", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(`for i in $(seq 300); do echo "line $i"; sleep 0.2; done | sed s/line/step/`)
@@ -92,6 +92,6 @@ func TestSlurmShortTrialsBesideProduction(t *testing.T) {
 	})
 	c.user("partition-limit", func(_ *testing.T, u *slurmUser) {
 		u.shortScript("#SBATCH --partition=minute --time=1", amdahl)
-		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Best: 2x")
+		u.search(oneShortTrial+"-- sbatch md.sh").ends(0, "Result: 2x")
 	})
 }

@@ -37,7 +37,7 @@ func TestSlurmSite(t *testing.T) {
 		studies = append(studies, u.search(allAtOnce))
 	}
 	for i, u := range users {
-		studies[i].ends(0, "Best: 4xbatch,", "in 3 trials", "is published, with 1 peer connected")
+		studies[i].ends(0, "Result: 4xbatch,", "in 3 trials", "is published, with 1 peer connected")
 		var list struct{ Runs []storedRun }
 		u.query(&list, "runs", "list")
 		for _, r := range list.Runs {
@@ -63,8 +63,8 @@ func TestSlurmSite(t *testing.T) {
 	shortened := users[2].search("--restart " + shortTrial + allAtOnce)
 	users[0].begin("recommend --job md --format sbatch").ends(0, "--nodes=4 --partition=batch")
 	users[0].begin("run --job md -- sbatch md.sh").ends(0, "4xbatch")
-	restarted.ends(0, "version 2 begins", "Best: 4xbatch-1cpu,")
-	shortened.ends(0, "Best: 4xbatch,", "efficiency of 81%", "is published")
+	restarted.ends(0, "version 2 begins", "Result: 4xbatch-1cpu,")
+	shortened.ends(0, "Result: 4xbatch,", "efficiency of 81%", "is published")
 	site.stop()
 	users[0].begin("run --job md -- sbatch md.sh").ends(0)
 	if jobs := c.ended(users[0].name); len(jobs) != 5 || jobs[3].nodes != 4 || jobs[4].nodes != 4 {

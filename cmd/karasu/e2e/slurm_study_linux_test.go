@@ -41,7 +41,7 @@ func testPeersAgree(t *testing.T, c *slurmCluster) {
 		searches = append(searches, u.search("--efficiency 75% --nodes 1,2,4,8 --min-runs 4 --max-runs 4 --parallel 4 --solo -- ./sbatch md.sh"))
 	}
 	for i, u := range users {
-		searches[i].ends(0, "is pending", "Best: 4xbatch")
+		searches[i].ends(0, "is pending", "Result: 4xbatch")
 		u.hasRuns("ok", "ok", "ok", "ok")
 		u.must("share", "publish")
 		checkPublishedCurve(t, u)
@@ -98,7 +98,7 @@ func TestSlurmRunsGromacs(t *testing.T) {
 	u.slurm.must("sh", "-ec", `cd "$0"; gmx -quiet solvate -cs spc216.gro -box 4 -o water.gro -p topol.top; gmx -quiet grompp -f md.mdp -c water.gro -o md.tpr`, u.dir)
 	u.script("#SBATCH --ntasks-per-node=1", openMPI,
 		"srun --mpi=pmix gmx_mpi mdrun -s md.tpr -ntomp 1 -pin off -deffnm run-$SLURM_JOB_ID")
-	t.Log(u.begin("search run --job md --algorithm gromacs -- sbatch md.sh").ends(0, "Best: "))
+	t.Log(u.begin("search run --job md --algorithm gromacs -- sbatch md.sh").ends(0, "Result: "))
 	u.begin("run --job md -- sbatch --nodes 2 md.sh").ends(0, "run succeeded") // the search may have stopped that size
 
 	largest := 0

@@ -35,7 +35,7 @@ func TestSlurmShortTrialsCountWork(t *testing.T) {
 	const oneProcess, withTotal = "--ntasks=1 --gres=gpu:2 --cpus-per-task=2", "Epoch {epoch}: {batch}/{total}"
 	c.user("epochs", func(t *testing.T, u *slurmUser) {
 		u.trainingScript(oneProcess, withTotal, "$SLURM_GPUS_ON_NODE")
-		out := u.trainingStudy("").ends(0, `the counter is "epoch n/N"`, "Best: 2x", "speed-up of 2.00", "accuracy")
+		out := u.trainingStudy("").ends(0, `the counter is "epoch n/N"`, "Result: 2x", "speed-up of 2.00", "accuracy")
 		if strings.Contains(out, "more than one GPU") {
 			t.Errorf("the totals show that both GPUs were used:\n%s", out)
 		}
@@ -47,7 +47,7 @@ func TestSlurmShortTrialsCountWork(t *testing.T) {
 		u.trainingScript(oneProcess, "step {step}", "$SLURM_GPUS_ON_NODE")
 		u.trainingStudy("").ends(0, "add --step-grows")
 		u.begin("recommend --job md --format sbatch").ends(0, "--gres=gpu:2", "the size in its script")
-		u.trainingStudy("--step-grows").ends(0, "Best: 2x", "speed-up of 2.00", "in 2 trials")
+		u.trainingStudy("--step-grows").ends(0, "Result: 2x", "speed-up of 2.00", "in 2 trials")
 	})
 	c.user("idle", func(_ *testing.T, u *slurmUser) {
 		u.shortScript("#SBATCH -p gpu --ntasks=1 --gres=gpu:1", "python3 solver.py 0.2")
@@ -63,7 +63,7 @@ func TestSlurmShortTrialsCountWork(t *testing.T) {
 		u.script("#SBATCH -p gpu --nodes=1 --ntasks-per-node=2 --gres=gpu:2", statesRuntime("SLURM_GPUS_ON_NODE"))
 		u.siteCommand("sbatch", `exec sbatch "$@"`)
 		u.siteCommand("sinfo", `sinfo "$@" | sed 's/^gpu|1|/gpu|4|/'`) // as if there were further nodes
-		u.search("--efficiency 70% -- ./sbatch md.sh").ends(0, "a size counts GPUs", "over 2 configurations", "Best: 2xgpu-")
+		u.search("--efficiency 70% -- ./sbatch md.sh").ends(0, "a size counts GPUs", "over 2 sizes", "Result: 2xgpu-")
 	})
 	c.user("fixed", func(_ *testing.T, u *slurmUser) {
 		u.trainingScript("--gpus-per-node=2", withTotal, "2")
@@ -89,7 +89,7 @@ func TestSlurmShortTrialsCountWork(t *testing.T) {
 	})
 	c.user("slow", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes+" --nodes=4", "python3 solver.py '4 if n == 1 else 0.4 / n'")
-		u.search(shortStudy+"--nodes 1,2,4 -- sbatch md.sh").ends(0, "1xbatch has no speed", "Best: 4xbatch")
+		u.search(shortStudy+"--nodes 1,2,4 -- sbatch md.sh").ends(0, "1xbatch has no speed", "Result: 4xbatch")
 	})
 	c.user("full", func(_ *testing.T, u *slurmUser) {
 		u.shortScript(wholeNodes, "srun -N1 -n1 cp solver.py /dev/full")

@@ -27,7 +27,7 @@ func TestSlurmProductionScripts(t *testing.T) {
 	})
 	c.user("too-long", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --nodes=4", "timeout 18 sleep $((2 + 40 / SLURM_NNODES))")
-		u.search("--nodes 1,2,4,8 "+plainStudy).ends(0, "Best: 8xbatch")
+		u.search("--nodes 1,2,4,8 "+plainStudy).ends(0, "Result: 8xbatch")
 		u.hasSizes(1, 4, 8)
 	})
 	c.user("stated", func(_ *testing.T, u *slurmUser) {

@@ -72,7 +72,7 @@ func TestTuningOnSpark(t *testing.T) {
 	command := []string{"--", filepath.Join(bin, "spark-submit"), "--master", "local-cluster[2,1,1024]", "--executor-cores", "1", "--executor-memory", "1g",
 		"--driver-java-options", jvm, "--extra-properties-file", filepath.Join(dir, "unsized.conf"), filepath.Join(dir, "job.py"), "searched"}
 	search := []string{"search", "run", "--job", "searched", "--algorithm", "wordcount", "--solo", "--nodes", "1", "--target", "30m"}
-	expect(`Best: 1xexec-1c-1g`, append(search, command...)...)
+	expect(`Result: 1xexec-1c-1g`, append(search, command...)...)
 	expect(`searched on 1xexec-1c-1g \(baseline\): the result of the job's search.*run succeeded`, append([]string{"run", "--job", "searched", "--no-detached"}, command...)...)
 	expect(`ok +1xexec-1c-1g.*ok +1xexec-1c-1g`, "analyze", "--job", "searched")
 }

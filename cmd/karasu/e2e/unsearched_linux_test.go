@@ -170,7 +170,7 @@ func TestAJobWithoutASizeStillGetsTheResultOfItsSearch(t *testing.T) {
 			t.Parallel()
 			w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH "+c.request+body)
 			w.types(productionOfMD, "", 0, "karasu search run")
-			w.types("search run --job md --algorithm flow "+c.flags+submitMD, "", 0, "Best: "+c.want)
+			w.types("search run --job md --algorithm flow "+c.flags+submitMD, "", 0, "Result: "+c.want)
 			w.types("tune status --job md", "", 0, "next run on "+c.want)
 			w.types(productionOfMD, "", 0, "md on "+c.want)
 		})
@@ -181,7 +181,7 @@ func TestEarlierRunsOfASingleProcessDoNotLimitItsSearch(t *testing.T) {
 	t.Parallel()
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --nodes=1 --ntasks=1\necho $((400 + 3200 / SLURM_NTASKS)) >$ELAPSED")
 	w.line(productionOfMD)
-	w.types("search run --job md --efficiency 70%"+submitMD, "", 0, "Best: 4xmain")
+	w.types("search run --job md --efficiency 70%"+submitMD, "", 0, "Result: 4xmain")
 	w.types("recommend --job md", "", 0, "Use 4xmain")
 }
 

@@ -16,7 +16,7 @@ type benchConsortiumCmd struct {
 	Catalog   []string `help:"Catalog file that extends the built-in one; repeatable." placeholder:"FILE" type:"path" sep:"none"`
 	Scenarios []string `help:"Scenarios to run." enum:"default,target,varied,labelled" default:"default,target,varied,labelled" placeholder:"NAMES"`
 	Jobs      int      `help:"Jobs per scenario, rounded up to a multiple of the table's workloads." default:"54"`
-	Seed      uint64   `help:"Seed of the starting configurations and the noise." default:"1"`
+	Seed      uint64   `help:"Seed of the starting sizes and the noise." default:"1"`
 	Solo      bool     `help:"Run only without peers."`
 	Traces    bool     `help:"Include every run of every job; implies --json."`
 	cmdutil.JSONFlag
@@ -36,7 +36,7 @@ Examples:
 }
 
 const consortiumLegend = `
-oracle  saving of the best measured configuration within the deadline
+oracle  saving of the best measured size within the deadline
 saved   cost saved, trials and failures included
 missed  runs that failed or missed the deadline
 worse   jobs that cost over 5% more than not tuning

@@ -16,7 +16,7 @@ type benchFirstAnswerCmd struct {
 	cmdutil.TableFlags
 	Catalog  []string `help:"Catalog file that extends the built-in one; repeatable." placeholder:"FILE" type:"path" sep:"none"`
 	Supports []string `help:"Also measure with peers' jobs from this other run table; repeatable." placeholder:"FILE" type:"path" sep:"none"`
-	Rounds   int      `help:"How often the peers' jobs and their configurations are drawn." default:"8"`
+	Rounds   int      `help:"How often the peers' jobs and their sizes are drawn." default:"8"`
 	Seed     uint64   `help:"Seed of those draws." default:"1"`
 	cmdutil.JSONFlag
 }
@@ -33,9 +33,9 @@ Examples:
 }
 
 const firstAnswerLegend = `
-EXCESS  cost over that of the cheapest configuration, at most 200%; a failed or late run counts as 200%
+EXCESS  cost over that of the cheapest size, at most 200%; a failed or late run counts as 200%
 GAIN    the same jobs' excess alone minus EXCESS, in percentage points ± one standard error
-The last three columns are for a target that half of the configurations meet.
+The last three columns are for a target that half of the sizes meet.
 `
 
 // Run measures and prints the table.
@@ -89,7 +89,7 @@ func newJobsTable(a *cmdutil.App, options cmdutil.TableFlags, catalogs []string,
 	}
 	runs, omitted := consortium.AsNewJobs(runs)
 	if omitted > 0 {
-		a.Note("%s: ignoring %s that completed on fewer than two configurations", flag, report.Counted(omitted, "workload"))
+		a.Note("%s: ignoring %s that completed on fewer than two sizes", flag, report.Counted(omitted, "workload"))
 	}
 	candidates, err := replay.CandidatesFrom(known, runs)
 	if err != nil {

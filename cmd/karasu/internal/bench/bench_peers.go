@@ -43,7 +43,7 @@ type benchPeersCmd struct {
 // Help implements kong's interface for examples.
 func (benchPeersCmd) Help() string {
 	return `A new node on loopback receives the records of more and more synthetic members, and after each step is asked
-about jobs that it has never run. Each member has measured its job on 2 to 9 neighbouring configurations. Of
+about jobs that it has never run. Each member has measured its job on 2 to 9 neighbouring sizes. Of
 their jobs, 20% are mislabelled, and 25% are noisy, stale or wrongly sized.
 
 Examples:
@@ -54,14 +54,14 @@ Examples:
 }
 
 const peersLegend = `
-FIRST ANSWER  cost over that of the cheapest configuration, in percent, at most 200; a failure counts as 200
+FIRST ANSWER  cost over that of the cheapest size, in percent, at most 200; a failure counts as 200
 GAIN          the first row's excess minus this row's; ± is one standard error over the communities
 PERTURBED     the same excess without a random quarter of the candidates
 REGRESSION    the excess of one robust regression over the same records; PRICE LIST needs no records
 `
 
 const searchesLegend = `
-Searches have a target that half of the configurations meet, and perturbed candidates.
+Searches have a target that half of the sizes meet, and perturbed candidates.
 SPENT   cost until the search stops, including failed runs, in runs on the best size
 AUC     mean excess of the truly best size so far over the first ten runs, as a fraction
 For what the search and production cost together, see karasu bench bill.

@@ -26,7 +26,7 @@ type benchSearchCmd struct {
 
 // Help implements kong's interface for examples.
 func (benchSearchCmd) Help() string {
-	return `Searches every workload that completed on at least five configurations, at five runtime
+	return `Searches every workload that completed on at least five sizes, at five runtime
 targets and with noisy observations. A scenario sets what peers provide. Unless it says
 otherwise, a related job is one search of at most ten runs.
 

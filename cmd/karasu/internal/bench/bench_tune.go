@@ -10,12 +10,12 @@ import (
 type benchTuneCmd struct {
 	replayFlags
 	InputSpread float64 `help:"Vary the input size from run to run by up to this fraction, such as 0.3." placeholder:"FRACTION"`
-	StartWithin float64 `help:"Start only from configurations within this fraction of the optimum, such as 0.2." placeholder:"FRACTION"`
+	StartWithin float64 `help:"Start only from sizes within this fraction of the optimum, such as 0.2." placeholder:"FRACTION"`
 }
 
 // Help implements kong's interface for examples.
 func (benchTuneCmd) Help() string {
-	return `Each episode starts a workload on a random configuration with 5 past runs and a deadline of
+	return `Each episode starts a workload on a random size with 5 past runs and a deadline of
 1.25 times its runtime. Guarded tuning then chooses 30 runs, all of which are paid for.
 The default scenarios are solo and real1 (one short search of every other workload).
 
@@ -27,8 +27,8 @@ Examples:
 
 const tuneLegend = `
 saved   cost saved over the 30 runs, trials and failures included
-final   saving of the configuration that tuning ended on
-oracle  saving of the best configuration within the deadline
+final   saving of the size that tuning ended on
+oracle  saving of the best size within the deadline
 missed  runs that failed or missed the deadline
 worse   episodes that cost over 5% more than not tuning
 `

@@ -17,7 +17,7 @@ const chartHeight = 10
 
 // printDetails shows each job's advice and search, and a published record.
 func printDetails(w *bytes.Buffer, r *demo.Report) {
-	fmt.Fprint(w, "\nFor the jobs that the newcomer has run daily on one configuration, karasu analyze says:\n\n")
+	fmt.Fprint(w, "\nFor the jobs that the newcomer has run daily on one size, karasu analyze says:\n\n")
 	for _, a := range r.Advice {
 		fmt.Fprintf(w, "  %s: %s\n", report.Clean(a.Workload), report.Clean(cmp.Or(a.Peers, "Peers do not change the advice for "+a.Current+".")))
 	}
@@ -34,7 +34,7 @@ func printDetails(w *bytes.Buffer, r *demo.Report) {
 
 // printPair shows one workload's search with the network beside the one alone.
 func printPair(w *bytes.Buffer, network, solo demo.Search) {
-	fmt.Fprintf(w, "\nWithout any runs, the newcomer searches for the cheapest configuration for %s within %s:\n\n", report.Clean(network.Workload), report.Seconds(network.TargetSeconds))
+	fmt.Fprintf(w, "\nWithout any runs, the newcomer searches for the cheapest size for %s within %s:\n\n", report.Clean(network.Workload), report.Seconds(network.TargetSeconds))
 	t := report.NewTable(">RUN", "WITH THE NETWORK", ">BEST/OPTIMUM", "ALONE", ">BEST/OPTIMUM")
 	for i := range max(len(network.Configurations), len(solo.Configurations)) {
 		t.Add(fmt.Sprint(i+1), at(network.Configurations, i), ratio(network.BestOverOptimum, i), at(solo.Configurations, i), ratio(solo.BestOverOptimum, i))

@@ -51,7 +51,7 @@ func (c catalogSpaceCmd) Run(a *cmdutil.App) error {
 	}
 	return a.Print(func(w *bytes.Buffer) {
 		t.Print(w, "The catalog has no machine types for this infrastructure.")
-		fmt.Fprintf(w, "%s.\n", report.Counted(len(space), "configuration"))
+		fmt.Fprintf(w, "%s.\n", report.Counted(len(space), "size"))
 	})
 }
 

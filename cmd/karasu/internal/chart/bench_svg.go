@@ -41,7 +41,7 @@ func SaveWithLegend(path string, p *plot.Plot, legend *plot.Legend) error {
 // ratioPlot is the mean over the searches of best valid objective so far over the best
 // there is, by run. Its legend is not part of the plot.
 func ratioPlot(r *replay.Report) (*plot.Plot, *plot.Legend, error) {
-	p, legend := NewPlot("Best configuration found so far", "profiling runs", "ratio to the optimum (mean)"), NewLegend()
+	p, legend := NewPlot("Best size found so far", "profiling runs", "ratio to the optimum (mean)"), NewLegend()
 	p.X.Tick.Marker = plot.TickerFunc(runTicks)
 	p.Add(Grid())
 	for i, row := range r.Rows {

@@ -84,7 +84,7 @@ func PrintTradeOff(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
 func WriteTradeOffSVG(path, job string, r *karasuv1.RecommendResponse) error {
 	t := tradeOffOf(r)
 	if t == nil {
-		return errors.New("--svg: there is no front to plot, because the job's runtime is unknown or no configuration is likely to meet the limits; omit --svg to see the answer")
+		return errors.New("--svg: there is no front to plot, because the job's runtime is unknown or no size is likely to meet the limits; omit --svg to see the answer")
 	}
 	title := report.ObjectiveNoun("predicted " + t.y + " versus " + t.x)
 	if t.estimated {

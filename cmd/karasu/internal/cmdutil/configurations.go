@@ -21,7 +21,7 @@ func readConfigurations(a *App, value string) ([]*karasuv1.Configuration, error)
 	case value == "-":
 		raw, err := io.ReadAll(io.LimitReader(a.Stdin, maxConfigurationsFile))
 		if err != nil {
-			return nil, fmt.Errorf("read configurations: %w", err)
+			return nil, fmt.Errorf("read sizes: %w", err)
 		}
 		text, from = string(raw), "standard input"
 	case err == nil && info.Mode().IsRegular():
@@ -30,7 +30,7 @@ func readConfigurations(a *App, value string) ([]*karasuv1.Configuration, error)
 		}
 		raw, err := os.ReadFile(value)
 		if err != nil {
-			return nil, fmt.Errorf("read configurations: %w", err)
+			return nil, fmt.Errorf("read sizes: %w", err)
 		}
 		text, from = string(raw), value
 	}
@@ -41,7 +41,7 @@ func readConfigurations(a *App, value string) ([]*karasuv1.Configuration, error)
 			var c ConfigFlag
 			if err := c.UnmarshalText([]byte(word)); err != nil {
 				if from == "--configs" {
-					return nil, Usagef("--configs: neither a file nor a list of configurations: %w", err)
+					return nil, Usagef("--configs: neither a file nor a list of sizes: %w", err)
 				}
 				return nil, Usagef("%s:%d: %w", from, i+1, err)
 			}
@@ -49,7 +49,7 @@ func readConfigurations(a *App, value string) ([]*karasuv1.Configuration, error)
 		}
 	}
 	if len(out) == 0 {
-		return nil, Usagef("--configs: %s contains no configuration", from)
+		return nil, Usagef("--configs: %s contains no size", from)
 	}
 	return out, nil
 }

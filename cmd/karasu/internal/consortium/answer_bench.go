@@ -175,7 +175,7 @@ func (d *daemon) recommend(ctx context.Context, s *karasuv1.SearchSettings) (mod
 		return model.Configuration{}, err
 	}
 	if len(answer.Msg.GetPredictions()) == 0 {
-		return model.Configuration{}, errors.New("no configuration was recommended")
+		return model.Configuration{}, errors.New("no size was recommended")
 	}
 	return wire.ToConfiguration(answer.Msg.GetPredictions()[0].GetConfiguration())
 }

@@ -252,7 +252,7 @@ func printCounted(w *bytes.Buffer, count map[string]int) {
 
 // printRead prints the applications of a dry run.
 func (im *executionImport) printRead(w *bytes.Buffer) {
-	t := report.NewTable("APPLICATION", "VERSION", "START", ">RUNTIME", "OUTCOME", "CONFIGURATION", ">STAGES", ">INPUT", "JOB", "TOPIC")
+	t := report.NewTable("APPLICATION", "VERSION", "START", ">RUNTIME", "OUTCOME", "SIZE", ">STAGES", ">INPUT", "JOB", "TOPIC")
 	for _, d := range im.done {
 		e := d.execution
 		result, nodes := report.Unknown, report.Unknown

@@ -46,7 +46,7 @@ func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails) {
 	if former := d.GetFormerNames(); len(former) > 0 {
 		line("Formerly", strings.Join(former, ", "))
 	}
-	line("Search", cmp.Or(d.GetSearch(), "none")+withSize("its best size is", d.GetSearchResult()))
+	line("Search", cmp.Or(d.GetSearch(), "none")+withSize("its result is", d.GetSearchResult()))
 	for _, caveat := range d.GetSearchCaveats() {
 		line("Note", caveat)
 	}

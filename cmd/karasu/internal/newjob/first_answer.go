@@ -57,7 +57,7 @@ func firstAnswer(a *cmdutil.App, r *karasuv1.BeginRunRequest, launcher *wrapper.
 		return nil, err
 	}
 	if len(res.GetPredictions()) == 0 {
-		return nil, errors.New("no configuration can be recommended; see karasu recommend")
+		return nil, errors.New("no size can be recommended; see karasu recommend")
 	}
 	for _, text := range []string{res.GetPeers().GetText(), res.GetNext().GetFrameworkNote()} {
 		if text != "" {

@@ -17,8 +17,8 @@ import (
 
 // Cmd is a command with one below it: without a name, it is the first.
 type Cmd struct {
-	One   predictOneCmd   `cmd:"" default:"withargs" help:"Predict runtime and cost for one configuration (default)."`
-	Sweep predictSweepCmd `cmd:"" help:"Predict many configurations and find the cheapest that meets a runtime target."`
+	One   predictOneCmd   `cmd:"" default:"withargs" help:"Predict runtime and cost for one size (default)."`
+	Sweep predictSweepCmd `cmd:"" help:"Predict many sizes and find the cheapest that meets a runtime target."`
 }
 
 // Help implements kong's interface for examples.

@@ -63,7 +63,7 @@ func (c runsListCmd) printPage(a *cmdutil.App, runs []*karasuv1.Run, first bool)
 	if c.JSON {
 		return appendJSON(a, runs, first)
 	}
-	t := report.NewTable("ID", "START", "JOB", "DATASET", "TOPIC", ">INPUT", "CONFIGURATION", ">RUNTIME", "OUTCOME")
+	t := report.NewTable("ID", "START", "JOB", "DATASET", "TOPIC", ">INPUT", "SIZE", ">RUNTIME", "OUTCOME")
 	for _, r := range runs {
 		t.Add(report.Short(r.GetId()), startOf(r), report.Dash(report.Clean(r.GetWorkload().GetJob())), report.Dash(report.Clean(r.GetWorkload().GetDataset())), report.Title(r.GetWorkload()),
 			report.Size(r.GetWorkload().GetInputBytes()), report.Configuration(r.GetConfiguration()), report.Seconds(r.GetRuntimeSeconds()), outcomeOf(r))

@@ -90,7 +90,7 @@ func (c runsShowCmd) human(w *bytes.Buffer, run *karasuv1.Run, e *karasuv1.Execu
 		line("topic", report.Title(run.GetWorkload()))
 		line("dataset", run.GetWorkload().GetDataset())
 		line("arguments", arguments(run.GetWorkload()))
-		line("configuration", report.Configuration(run.GetConfiguration()))
+		line("size", report.Configuration(run.GetConfiguration()))
 		line("start", startOf(run))
 		line("runtime", report.Seconds(run.GetRuntimeSeconds()))
 		line("outcome", report.Outcome(run.GetOutcome()))

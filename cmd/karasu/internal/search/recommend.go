@@ -17,7 +17,7 @@ import (
 // RecommendCmd is the command karasu recommend.
 type RecommendCmd struct {
 	Job      string              `help:"Name of the job. A stored job needs no other flag." placeholder:"NAME"`
-	Baseline *cmdutil.ConfigFlag `help:"Configuration to compare with. Default: that of the latest completed run." placeholder:"CONFIG"`
+	Baseline *cmdutil.ConfigFlag `help:"Size to compare with. Default: that of the latest completed run." placeholder:"CONFIG"`
 	cmdutil.WorkloadFlags
 	cmdutil.SettingsFlags
 	Explain    bool   `help:"Also show why cheaper candidates were ruled out, the value of another trial and the model weights."`
@@ -29,7 +29,7 @@ type RecommendCmd struct {
 
 // Help implements kong's interface for examples.
 func (RecommendCmd) Help() string {
-	return `Recommends a configuration from your runs and peers' published records. For a job
+	return `Recommends a size from your runs and peers' published records. For a job
 imported from Spark event logs it prints the advice of karasu analyze. Otherwise,
 or given candidates, a budget, a confidence or another objective, it ranks
 configurations. With several objectives it shows their Pareto front. If the job

@@ -132,7 +132,7 @@ func (c RecommendCmd) noteEdits(a *cmdutil.App, out *karasuv1.ResizeDefinitionRe
 	}
 	switch reason := report.Clean(out.GetReason()); {
 	case out.GetApplied() == nil:
-		a.Note("the definition is unchanged: %s", cmp.Or(reason, "there is no configuration to recommend"))
+		a.Note("the definition is unchanged: %s", cmp.Or(reason, "there is no size to recommend"))
 	case len(out.GetEdits()) == 0:
 		a.Note("the definition is unchanged: %s", cmp.Or(reason, "it already has the advised size"))
 	case reason != "":

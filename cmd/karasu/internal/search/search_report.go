@@ -14,14 +14,14 @@ import (
 
 type searchReportCmd struct {
 	jobFlag
-	Config      cmdutil.ConfigFlag `help:"Configuration of the run, such as 8xm4.xlarge." placeholder:"NODESxMACHINE"`
+	Config      cmdutil.ConfigFlag `help:"Size of the run, such as 8xm4.xlarge." placeholder:"NODESxMACHINE"`
 	Runtime     *cmdutil.Duration  `help:"Runtime: 13m20s, 800s or 800." placeholder:"TIME"`
 	Input       cmdutil.ByteSize   `help:"Input size of this run, so that runs are compared at equal input: 20GB, 20GiB or bytes." placeholder:"SIZE"`
 	Failed      bool               `help:"Report a failed run." xor:"outcome"`
 	OutOfMemory bool               `help:"Report a run that failed for a lack of memory." xor:"outcome"`
 	Timeout     bool               `help:"Report a run that was stopped; --runtime defaults to the target or budget limit." xor:"outcome"`
 	Abandon     bool               `help:"Release a claim (search next --claim) without a run." xor:"outcome"`
-	Repeat      bool               `help:"Accept a configuration that was reported before."`
+	Repeat      bool               `help:"Accept a size that was reported before."`
 	Undo        bool               `help:"Delete the last reported run from the search and from your runs."`
 	explainFlag
 	cmdutil.JSONFlag
@@ -45,7 +45,7 @@ func (c searchReportCmd) Run(a *cmdutil.App) error {
 	case c.Undo:
 		return c.undo(a)
 	case c.Config.MachineType == "":
-		return cmdutil.Usagef("--config is missing: give the run's configuration, such as 8xm4.xlarge")
+		return cmdutil.Usagef("--config is missing: give the run's size, such as 8xm4.xlarge")
 	}
 	req := &karasuv1.ReportRunRequest{
 		Job: c.Job, Configuration: c.Config.Message(), RuntimeSeconds: c.Runtime.Seconds(),

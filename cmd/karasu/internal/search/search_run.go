@@ -43,7 +43,7 @@ type searchRunCmd struct {
 	Exclude      []string            `help:"Machine types on which no trial is started, such as unavailable ones." placeholder:"NAMES"`
 	Stoppable    *bool               `help:"Stop a trial that cannot win. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
 	Detached     *bool               `help:"With --no-detached, trust the command's time and exit code, however soon it returns." negatable:""`
-	Baseline     *cmdutil.ConfigFlag `help:"Configuration to compare the result with. Default: that of spark-submit or the Slurm job, or else of the job's first run before the search." placeholder:"CONFIG"`
+	Baseline     *cmdutil.ConfigFlag `help:"Size to compare the result with. Default: that of spark-submit or the Slurm job, or else of the job's first run before the search." placeholder:"CONFIG"`
 	Unit         string              `help:"What the sizes of a Slurm job count: ${enum}. Default: inferred from its options; with --nodes, nodes." enum:"auto,node,task,core,gpu" default:"auto" placeholder:"UNIT"`
 	Restart      bool                `help:"Measure the job again. Its earlier trials count until the new search has a result, and stay stored."`
 	shortFlags
@@ -63,7 +63,7 @@ type searchRunCmd struct {
 
 // Help implements kong's interface for examples.
 func (searchRunCmd) Help() string {
-	return `Runs the command several times, each time on the search's next configuration, until another
+	return `Runs the command several times, each time on the search's next size, until another
 trial is not expected to pay off or a limit is reached. The job must be safe to repeat.
 spark-submit gets executor options, and sbatch, srun and salloc get a number of nodes, tasks,
 cores or GPUs. Any other command must apply {nodes}, {ranks} or {machine_type} in its
@@ -278,7 +278,7 @@ func repeatableInput(a *cmdutil.App) io.Reader {
 func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, runner *trials.Runner) {
 	spent := runner.Spent()
 	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeAim(state.GetSettings()),
-		report.Counted(state.GetCandidates(), "configuration"), describeMethod(state.GetSettings()))
+		report.Counted(state.GetCandidates(), "size"), describeMethod(state.GetSettings()))
 	if peers := state.GetPeers(); peers != "" {
 		a.Note("%s", report.Clean(peers))
 	}

@@ -106,7 +106,7 @@ func printBills(w *bytes.Buffer, bills []bill) {
 	if len(bills) == 0 {
 		return
 	}
-	t := report.NewTable("CONFIGURATION", ">RUNTIME", ">BILLING", ">BILLING HOURS")
+	t := report.NewTable("SIZE", ">RUNTIME", ">BILLING", ">BILLING HOURS")
 	for _, b := range bills {
 		t.Add(b.Configuration, report.Seconds(b.RuntimeSeconds), fmt.Sprintf("%.4g", b.Rate), report.CoreHours(b.Hours))
 	}

@@ -53,7 +53,7 @@ func (c searchStartCmd) Run(a *cmdutil.App) error {
 	a.NotePrices(s.GetSettings(), s.GetNext().GetPrediction())
 	return c.Show(a, res, func(w *bytes.Buffer) {
 		fmt.Fprintf(w, "Search %s: %s over %s%s.\n", report.Clean(c.Job), report.DescribeAim(s.GetSettings()),
-			report.Counted(s.GetCandidates(), "configuration"), describeMethod(s.GetSettings()))
+			report.Counted(s.GetCandidates(), "size"), describeMethod(s.GetSettings()))
 		if n := len(s.GetSteps()); n > 0 {
 			fmt.Fprintf(w, "Based on %s of this job.\n", report.Counted(n, "run"))
 		}

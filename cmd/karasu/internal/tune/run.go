@@ -29,7 +29,7 @@ type RunCmd struct {
 	Command         []string            `arg:"" help:"The job's command, after --."`
 	Job             string              `help:"Name of the job." placeholder:"NAME" required:""`
 	Target          *targetFlag         `help:"Deadline, such as 30m; 0 clears it. Default: the last one given, or 1.5 times the baseline's runtime." placeholder:"TIME" aliases:"deadline"`
-	Baseline        *cmdutil.ConfigFlag `help:"Configuration without tuning, such as 8xm5.xlarge. Default: that of spark-submit, the Slurm job or the job's latest run." placeholder:"CONFIG" xor:"baseline"`
+	Baseline        *cmdutil.ConfigFlag `help:"Size without tuning, such as 8xm5.xlarge. Default: that of spark-submit, the Slurm job or the job's latest run." placeholder:"CONFIG" xor:"baseline"`
 	FirstSize       bool                `help:"Start a new job at the size that karasu recommend gives it, and keep that as its baseline. Needs --algorithm." xor:"baseline"`
 	Input           cmdutil.ByteSize    `help:"Input size of this run, such as 200GB. Default: read from the event log afterwards." placeholder:"SIZE"`
 	Scheduled       string              `help:"When this run was due to start, for backfills and replays, such as 2026-12-06T02:00Z. Default: now." placeholder:"TIME" env:"KARASU_SCHEDULED"`
@@ -37,7 +37,7 @@ type RunCmd struct {
 	BudgetUSD       *float64            `name:"budget-usd" help:"Limit it to this amount instead." placeholder:"USD" xor:"budget"`
 	VaryMachineType bool                `help:"Also tune the machine type. Implied by {machine_type}."`
 	TuneMemory      *bool               `help:"Also tune the executor memory of spark-submit. Default: the last choice; on for a new job." negatable:""`
-	Rerun           bool                `help:"Repeat a run that fails on a tuned configuration, once, on your own settings."`
+	Rerun           bool                `help:"Repeat a run that fails on a tuned size, once, on your own settings."`
 	Detached        *bool               `help:"State whether the command returns before the job ends. Default: detected." negatable:""`
 	Manage          bool                `help:"From now on, size and await a Slurm job that an earlier release only observed, and fill in {trial}."`
 	Infrastructure  string              `help:"Where the job runs, such as aws-emr. Default: inferred." placeholder:"SLUG"`

@@ -15,9 +15,9 @@ import (
 // Cmd is the tune command.
 type Cmd struct {
 	Status statusCmd `cmd:"" default:"withargs" help:"Show tuned jobs and their realised savings."`
-	Pause  pauseCmd  `cmd:"" help:"Stop trials and keep the best known configuration."`
+	Pause  pauseCmd  `cmd:"" help:"Stop trials and keep the best known size."`
 	Resume resumeCmd `cmd:"" help:"Resume tuning after pause, pin, rejected trials or a suspension."`
-	Pin    pinCmd    `cmd:"" help:"Use one configuration for every run."`
+	Pin    pinCmd    `cmd:"" help:"Use one size for every run."`
 	Bounds boundsCmd `cmd:"" help:"Limit the sizes and machine types that tuning chooses."`
 	Forget forgetCmd `cmd:"" help:"Delete a job's tuning state and savings, but not its runs."`
 }

@@ -68,7 +68,7 @@ func ForecastWarnings(j *sizing.Assessment) Warnings {
 	// A lack of memory is not ignored: it still decides the executors' size.
 	ignored := slices.DeleteFunc(history.With(j.Judged(), history.InitialFailure), (*history.Run).RanOutOfMemory)
 	if n := len(ignored); n > 0 {
-		w.addText(initialFailures, fmt.Sprintf("Ignoring %s before the job's first success on the same configuration.", report.Counted(n, "failed run")))
+		w.addText(initialFailures, fmt.Sprintf("Ignoring %s before the job's first success on the same size.", report.Counted(n, "failed run")))
 	}
 	if short := history.With(runs, history.Incomplete); len(short) > 0 {
 		w = append(w, report.Finding(report.FindingIncomplete, float64(len(short)), float64(short[len(short)-1].Start.Unix())))

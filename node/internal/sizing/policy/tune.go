@@ -22,7 +22,7 @@ import (
 const Suspended search.TuningState = "suspended"
 
 // Unmeasured is the obstacle of a job that has not run on its baseline since it last changed.
-const Unmeasured = "measuring the current configuration before any trial"
+const Unmeasured = "measuring the current size before any trial"
 
 const recheckingBaseline = "checking whether the late run on the job's own settings was only a slow day"
 
@@ -181,7 +181,7 @@ func (t tuner) decide(obstacle string) {
 	retryAfterBadRun := g.Rerun && g.Fallback != harm.NoFallback
 	switch {
 	case pinned && !retryAfterBadRun:
-		t.run(g.Pin, search.TuningPinned, "the configuration is pinned")
+		t.run(g.Pin, search.TuningPinned, "the size is pinned")
 	case t.leaveOutgrown(obstacle):
 	case g.Suspension != "":
 		t.suspend(obstacle)
