@@ -54,8 +54,12 @@ type StoredSummary struct {
 
 // NewStoredSummary summarises the runs in g. It calls lookup only once per machine type.
 func NewStoredSummary(g Group, p Pseudonymizer, lookup MachineLookup) StoredSummary {
+	return newStoredSummary(g, nil, p, lookup)
+}
+
+func newStoredSummary(g Group, known *Curve, p Pseudonymizer, lookup MachineLookup) StoredSummary {
 	s := StoredSummary{Runs: len(g.Runs), Machines: machineSet{}}
-	s.Summary, s.Omitted = summarizeWithOmissions(g, p, func(infrastructure, name string) (model.Resources, bool, bool) {
+	s.Summary, s.Omitted = summarizeWithOmissions(g, known, p, func(infrastructure, name string) (model.Resources, bool, bool) {
 		m, ok := s.Machines[name]
 		if !ok {
 			m.Resources, m.Public, m.Known = lookup(infrastructure, name)
@@ -106,7 +110,7 @@ func (p *Publisher) prepare(ctx context.Context, in *input, w SourceWorkload, se
 		}
 		s = storedDrafts{Settings: settings}
 		drafts, withheld = prepareWith(runs, in.policy, n, lookup, func(g Group) (model.Summary, bool) {
-			made := NewStoredSummary(g, p.Pseudonyms, lookup)
+			made := newStoredSummary(g, knownCurve(in.source, w), p.Pseudonyms, lookup)
 			s.Machines, s.Omitted, err = made.Machines, made.Omitted, p.cache(private.CachedSummary, w, made)
 			return made.Summary, len(made.Summary.Points) > 0
 		})

@@ -26,13 +26,18 @@ type OmittedSize struct {
 	Cause         job.Omission
 }
 
-// summarizeWithOmissions summarises a workload's main curve, and lists the workload's other sizes.
-func summarizeWithOmissions(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, omitted []OmittedSize) {
+// summarizeWithOmissions summarises a workload's main curve, and lists the workload's other sizes. known is nil, or the
+// curve of all runs of g.
+func summarizeWithOmissions(g Group, known *Curve, p Pseudonymizer, lookup MachineLookup) (s model.Summary, omitted []OmittedSize) {
 	main, w := g.OneCurve(), g.Workload
-	var offCurve map[model.Configuration]job.Omission
-	s, _ = summarizeBy(func(m *job.Model, inputBytes float64) (curve map[model.Configuration]float64) {
-		curve, offCurve = m.Measure(inputBytes)
-		return curve
+	var curve Curve
+	s, _ = summarizeBy(func(usable Group, lookup MachineLookup) map[model.Configuration]float64 {
+		if known != nil && len(main.Runs) == len(g.Runs) {
+			curve = *known
+		} else {
+			curve.LogRuntimes, curve.Omitted = usable.fit(lookup, job.Options{}).Measure(usable.Workload.InputBytes)
+		}
+		return curve.LogRuntimes
 	}, main, p, lookup)
 
 	fitted := s
@@ -60,7 +65,7 @@ func summarizeWithOmissions(g Group, p Pseudonymizer, lookup MachineLookup) (s m
 		case !isPlausible[size]:
 			cause = Implausible
 		default:
-			cause = cmp.Or(offCurve[size], RecordFull)
+			cause = cmp.Or(curve.Omitted[size], RecordFull)
 		}
 		omitted = append(omitted, OmittedSize{w.Job, w.Dataset, w.Topic(), size, cause})
 	}

@@ -172,26 +172,36 @@ func medianInput(runs []model.Run) float64 {
 //
 // Implausible runs and runs on unknown machine types are skipped. If no run remains, ok is false.
 func Summarize(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
-	return summarizeBy((*job.Model).MeasuredCurve, g, p, lookup)
+	return summarizeBy(fitting((*job.Model).MeasuredCurve), g, p, lookup)
 }
 
 // SummarizeAsFormerly is [Summarize] with [job.Model.FormerCurve]. It is for checks, and must not be published.
 func SummarizeAsFormerly(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
-	return summarizeBy((*job.Model).FormerCurve, g, p, lookup)
+	return summarizeBy(fitting((*job.Model).FormerCurve), g, p, lookup)
 }
 
-// curveFunc returns the log runtimes of a job's comparable configurations at an input.
-type curveFunc func(m *job.Model, inputBytes float64) map[model.Configuration]float64
+// curveFunc returns the log runtimes of a group's comparable configurations. Its runs are plausible, and on known machine types.
+type curveFunc func(g Group, lookup MachineLookup) map[model.Configuration]float64
+
+// fitting returns the curveFunc that fits the job's model, and asks it for its curve at the group's input.
+func fitting(curveOf func(m *job.Model, inputBytes float64) map[model.Configuration]float64) curveFunc {
+	return func(g Group, lookup MachineLookup) map[model.Configuration]float64 {
+		return curveOf(g.fit(lookup, job.Options{}), g.Workload.InputBytes)
+	}
+}
 
 func summarizeBy(curveOf curveFunc, g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
-	g = g.plausible(lookup)
+	return summarizePlausible(curveOf, g.plausible(lookup), p, lookup)
+}
+
+func summarizePlausible(curveOf curveFunc, g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
 	w := g.Workload
 	s = model.Summary{Topic: w.Topic(), Pseudonym: p.Workload(w), InputSizeLog2: w.InputSizeLog2(), ExactInputBytes: w.InputBytes}
 	g.Runs = slices.DeleteFunc(slices.Clone(g.Runs), func(r model.Run) bool {
 		_, _, isKnown := lookup(w.Infrastructure, r.Configuration.MachineType)
 		return !isKnown
 	})
-	curve := curveOf(g.fit(lookup, job.Options{}), w.InputBytes)
+	curve := curveOf(g, lookup)
 	for _, pt := range pointsOf(g.Runs, w.Infrastructure, lookup) {
 		logRuntime, isOnCurve := curve[pt.Configuration]
 		if pt.Observed() && !isOnCurve {
@@ -226,7 +236,11 @@ func (g Group) FittedPoints(lookup MachineLookup, o job.Options) []model.Point {
 // fittedSummary has only the points and their level.
 func (g Group) fittedSummary(lookup MachineLookup, o job.Options) model.Summary {
 	g = g.plausible(lookup)
-	s := model.Summary{Points: pointsOf(g.fit(lookup, o).Adjusted(g.Workload.InputBytes), g.Workload.Infrastructure, lookup)}
+	return g.adjustedBy(g.fit(lookup, o), lookup)
+}
+
+func (g Group) adjustedBy(m *job.Model, lookup MachineLookup) model.Summary {
+	s := model.Summary{Points: pointsOf(m.Adjusted(g.Workload.InputBytes), g.Workload.Infrastructure, lookup)}
 	slices.SortFunc(s.Points, byName)
 	center(&s)
 	return s

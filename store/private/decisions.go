@@ -100,8 +100,7 @@ func (d *DB) InheritOnce(ctx context.Context, held func() (ids []string, _ error
 
 // InheritOnceFor is [DB.InheritOnce] for one of several changes of the rules, each of which has its own name.
 func (d *DB) InheritOnceFor(ctx context.Context, change string, held func() (ids []string, _ error)) error {
-	key := []byte(inheritedKey + change)
-	if len(d.cachedValue(key)) > 0 {
+	if d.HasInherited(change) {
 		return nil
 	}
 	ids, err := held()
@@ -111,5 +110,10 @@ func (d *DB) InheritOnceFor(ctx context.Context, change string, held func() (ids
 	if err != nil {
 		return err
 	}
-	return d.kv.Update(func(t *kv.Txn) error { return t.Set(key, []byte{1}) })
+	return d.kv.Update(func(t *kv.Txn) error { return t.Set([]byte(inheritedKey+change), []byte{1}) })
+}
+
+// HasInherited reports whether [DB.InheritOnceFor] has been done for a change.
+func (d *DB) HasInherited(change string) bool {
+	return len(d.cachedValue([]byte(inheritedKey+change))) > 0
 }

@@ -14,24 +14,58 @@ func TestReleasedHoldsOutlastAnUpgrade(t *testing.T) {
 	sinceRelease(t, "0.11.0", testHoldsOutlastAnUpgrade)
 }
 
-// testHoldsOutlastAnUpgrade checks that an upgrade publishes no further job.
+// testHoldsOutlastAnUpgrade checks that an upgrade publishes no further job, and neither does a later start.
 func testHoldsOutlastAnUpgrade(t *testing.T, _ release, o *organisation) {
-	const jobs = 400
-	published := func() []string {
-		return slices.Compact(regexp.MustCompile(`(?m)^Job j\d+`).FindAllString(o.must("share", "preview"), -1))
-	}
 	o.start()
-	table := writeFile(t, t.TempDir(), "runs.csv", historiesWithArguments(jobs)+historiesWithWeeklyLoads(jobs, 35))
-	o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", "mpi", "--algorithm", "solver", "--machine-type", "m5.xlarge")
-	before := published()
+	before := o.importDoubtfulJobs()
 	o.upgrade()
-	after := published()
-	if len(after) == 0 || len(before) >= jobs {
-		t.Fatalf("%d jobs were published, and now %d; want some of %d", len(before), len(after), jobs)
+	o.expectPublishedJobs(before)
+	o.stop()
+	o.start()
+	o.expectPublishedJobs(before)
+}
+
+// The home has already inherited the holds of all releases when one of them raises new ones.
+func TestReleasedHoldsOutlastADowngradeAndAnUpgrade(t *testing.T) {
+	withRelease(t, "0.12.0", func(_ *testing.T, _ release, o *organisation) {
+		released := o.program
+		o.start()
+		o.upgrade()
+		o.stop()
+		o.program = released
+		o.start()
+		before := o.importDoubtfulJobs()
+		o.upgrade()
+		o.expectPublishedJobs(before)
+	})
+}
+
+// importDoubtfulJobs imports jobs of which each release holds some, and returns those that it publishes.
+func (o *organisation) importDoubtfulJobs() (published []string) {
+	const jobs = 400
+	table := writeFile(o.t, o.t.TempDir(), "runs.csv", historiesWithArguments(jobs)+historiesWithWeeklyLoads(jobs, 35))
+	o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", "mpi", "--algorithm", "solver", "--machine-type", "m5.xlarge")
+	if published = o.previewedJobs(); len(published) >= jobs {
+		o.t.Fatalf("%d jobs are published; want some of %d", len(published), jobs)
+	}
+	return published
+}
+
+func (o *organisation) previewedJobs() []string {
+	return slices.Compact(regexp.MustCompile(`(?m)^Job j\d+`).FindAllString(o.must("share", "preview"), -1))
+}
+
+// expectPublishedJobs checks that some jobs are published, and none that was not before.
+func (o *organisation) expectPublishedJobs(before []string) {
+	o.t.Helper()
+	after := o.previewedJobs()
+	o.t.Logf("%d jobs were published, and now %d", len(before), len(after))
+	if len(after) == 0 {
+		o.t.Error("no job is published")
 	}
 	for _, job := range after {
 		if !slices.Contains(before, job) {
-			t.Errorf("%s was held, and is now published", job)
+			o.t.Errorf("%s was held, and is now published", job)
 		}
 	}
 }

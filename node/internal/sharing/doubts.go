@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"connectrpc.com/connect"
 
@@ -24,22 +25,9 @@ type finding struct {
 	decision private.Decision
 	// replaced is true if the workload had an approval, which has ended with its runs.
 	replaced bool
-	rule     rule
+	// inherited is true if only an earlier release has raised the doubt.
+	inherited bool
 }
-
-// rule says which list of a [review] has a finding.
-type rule int
-
-const (
-	presentRule rule = iota
-	ofUncountedRuns
-	ofMixedCurve
-	ofFormerFit
-	ofFormerPeriods
-)
-
-// isLifted reports whether only an earlier release would raise the doubt.
-func (f finding) isLifted() bool { return f.rule != presentRule }
 
 type findings []finding
 
@@ -65,77 +53,36 @@ func (all findings) ids() (ids []string) {
 	return ids
 }
 
-// findingsIn checks some workloads. A lifted doubt lasts only if it held the workload before an upgrade.
-func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCount) (findings, error) {
-	err := s.inheritHolds(ctx)
-	// A query must work on a full disk. Until the holds can be stored, every lifted doubt counts as one of them.
-	areHoldsStored := !errors.Is(err, private.ErrDiskFull)
-	if err != nil && areHoldsStored {
+// findingsIn checks some workloads, and stores their holds.
+func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCount) (all findings, _ error) {
+	if err := s.loadHolds(ctx); err != nil {
 		return nil, err
 	}
-	all, err := s.allFindingsIn(ctx, workloads)
-	hasLapsed := func(f finding) bool {
-		wasNotHeld := areHoldsStored && f.decision == private.Undecided
-		return f.isLifted() && (wasNotHeld || f.replaced)
-	}
-	return slices.DeleteFunc(all, hasLapsed), err
-}
-
-// inheritHolds keeps an upgrade from publishing a workload that was held for a doubt that is now lifted.
-func (s *Service) inheritHolds(ctx context.Context) error {
-	if err := s.private.InheritOnce(ctx, s.undecided(ctx, finding.isLifted)); err != nil {
-		return err
-	}
-	for name, lifted := range map[string]rule{" mixed curves": ofMixedCurve, " former fit": ofFormerFit, " former periods": ofFormerPeriods} {
-		if err := s.private.InheritOnceFor(ctx, name, s.undecided(ctx, func(f finding) bool { return f.rule == lifted })); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// undecided returns a function that lists the IDs of the selected findings without a decision.
-func (s *Service) undecided(ctx context.Context, isSelected func(finding) bool) func() ([]string, error) {
-	return func() ([]string, error) {
-		workloads, err := s.private.Workloads(ctx)
-		if err != nil {
-			return nil, err
-		}
-		all, err := s.allFindingsIn(ctx, workloads)
-		return all.where(func(f finding) bool { return isSelected(f) && f.decision == private.Undecided }).ids(), err
-	}
-}
-
-func (s *Service) allFindingsIn(ctx context.Context, workloads []private.WorkloadCount) (all findings, _ error) {
 	version := s.catalog.Version()
+	decided := sync.OnceValues(func() (map[string]private.Decision, error) { // most workloads have no doubt
+		approvals, err := s.private.Approvals(ctx)
+		return approvals.Decisions(), err
+	})
 	for _, w := range workloads {
 		r, err := s.reviewed(ctx, w, version)
 		if err != nil {
 			return nil, err
 		}
-		byRule := [][]doubt.Doubt{presentRule: r.Doubts, ofUncountedRuns: r.Lifted, ofMixedCurve: r.OfMixedCurve, ofFormerFit: r.OfFormerFit, ofFormerPeriods: r.OfFormerPeriods}
-		if len(slices.Concat(byRule...)) == 0 {
+		if len(r.Doubts) == 0 && !s.holds.has(w.Workload) {
 			continue
 		}
+		decisions, decisionsErr := decided()
 		replaced, err := s.isReplaced(ctx, w)
-		if err != nil {
+		if err := errors.Join(decisionsErr, err); err != nil {
 			return nil, err
 		}
-		for i, doubts := range byRule {
-			for _, d := range doubts {
-				all = append(all, finding{Doubt: d, workload: w.Workload, replaced: replaced, rule: rule(i)})
-			}
-		}
+		all = append(all, s.holds.follow(w.Workload, r, consent{decisions, replaced})...)
 	}
-	if len(all) == 0 {
-		return nil, nil
+	// A query must work on a full disk. The holds then apply all the same, and a later call stores them.
+	if err := s.holds.save(ctx); err != nil && !errors.Is(err, private.ErrDiskFull) {
+		return nil, err
 	}
-	approvals, err := s.private.Approvals(ctx)
-	decisions := approvals.Decisions()
-	for i, id := range all.ids() {
-		all[i].decision = decisions[id]
-	}
-	return all, err
+	return all, nil
 }
 
 // IsHeld reports whether a workload is kept from a site's other users: its job is retracted, its user is
@@ -188,6 +135,9 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 		}
 		if f.workload.Infrastructure == model.Unlabelled && model.IsGuessedReading(f.Stated) {
 			text += "; without a machine type, core hours count each node, worker or GPU as one core"
+		}
+		if f.inherited && !f.ConcernsOnlyPeers() {
+			text += "; an earlier release found this, and further runs do not change it"
 		}
 		out = append(out, &karasuv1.Doubt{
 			Job: f.workload.Job, Kind: string(f.Kind), Finding: text, Causes: f.Kind.Causes(), Published: len(curve.sizes) > 0 && !f.replaced, Provisional: f.Provisional,

@@ -27,8 +27,8 @@ func (s *Service) ChangeJob(ctx context.Context, job string, change func() error
 	return nil
 }
 
-// MoveJob renames or relabels a job with its pseudonyms and the decisions on its doubts. The user has approved
-// nothing for another topic. It must be called within [Service.ChangeJob].
+// MoveJob renames or relabels a job with its pseudonyms, its holds and the decisions on its doubts. The user has
+// approved nothing for another topic. It must be called within [Service.ChangeJob].
 func (s *Service) MoveJob(ctx context.Context, m *karasuv1.StoredMove) error {
 	all, err := s.findingsOf(ctx, m.GetFromJob())
 	if err != nil {
@@ -44,6 +44,9 @@ func (s *Service) MoveJob(ctx context.Context, m *karasuv1.StoredMove) error {
 		if err := s.private.Decide(ctx, []string{f.ID(moved)}, f.decision); err != nil {
 			return err
 		}
+	}
+	if err := s.holds.carry(ctx, m); err != nil {
+		return err
 	}
 	if changesTopic {
 		if err := s.private.SuspendApproval(ctx, m.GetFromJob()); err != nil {

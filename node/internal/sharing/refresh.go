@@ -182,7 +182,7 @@ func (s *Service) refreshOnce(ctx context.Context, trigger share.Trigger) (share
 	}
 	approvalErr := s.updateApprovedRuns(ctx, source) // a failure must not delay retractions
 	done, err := s.update(ctx, source, trigger)
-	err = errors.Join(err, approvalErr, s.forgetDecisions(ctx, source.findings))
+	err = errors.Join(err, approvalErr, s.forgetDecisions(ctx, source.findings), s.holds.keepOnly(ctx, source.stored))
 	if done != (share.Refreshed{}) {
 		s.logger.InfoContext(ctx, "share", "shared", done.Shared, "withdrawn", done.Withdrawn)
 	}

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/runs/statedwork"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -19,109 +18,106 @@ import (
 // minCachedRuns is the number of runs from which storing a workload's doubts is cheaper than reading the runs after a restart.
 const minCachedRuns = 8
 
-// rulesVersion outdates stored reviews. Raise it when the rules or the fields of a doubt change.
-const rulesVersion = 6
-
-// curves says how the two curves that are checked are made.
-type curves struct {
-	summarize func(share.Group, share.Pseudonymizer, share.MachineLookup) (model.Summary, bool)
-	fit       job.Options
-}
-
-var (
-	presentCurves = curves{summarize: share.Summarize}
-	// formerPeriods are those of release 0.12.0. They differ from the present ones only if a size has several runs.
-	formerPeriods = curves{summarize: share.SummarizeAsFormerly}
-	// formerFit has the model of releases up to 0.11.0. It differs from the present one only for runs with arguments.
-	formerFit = curves{summarize: share.SummarizeAsFormerly, fit: job.Options{CliffsPerArguments: true}}
-)
-
 // review is the result of the check for one revision of a workload.
 type review struct {
 	// Basis names everything else that the result depends on.
 	Basis    string
 	Revision uint64
 	Doubts   []doubt.Doubt
-	// Lifted are the further doubts of releases up to 0.7.0, which also checked most runs that do not count.
-	Lifted []doubt.Doubt
-	// OfMixedCurve are those of releases up to 0.10.0, which made one curve of studies with different inputs.
-	OfMixedCurve []doubt.Doubt
-	// OfFormerFit are those of releases up to 0.11.0, which judged the curve of [formerFit].
-	OfFormerFit []doubt.Doubt
-	// OfFormerPeriods are those of release 0.12.0, which judged the curve of [formerPeriods].
-	OfFormerPeriods []doubt.Doubt
+	// Counted is when the runs that count were started.
+	Counted period
+	// Curve is that of all these runs, which saves the publication a fit. It is nil if the check needed none, or another.
+	Curve *share.Curve
+}
+
+// period is the earliest and the latest start of some runs. It is zero if there are none.
+type period struct{ First, Last time.Time }
+
+func periodOf(runs []model.Run) (p period) {
+	for i := range runs {
+		start := runs[i].Start
+		if i == 0 || start.Before(p.First) {
+			p.First = start
+		}
+		if start.After(p.Last) {
+			p.Last = start
+		}
+	}
+	return p
+}
+
+// latestReview is locked while its review is made, so that a second caller waits for that instead of making another.
+type latestReview struct {
+	mu sync.Mutex
+	review
 }
 
 // reviews holds the latest review of each workload, by its identity.
 type reviews struct {
 	mu     sync.Mutex
-	latest map[string]review
+	latest map[string]*latestReview
 }
 
-func (r *reviews) get(w model.Workload) review {
+func (r *reviews) of(w model.Workload) *latestReview {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.latest[w.Identity()]
-}
-
-func (r *reviews) put(w model.Workload, result review) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.latest == nil {
-		r.latest = map[string]review{}
+	id := w.Identity()
+	if r.latest[id] == nil {
+		r.latest[id] = &latestReview{}
 	}
-	r.latest[w.Identity()] = result
+	return r.latest[id]
 }
 
-// reviewed returns all doubts about a workload, whatever the user has decided on them.
+func (s *Service) basisOf(w model.Workload, catalogVersion string) string {
+	return fmt.Sprint(s.labels.StyleOf(w.Topic()), catalogVersion)
+}
+
+// reviewed returns the doubts of the present rules about a workload, whatever the user has decided on them.
 func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalogVersion string) (review, error) {
-	basis := fmt.Sprint(rulesVersion, s.labels.StyleOf(w.Workload.Topic()), catalogVersion)
-	isCurrent := func(r review) bool { return r.Basis == basis && r.Revision == w.Revision }
-	if r := s.reviews.get(w.Workload); isCurrent(r) {
-		return r, nil
+	basis := s.basisOf(w.Workload, catalogVersion)
+	latest := s.reviews.of(w.Workload)
+	latest.mu.Lock()
+	defer latest.mu.Unlock()
+	if latest.Basis == basis && latest.Revision == w.Revision {
+		return latest.review, nil
+	}
+	// An import may have added runs since the caller listed the workload. They are read below, so the review is of their revision.
+	revision := s.private.Revision(w.Workload)
+	isCurrent := func(r review) bool { return r.Basis == basis && r.Revision == revision }
+	if isCurrent(latest.review) {
+		return latest.review, nil
 	}
 	var r review
 	worthCaching := w.Runs() >= minCachedRuns
-	if worthCaching && s.private.Cached(private.CachedDoubts, w.Workload, w.Revision, &r) && isCurrent(r) {
-		s.reviews.put(w.Workload, r)
+	if worthCaching && s.private.Cached(private.CachedDoubts, w.Workload, revision, &r) && isCurrent(r) {
+		latest.review = r
 		return r, nil
 	}
-	stored, counted, err := s.runsOf(ctx, w.Workload)
+	_, counted, err := s.runsOf(ctx, w.Workload)
 	if err != nil {
-		return r, err
+		return review{}, err
 	}
-	r = review{Basis: basis, Revision: w.Revision, Doubts: s.check(ctx, counted)}
-	isListed := func(old doubt.Doubt) bool {
-		return slices.ContainsFunc(slices.Concat(r.Doubts, r.OfFormerPeriods, r.OfFormerFit, r.OfMixedCurve), func(d doubt.Doubt) bool { return d.ID(w.Workload) == old.ID(w.Workload) })
-	}
-	curve := statedwork.OneCurve(counted)
-	if repeatsASize(curve) {
-		r.OfFormerPeriods = slices.DeleteFunc(s.checkCurve(ctx, curve, formerPeriods), isListed)
-	}
-	if slices.ContainsFunc(curve, func(r model.Run) bool { return len(r.Workload.Arguments) > 0 }) {
-		r.OfFormerFit = slices.DeleteFunc(s.checkCurve(ctx, curve, formerFit), isListed)
-	}
-	if len(curve) < len(counted) {
-		r.OfMixedCurve = slices.DeleteFunc(s.checkCurve(ctx, counted, formerFit), isListed)
-	}
-	if len(counted) < len(stored) {
-		isOtherWork := history.OtherWorkOf(stored, false, s.labels.StyleOf(w.Workload.Topic()))
-		earlier := slices.DeleteFunc(stored, isOtherWork)
-		r.Lifted = slices.DeleteFunc(append(doubt.OfSources(earlier), s.checkCurve(ctx, earlier, formerFit)...), isListed)
-	}
-	s.reviews.put(w.Workload, r)
+	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted)}
+	r.Doubts, r.Curve = s.checkWithCurve(ctx, counted)
+	latest.review = r
 	if worthCaching {
-		err = s.private.Cache(private.CachedDoubts, w.Workload, w.Revision, r)
+		err = s.private.Cache(private.CachedDoubts, w.Workload, revision, r)
 	}
 	return r, err
 }
 
-func repeatsASize(runs []model.Run) bool {
-	sizes := map[model.Configuration]bool{}
-	for i := range runs {
-		sizes[runs[i].Configuration] = true
+// Curve implements [share.CurveSource].
+func (r *runSource) Curve(w share.SourceWorkload) *share.Curve {
+	s := r.service
+	latest := s.reviews.of(w.Workload)
+	latest.mu.Lock()
+	defer latest.mu.Unlock()
+	// No revision recurs. If the source's is still the current one, the review and the publisher have read the same runs.
+	isOfSameRuns := latest.Revision == w.Version && w.Version == s.private.Revision(w.Workload)
+	if !isOfSameRuns || latest.Basis != s.basisOf(w.Workload, s.catalog.Version()) {
+		return nil
 	}
-	return len(sizes) < len(runs)
+	return latest.Curve
 }
 
 // runsOf returns the runs of a workload, and those of them that its records are based on.
@@ -134,32 +130,40 @@ func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted
 
 // check judges the runs of one workload by the curve that would be published of them.
 func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
-	curve := statedwork.OneCurve(runs)
-	return slices.Concat(doubt.OfSources(runs), doubt.OfInputs(curve), s.checkCurve(ctx, curve, presentCurves))
+	doubts, _ := s.checkWithCurve(ctx, runs)
+	return doubts
 }
 
-func (s *Service) checkCurve(ctx context.Context, runs []model.Run, by curves) []doubt.Doubt {
-	hasOtherSize := func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut }
-	if !slices.ContainsFunc(runs, hasOtherSize) {
-		return nil
+// checkWithCurve also returns the curve that it has judged, if that is one of all the runs.
+func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt.Doubt, *share.Curve) {
+	main := statedwork.OneCurve(runs)
+	doubts := slices.Concat(doubt.OfSources(runs), doubt.OfInputs(main))
+	if !hasSeveralScaleOuts(main) {
+		return doubts, nil
 	}
-	withOwnNames := func(infrastructure, name string) (model.Resources, bool, bool) {
-		resources, _, known := s.publisher.Lookup(infrastructure, name)
-		return resources, true, known
+	measured := share.GroupRuns(main)[0].Measure(s.publisher.Lookup)
+	doubts = append(doubts, s.judgeCurves(ctx, main, measured.Points, measured.FittedPoints)...)
+	if len(main) < len(runs) {
+		return doubts, nil
 	}
-	group := share.GroupRuns(runs)[0]
-	summary, _ := by.summarize(group, s.publisher.Pseudonyms, withOwnNames)
-	style := s.labels.StyleOf(summary.Topic)
-	ofCurve := doubt.OfCurve(summary.Points, style)
-	// The fitted curve also has the sizes that the summary leaves out. Releases up to 0.11.0 checked only that one,
-	// and an upgrade must not publish a job that they held.
-	for _, fitted := range doubt.OfCurve(group.FittedPoints(withOwnNames, by.fit), style) {
-		if !slices.ContainsFunc(ofCurve, func(d doubt.Doubt) bool { return d.Kind == fitted.Kind }) {
-			ofCurve = append(ofCurve, fitted)
+	return doubts, &measured.Curve
+}
+
+func hasSeveralScaleOuts(runs []model.Run) bool {
+	return slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut })
+}
+
+// judgeCurves judges the points of a summary, and those of the job's model, which also has the sizes that a summary leaves out.
+func (s *Service) judgeCurves(ctx context.Context, runs []model.Run, summarised, fitted []model.Point) []doubt.Doubt {
+	style := s.labels.StyleOf(runs[0].Workload.Topic())
+	doubts := doubt.OfCurve(summarised, style)
+	for _, ofFit := range doubt.OfCurve(fitted, style) {
+		if !slices.ContainsFunc(doubts, func(d doubt.Doubt) bool { return d.Kind == ofFit.Kind }) {
+			doubts = append(doubts, ofFit)
 		}
 	}
 	isExplained := func(d doubt.Doubt) bool { return d.Kind == doubt.Flat && s.isOversized(ctx, runs) }
-	return slices.DeleteFunc(ofCurve, isExplained)
+	return slices.DeleteFunc(doubts, isExplained)
 }
 
 // maxReadLogs bounds the runs for which a log is looked for.

@@ -72,6 +72,7 @@ type Service struct {
 	recovered   *recovered
 	retractions *retractionLog
 	reviews     reviews
+	holds       doubtHolds
 	compared    comparisons
 	hold        *Hold
 	// unnamed is the result of [config.Config.Unnamed].
@@ -101,6 +102,8 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
 		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
 		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores, isAnnounced: o.IsAnnounced,
+		reviews:  reviews{latest: map[string]*latestReview{}},
+		holds:    doubtHolds{db: o.Private.DB},
 		compared: comparisons{latest: map[string]comparison{}},
 		judge:    jobs.Judge{Loader: jobs.LoaderOf(o.Private), Catalog: o.Catalog, Labels: o.Labels},
 	}
@@ -110,7 +113,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	if runs, err := s.private.CountRuns(ctx); err == nil && runs == 0 { // a new home must not inherit from its first import
-		if err := s.inheritHolds(ctx); err != nil {
+		if _, err := s.findingsIn(ctx, nil); err != nil {
 			return nil, err
 		}
 	}
