@@ -158,7 +158,8 @@ func (n *Network) relayLoop() {
 func (n *Network) reserve(r peer.AddrInfo) {
 	ctx, cancel := context.WithTimeout(n.ctx, reserveTimeout)
 	defer cancel()
-	place, err := client.Reserve(ctx, n.host, r)
+	// A relay grants nothing over a relayed connection, which a restarted hub may have opened through another.
+	place, err := client.Reserve(network.WithForceDirectDial(ctx, "relay reservation"), n.host, r)
 	if err != nil {
 		if n.ctx.Err() == nil && n.relayFailures.set(r.ID, "relay reservation failed: "+dialReason(err)) {
 			n.logger.Warn("relay reservation failed; retrying", "peer", r.ID, "error", err)

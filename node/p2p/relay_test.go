@@ -173,3 +173,22 @@ func TestReset(t *testing.T) {
 		t.Error("a forgotten peer is dialled")
 	}
 }
+
+// A restarted hub may dial a member through another hub before the member dials it.
+func TestReservationDespiteARelayedConnection(t *testing.T) {
+	first := start(t, newKey(t), asHub)
+	second := start(t, newKey(t), func(c *Config) { asHub(c); joining(first)(c) })
+	member := start(t, newKey(t), func(c *Config) {
+		c.Listen, c.DialOnly, c.Relays = nil, true, []string{addrOf(first, "/tcp/")}
+	})
+	eventually(t, "both hubs relay", func() bool {
+		return addrOf(member, "/p2p-circuit") != "" && first.offersRelay(second.ID())
+	})
+	if err := second.Connect(t.Context(), addrOf(member, "/p2p-circuit")); err != nil {
+		t.Fatal(err)
+	}
+	member.reserve(infoOf(second))
+	if !member.host.ConnManager().IsProtected(second.ID(), relayTag) {
+		t.Error("the hub has granted no reservation")
+	}
+}
