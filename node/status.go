@@ -21,6 +21,7 @@ func (a *App) Status(ctx context.Context) (*karasuv1.StatusResponse, error) {
 		Executions: uint32(c.Executions), UnmatchedExecutions: uint32(c.Unmatched), Watched: a.importer.WatchStatus(),
 		AcceleratorsUndecided:  a.sharing.AcceleratorsUndecided(),
 		UnconfirmedRetractions: uint32(len(a.pendingRetractions())),
+		UnconfirmedRecords:     uint32(len(a.exchange.Unconfirmed())),
 		LastExchange:           a.lastExchange(), DefaultPortTaken: a.network.PortTaken(),
 		Networks: position.Joined, UnjoinedNetwork: position.Unjoined, FirstExchangeUnfinished: a.firstExchangeUnfinished(),
 		IndirectNetworks: position.Indirect, UnfinishedDeparture: a.unfinishedDeparture(), Withdrawn: position.Withdrawn,

@@ -86,6 +86,10 @@ type NetworkConfig struct {
 	Subscribe []string `toml:"subscribe"`
 	// SyncInterval is the mean time between two reconciliations.
 	SyncInterval Duration `toml:"sync_interval"`
+	// MaxCommons limits the total size of the stored records. Zero means [exchange.DefaultTotalBytes].
+	MaxCommons Size `toml:"max_commons"`
+	// MaxOrganisations limits the authors of the stored records. Zero means [exchange.DefaultAuthors].
+	MaxOrganisations int `toml:"max_organisations"`
 	// TLSCert and TLSKey are the PEM files for listening on /tls/ws addresses.
 	TLSCert string `toml:"tls_cert"`
 	TLSKey  string `toml:"tls_key"`
@@ -306,6 +310,12 @@ func (c Config) Validate() error {
 	}
 	if d := time.Duration(c.Network.SyncInterval); d < time.Second || d > 24*time.Hour {
 		return fmt.Errorf("network.sync_interval is %s, must be between 1s and 24h", d)
+	}
+	if size := c.Network.MaxCommons; !(size >= 0 && size <= 1<<40) {
+		return errors.New("network.max_commons must be at most 1TiB; omit it for the default of 2GiB")
+	}
+	if n := c.Network.MaxOrganisations; n < 0 || n > 1<<24 {
+		return fmt.Errorf("network.max_organisations is %d, must be between 1 and 2^24; omit it for the default of %d", n, exchange.DefaultAuthors)
 	}
 	if d := time.Duration(c.Retention.MaxAge); d != 0 && d < MinRetention {
 		return errors.New("retention.max_age must be at least 100d, which backtests need; omit it to keep all runs")

@@ -89,8 +89,10 @@ func (e *Exchange) announceLoop() {
 	tick := time.NewTicker(e.opts.AnnounceInterval)
 	defer tick.Stop()
 	var last time.Time // time of this node's last announcement
+	filling := fillWarning{}
 	for {
 		e.probeForClone()
+		filling.log(e.opts.Logger, e.Fill(), e.opts.Now())
 		if err := e.loadAnnouncements(); err != nil {
 			e.opts.Logger.Error("cannot read announcements", "error", err)
 		}

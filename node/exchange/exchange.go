@@ -40,6 +40,7 @@ type Exchange struct {
 	greylist  *greylist
 	fetches   *fetches
 	clones    *cloneDetector
+	missed    *missedRecords
 	snapshots *snapshots
 	unwatch   func()
 	// sessionQueued wakes spreadLoop when a sync session has been queued.
@@ -101,6 +102,7 @@ func New(opts Options) (*Exchange, error) {
 		greylist:      newGreylist(),
 		fetches:       newFetches(),
 		clones:        newCloneDetector(opts.Now()),
+		missed:        newMissedRecords(opts.Store, opts.Unconfirmed),
 		sessionQueued: make(chan struct{}, 1),
 		received:      make(chan *commons.Record, storeBatch),
 		outbound:      make(chan struct{}, maxOutbound),

@@ -157,6 +157,11 @@ type Options struct {
 	Received func(*commons.Record)
 	// Receipts, if set, is told when a sync session shows that a peer has stored an awaited record.
 	Receipts Receipts
+	// Hubs, if set, lists the connected hubs, which are expected to store this node's records; see
+	// [Exchange.Unconfirmed]. It must be safe for concurrent use.
+	Hubs func() []peer.ID
+	// Unconfirmed is the result of [Exchange.Unconfirmed] when the node last stopped.
+	Unconfirmed []commons.ID
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
 	// Logger may be nil.

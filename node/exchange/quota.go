@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -36,8 +37,13 @@ const (
 )
 
 const (
-	// usageInterval is the minimum time between recounts of quota usage from the store. Between recounts,
-	// usage only grows, so a replaced revision still counts against the quota until the next recount.
+	// reserveBytes is how far beyond [Quotas.TotalBytes] the commons may grow through revisions and the records
+	// that [isUpkeep] names. It lets a million records grow by a quarter.
+	reserveBytes = 128 << 20
+	// reserveAuthors is how far beyond [Quotas.Authors] the authors of membership lists are accepted.
+	reserveAuthors = 1024
+	// usageInterval is the time after which quota usage is read from the store again. Until then, usage only
+	// grows, so a deleted record still counts against the quota.
 	usageInterval = 30 * time.Second
 	// bucketIdle is how long an author must be idle before its rate limiter is dropped. At the default
 	// rate, the limiter's token bucket has refilled by then.
@@ -54,7 +60,8 @@ type Quotas struct {
 	TopicsPerAuthor int
 	// Authors limits the number of authors in the commons.
 	Authors int
-	// TotalBytes limits the total size of the records in the commons.
+	// TotalBytes limits the total size of the records in the commons. Revisions, retractions, membership lists
+	// and delegations may use another 128 MiB.
 	TotalBytes int64
 	// Burst is how many records of one author are accepted by gossip in a burst.
 	Burst int
@@ -90,7 +97,8 @@ func (q Quotas) withDefaults() (Quotas, error) {
 	return q, nil
 }
 
-// usage tracks each author's use of the quotas. It is safe for concurrent use.
+// usage tracks the use of the quotas: what the store held at the last recount, plus the records that have been
+// accepted since, which may still be waiting to be written. It is safe for concurrent use.
 type usage struct {
 	quotas Quotas
 	store  Store
@@ -98,40 +106,44 @@ type usage struct {
 	self func() commons.Writer
 
 	mu      sync.Mutex
-	authors map[peer.ID]*account
-	total   int64
+	counts  counter
 	counted time.Time
-	dirty   bool
+	total   commons.Usage
+	// accounts holds the authors that have had a record accepted since the last recount.
+	accounts map[peer.ID]*account
+	buckets  map[peer.ID]*bucket
 }
 
+// account is one author's use of the quotas.
 type account struct {
 	records int
 	bytes   int64
-	// topics holds the topics in which the author has stored records. It may be nil.
+	// topics holds the topics in which the author has records, except the control topic, which is exempt.
 	topics map[model.Topic]struct{}
-	bucket *rate.Limiter
-	used   time.Time
+	// isCounted reports whether usage.total includes the author.
+	isCounted bool
 }
 
-// coversTopic reports whether the author can publish in t without using more of its topic quota. That is
-// true if t is already counted, or if t is the control topic, which is exempt.
+// bucket limits the rate of one author's gossip.
+type bucket struct {
+	*rate.Limiter
+	used time.Time
+}
+
+// coversTopic reports whether the author can publish in t without using more of its topic quota.
 func (a *account) coversTopic(t model.Topic) bool {
 	_, ok := a.topics[t]
 	return ok || t == commons.ControlTopic()
 }
 
 func (a *account) add(t model.Topic) {
-	if a.coversTopic(t) {
-		return
+	if !a.coversTopic(t) {
+		a.topics[t] = struct{}{}
 	}
-	if a.topics == nil {
-		a.topics = make(map[model.Topic]struct{})
-	}
-	a.topics[t] = struct{}{}
 }
 
 func newUsage(q Quotas, store Store, self func() commons.Writer) *usage {
-	return &usage{quotas: q, store: store, self: self, authors: make(map[peer.ID]*account), dirty: true}
+	return &usage{quotas: q, store: store, self: self, accounts: make(map[peer.ID]*account), buckets: make(map[peer.ID]*bucket)}
 }
 
 // check returns a refusal if storing r would exceed a quota. A gossiped record also counts against its
@@ -144,70 +156,114 @@ func newUsage(q Quotas, store Store, self func() commons.Writer) *usage {
 // A retraction of a stored record always passes. It frees more space than it uses, and a record can be
 // retracted only once.
 func (u *usage) check(r *commons.Record, gossip bool, now time.Time) *RefusalError {
+	if r.Kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION && u.store.Withdrawable(r.By(), r.Topic, r.Key) {
+		return nil
+	}
 	replaces := u.store.NextRevision(r.By(), r.Topic, r.Key) > 1
-	withdraws := r.Kind == karasuv1.RecordKind_RECORD_KIND_RETRACTION && u.store.Withdrawable(r.By(), r.Topic, r.Key)
-	own := r.By() == u.self()
+	growth, own := u.growth(r), r.By() == u.self()
+	maxBytes, maxAuthors := u.quotas.TotalBytes, u.quotas.Authors
+	if replaces || isUpkeep(r) {
+		maxBytes += reserveBytes
+	}
+	if r.Kind == karasuv1.RecordKind_RECORD_KIND_MEMBERSHIP {
+		maxAuthors += reserveAuthors
+	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.recount(now)
-	size := int64(len(r.Envelope))
-	a := u.authors[r.Author]
-	if a == nil {
-		if !own && len(u.authors) >= u.quotas.Authors {
-			return ignore(QuotaAuthor, nil)
-		}
-		a = &account{}
-		u.authors[r.Author] = a
-	}
-	a.used = now
+	a := u.accountOf(r.Author)
 	switch {
-	case withdraws:
-		return nil
+	case !own && !a.isCounted && u.total.Authors >= maxAuthors:
+		return ignore(QuotaAuthor, nil)
 	case a.records >= u.quotas.RecordsPerAuthor && !replaces:
 		return ignore(QuotaCount, nil)
 	case !a.coversTopic(r.Topic) && len(a.topics) >= u.quotas.TopicsPerAuthor:
 		return ignore(QuotaTopics, nil)
-	case a.bytes+size > u.quotas.BytesPerAuthor:
+	case a.bytes+growth > u.quotas.BytesPerAuthor:
 		return ignore(QuotaBytes, nil)
-	case !own && u.total+size > u.quotas.TotalBytes:
+	case !own && growth > 0 && u.total.Bytes+growth > maxBytes:
 		return ignore(QuotaTotal, nil)
-	}
-	// Count the topic now, so that the next records of the batch are checked against the new topic count.
-	// If this record ends up not being stored, the next recount corrects the count.
-	a.add(r.Topic)
-	if own || !gossip {
-		return nil
-	}
-	if a.bucket == nil {
-		a.bucket = rate.NewLimiter(rate.Limit(u.quotas.RecordsPerSecond), u.quotas.Burst)
-	}
-	if !a.bucket.AllowN(now, 1) {
+	case !own && gossip && !u.allowGossip(r.Author, now):
 		return ignore(Rate, nil)
 	}
+	// Count the author and the topic now, because further gossip is checked before this record is stored.
+	u.enter(r, a)
 	return nil
 }
 
-// addRecord adds a new record to its author's quota usage.
-func (u *usage) addRecord(r *commons.Record) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	a := u.authors[r.Author]
-	if a == nil {
-		a = &account{}
-		u.authors[r.Author] = a
+// isUpkeep reports whether a record withdraws data or says who may publish. Like a revision, it must still
+// get through when the commons is full.
+func isUpkeep(r *commons.Record) bool {
+	switch r.Kind {
+	case karasuv1.RecordKind_RECORD_KIND_RETRACTION, karasuv1.RecordKind_RECORD_KIND_MEMBERSHIP, karasuv1.RecordKind_RECORD_KIND_DELEGATION:
+		return true
 	}
-	a.records++
-	a.add(r.Topic)
-	a.bytes += int64(len(r.Envelope))
-	u.total += int64(len(r.Envelope))
-	u.dirty = true
+	return false
 }
 
-// prepare computes the initial quota usage from the store.
-func (u *usage) prepare(now time.Time) {
+// growth returns the bytes by which storing r enlarges the commons. It is never negative, because several
+// revisions in one batch would each be credited with the same stored record.
+func (u *usage) growth(r *commons.Record) int64 {
+	size := len(r.Envelope)
+	if store, ok := u.store.(interface{ ReplacedBytes(*commons.Record) int }); ok {
+		size -= store.ReplacedBytes(r)
+	}
+	return int64(max(size, 0))
+}
+
+// accountOf returns an author's usage. The caller holds u.mu.
+func (u *usage) accountOf(author peer.ID) *account {
+	if a := u.accounts[author]; a != nil {
+		return a
+	}
+	stored := u.counts.UsageOf(author)
+	a := &account{records: stored.Records, bytes: stored.Bytes, topics: make(map[model.Topic]struct{}), isCounted: stored.Records > 0}
+	for _, t := range stored.Topics {
+		a.add(t)
+	}
+	return a
+}
+
+// enter counts the author and the topic of an accepted record. The caller holds u.mu.
+func (u *usage) enter(r *commons.Record, a *account) {
+	if !a.isCounted {
+		a.isCounted = true
+		u.total.Authors++
+	}
+	a.add(r.Topic)
+	u.accounts[r.Author] = a
+}
+
+// allowGossip charges one record to an author's rate limit. The caller holds u.mu.
+func (u *usage) allowGossip(author peer.ID, now time.Time) bool {
+	b := u.buckets[author]
+	if b == nil {
+		b = &bucket{Limiter: rate.NewLimiter(rate.Limit(u.quotas.RecordsPerSecond), u.quotas.Burst)}
+		u.buckets[author] = b
+	}
+	b.used = now
+	return b.AllowN(now, 1)
+}
+
+// addRecord adds a new record to the quota usage.
+func (u *usage) addRecord(r *commons.Record, now time.Time) {
+	growth := u.growth(r)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.recount(now)
+	a := u.accountOf(r.Author)
+	u.enter(r, a)
+	a.records++
+	a.bytes += growth
+	u.total.Bytes += growth
+}
+
+// stored returns the size of the store.
+func (u *usage) stored(now time.Time) commons.Usage {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.recount(now)
+	return u.counts.Usage()
 }
 
 // countNow recounts the stored records, regardless of when they were last
@@ -215,40 +271,18 @@ func (u *usage) prepare(now time.Time) {
 func (u *usage) countNow(now time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.counted, u.dirty = time.Time{}, true
+	u.counted = time.Time{}
 	u.recount(now)
 }
 
-// recount replaces the running totals with exact figures from the store, at most once per usageInterval. A
-// recount is needed only if a record has been added, or if the limit on authors has been reached. The
+// recount replaces the running totals with exact figures from the store, at most once per usageInterval. The
 // caller holds u.mu.
 func (u *usage) recount(now time.Time) {
-	if !u.dirty && len(u.authors) < u.quotas.Authors || now.Sub(u.counted) < usageInterval {
+	if now.Sub(u.counted).Abs() < usageInterval {
 		return
 	}
-	u.counted, u.dirty, u.total = now, false, 0
-	held := u.store.Authors()
-	for id, a := range u.authors {
-		a.records, a.bytes = 0, 0
-		clear(a.topics)
-		if _, ok := held[id]; !ok && now.Sub(a.used) > bucketIdle {
-			delete(u.authors, id)
-		}
-	}
-	for id, info := range held {
-		a := u.authors[id]
-		if a == nil {
-			a = &account{}
-			u.authors[id] = a
-		}
-		a.records, a.bytes = info.Records, int64(info.Bytes)
-		u.total += a.bytes
-	}
-	for id, topics := range u.store.AuthorTopics() {
-		if a := u.authors[id]; a != nil {
-			for _, t := range topics {
-				a.add(t)
-			}
-		}
-	}
+	u.counted, u.counts = now, counterOf(u.store)
+	u.total = u.counts.Usage()
+	clear(u.accounts)
+	maps.DeleteFunc(u.buckets, func(_ peer.ID, b *bucket) bool { return now.Sub(b.used) > bucketIdle })
 }

@@ -69,6 +69,7 @@ func (e *Exchange) awaited() []commons.Entry {
 // collectReceipts confirms the awaited records that a successful session found at the peer. A peer can
 // refuse what it is sent, so sending confirms nothing, and only causes another session.
 func (e *Exchange) collectReceipts(id peer.ID, res Result, awaited []commons.Entry) {
+	e.collectHubReceipts(id, res)
 	stored, missing := e.sortByReceipt(res, awaited)
 	if len(missing) > 0 && res.Sent > 0 {
 		e.scheduleSoon(id, oldestDay(missing))

@@ -127,7 +127,7 @@ func (v *Validator) judge(r *commons.Record, topic model.Topic, from Source) *Re
 
 // prepare computes quota usage from the store in advance, so that validating the first received record is
 // not delayed.
-func (v *Validator) prepare() { v.usage.prepare(v.now()) }
+func (v *Validator) prepare() { v.usage.countNow(v.now()) }
 
 // Stored adds a validated record to its author's quota usage. Call it for each record that is stored.
-func (v *Validator) Stored(r *commons.Record) { v.usage.addRecord(r) }
+func (v *Validator) Stored(r *commons.Record) { v.usage.addRecord(r, v.now()) }

@@ -105,6 +105,9 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 		}
 		fmt.Fprintf(w, "searches      %s\n", report.Number(s.GetSearches()))
 		fmt.Fprintf(w, "records       %s own, %s received\n", report.Number(s.GetOwnRecords()), report.Number(s.GetReceivedRecords()))
+		if n := s.GetUnconfirmedRecords(); n > 0 {
+			fmt.Fprintf(w, "%-12s  no hub has confirmed %s of your own; see karasu doctor\n", "", report.Number(n))
+		}
 		if n := s.GetUnconfirmedRetractions(); n > 0 {
 			fmt.Fprintf(w, "retractions   %s pending, confirmed by no peer; see karasu share retract\n", report.Number(n))
 		}

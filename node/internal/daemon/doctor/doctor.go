@@ -136,6 +136,8 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	c.network(diagnosis, d.Config)
 	c.scores(diagnosis.Peers)
 	c.greylist(d.Exchange)
+	c.fill(d.Exchange.Fill())
+	c.unconfirmed(len(d.Exchange.Unconfirmed()))
 	if d.OverQuota > 0 {
 		c.warn("quota", "", "reached; the most informative workloads are published and %s withheld (see karasu share preview)",
 			english.Plural(d.OverQuota, "record is", "records are"))
