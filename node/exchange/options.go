@@ -143,7 +143,8 @@ type Options struct {
 	Outside func(peer.ID) bool
 	// Served, if set, reports whether a connected hub stores every topic that this node wants. The node then
 	// gossips in the topics that it publishes in or joined with [Exchange.Join], and in at most 16 others.
-	// Served must be safe for concurrent use.
+	// The rest wait for reconciliation, so Served is ignored if SyncInterval is longer than the default. It must be
+	// safe for concurrent use.
 	Served func() bool
 	// Organisation, if set, is the display name with which Seal signs. An announcement with another name is replaced.
 	Organisation string
@@ -185,6 +186,9 @@ func (o Options) withDefaults() (Options, []Pattern, error) {
 	}
 	if o.SyncInterval == 0 {
 		o.SyncInterval = DefaultSyncInterval
+	}
+	if o.SyncInterval > DefaultSyncInterval {
+		o.Served = nil
 	}
 	if o.FrameTimeout == 0 {
 		o.FrameTimeout = DefaultFrameTimeout

@@ -53,3 +53,10 @@ func TestServedNodeGossipsInFewTopics(t *testing.T) {
 	}
 	eventually(t, "a record of such a topic still arrives", func() bool { return member.holds(late) })
 }
+
+func TestNodeThatSeldomReconcilesGossipsInAllTopics(t *testing.T) {
+	n := startNode(t, func(o *Options) { o.Served, o.SyncInterval = func() bool { return true }, time.Hour })
+	if got := n.ex.maxUnused(); got != DefaultMaxTopics {
+		t.Errorf("it joins at most %d topics", got)
+	}
+}
