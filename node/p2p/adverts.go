@@ -9,11 +9,11 @@ import (
 
 const (
 	// maxAdverts limits the DHT provider records (adverts) that a node stores for other peers. Each takes
-	// about 300 bytes, and a lookup scans all of them.
+	// about 300 bytes, and a lookup scans all of them. A served member needs only one.
 	maxAdverts = 1 << 15
 	// maxPeerAdverts limits the provider records stored for one peer. It allows one per joined topic, plus
-	// one for the rendezvous name that all nodes advertise.
-	maxPeerAdverts = MaxPeerTopics + 1
+	// the control topic and the rendezvous name that all nodes advertise.
+	maxPeerAdverts = MaxPeerTopics + 2
 )
 
 // adverts is a size-limited datastore for DHT provider records. Each key ends in the id of the advertising

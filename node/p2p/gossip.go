@@ -15,6 +15,8 @@ import (
 	"github.com/libp2p/go-libp2p-pubsub/timecache"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/store/commons"
 )
 
 // GossipSub settings. Karasu's meshes are small, and its messages are rare and should not be lost. The
@@ -46,8 +48,8 @@ const (
 	// rpcOverhead is the allowance, in bytes, for the fields that GossipSub adds to a message: author,
 	// sequence number, signature and topic.
 	rpcOverhead = 4 << 10
-	// MaxPeerTopics limits how many subscriptions of one peer are tracked. It is twice
-	// exchange.DefaultMaxTopics.
+	// MaxPeerTopics limits how many subscriptions of one peer are tracked, besides the control topic. It is
+	// twice exchange.DefaultMaxTopics.
 	MaxPeerTopics = 512
 	// maxTopicLength bounds a topic's name, in bytes.
 	maxTopicLength = 255
@@ -158,7 +160,7 @@ func (f *subscriptionFilter) FilterIncomingSubscriptions(from peer.ID, subs []*p
 		case !s.GetSubscribe() && known:
 			delete(held, topic)
 			kept = append(kept, s)
-		case s.GetSubscribe() && (known || len(held) < MaxPeerTopics):
+		case s.GetSubscribe() && (known || hasRoom(held, topic)):
 			if held == nil {
 				held = make(map[string]struct{})
 				f.topics[from] = held
@@ -168,6 +170,16 @@ func (f *subscriptionFilter) FilterIncomingSubscriptions(from peer.ID, subs []*p
 		}
 	}
 	return kept, nil
+}
+
+// hasRoom reports whether one more subscription of a peer may be tracked.
+func hasRoom(held map[string]struct{}, topic string) bool {
+	control := commons.ControlTopic().String()
+	others := len(held)
+	if _, has := held[control]; has {
+		others--
+	}
+	return others < MaxPeerTopics || topic == control
 }
 
 // forget drops a disconnected peer.

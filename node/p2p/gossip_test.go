@@ -7,6 +7,8 @@ import (
 
 	pb "github.com/libp2p/go-libp2p-pubsub/pb"
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/store/commons"
 )
 
 func TestMessageID(t *testing.T) {
@@ -53,5 +55,18 @@ func TestSubscriptionFilter(t *testing.T) {
 	f.forget(from)
 	if kept, _ = f.FilterIncomingSubscriptions(from, sub(true, many[0])); len(kept) != 1 {
 		t.Error("a peer that came back has no place")
+	}
+}
+
+func TestControlTopicTakesNoPlaceInTheFilter(t *testing.T) {
+	for _, controlAt := range []int{0, MaxPeerTopics} {
+		subs := make([]*pb.RPC_SubOpts, MaxPeerTopics+2)
+		for i := range subs {
+			subs[i] = &pb.RPC_SubOpts{Topicid: new(fmt.Sprint("/karasu/1/a/b/", i)), Subscribe: new(true)}
+		}
+		subs[controlAt].Topicid = new(commons.ControlTopic().String())
+		if kept, _ := newSubscriptionFilter().FilterIncomingSubscriptions("p", subs); len(kept) != MaxPeerTopics+1 {
+			t.Errorf("with the control topic at %d, %d subscriptions are kept", controlAt, len(kept))
+		}
 	}
 }
