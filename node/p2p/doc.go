@@ -42,7 +42,7 @@
 //     enough peers.
 //   - Gossip protects its peers from being trimmed, so the limit on connections that binds is the hard one: 256, or
 //     2,048 at a hub.
-//   - Most topics have little traffic, so silence and restarts cost a peer no score. Only invalid records and floods
+//   - Most topics have little traffic, so silence and restarts cost a peer no score. Only the greylist and floods
 //     of requests to join a mesh do.
 //
 // A clock that is an hour ahead makes relay reservations look expired, and karasu doctor then names the clock.
