@@ -26,7 +26,7 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewAdoptionServiceHandler(taskmatch.New(a.private), a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active, NeverLeft: a.neverLeft, AwaitPublication: a.sharing.PublishDue}
-	topics := browse.Topics{Commons: a.commons, Signer: a.signer, Advisor: a.advisor, Labels: a.labels, AwaitRecords: a.awaitRecords}
+	topics := browse.Topics{Commons: a.commons, Signer: a.signer, Advisor: a.advisor, Labels: a.labels, AwaitRecords: a.awaitRecords, Fetch: a.fetchUnused}
 	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, topics}, a.server.HandlerOptions()))
 	conventions := tuning.Conventions{DB: a.private, HomeIsOlder: a.config.Share.Accelerators == nil}
 	a.server.Mount(karasuv1connect.NewConventionServiceHandler(conventions, a.server.HandlerOptions()))

@@ -79,7 +79,7 @@ func (a *App) unfinishedDeparture() string {
 // forgetNetwork deletes the peers and the records of a network that the home has left. They must not reach the
 // next network, and their retractions would no longer arrive.
 func (a *App) forgetNetwork(members boundary.Network) error {
-	for _, file := range []string{a.home.PeersFile(), a.home.CircleHubsFile(), a.lastExchangeFile()} {
+	for _, file := range []string{a.home.PeersFile(), a.home.CircleHubsFile(), a.lastExchangeFile(), a.askedFile()} {
 		if err := os.RemoveAll(file); err != nil {
 			return err
 		}

@@ -118,6 +118,14 @@ func (a *App) Topics(ctx context.Context, all bool) ([]*karasuv1.Topic, error) {
 	for _, k := range a.exchange.Known() {
 		known[k.Topic] = k
 	}
+	if all {
+		for t, records := range a.listCommunity(ctx) {
+			// Without a number of records, the topic may have only retractions.
+			if _, isAnnounced := known[t]; !isAnnounced && records > 0 {
+				known[t] = exchange.KnownTopic{Topic: t, Nodes: 1, Records: records}
+			}
+		}
+	}
 	joined, stored := a.exchange.Topics(), a.commons.Topics()
 	programOf := browse.ProgramNames(a.labels, stored)
 	describe := func(t commons.TopicCount) *karasuv1.Topic {

@@ -13,17 +13,10 @@ import (
 // recoveryWait bounds the synchronisation before sharing resumes.
 const recoveryWait = 30 * time.Second
 
-// startRecovery subscribes a restored node to its own topics, whatever network.subscribe says, so
-// that peers return the retractions that it signed after the backup.
-func (a *App) startRecovery(ctx context.Context) {
-	if !a.hold.Active() {
-		return
-	}
-	a.logger.WarnContext(ctx, "no records are sent", "reason", cmp.Or(a.hold.Warning(), membership.ErrHeld.Error()))
-	for _, t := range a.commons.Topics() {
-		if t.Own > 0 {
-			a.complain(ctx, "join topic", a.exchange.Join(t.Topic))
-		}
+// warnOfHold logs that a restored node sends nothing.
+func (a *App) warnOfHold(ctx context.Context) {
+	if a.hold.Active() {
+		a.logger.WarnContext(ctx, "no records are sent", "reason", cmp.Or(a.hold.Warning(), membership.ErrHeld.Error()))
 	}
 }
 

@@ -4,10 +4,12 @@ import (
 	"context"
 
 	"github.com/karasu-project/karasu/node/checkpoint"
+	"github.com/karasu-project/karasu/node/internal/runs/labels"
 	"github.com/karasu-project/karasu/node/p2p"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
 )
 
 // PreviewShare shows exactly the records that leave, and what is withheld.
@@ -63,10 +65,19 @@ func (a *App) Record(ctx context.Context, digits string) (*karasuv1.GetRecordRes
 // infrastructures that the node has runs of, the most frequent first, before those of
 // others. It implements checkpoint.Predictors.
 func (a *App) StagePredictors(ctx context.Context, framework string) ([]checkpoint.Shared, error) {
+	a.fetchPrograms(ctx, labels.Of(commons.StageTopic("", framework)))
 	return a.sharing.StagePredictors(ctx, framework)
 }
 
 // TrainingKnowledge is what peers' training jobs tell of one, as its first plan rests on.
 func (a *App) TrainingKnowledge(ctx context.Context, j elastic.Job) (elastic.Knowledge, error) {
+	a.fetchPrograms(ctx, labels.Of(j.Topic))
 	return a.sharing.Knowledge(ctx, j)
+}
+
+// trainingPeers is the node's [elastic.Peers].
+type trainingPeers struct{ a *App }
+
+func (p trainingPeers) Knowledge(ctx context.Context, j elastic.Job) (elastic.Knowledge, error) {
+	return p.a.TrainingKnowledge(ctx, j)
 }

@@ -11,17 +11,15 @@ import (
 )
 
 // joinSpellings joins the announced topics that differ from a topic only in the spelling of its program,
-// and reports whether any is new. It matters if network.subscribe does not cover them.
-func (a *App) joinSpellings(ctx context.Context, t model.Topic) (joined bool) {
+// so that their new records arrive by gossip too.
+func (a *App) joinSpellings(ctx context.Context, t model.Topic) {
 	for _, other := range spellingsToJoin(a.labels, t, a.exchange.Known(), a.exchange.Topics()) {
 		allowed, err := a.sharing.MayJoin(ctx, other)
 		if allowed {
-			err = a.exchange.Join(other)
+			err = a.joinForGossip(other)
 		}
 		a.complain(ctx, "join topic", err)
-		joined = joined || allowed && err == nil
 	}
-	return joined
 }
 
 // spellingsToJoin prefers the topics that the most nodes announce. Those that are joined already count

@@ -26,6 +26,7 @@ func (a *App) Status(ctx context.Context) (*karasuv1.StatusResponse, error) {
 		Networks: position.Joined, UnjoinedNetwork: position.Unjoined, FirstExchangeUnfinished: a.firstExchangeUnfinished(),
 		IndirectNetworks: position.Indirect, UnfinishedDeparture: a.unfinishedDeparture(), Withdrawn: position.Withdrawn,
 	}
+	out.ArrivingPrograms, out.KeepsUsedPrograms = a.programs.Arriving(), a.config.Network.KeepsUsedOnly()
 	again := a.sharing.RetractedAgain()
 	out.RetractedAgainJobs, out.RetractedAgainTopics = again.Jobs, again.Topics
 	if a.options.OnDemand {

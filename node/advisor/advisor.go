@@ -87,7 +87,11 @@ type Options struct {
 	// Join makes the node interested in a topic and fetches what peers know of it.
 	// It returns within a few seconds, with or without an answer.
 	Join func(ctx context.Context, t model.Topic)
-	Now  func() time.Time
+	// Use, if set, is told of each topic whose program is read without Join. It must not block.
+	Use func(model.Topic)
+	// WasLate, if set, reports that Join has returned before all records of a topic's program arrived.
+	WasLate func(model.Topic) bool
+	Now     func() time.Time
 	// Analyze, if set, replaces the analysis that is attached to a recommendation.
 	Analyze func(context.Context, *karasuv1.AnalyzeJobRequest) (*karasuv1.JobAnalysis, error)
 	// Methods are search methods besides those of [search.Names].

@@ -38,6 +38,9 @@ func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]searc
 	if topic.Framework == jobs.UnknownFramework && topic.Algorithm == model.ClassBatch {
 		return nil, nil
 	}
+	if a.Use != nil {
+		a.Use(topic)
+	}
 	published, err := a.peers.Of(a.programOf(target))
 	if err != nil {
 		return nil, err

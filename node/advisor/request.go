@@ -62,6 +62,8 @@ type request struct {
 	accelerated bool
 	// remarks are notes on the request itself.
 	remarks []string
+	// programIsArriving reports that peers' records of the workload's program have not all arrived.
+	programIsArriving bool
 }
 
 // past is the workload's stored runs when a request begins.
@@ -88,6 +90,7 @@ func (a *Advisor) begin(ctx context.Context, s *karasuv1.SearchSettings, needJob
 func (a *Advisor) joinTopic(ctx context.Context, r request) (_ request, err error) {
 	if !r.settings.GetSolo() {
 		a.Join(ctx, r.workload.Topic())
+		r.programIsArriving = a.WasLate != nil && a.WasLate(r.workload.Topic())
 	}
 	if len(r.past.runs) == 0 {
 		r.remarks, err = a.typos(ctx, r.workload)

@@ -84,6 +84,8 @@ type NetworkConfig struct {
 	AnnounceTopics bool `toml:"announce_topics"`
 	// Subscribe has topic patterns such as "aws-ec2/spark/*".
 	Subscribe []string `toml:"subscribe"`
+	// Keep is empty unless config.toml sets it.
+	Keep Keep `toml:"keep"`
 	// SyncInterval is the mean time between two reconciliations.
 	SyncInterval Duration `toml:"sync_interval"`
 	// MaxCommons limits the total size of the stored records. Zero means [exchange.DefaultTotalBytes].
@@ -307,6 +309,9 @@ func (c Config) Validate() error {
 	}
 	if _, err := exchange.ParsePatterns(c.Network.Subscribe); err != nil {
 		return fmt.Errorf("network.subscribe: %w", err)
+	}
+	if err := c.Network.validateKeep(); err != nil {
+		return err
 	}
 	if d := time.Duration(c.Network.SyncInterval); d < time.Second || d > 24*time.Hour {
 		return fmt.Errorf("network.sync_interval is %s, must be between 1s and 24h", d)

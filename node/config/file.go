@@ -110,6 +110,7 @@ organisation = %q
 # exempt_prefixes = []   # members' networks, e.g. "10.1.0.0/16": exempt from connection limits
 # announce_topics = true # advertise this node's topics; a hub advertises all that it stores
 # subscribe = ["*/*/*"]  # <infrastructure>/<framework>/<algorithm>
+# keep = "all"           # "used" stores only the programs that this home publishes or asks about
 # sync_interval = "30s"
 
 # [circle]               # set by karasu invite and karasu join; without it the network is open

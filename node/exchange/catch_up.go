@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
-
-	"github.com/karasu-project/karasu/model"
 )
 
 const (
@@ -23,24 +21,6 @@ func (e *Exchange) CaughtUp() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.caughtUp
-}
-
-// StoresAll reports whether a peer stores every topic that this node wants or publishes in. Before the first
-// session has shown the peer's patterns, it assumes the default, which is all topics.
-func (e *Exchange) StoresAll(id peer.ID) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	st := e.peers[id]
-	if st == nil || st.wants == nil {
-		return true
-	}
-	for topic := range e.topics {
-		if !matchAny(st.wants, topic) {
-			return false
-		}
-	}
-	// As a topic, a pattern's wildcard is matched only by another wildcard.
-	return !slices.ContainsFunc(e.patterns, func(p Pattern) bool { return !matchAny(st.wants, model.Topic(p)) })
 }
 
 // CatchUp fetches the records that a question needs, until ctx is done. One of the given hubs is enough if it

@@ -20,6 +20,7 @@
 //   - An announcement is a record in which a node lists the topics that it has
 //     records of.
 //   - A session is one run of the sync protocol between two nodes, on one stream.
+//   - A partial session compares only the topics that a question is waiting for.
 //   - A frame is one length-prefixed protobuf message on that stream.
 //   - A turn is a sequence of frames from one side, closed by an End frame. The
 //     two sides alternate turns.

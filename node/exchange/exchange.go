@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/event"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -58,6 +59,11 @@ type Exchange struct {
 	served atomic.Bool
 	// limitNotice logs once that the node has reached its limit of topics.
 	limitNotice sync.Once
+
+	// fetchingFirst counts the calls of FetchFirst that are running, and priorityUntil is when bulk sessions stop
+	// yielding to them.
+	fetchingFirst atomic.Int32
+	priorityUntil atomic.Pointer[time.Time]
 
 	// ctx is cancelled when the exchange closes.
 	ctx    context.Context

@@ -96,6 +96,9 @@ type Options struct {
 	Store  Store
 	// Patterns select the topics whose records this node stores. Empty means [EveryTopic].
 	Patterns []string
+	// Wanted, if set, returns further patterns, which may change while the node runs. Their topics are reconciled, but
+	// not joined. It must be safe for concurrent use.
+	Wanted func() []Pattern
 	// MaxTopics overrides [DefaultMaxTopics].
 	MaxTopics int
 	// SyncInterval overrides [DefaultSyncInterval].

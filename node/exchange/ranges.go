@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/protocol"
@@ -58,7 +59,8 @@ func (g ranges) Initiate(ctx context.Context, s Stream, r Replica) (Result, erro
 	var res Result
 	w := newWalk(newFramer(s, g.timeout), r, &res)
 	w.compareSince(r.Since())
-	mine := newOpening(w, r.Patterns())
+	mine := newInitialOpening(w, r.Patterns())
+	res.Partial = mine.isPartial
 	if err := mine.send(w.f, w.firstDay); err != nil {
 		return res, err
 	}
@@ -72,6 +74,12 @@ func (g ranges) Initiate(ctx context.Context, s Stream, r Replica) (Result, erro
 	res.Wants = theirs.patterns
 	if theirs.root == mine.root {
 		return res, nil
+	}
+	if mine.isPartial {
+		res.listed = make(map[model.Topic]int, len(tags))
+		for _, t := range tags {
+			res.listed[t.topic] = t.records
+		}
 	}
 	w.begin(mine, theirs, mine.nonce, theirs.nonce)
 	w.compareTopics(tags)
@@ -93,16 +101,20 @@ func (g ranges) Respond(ctx context.Context, s Stream, r Replica) (Result, error
 	if len(tags) > 0 {
 		return res, fmt.Errorf("%w: topics received before the response", ErrProtocol)
 	}
-	res.Wants = theirs.patterns
+	res.Wants, res.Partial = theirs.patterns, theirs.isPartial
 	w.compareSince(theirs.firstDay)
 	mine := newOpening(w, r.Patterns())
+	isCompared := func(t model.Topic) bool { return !theirs.holdsOnlyWanted || matchAny(theirs.patterns, t) }
+	if theirs.holdsOnlyWanted {
+		mine.root = w.index.RootOf(w.firstDay, isCompared)
+	}
 	w.begin(mine, theirs, theirs.nonce, mine.nonce)
 	if err := mine.send(w.f, w.firstDay); err != nil {
 		return res, err
 	}
 	equal := theirs.root == mine.root
 	if !equal {
-		if err := w.sendTopics(w.localTopicTags()); err != nil {
+		if err := w.sendTopics(w.localTopicTags(isCompared)); err != nil {
 			return res, err
 		}
 	}
@@ -130,32 +142,47 @@ func (w *walk) begin(mine, theirs opening, initiator, responder [nonceSize]byte)
 	w.mine, w.theirs = mine.patterns, theirs.patterns
 }
 
-// localTopicTags returns a 64-bit fingerprint of each stored topic that either side wants. It also assigns
-// each of these topics the number by which later messages refer to it.
-func (w *walk) localTopicTags() []*karasuv1.SyncTopicTag {
-	var out []*karasuv1.SyncTopicTag
-	held := w.index.Topics(w.firstDay)
-	if len(held) > maxHelloTopics {
-		// Shuffle, so that every topic is included in some session.
-		rand.Shuffle(len(held), func(i, j int) { held[i], held[j] = held[j], held[i] })
-	}
-	for _, p := range held {
-		if !w.relevant(p.Range.Topic) {
-			continue
+// localTopicTags returns a 64-bit fingerprint of each stored topic that is compared and that either side wants. It also
+// assigns each of these topics the number by which later messages refer to it.
+func (w *walk) localTopicTags(isCompared func(model.Topic) bool) []*karasuv1.SyncTopicTag {
+	var wantedByPeer, others []commons.Part
+	for _, p := range w.index.Topics(w.firstDay) {
+		switch t := p.Range.Topic; {
+		case !isCompared(t):
+		case matchAny(w.theirs, t):
+			wantedByPeer = append(wantedByPeer, p)
+		case matchAny(w.mine, t):
+			others = append(others, p)
 		}
+	}
+	held := slices.Concat(wantedByPeer, others)
+	if len(held) > maxHelloTopics {
+		// Shuffle, so that every topic is included in some session. Those of a waiting question always are.
+		mixed := held
+		if w.res.Partial && len(wantedByPeer) <= maxHelloTopics {
+			mixed = held[len(wantedByPeer):]
+		}
+		rand.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
+	}
+	var records map[model.Topic]int
+	if r, ok := w.r.(selective); ok && w.res.Partial {
+		records = r.statedRecords()
+	}
+	var out []*karasuv1.SyncTopicTag
+	for _, p := range held {
 		if len(out) == maxHelloTopics {
 			w.res.More = true
 			break
 		}
 		w.assignNumber(p.Range.Topic)
-		out = append(out, &karasuv1.SyncTopicTag{Topic: p.Range.Topic.String(), Tag: w.key.tagOf(p.Fingerprint)})
+		out = append(out, &karasuv1.SyncTopicTag{Topic: p.Range.Topic.String(), Tag: w.key.tagOf(p.Fingerprint), Records: uint32(records[p.Range.Topic])})
 	}
 	return out
 }
 
 // compareTopics compares the responder's topic fingerprints with the local index. For each topic that
-// differs or that only one side stores, it queues the local per-day fingerprints for the initiator's next
-// turn.
+// differs, or that only one side stores and the other wants, it queues the local per-day fingerprints for the
+// initiator's next turn.
 func (w *walk) compareTopics(theirs []topicTag) {
 	listed := make(map[model.Topic]uint64, len(theirs))
 	for _, t := range theirs {
@@ -167,6 +194,7 @@ func (w *walk) compareTopics(theirs []topicTag) {
 		tag, ok := listed[p.Range.Topic]
 		delete(listed, p.Range.Topic)
 		switch {
+		case w.res.Partial && !matchAny(w.mine, p.Range.Topic):
 		case ok && tag != w.key.tagOf(p.Fingerprint):
 			differ = append(differ, p.Range)
 		case !ok && matchAny(w.theirs, p.Range.Topic):
@@ -180,7 +208,9 @@ func (w *walk) compareTopics(theirs []topicTag) {
 		}
 	}
 	for topic := range listed {
-		differ = append(differ, commons.Range{Topic: topic})
+		if matchAny(w.mine, topic) {
+			differ = append(differ, commons.Range{Topic: topic})
+		}
 	}
 	rand.Shuffle(len(differ), func(i, j int) { differ[i], differ[j] = differ[j], differ[i] })
 	for _, r := range differ {

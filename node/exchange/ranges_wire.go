@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"math/bits"
 	"slices"
 
@@ -48,6 +49,8 @@ type opening struct {
 	firstDay commons.Day
 	// keepsLasting is false for releases up to 0.8.0.
 	keepsLasting bool
+	// holdsOnlyWanted and isPartial are set only by an initiator; see SyncOpen in sync.proto.
+	holdsOnlyWanted, isPartial bool
 }
 
 // newOpening builds this side's first message. Its root fingerprint covers the records created on or after
@@ -58,9 +61,21 @@ func newOpening(w *walk, patterns []Pattern) opening {
 	return o
 }
 
+// newInitialOpening is newOpening for the initiator, which also chooses the scope of the session.
+func newInitialOpening(w *walk, patterns []Pattern) opening {
+	o := newOpening(w, patterns)
+	if r, ok := w.r.(selective); ok && r.isPartial() {
+		o.isPartial, o.root = true, commons.Fingerprint{} // a root that differs makes the peer list its topics
+		return o
+	}
+	isUnwanted := func(p commons.Part) bool { return !matchAny(o.patterns, p.Range.Topic) }
+	o.holdsOnlyWanted = !wantsEverything(o.patterns) && !slices.ContainsFunc(w.index.Topics(w.firstDay), isUnwanted)
+	return o
+}
+
 // send writes the opening message, which limits the session to the records created on or after firstDay.
 func (o opening) send(f *framer, firstDay commons.Day) error {
-	m := &karasuv1.SyncOpen{Nonce: o.nonce[:], SinceDay: uint32(firstDay), KeepsLasting: true}
+	m := &karasuv1.SyncOpen{Nonce: o.nonce[:], SinceDay: uint32(firstDay), KeepsLasting: true, HoldsOnlyWanted: o.holdsOnlyWanted, IsPartial: o.isPartial}
 	if o.root != (commons.Fingerprint{}) {
 		m.Root = o.root[:]
 	}
@@ -74,6 +89,8 @@ func (o opening) send(f *framer, firstDay commons.Day) error {
 type topicTag struct {
 	topic model.Topic
 	tag   uint64
+	// records is 0 unless the peer states the number.
+	records int
 }
 
 // readOpening reads the peer's opening message and any topic fingerprints that follow it. It assigns each
@@ -111,7 +128,7 @@ func (w *walk) readOpening() (o opening, tags []topicTag, err error) {
 }
 
 func parseOpening(m *karasuv1.SyncOpen) (opening, error) {
-	o := opening{firstDay: commons.Day(m.GetSinceDay()), keepsLasting: m.GetKeepsLasting()}
+	o := opening{firstDay: commons.Day(m.GetSinceDay()), keepsLasting: m.GetKeepsLasting(), holdsOnlyWanted: m.GetHoldsOnlyWanted(), isPartial: m.GetIsPartial()}
 	root, nonce := m.GetRoot(), m.GetNonce()
 	validRoot := len(root) == 0 || len(root) == len(o.root)
 	if !validRoot || len(nonce) != nonceSize || o.firstDay > commons.MaxDay {
@@ -142,7 +159,7 @@ func readTopics(m *karasuv1.SyncTopicTags) ([]topicTag, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrProtocol, err)
 		}
-		out = append(out, topicTag{topic, t.GetTag()})
+		out = append(out, topicTag{topic, t.GetTag(), int(min(t.GetRecords(), math.MaxInt32))})
 	}
 	return out, nil
 }

@@ -66,6 +66,11 @@ type Result struct {
 	Full bool
 	// Comparison is nil if the reconciler does not report which records the peer lacks.
 	Comparison *Comparison
+	// Partial is set if the initiator compared only the topics that it wants first. Wants is then not all that an
+	// initiating peer wants.
+	Partial bool
+	// listed has the topics that the responder of a partial session stores, with their records if it stated them.
+	listed map[model.Topic]int
 }
 
 // Replica gives a sync session access to the local node's records. Many sessions may run at once, each

@@ -38,6 +38,8 @@ type replica struct {
 	learned  map[model.Topic]struct{}
 	// firstDay is the earliest creation day of the records that an outbound session compares.
 	firstDay commons.Day
+	// scope is the zero value in an inbound session.
+	scope scope
 	// oldest is the first creation day that later sessions with other peers must cover. It starts at
 	// yesterday, and moves back when an older record is received.
 	oldest commons.Day
@@ -55,7 +57,12 @@ func (r *replica) Index() *commons.Index { return r.e.opts.Store.Index() }
 
 func (r *replica) Since() commons.Day { return r.firstDay }
 
-func (r *replica) Patterns() []Pattern { return r.e.interests() }
+func (r *replica) Patterns() []Pattern {
+	if r.scope.isPartial {
+		return r.scope.patterns
+	}
+	return r.e.interests()
+}
 
 func (r *replica) Claim(ids []commons.ID) ([]commons.ID, int) {
 	return r.e.fetches.claim(&r.fetcher, ids, r.e.opts.Store.Has, time.Now())

@@ -11,6 +11,10 @@ type selective interface {
 	shortIndex() *commons.Index
 	// offers reports whether the peer may have a stored record.
 	offers(topic model.Topic, id commons.ID) bool
+	// isPartial reports that this side initiates a partial session.
+	isPartial() bool
+	// statedRecords returns the numbers of records that this side reveals of its topics.
+	statedRecords() map[model.Topic]int
 }
 
 var _ selective = (*replica)(nil)
@@ -24,6 +28,20 @@ func (r *replica) shortIndex() *commons.Index {
 
 func (r *replica) offers(topic model.Topic, id commons.ID) bool {
 	return !r.ownOnly || r.isOurs(topic, id)
+}
+
+func (r *replica) isPartial() bool { return r.scope.isPartial }
+
+// statedRecords reveals only the kind of figure that the node announces anyway. An announcement has a limit on topics.
+func (r *replica) statedRecords() map[model.Topic]int {
+	if announcesAll := r.e.opts.Seal != nil && !r.e.opts.AnnounceOwnOnly; !announcesAll {
+		return nil
+	}
+	records := make(map[model.Topic]int)
+	for _, s := range r.e.opts.Store.Served() {
+		records[s.Topic] = s.Records
+	}
+	return records
 }
 
 // isOurs reports whether a stored record is this node's own, or a control record of its organisation.

@@ -63,6 +63,8 @@ type peerState struct {
 	queuedAt       time.Time     // when the peer was queued for spreadLoop; zero if it is not queued
 	queuedFirstDay commons.Day   // earliest creation day that the queued session must cover
 	asked          time.Time     // since when a question has waited for a sign of the peer; zero if none has
+	// listed has the peer's topics as of the last partial session with it; see [Exchange.Listed].
+	listed map[model.Topic]int
 }
 
 // state returns a peer's state, creating it if necessary. The caller holds
@@ -122,7 +124,7 @@ func (e *Exchange) handleStream(s network.Stream) {
 		e.mu.Unlock()
 	}()
 	e.awaitFetches(0)
-	_, err := e.run(e.ctx, s, 0, e.opts.Reconciler.Respond)
+	_, err := e.run(e.ctx, s, 0, scope{}, e.opts.Reconciler.Respond)
 	if err != nil {
 		e.opts.Logger.Debug("sync request served", "peer", id, "error", err)
 	}
@@ -149,18 +151,21 @@ func (e *Exchange) refuseStream(s network.Stream, reason Reason) {
 }
 
 // run runs one session over an open stream. runSide is the reconciler's Initiate or Respond method. Only
-// the initiator uses firstDay, the earliest creation day of the records to compare.
-func (e *Exchange) run(ctx context.Context, s network.Stream, firstDay commons.Day, runSide func(context.Context, Stream, Replica) (Result, error)) (Result, error) {
+// the initiator uses the scope and firstDay, the earliest creation day of the records to compare.
+func (e *Exchange) run(ctx context.Context, s network.Stream, firstDay commons.Day, of scope, runSide func(context.Context, Stream, Replica) (Result, error)) (Result, error) {
 	id := s.Conn().RemotePeer()
 	stop := context.AfterFunc(ctx, func() { _ = s.Reset() })
 	defer stop()
 	r := &replica{
 		e: e, peer: id, fetcher: fetcher{peer: id}, learned: make(map[model.Topic]struct{}),
-		firstDay: firstDay, oldest: e.recent(), ownOnly: !e.opts.Forwards(),
+		firstDay: firstDay, scope: of, oldest: e.recent(), ownOnly: !e.opts.Forwards(),
 	}
 	defer func() { e.fetches.release(&r.fetcher, time.Now()) }()
 	awaited := e.awaited()
-	res, err := runSide(ctx, &tapped{Stream: s, e: e}, r)
+	res, err := runSide(ctx, &tapped{Stream: s, e: e, isPartial: of.isPartial}, r)
+	if res.Partial = res.Partial || of.isPartial; res.Partial {
+		res.Full, res.Comparison = false, nil // the topics that were left out may differ
+	}
 	if err != nil {
 		_ = s.Reset()
 	} else {
@@ -168,11 +173,28 @@ func (e *Exchange) run(ctx context.Context, s network.Stream, firstDay commons.D
 		_ = s.Close() // The session is complete. QUIC reports an error if the peer has closed the stream first.
 	}
 	e.joinLearned(slices.Collect(maps.Keys(r.learned)))
-	e.account(id, res, err)
+	switch {
+	case errors.Is(err, errYielded):
+		e.resumeLater(id)
+	case of.isPartial && err == nil:
+		e.noteListing(id, res)
+	case of.isPartial && ctx.Err() != nil: // another peer was faster
+	case res.Partial && err == nil: // it shows neither what the peer wants nor that the two are up to date
+	default:
+		e.account(id, res, err)
+	}
 	if res.Stored > 0 {
 		e.spread(id, r.learned, r.oldest)
 	}
 	return res, err
+}
+
+// noteListing records the outcome of a partial session that this node initiated.
+func (e *Exchange) noteListing(id peer.ID, res Result) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	st := e.state(id)
+	st.wants, st.listed = res.Wants, res.listed
 }
 
 // account records the outcome of a session.
@@ -192,6 +214,7 @@ func (e *Exchange) account(id peer.ID, res Result, err error) {
 			s.SyncsFailed++
 		}
 	})
+	wanted := e.interests()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	st := e.state(id)
@@ -202,8 +225,15 @@ func (e *Exchange) account(id peer.ID, res Result, err error) {
 	st.wants, st.asked = res.Wants, time.Time{}
 	if res.Full && !res.More {
 		st.full = st.last
-		e.caughtUp = e.caughtUp || res.Busy == 0
+		e.caughtUp = e.caughtUp || res.Busy == 0 && e.isBestSource(st, wanted)
 	}
+}
+
+// isBestSource reports that a peer stores all that this node wants, or that no other peer might. A neighbour that keeps
+// only a few programs must not end a newcomer's first exchange while its hub is still sending. The caller holds e.mu.
+func (e *Exchange) isBestSource(st *peerState, wanted []Pattern) bool {
+	mayStoreAll := func(other *peerState) bool { return other.mayStore(wanted) }
+	return mayStoreAll(st) || !slices.ContainsFunc(slices.Collect(maps.Values(e.peers)), mayStoreAll)
 }
 
 // syncWith reconciles with one peer, covering the records created on or after firstDay. It runs as many
@@ -212,7 +242,12 @@ func (e *Exchange) account(id peer.ID, res Result, err error) {
 // If the peer refuses a session, syncWith waits and retries. It does the same if it skipped records that
 // another session was fetching. If queueRetry is true, it hands that second kind of retry to spreadLoop
 // and returns without waiting.
-func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Day, queueRetry bool) (res Result, err error) {
+func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Day, queueRetry bool) (Result, error) {
+	return e.syncScope(ctx, id, firstDay, scope{}, queueRetry)
+}
+
+// syncScope is syncWith for any scope.
+func (e *Exchange) syncScope(ctx context.Context, id peer.ID, firstDay commons.Day, of scope, queueRetry bool) (res Result, err error) {
 	e.mu.Lock()
 	st := e.state(id)
 	e.mu.Unlock()
@@ -222,7 +257,7 @@ func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Da
 	defer release(st.outbound)
 	retries := 0
 	for range maxRounds {
-		res, err = e.session(ctx, id, firstDay)
+		res, err = e.session(ctx, id, firstDay, of)
 		switch {
 		case err == nil && res.More && res.Stored+res.Sent > 0:
 			continue
@@ -241,7 +276,7 @@ func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Da
 }
 
 // session initiates one session with a connected peer.
-func (e *Exchange) session(ctx context.Context, id peer.ID, firstDay commons.Day) (Result, error) {
+func (e *Exchange) session(ctx context.Context, id peer.ID, firstDay commons.Day, of scope) (Result, error) {
 	if err := acquire(ctx, e.outbound); err != nil {
 		return Result{}, err
 	}
@@ -252,7 +287,7 @@ func (e *Exchange) session(ctx context.Context, id peer.ID, firstDay commons.Day
 	if err != nil {
 		return Result{}, fmt.Errorf("sync with %s: %w", id, err)
 	}
-	res, err := e.run(ctx, s, firstDay, e.opts.Reconciler.Initiate)
+	res, err := e.run(ctx, s, firstDay, of, e.opts.Reconciler.Initiate)
 	if err != nil {
 		return res, fmt.Errorf("sync with %s: %w", id, err)
 	}
@@ -270,17 +305,28 @@ func isUnsupported(err error) bool {
 }
 
 // tapped wraps a sync stream. It counts the bytes and round trips, and passes everything written to
-// [Options.Tap].
+// [Options.Tap]. It also makes a bulk session yield to a partial one.
 type tapped struct {
 	network.Stream
 	e *Exchange
 	// wrote is set by a write and cleared by the next read. A write followed by a read counts as one round
 	// trip.
 	wrote atomic.Bool
+	// isPartial reports that this node initiated the session as a partial one.
+	isPartial bool
+	// received counts the bytes read.
+	received atomic.Int64
 }
 
 func (t *tapped) Read(b []byte) (int, error) {
+	if isBulk := !t.isPartial && t.received.Load() > bulkBytes; isBulk && t.e.hasPriorityFetch() {
+		return 0, errYielded
+	}
 	n, err := t.Stream.Read(b)
+	t.received.Add(int64(n))
+	if t.isPartial && n > 0 {
+		t.e.renewPriority()
+	}
 	round := n > 0 && t.wrote.Swap(false)
 	if round {
 		t.e.heardFrom(t.Conn().RemotePeer())

@@ -122,8 +122,10 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config, lif
 	restart := make(chan node.Config, 1)
 	logger := c.logger(a, config.Log)
 	stopped := func(err error) bool { return a.Ctx.Err() != nil && errors.Is(err, context.Canceled) }
+	start := ondemand.Home{Home: h}.AnnounceStart()
+	defer start.End()
 	options := node.Options{
-		Version: version(), Logger: logger, Migrating: cmdutil.Progress(a, "migrating"), OnDemand: c.OnDemand,
+		Version: version(), Logger: logger, Loading: start.Loading, Migrating: cmdutil.Progress(a, "migrating"), OnDemand: c.OnDemand,
 		Restart: func(next node.Config) {
 			restart <- next
 			endServing()
@@ -162,6 +164,7 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config, lif
 			err = page.Start(a.Ctx)
 		}
 	}
+	start.End()
 	switch {
 	case err == nil:
 		logger.InfoContext(a.Ctx, "ready", "organisation", config.Organisation, "peer", app.Network().ID().String(), "socket", h.Socket(), "version", version())

@@ -34,6 +34,7 @@ Example:
 func (c StatusCmd) awaitStatus(a *cmdutil.App) (*karasuv1.StatusResponse, error) {
 	const pollInterval = 100 * time.Millisecond
 	deadline := a.Now().Add(c.Wait)
+	a.AwaitsStart = c.Wait == 0
 	for {
 		s, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
 		mayYetStart := errors.As(err, new(*cmdutil.UnreachableError)) && !a.StartsDaemon()

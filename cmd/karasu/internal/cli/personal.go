@@ -16,6 +16,7 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 	}
 	dryRun := slices.ContainsFunc(command.Flags(), func(f *kong.Flag) bool { return f.Name == "dry-run" && f.Target.Bool() })
 	a.CreatesHome = isOneOf("search run", "search start", "recommend", "import") && !dryRun
+	a.AwaitsStart = !isOneOf("run") // a job must start on time, with or without a daemon
 	usesPeers := isOneOf("recommend", "predict", "search run", "search start", "search next", "search status", "topics")
 	err := command.Run(a)
 	a.NoteOtherHistory()
@@ -25,6 +26,9 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 	a.RememberSite()
 	if usesPeers {
 		a.NoteRecordsAge()
+	}
+	if isOneOf("analyze", "checkpoint", "elastic plan") {
+		a.NoteArriving()
 	}
 	return nil
 }

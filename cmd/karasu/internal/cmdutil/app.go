@@ -29,6 +29,8 @@ type App struct {
 	Parser         *kong.Kong
 	// CreatesHome lets the command create a personal home when it first needs a daemon.
 	CreatesHome bool
+	// AwaitsStart makes the command wait for a daemon that is still starting.
+	AwaitsStart bool
 
 	// usesHome is true once the command has chosen the home's own daemon.
 	usesHome bool

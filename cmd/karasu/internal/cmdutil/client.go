@@ -77,6 +77,7 @@ func (a *App) unixConn(timeout time.Duration) (*client.Conn, error) {
 		o.StartCommand = "karasu init --personal --home " + terminal.ShellWord(h.ConfigDir)
 	}
 	a.usesHome = true
+	a.awaitStart(ondemand.Home{Home: h})
 	if reason := cmp.Or(h.CheckHistory(), h.CheckOwner(), a.checkNotSiteUser(h), a.checkHasHome(h)); reason != nil {
 		return runningOnly(h, reason, o), nil
 	}

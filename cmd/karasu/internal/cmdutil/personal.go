@@ -67,7 +67,12 @@ func (a *App) createHome() error {
 }
 
 func (a *App) onDemandConn(h ondemand.Home, o client.Options) *client.Conn {
-	return client.Dialing(h.Served().Socket(), func(ctx context.Context) (net.Conn, error) { return h.Dial(ctx, a.Note) }, o)
+	dial := func(ctx context.Context) (net.Conn, error) {
+		progress := a.newStartProgress(h)
+		defer progress.end()
+		return h.Dial(ctx, a.Note, func() { progress.update() })
+	}
+	return client.Dialing(h.Served().Socket(), dial, o)
 }
 
 // onDemandConfig returns the home's configuration, if commands start its daemon and this one uses it.
@@ -132,11 +137,48 @@ func (a *App) NoteRecordsAge() {
 	status, err := Call(a, Daemon.Status, &karasuv1.StatusRequest{})
 	switch {
 	case err != nil: // the answer itself has been given
+	case len(status.GetArrivingPrograms()) > 0 && status.GetPeers() > 0:
+		a.Note("%s", stillArriving(status))
 	case status.GetFirstExchangeUnfinished() && status.GetPeers() > 0:
 		a.Note("the first exchange with your peers is unfinished, so this answer may lack their records")
 	case statesAge:
 		a.Note("%s", recordsAge(status, a.Now()))
 	}
+}
+
+// NoteArriving says that a program's records are still arriving, after a command that only a home which keeps few
+// programs has to fetch them for.
+func (a *App) NoteArriving() {
+	if status := a.statusIfKeepsUsed(); len(status.GetArrivingPrograms()) > 0 {
+		a.Note("%s", stillArriving(status))
+	}
+}
+
+// NoteKeepsUsed says that a list of what the home stores is not all that the community has.
+func (a *App) NoteKeepsUsed() {
+	if a.statusIfKeepsUsed().GetKeepsUsedPrograms() {
+		a.Note("this home stores only the programs that it publishes or asks about; to list all, run: karasu topics --all")
+	}
+}
+
+// statusIfKeepsUsed returns nil unless the command's daemon may keep only the programs that it uses. That spares other
+// homes a request.
+func (a *App) statusIfKeepsUsed() *karasuv1.StatusResponse {
+	if settings, _ := a.onDemandConfig(); !settings.Network.KeepsUsedOnly() {
+		return nil
+	}
+	status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}) // the answer itself has been given
+	return status
+}
+
+func stillArriving(status *karasuv1.StatusResponse) string {
+	const named = 3
+	programs := status.GetArrivingPrograms()
+	list := strings.Join(programs[:min(len(programs), named)], ", ")
+	if more := len(programs) - named; more > 0 {
+		list += fmt.Sprintf(" and %d more", more)
+	}
+	return fmt.Sprintf("your peers' records of %s were still arriving, so this answer may lack some; ask again in a minute", list)
 }
 
 func recordsAge(status *karasuv1.StatusResponse, now time.Time) string {

@@ -25,7 +25,7 @@ func (topicsListCmd) Help() string {
 	return `Topics are grouped by program. COUNTS AS names the program of a topic that spells it differently.
 With --all, NODES counts the contributors and hubs that announce a topic, and MAX RECORDS is
 the highest count that one of them claims. Topics matching network.subscribe are fetched
-automatically.
+automatically; with network.keep = "used", only the programs that you publish or ask about are.
 
 Examples:
 
@@ -39,6 +39,9 @@ func (topicsListCmd) Run(a *cmdutil.App, c *TopicsCmd) error {
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{All: c.All})
 	if err != nil {
 		return err
+	}
+	if !c.All {
+		defer a.NoteKeepsUsed()
 	}
 	return c.JSONFlag.Show(a, res, func(w *bytes.Buffer) {
 		if c.All {

@@ -24,9 +24,9 @@ const (
 	maxLogBytes = 1 << 20
 )
 
-// Dial connects to the home's daemon, and starts one if necessary. It calls note if that takes long.
-// The error is a [client.UnreachableError].
-func (h Home) Dial(ctx context.Context, note func(format string, args ...any)) (net.Conn, error) {
+// Dial connects to the home's daemon, and starts one if necessary. It calls note if that takes long, and
+// waiting between its tries. The error is a [client.UnreachableError].
+func (h Home) Dial(ctx context.Context, note func(format string, args ...any), waiting func()) (net.Conn, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("it is still starting; see %s", h.logFile()))
 	defer cancel()
 	slow := time.AfterFunc(slowStart, func() { note("waiting for the daemon to start; its log is %s", h.logFile()) })
@@ -37,6 +37,7 @@ func (h Home) Dial(ctx context.Context, note func(format string, args ...any)) (
 		if conn := h.connect(ctx); conn != nil {
 			return conn, nil
 		}
+		waiting()
 		err := s.startIfFirst(ctx)
 		if err == nil {
 			err = pause(ctx, pollInterval)

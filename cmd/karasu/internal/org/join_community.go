@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
 	"connectrpc.com/connect"
+	"github.com/dustin/go-humanize"
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
@@ -37,6 +39,8 @@ type communityJoin struct {
 	hubs []peer.AddrInfo
 	// follows reports that joining turns on network.follow_hubs.
 	follows bool
+	// narrows reports that joining sets network.keep to "used".
+	narrows bool
 }
 
 // run shows the community and what would be published, asks, and joins.
@@ -56,6 +60,7 @@ func (j *communityJoin) run() error {
 	}
 	// Only a first join decides, since the setting would also apply to the hubs of an earlier one.
 	j.follows = !j.settings.HasJoined() && j.settings.Network.FollowHubs == nil
+	j.narrows = !j.settings.HasJoined() && j.settings.Network.KeepsEverythingByDefault() && j.community.Records() > config.LargeCommunity
 	if err := j.preview(); err != nil {
 		return err
 	}
@@ -175,6 +180,13 @@ func (j *communityJoin) describe(w *bytes.Buffer, own *karasuv1.PreviewShareResp
 	if j.follows || j.settings.FollowsHubs() {
 		w.WriteString("Your answers leave out records that the hubs exclude; see: karasu peers ignore\n")
 	}
+	if j.narrows {
+		fmt.Fprintf(w, "The community has %s records. ", humanize.Comma(int64(min(j.community.Records(), math.MaxInt64))))
+	}
+	if j.keepsUsed() {
+		w.WriteString("This home will fetch only the programs that you publish or ask about, so the hubs see which programs you ask about. " +
+			"To fetch everything instead, set keep = \"all\" under [network] in config.toml.\n")
+	}
 	if j.settings.HasJoined() {
 		w.WriteString("This home also stays in what it has joined before. To move instead, first run: karasu leave\n")
 	}
@@ -187,6 +199,8 @@ func (j *communityJoin) describe(w *bytes.Buffer, own *karasuv1.PreviewShareResp
 		w.WriteString("If you join as a reader after exchanging records elsewhere, yours are retracted, and the retractions name their topics.\n")
 	}
 }
+
+func (j *communityJoin) keepsUsed() bool { return j.narrows || j.settings.Network.KeepsUsedOnly() }
 
 // printForwarding says whose records the join takes where.
 func (j *communityJoin) printForwarding(w *bytes.Buffer, own *karasuv1.PreviewShareResponse) {
@@ -255,6 +269,9 @@ func (j *communityJoin) save() error {
 	if j.settings.Unnamed() {
 		settings = append(settings, config.OrganisationSetting(j.Org))
 	}
+	if j.narrows {
+		settings = append(settings, config.KeepUsedSetting())
+	}
 	if j.lasting {
 		settings = append(settings, config.LastingSetting(true))
 	}
@@ -299,6 +316,7 @@ func (j *communityJoin) result(applied bool, text string) error {
 		hubs = append(hubs, visitedHub{hub.ID.String(), hub.Open()})
 	}
 	out := map[string]any{"community": j.community.Name, "hubs": hubs, "overview": nil, "joined": !j.DryRun, "reader": j.Reader, "applied": applied}
+	out["keeps_used_programs"] = j.keepsUsed()
 	if j.community.Overview != nil {
 		out["overview"] = cmdutil.Message{Message: j.community.Overview}
 	}

@@ -33,6 +33,8 @@ type Topics struct {
 	Labels  labels.Rule
 	// AwaitRecords waits briefly for records that are still arriving. It must not be nil.
 	AwaitRecords func(context.Context)
+	// Fetch, if set, gets the records of some topics that the node may not store.
+	Fetch func(ctx context.Context, match func(model.Topic) bool)
 }
 
 // contribution is what one organisation has published in some topics.
@@ -51,6 +53,9 @@ func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1
 	pattern, err := parseSelector(req.Msg.GetTopic())
 	if err != nil {
 		return nil, api.Invalid("give a topic such as aws-emr/spark/kmeans, a program such as spark/kmeans, or an algorithm such as kmeans: %v", err)
+	}
+	if t.Fetch != nil {
+		t.Fetch(ctx, t.matcher(pattern))
 	}
 	t.AwaitRecords(ctx)
 	records := t.evidence(t.matcher(pattern))

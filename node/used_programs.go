@@ -1,0 +1,107 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/exchange"
+	"github.com/karasu-project/karasu/node/internal/network/interest"
+	"github.com/karasu-project/karasu/store/commons"
+)
+
+// maxRejoined limits the topics of earlier questions that a starting member joins for gossip. It leaves most of the
+// limit on topics to new questions.
+const maxRejoined = exchange.DefaultMaxTopics / 4
+
+func (a *App) askedFile() string { return filepath.Join(a.home.DataDir, "asked-programs.json") }
+
+func (a *App) newPrograms(ctx context.Context) *interest.Programs {
+	programs, err := interest.New(interest.Options{ //nolint:contextcheck // its background work ends with Close
+		Network: programSource{a}, Labels: a.labels, KeepsUsedOnly: a.config.Network.KeepsUsedOnly(), File: a.askedFile(),
+		HasJoined: len(a.config.Network.Bootstrap) > 0, Logger: a.logger,
+	})
+	a.complain(ctx, "read the programs that were asked about", err)
+	return programs
+}
+
+// usedPrograms returns the patterns that the node wants beside network.subscribe: the programs that it was asked about,
+// and in a member that keeps only what it uses, those that it publishes.
+func (a *App) usedPrograms() (patterns []exchange.Pattern) {
+	if a.config.Network.KeepsUsedOnly() {
+		for _, t := range a.commons.UsageOf(a.signer.Writer().Organisation).Topics {
+			if t != commons.ControlTopic() {
+				patterns = append(patterns, exchange.ProgramOf(t))
+			}
+		}
+	}
+	return append(patterns, a.programs.Patterns()...)
+}
+
+// discardUnused deletes the received records that a member no longer wants. It would miss their retractions.
+func (a *App) discardUnused(ctx context.Context) {
+	if !a.config.Network.KeepsUsedOnly() {
+		return
+	}
+	wants := a.exchange.Wants()
+	n, err := a.commons.DiscardTopics(func(t model.Topic) bool { return !wants(exchange.Pattern(t)) })
+	a.complain(ctx, "delete the records of unused programs", err)
+	if n > 0 {
+		a.logger.InfoContext(ctx, "deleted the records of programs that this home does not use; see network.keep", "records", n)
+	}
+}
+
+// rejoinAsked lets the new records of the programs that were last asked about arrive by gossip after a restart too.
+func (a *App) rejoinAsked(ctx context.Context) {
+	stored := a.commons.Topics()
+	var topics []model.Topic
+	for _, program := range a.programs.Patterns() {
+		for _, t := range stored {
+			if program.Match(t.Topic) {
+				topics = append(topics, t.Topic)
+			}
+		}
+	}
+	for _, t := range topics[:min(len(topics), maxRejoined)] {
+		a.complain(ctx, "join topic", a.joinForGossip(t))
+	}
+}
+
+// joinForGossip joins a topic if the limit allows it. Reconciliation delivers the records of any further ones.
+func (a *App) joinForGossip(t model.Topic) error {
+	if err := a.exchange.Join(t); !errors.Is(err, exchange.ErrTooManyTopics) {
+		return err
+	}
+	return nil
+}
+
+// hubsWithEverything returns the connected hubs, unless the home is in several networks and none has the records of all.
+func (a *App) hubsWithEverything() []peer.ID {
+	if a.network.Position().Several {
+		return nil
+	}
+	return a.network.Hubs()
+}
+
+// programSource is the node's [interest.Network].
+type programSource struct{ a *App }
+
+func (s programSource) FetchFirst(ctx context.Context, patterns []exchange.Pattern) bool {
+	s.a.awaitFirstPeer(ctx)
+	return s.a.exchange.FetchFirst(ctx, s.a.hubsWithEverything(), patterns)
+}
+
+func (s programSource) Published() map[model.Topic]int {
+	topics := s.a.exchange.Listed()
+	for _, k := range s.a.exchange.Known() {
+		topics[k.Topic] = max(topics[k.Topic], k.Records)
+	}
+	return topics
+}
+
+func (s programSource) Subscribes(p exchange.Pattern) bool { return s.a.exchange.Subscribes(p) }
+func (s programSource) CaughtUp() bool                     { return s.a.exchange.CaughtUp() }
+func (s programSource) FirstExchangeUnfinished() bool      { return s.a.firstExchangeUnfinished() }
