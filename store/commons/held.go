@@ -75,6 +75,19 @@ func (d *DB) HeldOwn(matchTopic func(model.Topic) bool) []Held {
 	return slices.DeleteFunc(d.describeSlots(d.own.inTopics(matchTopic)), func(h Held) bool { return !h.Own })
 }
 
+// ExpiringBefore is like [DB.Held], but returns only the slots that have a record which expires before a time.
+func (d *DB) ExpiringBefore(t time.Time) []Held {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	expiring := slotSet{}
+	for _, m := range d.byID {
+		if m.notAfter < t.Unix() {
+			expiring[d.recordsOf(m)[0]] = struct{}{}
+		}
+	}
+	return d.describeSlots(expiring)
+}
+
 // HasReceived reports whether any stored record is not this node's own.
 func (d *DB) HasReceived() bool {
 	d.mu.RLock()

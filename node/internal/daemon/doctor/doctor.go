@@ -10,7 +10,6 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/exchange"
 	"github.com/karasu-project/karasu/node/membership"
@@ -69,9 +68,9 @@ type Daemon struct {
 	Appointments []membership.Appointment
 	// Members are the circle's organisations.
 	Members []membership.Listed
-	// Records is [commons.DB.Held].
-	Records func(func(model.Topic) bool) []commons.Held
-	Now     time.Time
+	// ExpiringBefore is [commons.DB.ExpiringBefore].
+	ExpiringBefore func(time.Time) []commons.Held
+	Now            time.Time
 	// Stored are the topics of which the node has records.
 	Stored []commons.TopicCount
 	// WithCommands are the jobs whose command lines the daemon stores.
@@ -119,13 +118,14 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 			"release 0.9.0 has stored the command lines of these searches, which may hold credentials: %s", some(d.WithCommands))
 	}
 	c.departure(d)
+	c.keep(d.Config.Network, d.Stored, d.Network.Served())
 	c.doubts(d.Doubts)
 	c.watches(d.Watched)
 	c.credentials(d.Credentials)
 	c.membership(d.Appointments, d.Now)
 	c.admins(d.Members)
 	if d.Config.Network.Role == p2p.Hub {
-		c.expiry(d.Records(nil), d.Now)
+		c.expiry(d.ExpiringBefore(d.Now.Add(expiryNotice)), d.Now)
 	}
 	if warning := d.Exchange.CloneWarning(); warning != "" {
 		c.fail("clone", "once the copy has stopped, restart this daemon to clear the report", "%s", warning)
