@@ -14,6 +14,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -202,8 +204,13 @@ func (b *benchmark) asNewcomer(ctx context.Context, name string, speed rate.Limi
 
 // hasPeersAnswer asks once, and reports whether the answer is based on all jobs of the small program.
 func hasPeersAnswer(ctx context.Context, h *home) (bool, error) {
-	answer, err := h.run(ctx, "", question...)
-	return strings.Contains(strings.Join(strings.Fields(answer), " "), fmt.Sprintf("%d jobs of %d organisations", jobsOfTheSmallProgram, jobsOfTheSmallProgram)), err
+	out, err := h.run(ctx, "", slices.Concat(question, []string{"--json"})...)
+	if err != nil {
+		return false, err
+	}
+	var answer struct{ Sources struct{ Jobs int } }
+	err = json.NewDecoder(strings.NewReader(out)).Decode(&answer) // notes may follow it
+	return answer.Sources.Jobs == jobsOfTheSmallProgram, err
 }
 
 func (b *benchmark) firstAnswer(ctx context.Context) error {
