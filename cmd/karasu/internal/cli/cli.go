@@ -75,7 +75,7 @@ type cli struct {
 	Topics  network.TopicsCmd `cmd:"" help:"List topics, or browse what is known about one."`
 	Invite  org.InviteCmd     `cmd:"" help:"Found a circle (private network) or invite a member."`
 	Join    org.JoinCmd       `cmd:"" help:"Join a community by its name, or a circle with an invitation."`
-	Leave   org.LeaveCmd      `cmd:"" help:"Leave a community or a circle, and retract what you published there."`
+	Leave   org.LeaveCmd      `cmd:"" help:"Leave a community or a circle, and retract your records there."`
 	Members org.MembersCmd    `cmd:"" help:"Manage the members of a circle."`
 	Org     org.Cmd           `cmd:"" help:"Manage the organisation's key and hosts."`
 

@@ -16,8 +16,8 @@ var firstPage = []struct {
 }{
 	{"Start here; these need no set-up", []string{"recommend", "search", "analyze", "import", "demo"}},
 	{"Use a job's history", []string{"jobs", "ui", "run", "predict", "checkpoint", "elastic"}},
-	{"Learn from other organisations", []string{"join", "share"}},
-	{"Serve a team or a site", []string{"init", "daemon"}},
+	{"Learn from other organisations", []string{"join", "share", "leave"}},
+	{"Set up and check a home", []string{"init", "daemon", "status", "doctor"}},
 }
 
 const firstPageFooter = `

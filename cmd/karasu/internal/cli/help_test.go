@@ -22,7 +22,7 @@ func helpOf(t *testing.T, line string) string {
 func commandsByName(t *testing.T) map[string]*kong.Node {
 	t.Helper()
 	commands := map[string]*kong.Node{}
-	for _, command := range commandTree(t).Leaves(true) {
+	for _, command := range commandTree(t).Leaves(false) {
 		commands[commandName(command)] = command
 	}
 	return commands

@@ -39,7 +39,7 @@ type RunCmd struct {
 	TuneMemory      *bool               `help:"Also tune the executor memory of spark-submit. Default: the last choice; on for a new job." negatable:""`
 	Rerun           bool                `help:"Repeat a run that fails on a tuned size, once, on your own settings."`
 	Detached        *bool               `help:"State whether the command returns before the job ends. Default: detected." negatable:""`
-	Manage          bool                `help:"From now on, size and await a Slurm job that an earlier release only observed, and fill in {trial}."`
+	Manage          bool                `help:"From now on, size and await a Slurm job that an earlier release only observed, and fill in {trial}." hidden:""`
 	Infrastructure  string              `help:"Where the job runs, such as aws-emr. Default: inferred." placeholder:"SLUG"`
 	Framework       string              `help:"Framework of a new job, such as flink. Default: inferred." placeholder:"SLUG"`
 	Algorithm       string              `help:"Algorithm of a new job, such as join. Default: inferred." placeholder:"SLUG"`
