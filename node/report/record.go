@@ -91,12 +91,8 @@ func printAnnouncement(w *bytes.Buffer, m *karasuv1.Announcement) {
 func printSupport(w *bytes.Buffer, m *karasuv1.SupportModel) {
 	fmt.Fprintf(w, "  workload %s, input %s, %s with %d points of %d features\n", Clean(m.GetWorkload()), PublishedInput(m.GetInputSizeLog2(), m.GetInputBytes()),
 		Clean(m.GetFamily()), len(m.GetTargets()), m.GetDimensions())
-	if InTerminal(w) {
-		fmt.Fprintln(w, "  the points are sizes and their relative runtimes; to see every number, pipe karasu share preview or karasu records show to cat")
-	} else {
-		fmt.Fprintf(w, "  length scales %g, signal %g, noise %g\n  inputs %g\n  targets %g\n",
-			m.GetLengthScales(), m.GetSignalSd(), m.GetNoiseSd(), m.GetInputs(), m.GetTargets())
-	}
+	fmt.Fprintf(w, "  length scales %g, signal %g, noise %g\n  inputs %g\n  targets %g\n",
+		m.GetLengthScales(), m.GetSignalSd(), m.GetNoiseSd(), m.GetInputs(), m.GetTargets())
 	if m.GetSpread() > 0 {
 		fmt.Fprintf(w, "  spread of the log runtimes %g, noise scale %g\n", m.GetSpread(), m.GetNoiseScale())
 	}
@@ -124,7 +120,7 @@ func printSummary(w *bytes.Buffer, s *karasuv1.RunSummary) {
 		t.Add(fmt.Sprintf("  %dx%s", c.GetScaleOut(), machine), fmt.Sprintf("%g", c.GetVcpus()), fmt.Sprintf("%g", c.GetMemoryGib()),
 			publishedAccelerators(c.GetAccelerators()), logRuntime, Number(c.GetOkRuns()), Number(c.GetFailedRuns()), Number(c.GetTimeoutRuns()), Metrics(c.GetMetrics()))
 	}
-	t.Print(w, "  no sizes")
+	t.HideUnknown("METRICS P10/P50/P90").Print(w, "  no sizes")
 }
 
 // PublishedInput prints what is shared of an input size.

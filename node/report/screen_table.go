@@ -8,9 +8,9 @@ import (
 
 // minorColumns are those that a table may hide in a narrow terminal, from the least important. A table keeps its first column.
 var minorColumns = []string{
-	"ADDRESS", "SCORE", "RELEASE", "ROUND TRIP", "AUTHOR", "REVISION", "UNTIL", "VIA", "RECORD", "PEER ID", "CREATED",
+	"ADDRESS", "SCORE", "RELEASE", "ROUND TRIP", "AUTHOR", "REVISION", "UNTIL", "RECORD", "PEER ID", "CREATED",
 	"SOURCE", "PRICE DATE", "FULL", "WATTS IDLE", "CARBON", "ENERGY", "P10", "OPERATORS", "PARENTS",
-	"IDLE", "SPENT", "CANDIDATES", "BUDGET", "REPORTS", "CHANGES", "LAST CHANGE", "WAITS", "SERVERS", "MODEL ONLY", "AGE",
+	"BYTES", "CANDIDATES", "BUDGET", "REPORTS", "CHANGES", "LAST CHANGE", "WAITS", "SERVERS", "MODEL ONLY", "AGE",
 	"DATASET", "VERSION", "STAGES", "READ", "WRITTEN", "OUTPUT", "RUNS", "PREDICTED", "COST/RUN", "TRIALS", "ON BASELINE", "INPUT", "TOPIC", "START",
 }
 

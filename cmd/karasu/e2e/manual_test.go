@@ -67,15 +67,44 @@ func examplesOf(text string) (all []example) {
 	return all
 }
 
+// display provides the file to which an example writes. Once the session has ended, read returns the text.
+type display func(t *testing.T) (path string, read func() string)
+
+// inFile is the [display] that a script has.
+func inFile(t *testing.T) (path string, read func() string) {
+	path = filepath.Join(t.TempDir(), "output")
+	return path, func() string {
+		text, _ := os.ReadFile(path) // it is missing if an earlier example failed
+		return string(text)
+	}
+}
+
 // session is a shell script that runs examples as one user, and checks their output.
 type session struct {
 	script   strings.Builder
 	examples []example
+	// terminal is nil if the examples write to files.
+	terminal display
+	// outputs has the text of each example after run.
+	outputs []string
 }
 
 func (s *session) add(e example) {
-	fmt.Fprintf(&s.script, "{\n%s} >\"$HOME/output-%d\" 2>&1 || { cat \"$HOME/output-%[2]d\"; exit 1; }\n", e.commands, len(s.examples))
+	fmt.Fprintf(&s.script, "{\n%s} >\"$OUTPUT_%d\" 2>&1 || exit 1\n", e.commands, len(s.examples))
 	s.examples = append(s.examples, e)
+}
+
+// sessionOf returns the session of a page's sh and console blocks.
+func sessionOf(t *testing.T, page string) *session {
+	t.Helper()
+	s := &session{}
+	for _, e := range examplesOf(readPage(t, page)) {
+		s.add(e)
+	}
+	if !slices.ContainsFunc(s.examples, func(e example) bool { return len(e.shown) > 0 }) {
+		t.Fatal("the page shows no output")
+	}
+	return s
 }
 
 // run runs the script in the repository, and returns the user's home directory.
@@ -92,16 +121,25 @@ func (s *session) run(t *testing.T) (home string) {
 	shell.Env = []string{"HOME=" + home, "TMPDIR=" + filepath.Dir(home), "PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH")}
 	shell.Cancel = func() error { return shell.Process.Signal(syscall.SIGTERM) }
 	shell.WaitDelay = waitLimit
-	if out, err := shell.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	open := inFile
+	if s.terminal != nil {
+		open = s.terminal
+	}
+	var readers []func() string
+	for i := range s.examples {
+		path, read := open(t)
+		shell.Env, readers = append(shell.Env, fmt.Sprintf("OUTPUT_%d=%s", i, path)), append(readers, read)
+	}
+	out, err := shell.CombinedOutput()
+	for _, read := range readers {
+		s.outputs = append(s.outputs, read())
+	}
+	if err != nil {
+		t.Fatalf("%v\n%s%s", err, strings.Join(s.outputs, ""), out)
 	}
 	for i, e := range s.examples {
-		out, err := os.ReadFile(filepath.Join(home, fmt.Sprint("output-", i)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if line, found := firstMissing(e.shown, string(out)); found {
-			t.Errorf("%sdoes not print %q at that place:\n%s", e.commands, line, out)
+		if line, found := firstMissing(e.shown, s.outputs[i], s.terminal != nil); found {
+			t.Errorf("%sdoes not print %q at that place:\n%s", e.commands, line, s.outputs[i])
 		}
 	}
 	return home
@@ -110,20 +148,25 @@ func (s *session) run(t *testing.T) (home string) {
 // varying matches what differs between runs: peer IDs, hashes, and the dates and times of today.
 var varying = regexp.MustCompile(`12D3KooW\w+|\b[0-9a-f]{8}(?:[0-9a-f]{24})?\b|\d{4}-\d\d-\d\d \d\d:\d\d(?::\d\d)? UTC`)
 
-// firstMissing returns the first shown line that the output does not have after the earlier ones.
-func firstMissing(shown []string, output string) (line string, found bool) {
-	lines := strings.Split(output, "\n")
+// firstMissing returns the first shown line that the output does not have after the earlier ones. In a
+// terminal, the line may be wrapped.
+func firstMissing(shown []string, output string, mayWrap bool) (line string, found bool) {
 	for _, want := range shown {
 		pattern := regexp.QuoteMeta(varying.ReplaceAllString(want, "..."))
-		matches := regexp.MustCompile("^" + strings.ReplaceAll(pattern, `\.\.\.`, ".*") + "$").MatchString
-		i := slices.IndexFunc(lines, matches)
-		if i < 0 {
+		if mayWrap {
+			pattern = wordEnd.ReplaceAllString(pattern, `$1(?: |\n *)`)
+		}
+		at := regexp.MustCompile("(?m)^" + strings.ReplaceAll(pattern, `\.\.\.`, ".*") + "$").FindStringIndex(output)
+		if at == nil {
 			return want, true
 		}
-		lines = lines[i+1:]
+		output = strings.TrimPrefix(output[at[1]:], "\n")
 	}
 	return "", false
 }
+
+// wordEnd matches the end of a word and the next space.
+var wordEnd = regexp.MustCompile(`(\S) `)
 
 // TestManualCommands runs the sh and console blocks of the first pages that a user reads,
 // and compares the output that console blocks show.
@@ -134,14 +177,7 @@ func TestManualCommands(t *testing.T) {
 	for _, page := range []string{"README.md", tutorial} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			var s session
-			for _, e := range examplesOf(readPage(t, page)) {
-				s.add(e)
-			}
-			if !slices.ContainsFunc(s.examples, func(e example) bool { return len(e.shown) > 0 }) {
-				t.Fatal("the page shows no output")
-			}
-			s.run(t)
+			sessionOf(t, page).run(t)
 		})
 	}
 }

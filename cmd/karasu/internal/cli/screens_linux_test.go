@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"fmt"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -12,7 +12,8 @@ import (
 
 	"github.com/rivo/uniseg"
 	"github.com/rogpeppe/go-internal/testscript"
-	"golang.org/x/sys/unix"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
 // notQueries are the commands that need no case in queries.txtar.
@@ -60,6 +61,10 @@ func TestScreens(t *testing.T) {
 	params.Cmds["fits"] = func(ts *testscript.TestScript, _ bool, args []string) {
 		for _, width := range []int{80, 120} {
 			shown := inTerminal(ts, width, args)
+			if width == 80 { // for the script's own assertions
+				_, err := io.WriteString(ts.Stdout(), shown)
+				ts.Check(err)
+			}
 			if header := plainHeader.FindString(shown); header != "" {
 				t.Errorf("%v prints the table %q as prose; use Table.Print", args, header)
 			}
@@ -89,27 +94,16 @@ var (
 
 // inTerminal runs karasu, which must succeed, and returns all that it showed.
 func inTerminal(ts *testscript.TestScript, width int, args []string) string {
-	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	terminal, err := clitest.OpenTerminal(width)
 	ts.Check(err)
-	defer func() { ts.Check(screen.Close()) }()
-	fd := int(screen.Fd())
-	ts.Check(unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0))
-	ts.Check(unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: uint16(width)}))
-	number, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
-	ts.Check(err)
-	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	ts.Check(err)
-
 	cmd := exec.Command("karasu", args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = ts.MkAbs("."), terminal, terminal
+	cmd.Dir, cmd.Stdout, cmd.Stderr = ts.MkAbs("."), terminal.File, terminal.File
 	for _, name := range []string{"PATH", "HOME", "TMPDIR", "KARASU_HOME", "TERM", "NO_COLOR", "GOGC", "GORACE"} {
 		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
 	}
-	ts.Check(cmd.Start())
-	ts.Check(terminal.Close())
-	raw, _ := io.ReadAll(screen) // Linux reports the end as an error
-	shown := strings.ReplaceAll(string(raw), "\r\n", "\n")
+	runErr := cmd.Run()
+	shown, err := terminal.Close()
 	ts.Logf("%d columns:\n%s", width, shown)
-	ts.Check(cmd.Wait())
+	ts.Check(errors.Join(runErr, err))
 	return shown
 }

@@ -36,7 +36,7 @@ func (c AuditCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	return c.Show(a, m, func(w *bytes.Buffer) {
-		t := report.NewTable("TIME", "TOPIC", "KIND", ">REVISION", ">SIZE", "VIA", "RECORD", "FIRST RECIPIENTS")
+		t := report.NewTable("TIME", "TOPIC", "KIND", ">REVISION", ">BYTES", "VIA", "RECORD", "FIRST RECIPIENTS")
 		for _, e := range m.GetEntries() {
 			t.Add(report.LocalTime(e.GetUnixMillis()), shortTopic(e.GetTopic()), report.RecordKind(e.GetKind()), fmt.Sprint(e.GetRevision()), report.Size(float64(e.GetBytes())),
 				e.GetVia(), e.GetId()[:min(16, len(e.GetId()))], recipients(e, m.GetOrganisations()))

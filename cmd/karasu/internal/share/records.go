@@ -76,7 +76,7 @@ func (c recordsListCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	return c.Show(a, res, func(w *bytes.Buffer) {
-		t := report.NewTable("ID", "TOPIC", "KIND", "ORGANISATION", "AUTHOR", ">REVISION", "CREATED", "UNTIL", ">SIZE", "STATE")
+		t := report.NewTable("ID", "TOPIC", "KIND", "ORGANISATION", "AUTHOR", ">REVISION", "CREATED", "UNTIL", ">BYTES", "STATE")
 		for _, r := range res.GetRecords() {
 			t.Add(r.GetId()[:min(16, len(r.GetId()))], shortTopic(r.GetTopic()), report.RecordKind(r.GetKind()), report.TableName(report.Dash(r.GetOrganisation())), authorOf(r),
 				fmt.Sprint(r.GetRevision()), report.Day(r.GetCreated()), report.Day(r.GetNotAfter()), report.Size(float64(r.GetBytes())), stateText(r.GetState()))

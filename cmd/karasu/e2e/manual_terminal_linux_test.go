@@ -1,0 +1,54 @@
+package e2e
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
+)
+
+// overwritten matches escape sequences, and progress that a later text on the same line has replaced.
+var overwritten = regexp.MustCompile("\x1b\\[\\d*[mK]|(?m)^.*\r")
+
+// inTerminal is a [display] of 80 columns.
+func inTerminal(t *testing.T) (path string, read func() string) {
+	t.Helper()
+	terminal, err := clitest.OpenTerminal(80)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return terminal.File.Name(), func() string {
+		shown, err := terminal.Close()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return overwritten.ReplaceAllString(shown, "")
+	}
+}
+
+// TestManualInTerminal runs the first pages that a user reads as that user sees them.
+func TestManualInTerminal(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts daemons")
+	}
+	t.Parallel()
+	t.Run("README.md", func(t *testing.T) {
+		t.Parallel()
+		const maxJoinLines = 20
+		s := sessionOf(t, "README.md")
+		s.terminal = inTerminal
+		s.run(t)
+		_, joined, found := strings.Cut(strings.Join(s.outputs, "\f"), "Hubs of ")
+		joined, _, _ = strings.Cut(joined, "\f")
+		if lines := strings.Count(joined, "\n"); !found || lines > maxJoinLines {
+			t.Errorf("join prints %d lines, want 1 to %d:\n%s", lines, maxJoinLines, joined)
+		}
+	})
+	t.Run(tutorial, func(t *testing.T) {
+		t.Parallel()
+		s := sessionOf(t, tutorial)
+		s.terminal = inTerminal
+		s.run(t)
+	})
+}
