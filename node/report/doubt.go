@@ -14,41 +14,82 @@ import (
 
 // DescribeDoubts returns one paragraph for each doubtful job, with the findings, their likely causes and the
 // next step. The doubts of a job must be adjacent.
-func DescribeDoubts(doubts []*karasuv1.Doubt) (paragraphs []string) {
+func DescribeDoubts(doubts []*karasuv1.Doubt) []string {
+	return describeEachJob(doubts, describeDoubtfulJob)
+}
+
+// DescribeOwnDoubts is [DescribeDoubts] for a home that publishes nothing. It keeps only what concerns the
+// user's own answers.
+func DescribeOwnDoubts(doubts []*karasuv1.Doubt) []string {
+	return describeEachJob(doubts, describeOwnDoubts)
+}
+
+// describeEachJob omits the jobs whose description is empty.
+func describeEachJob(doubts []*karasuv1.Doubt, describe func([]*karasuv1.Doubt) string) (paragraphs []string) {
 	for len(doubts) > 0 {
 		end := slices.IndexFunc(doubts, func(d *karasuv1.Doubt) bool { return d.GetJob() != doubts[0].GetJob() })
 		if end < 0 {
 			end = len(doubts)
 		}
-		paragraphs, doubts = append(paragraphs, describeDoubtfulJob(doubts[:end])), doubts[end:]
+		if text := describe(doubts[:end]); text != "" {
+			paragraphs = append(paragraphs, Clean(text))
+		}
+		doubts = doubts[end:]
 	}
 	return paragraphs
 }
 
 func describeDoubtfulJob(doubts []*karasuv1.Doubt) string {
-	const maxFindings = 3
-	var findings []string
-	for _, d := range doubts[:min(len(doubts), maxFindings)] {
-		findings = append(findings, d.GetFinding())
-	}
 	first := doubts[0]
 	if model.IsGuessedReading(first.GetFinding()) {
-		return Clean(fmt.Sprintf("The imported runs of %s are private, because %s. Importing the table again shows the reading and how to confirm it.",
-			first.GetJob(), strings.Join(findings, "; and ")))
+		return fmt.Sprintf("The imported runs of %s are private, because %s. Importing the table again shows the reading and how to confirm it.",
+			first.GetJob(), listFindings(doubts))
 	}
 	if len(doubts) == 1 && first.GetFinding() == doubt.OnlyMeasured {
-		return Clean(fmt.Sprintf("The runs of %s are private, because %s. To publish them", first.GetJob(), doubt.OnlyMeasured) + howToApprove(first))
+		return fmt.Sprintf("The runs of %s are private, because %s. To publish them", first.GetJob(), listFindings(doubts)) + howToApprove(first)
 	}
-	text := fmt.Sprintf("The runs of %s are in doubt, because %s.", first.GetJob(), strings.Join(findings, "; and "))
-	if first.GetCauses() != "" {
-		text += " Likely causes: " + first.GetCauses() + "."
-	}
+	text := stateDoubts(doubts)
 	if slices.ContainsFunc(doubts, (*karasuv1.Doubt).GetPublished) {
 		text += " What was published before stays if enough of its runs are not in doubt, and is otherwise retracted. The rest is held."
 	} else {
 		text += " They are held from publication."
 	}
-	return Clean(text + " If they are wrong, replace or delete them. If they are right" + howToApprove(first))
+	return text + ifRunsAreRight + howToApprove(first)
+}
+
+func describeOwnDoubts(doubts []*karasuv1.Doubt) string {
+	var sentences []string
+	onlyKeepsPrivate := func(d *karasuv1.Doubt) bool { return doubt.AwaitsConfirmation(d.GetFinding()) }
+	if aboutRuns := slices.DeleteFunc(slices.Clone(doubts), onlyKeepsPrivate); len(aboutRuns) > 0 {
+		confirm := "karasu share approve --private --job " + terminal.ShellWord(aboutRuns[0].GetJob())
+		sentences = append(sentences, stateDoubts(aboutRuns)+ifRunsAreRight+": "+confirm)
+	}
+	assumesCores := func(d *karasuv1.Doubt) bool { return strings.HasSuffix(d.GetFinding(), doubt.AssumedCores) }
+	if slices.ContainsFunc(doubts, assumesCores) {
+		sentences = slices.Insert(sentences, 0, fmt.Sprintf("For %s, %s.", doubts[0].GetJob(), doubt.AssumedCores))
+	}
+	return strings.Join(sentences, " ")
+}
+
+// ifRunsAreRight follows [stateDoubts], and leads to the command that confirms the runs.
+const ifRunsAreRight = " If they are wrong, replace or delete them. If they are right"
+
+// stateDoubts names a job's findings and their likely causes.
+func stateDoubts(doubts []*karasuv1.Doubt) string {
+	text := fmt.Sprintf("The runs of %s are in doubt, because %s.", doubts[0].GetJob(), listFindings(doubts))
+	if causes := doubts[0].GetCauses(); causes != "" {
+		text += " Likely causes: " + causes + "."
+	}
+	return text
+}
+
+func listFindings(doubts []*karasuv1.Doubt) string {
+	const maxFindings = 3
+	var findings []string
+	for _, d := range doubts[:min(len(doubts), maxFindings)] {
+		findings = append(findings, doubt.Worded(d.GetFinding()))
+	}
+	return strings.Join(findings, "; and ")
 }
 
 // howToApprove ends a sentence with the command that publishes a held job.

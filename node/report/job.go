@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -34,6 +35,20 @@ func CurrentVersion(w *karasuv1.JobWorkload) uint32 {
 // VersionBegins is the line that tells a user of a job's new version. evidence is a clause.
 func VersionBegins(number int, evidence string) string {
 	return fmt.Sprintf("the job has changed (%s), so version %d begins and its earlier runs no longer count", evidence, number)
+}
+
+// WhyUnpublished returns the one reason for which a job, or a part of it, is not published, with the command that
+// removes it. state and reasons are those of [karasuv1.JobSharing]. It returns "" if nothing holds the job back.
+func WhyUnpublished(job, state string, reasons []string) string {
+	switch {
+	case state == "retracted":
+		return "you retracted it; to undo that: karasu share retract --undo --job " + terminal.ShellWord(job)
+	case len(reasons) > 0:
+		return reasons[0]
+	case state == "unapproved":
+		return "it awaits your approval: karasu share approve --job " + terminal.ShellWord(job)
+	}
+	return ""
 }
 
 // JobLabels names one of a job's workloads.

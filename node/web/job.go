@@ -41,6 +41,16 @@ type jobView struct {
 	isOnSlurm bool
 	// Versions is empty unless the job has several, or several workloads.
 	Versions []versionRow
+	// Warnings describe the job's doubts.
+	Warnings []string
+}
+
+// describeDoubts does not mention publishing in a personal home that has joined nothing.
+func (r request) describeDoubts(doubts []*karasuv1.Doubt) []string {
+	if r.status.GetOrganisation() == "" {
+		return report.DescribeOwnDoubts(doubts)
+	}
+	return report.DescribeDoubts(doubts)
 }
 
 func (s *site) job(ctx context.Context, r request) (*page, error) {
@@ -77,6 +87,7 @@ func (s *site) job(ctx context.Context, r request) (*page, error) {
 	v.isOnSlurm = s.isOnSlurm(ctx, v.JobAnalysis)
 	v.Versions = s.versions(ctx, v.GetJob())
 	v.Stages = s.stages(ctx, r, v.JobAnalysis)
+	v.Warnings = r.describeDoubts(v.GetDoubts())
 	return &page{Title: v.GetJob(), template: "job", view: v}, nil
 }
 

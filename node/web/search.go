@@ -16,6 +16,8 @@ const shownSteps = 50
 type searchView struct {
 	*karasuv1.SearchState
 	Query query
+	// Warnings describe the job's doubts.
+	Warnings []string
 }
 
 func (s *site) searches(ctx context.Context, _ request) (*page, error) {
@@ -36,7 +38,7 @@ func (s *site) search(ctx context.Context, r request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := searchView{res.GetState(), r.query}
+	v := searchView{res.GetState(), r.query, r.describeDoubts(res.GetState().GetDoubts())}
 	return &page{Title: "Search of " + v.Job(), template: "search", view: v}, nil
 }
 

@@ -89,7 +89,7 @@ func (u *slurmUser) followGPUGuide(machineTypes, request, partition, gpus string
 	script := strings.NewReplacer("--partition=gpu", "--partition=mixed", "--gres=gpu:1", request).Replace(examples[0].commands)
 	u.slurm.must("chmod", "a+r", writeFile(u.t, u.dir, "train.sh", script))
 	search := strings.NewReplacer("karasu ", "", "\\\n", "", "gpu.t4,gpu.v100,gpu.a100", machineTypes).Replace(examples[1].commands)
-	u.t.Log(u.begin(search).ends(0, "a size counts GPUs", "ranked by Slurm's bill", "Result: "+gpus[:2], "BILLING HOURS"))
+	u.t.Log(u.begin(search).ends(0, "a size counts GPUs", "lowest bill", "ranked by Slurm's bill", "Result: "+gpus[:2], "BILLING HOURS"))
 	for _, job := range u.gpusGot() {
 		if job[2] != job[0] {
 			u.t.Errorf("a trial in %s had the KARASU_MACHINE_TYPE %s", job[0], job[2])

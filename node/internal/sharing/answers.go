@@ -47,6 +47,15 @@ func (s *Service) warnRun(ctx context.Context, job string, begun *karasuv1.Begin
 	}
 }
 
+// isSizedInCores reports whether all of a workload's sizes count cores or ranks, so that its core hours need no machine type.
+func (s *Service) isSizedInCores(ctx context.Context, w model.Workload) bool {
+	_, runs, err := s.runsOf(ctx, w)
+	countsOther := func(r model.Run) bool {
+		return r.Configuration.MachineType != "core" && r.Configuration.MachineType != "rank"
+	}
+	return err == nil && !slices.ContainsFunc(runs, countsOther)
+}
+
 // subjectOf returns the job of an answer and its field for doubts. The job is "" if there is none.
 func subjectOf(request, response any) (job string, doubts *[]*karasuv1.Doubt) {
 	switch answer := response.(type) {

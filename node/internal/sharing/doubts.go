@@ -133,8 +133,8 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 		if f.workload.Dataset != "" && !f.workload.IsPerUnit() {
 			text += fmt.Sprintf(" (dataset %q)", model.Clip(f.workload.Dataset))
 		}
-		if f.workload.Infrastructure == model.Unlabelled && model.IsGuessedReading(f.Stated) {
-			text += "; without a machine type, core hours count each node, worker or GPU as one core"
+		if f.workload.Infrastructure == model.Unlabelled && model.IsGuessedReading(f.Stated) && !s.isSizedInCores(ctx, f.workload) {
+			text += "; " + doubt.AssumedCores
 		}
 		if f.inherited && !f.ConcernsOnlyPeers() {
 			text += "; an earlier release found this, and further runs do not change it"

@@ -9,7 +9,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -92,6 +91,7 @@ func (s *Service) isWhollyPublished(ctx context.Context, job string) (bool, erro
 }
 
 // jobsBeforePreview returns the named job, or all, in the state that they have without a record.
+// A job's reasons are in the order in which a user can remove them, since text shows only the first.
 func (s *Service) jobsBeforePreview(ctx context.Context, name string) (map[string]*karasuv1.JobSharing, error) {
 	workloads, err := s.private.SelectWorkloads(ctx, private.Filter{Job: name})
 	if err != nil {
@@ -101,14 +101,14 @@ func (s *Service) jobsBeforePreview(ctx context.Context, name string) (map[strin
 	if err != nil {
 		return nil, err
 	}
-	jobs := make(map[string]*karasuv1.JobSharing)
+	jobs, isLabelled := make(map[string]*karasuv1.JobSharing), map[string]bool{}
 	for _, w := range workloads {
 		job, topic := w.Workload.Job, w.Workload.Topic().String()
 		j := jobs[job]
 		if j == nil {
 			j = &karasuv1.JobSharing{Job: job, State: stateWithheld}
 			if s.unnamed {
-				j.Reasons = []string{config.UnnamedNotice}
+				j.Reasons = []string{reasonUnnamed}
 			}
 			jobs[job] = j
 		}
@@ -120,11 +120,17 @@ func (s *Service) jobsBeforePreview(ctx context.Context, name string) (map[strin
 		if !slices.Contains(j.GetTopics(), topic) {
 			j.Topics = append(j.Topics, topic)
 		}
+		isLabelled[job] = isLabelled[job] || w.Workload.Topic().IsLabelled()
+	}
+	for job, j := range jobs {
+		if !isLabelled[job] && j.GetState() != stateRetracted {
+			j.Reasons = append(j.Reasons, reasonUnlabelled)
+		}
 	}
 	doubts, err := s.findingsIn(ctx, workloads)
 	for _, f := range doubts.open() {
 		if j := jobs[f.workload.Job]; j.GetState() != stateRetracted {
-			j.State, j.Reasons = stateUnapproved, append(j.Reasons, fmt.Sprintf(reasonDoubtful, f.Finding))
+			j.State, j.Reasons = stateUnapproved, append(j.Reasons, reasonDoubtful(f))
 		}
 	}
 	return jobs, err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/base/users"
+	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
@@ -16,12 +17,16 @@ import (
 const (
 	reasonRetracted  = "you retracted the job"
 	reasonUnapproved = "not approved yet; see karasu share approve"
-	reasonUnlabelled = "it lacks labels or a machine type; a new search or an import of the job can add them"
+	reasonUnlabelled = "it lacks labels or a machine type; add them with karasu jobs set"
 	reasonUpgraded   = "an upgrade changed what it would publish; see karasu share approve"
 	reasonOpenStudy  = "its study has not ended; resume it, or run karasu search stop"
 	reasonRecovered  = "its recovered study has sizes that this home has no runs of, and stays published instead; see karasu share retract"
-	reasonDoubtful   = "its runs are in doubt (%s); see karasu share approve"
+	reasonUnnamed    = "this personal home publishes nothing until you run karasu join"
 )
+
+func reasonDoubtful(f finding) string {
+	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve", doubt.Worded(f.Finding))
+}
 
 // errRunsChanged ends an update whose runs are no longer those that were checked.
 var errRunsChanged = errors.New("a job's runs changed while they were checked for publication; try again")
@@ -97,7 +102,7 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 		case wouldEraseStudy:
 			out.withhold(w, reasonRecovered)
 		case open[w.Identity()] != nil:
-			out.withhold(w, fmt.Sprintf(reasonDoubtful, open[w.Identity()][0].Finding))
+			out.withhold(w, reasonDoubtful(open[w.Identity()][0]))
 			kept, err := s.keptRuns(ctx, open[w.Identity()], published)
 			if err != nil {
 				return nil, err

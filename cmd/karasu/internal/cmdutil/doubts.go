@@ -10,9 +10,21 @@ import (
 // maxNotedJobs bounds the doubtful jobs that one command describes.
 const maxNotedJobs = 5
 
+// DescribeDoubts returns a paragraph for each doubtful job. It mentions publishing only if the home publishes.
+func (a *App) DescribeDoubts(doubts []*karasuv1.Doubt) []string {
+	if len(doubts) > 0 && a.PublishesNothing() {
+		return report.DescribeOwnDoubts(doubts)
+	}
+	return report.DescribeDoubts(doubts)
+}
+
 // NoteDoubts warns of doubtful jobs on standard error.
-func (a *App) NoteDoubts(doubts []*karasuv1.Doubt) {
-	paragraphs := report.DescribeDoubts(doubts)
+func (a *App) NoteDoubts(doubts []*karasuv1.Doubt) { a.noteDoubts(a.DescribeDoubts(doubts)) }
+
+// NoteHeld is [App.NoteDoubts] for a command about sharing, which names every doubt that keeps a job private.
+func (a *App) NoteHeld(doubts []*karasuv1.Doubt) { a.noteDoubts(report.DescribeDoubts(doubts)) }
+
+func (a *App) noteDoubts(paragraphs []string) {
 	for _, text := range paragraphs[:min(len(paragraphs), maxNotedJobs)] {
 		a.Note("warning: %s", text)
 	}

@@ -75,14 +75,20 @@ func (a *App) onDemandConn(h ondemand.Home, o client.Options) *client.Conn {
 	return client.Dialing(h.Served().Socket(), dial, o)
 }
 
-// onDemandConfig returns the home's configuration, if commands start its daemon and this one uses it.
-func (a *App) onDemandConfig() (settings config.Config, onDemand bool) {
+// localConfig returns the home's configuration, if the command uses that home's daemon.
+func (a *App) localConfig() (settings config.Config, isLocal bool) {
 	h, err := a.LocateHome()
 	if err != nil || a.API != "" {
 		return settings, false
 	}
 	settings, err = config.Load(h)
-	return settings, err == nil && settings.Daemon.OnDemand
+	return settings, err == nil
+}
+
+// onDemandConfig returns the home's configuration, if commands start its daemon and this one uses it.
+func (a *App) onDemandConfig() (settings config.Config, onDemand bool) {
+	settings, isLocal := a.localConfig()
+	return settings, isLocal && settings.Daemon.OnDemand
 }
 
 // StartsDaemon reports whether the command starts its daemon if none runs.
@@ -95,6 +101,13 @@ func (a *App) StartsDaemon() bool {
 func (a *App) Unnamed() bool {
 	settings, onDemand := a.onDemandConfig()
 	return onDemand && settings.Unnamed()
+}
+
+// PublishesNothing reports whether the command uses a local home that is unnamed, or whose policy is off. Only the
+// commands about sharing, and the end of a search, mention publishing in such a home.
+func (a *App) PublishesNothing() bool {
+	settings, isLocal := a.localConfig()
+	return isLocal && (settings.Unnamed() || settings.Share.PublishesNothing())
 }
 
 // AskOrganisation returns the name under which an unnamed home is to publish: the value of --org, or else

@@ -204,7 +204,7 @@ func (c command) at(a *cmdutil.App) string {
 }
 
 // print does nothing for a nil reading.
-func (r *tableReading) print(w *bytes.Buffer) {
+func (r *tableReading) print(w *bytes.Buffer, publishes bool) {
 	if r == nil {
 		return
 	}
@@ -235,8 +235,12 @@ func (r *tableReading) print(w *bytes.Buffer) {
 	if !r.Unconfirmed {
 		return
 	}
-	fmt.Fprintf(w, "The runs stay private until you confirm this reading. If it is wrong, import the table again with --size, --time or --series.\n"+
-		"To confirm it and allow publishing:\n  %s\n", r.Confirm)
+	fmt.Fprintln(w, "If this reading is wrong, import the table again with --size, --time or --series.")
+	if !publishes {
+		fmt.Fprintf(w, "To confirm it:\n  %s\n", r.Confirm)
+		return
+	}
+	fmt.Fprintf(w, "The runs stay private until you confirm it:\n  %s\n", r.Confirm)
 	switch {
 	case len(r.Missing) == 0:
 	case r.GPUModel != "":

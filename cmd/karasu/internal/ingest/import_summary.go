@@ -198,7 +198,7 @@ func (im *executionImport) printJobs(w *bytes.Buffer, r executionsResult) {
 	}
 	if len(jobs) > 0 && !r.DryRun {
 		fmt.Fprintf(w, "%s of %s.\n", report.Counted(len(runs), "run"), report.Counted(len(jobs), "job"))
-		if len(automatic) > 0 {
+		if len(automatic) > 0 && !im.a.PublishesNothing() {
 			fmt.Fprintf(w, "%s inferred labels. Such jobs are published only after karasu share approve.\n", report.Plural(len(automatic), "job has", "jobs have"))
 		}
 	}

@@ -171,6 +171,7 @@ func (c importTable) print(a *cmdutil.App, r importResult, files []importResult)
 	if c.JSON {
 		return cmdutil.WriteJSON(a.Stdout, r)
 	}
+	publishes := !a.PublishesNothing()
 	return a.Print(func(w *bytes.Buffer) {
 		if r.DryRun {
 			t := report.NewTable("JOB", "TOPIC", "DATASET", ">RUNS", ">OK").KeepAll()
@@ -183,18 +184,18 @@ func (c importTable) print(a *cmdutil.App, r importResult, files []importResult)
 			if f.Error == "" { // else it was said
 				fmt.Fprintf(w, "%s: ", report.Clean(f.File))
 				f.print(w)
-				f.Reading.print(w)
+				f.Reading.print(w, publishes)
 			}
 		}
 		if len(files) > 0 {
 			fmt.Fprint(w, "Together: ")
 		}
 		r.print(w)
-		r.Reading.print(w)
+		r.Reading.print(w, publishes)
 		isPrivate := r.isUnconfirmed() || slices.ContainsFunc(files, importResult.isUnconfirmed)
 		storedRuns := r.Imported > 0 && !r.DryRun
 		isHeld := isPrivate || r.hasAutoNamed || len(r.Doubts) > 0
-		if storedRuns && !isHeld && !a.Unnamed() {
+		if storedRuns && !isHeld && publishes {
 			fmt.Fprintln(w, "Summaries of these runs need no approval; karasu share preview shows what is published.")
 		}
 	})

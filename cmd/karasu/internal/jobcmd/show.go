@@ -51,7 +51,11 @@ func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails) {
 		line("Note", caveat)
 	}
 	line("Tuning", cmp.Or(d.GetTuning(), "off")+withSize("it last chose", d.GetNextRun()))
-	line("Publication", strings.Join(append([]string{cmp.Or(d.GetPublication(), "none")}, d.GetPublicationReasons()...), "; "))
+	publication := cmp.Or(d.GetPublication(), "none")
+	if reason := report.WhyUnpublished(d.GetJob(), publication, d.GetPublicationReasons()); reason != "" {
+		publication += "; " + reason
+	}
+	line("Publication", publication)
 	for _, workload := range d.GetWorkloads() {
 		printWorkload(w, workload)
 	}

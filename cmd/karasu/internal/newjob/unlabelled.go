@@ -113,7 +113,7 @@ func searchWithoutLabels(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *w
 	if !namesProgram && cmdutil.IsTerminal(a.Stderr) { // the user expects no peers, and the result says that nothing is published
 		return
 	}
-	a.Note("the %s lacks labels, so it stays private and uses no peer's runs; those need --infrastructure, --framework, --algorithm and --machine-types", kind)
+	a.Note("the %s lacks labels, so it uses no peer's runs; those need --infrastructure, --framework, --algorithm and --machine-types", kind)
 }
 
 // LabelEarlierRuns gives a job's unlabelled runs the labels of its new search, whose settings must be complete.
@@ -161,7 +161,7 @@ func (l Labels) GiveTo(a *cmdutil.App, job string) error {
 			return fmt.Errorf("label the job's earlier runs: %w", err)
 		}
 	}
-	a.Note("gave the %s's labels to %s, which does not publish anything; if they are from other machines: karasu jobs set %s --restore-labels",
+	a.Note("gave the %s's labels to %s; if they are from other machines: karasu jobs set %s --restore-labels",
 		l.From, report.Counted(len(replacements), "earlier run"), report.Clean(terminal.ShellWord(job)))
 	return nil
 }

@@ -71,6 +71,7 @@ arguments, and wait for its job. The same command resumes an interrupted search.
 
 Examples:
 
+  karasu search run --job solver --efficiency 70% --nodes 1,2,4,8 -- ./solver {ranks}
   karasu search run --job segments --algorithm kmeans --input 80GB --target 30m -- \
       spark-submit segments.py
   karasu search run --job md --algorithm gromacs -- sbatch md.sh
@@ -277,7 +278,7 @@ func repeatableInput(a *cmdutil.App) io.Reader {
 // introduce says what is about to happen, unless the search has nothing left to try.
 func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, runner *trials.Runner) {
 	spent := runner.Spent()
-	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeAim(state.GetSettings()),
+	a.Note("search %s: %s over %s%s", report.Clean(c.Job), describeAim(state.GetSettings(), runner.AppliesBillingRates()),
 		report.Counted(state.GetCandidates(), "size"), describeMethod(state.GetSettings()))
 	if peers := state.GetPeers(); peers != "" {
 		a.Note("%s", report.Clean(peers))
@@ -308,7 +309,7 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		a.Note("%s", runner.DescribeWorstCost())
 	}
 	if launcher.HidesSlurm && !launcher.Trusted() {
-		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is held from publication, " +
+		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is in doubt, " +
 			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
 	}
 	hasLimit := spent.Priced || c.MaxCoreHours != nil || state.GetSettings().GetTargetSeconds() > 0

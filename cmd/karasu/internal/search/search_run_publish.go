@@ -45,8 +45,8 @@ func (c searchRunCmd) askToPublish(a *cmdutil.App) (publication, error) {
 	return p, err
 }
 
-func (p publication) String() string {
-	switch {
+func (p publication) describe(job string) string {
+	switch reason := report.WhyUnpublished(job, p.State, p.Reasons); {
 	case p.State == "published" && p.Peers > 0:
 		return "The job's summary is published, with " + report.Counted(p.Peers, "peer") + " connected."
 	case p.State == "published":
@@ -55,12 +55,8 @@ func (p publication) String() string {
 		return "The job is held from publication. To publish it, " + report.AskOperatorToApprove(p.OperatorJob)
 	case p.State == "retracted" && p.OperatorJob != "":
 		return "The job is not published, because the site's operator retracted it."
-	case p.State == "unapproved":
-		return "The job is held from publication until you approve it with karasu share approve."
-	case p.State == "retracted":
-		return "The job is not published, because you retracted it."
-	case len(p.Reasons) > 0:
-		return report.Clean("Not published now: " + p.Reasons[0] + ".")
+	case reason != "":
+		return report.Clean("Not published now: " + reason + ".")
 	case p.State == "queued":
 		return "The job is published with the next batch."
 	}

@@ -55,7 +55,7 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	a.NoteDoubts(doubts)
+	a.NoteHeld(doubts)
 	holdsJobs := len(doubts) > 0
 	if err := c.nameHome(a, holdsJobs); err != nil {
 		return err

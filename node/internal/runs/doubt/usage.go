@@ -53,3 +53,15 @@ const OnlyMeasured = "Karasu has only measured a Slurm job that states no number
 func AwaitsConfirmation(stated string) bool {
 	return model.IsGuessedReading(stated) || stated == AdoptedLabels || stated == OnlyMeasured
 }
+
+// Worded returns a finding as users read it. The stored text of [OnlyMeasured] cannot change, and becomes untrue
+// once the job states its nodes.
+func Worded(finding string) string {
+	if finding == OnlyMeasured {
+		return "they were measured while the Slurm job stated no number of nodes"
+	}
+	return finding
+}
+
+// AssumedCores ends the finding of a guessed table whose sizes do not count cores. It concerns the user's own answers.
+const AssumedCores = "without a machine type, core hours count each node, worker or GPU as one core"

@@ -24,7 +24,7 @@ const (
 func (j *Job) Doubts() (clauses []string) {
 	doubted := history.Chronological(history.With(j.History.Runs, history.OddInput, history.TooFast, history.TooSlow))
 	for _, r := range seq.Last(doubted, namedDoubts) {
-		clause := fmt.Sprintf("%s on %s %s beside the job's other runs, so it is ignored and not published; repeat it to confirm it, or %s",
+		clause := fmt.Sprintf("%s on %s %s beside the job's other runs, so it is ignored; repeat it to confirm it, or %s",
 			r.Name(), r.Configuration, describeDoubt(r), deletion(r))
 		if others := history.Completed(j.History.Runs); len(others) == 1 {
 			clause += fmt.Sprintf("; if the run of %s on %s is wrong instead, %s", finding.Seconds(others[0].RuntimeSeconds), others[0].Configuration, deletion(others[0]))
@@ -43,7 +43,7 @@ func (j *Job) Doubts() (clauses []string) {
 	}
 	unmeasured := history.With(j.History.Runs, history.Restarted, history.Ambiguous, history.ClockGap, history.Unstated)
 	for _, r := range seq.Last(unmeasured, namedDoubts) {
-		clauses = append(clauses, fmt.Sprintf("%s on %s is ignored and not published: %s", r.Name(), r.Configuration, r.Verdict.Reason()))
+		clauses = append(clauses, fmt.Sprintf("%s on %s is ignored: %s", r.Name(), r.Configuration, r.Verdict.Reason()))
 	}
 	return clauses
 }
