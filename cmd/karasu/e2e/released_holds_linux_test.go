@@ -45,6 +45,7 @@ func (o *organisation) importDoubtfulJobs() (published []string) {
 	const jobs = 400
 	table := writeFile(o.t, o.t.TempDir(), "runs.csv", historiesWithArguments(jobs)+historiesWithWeeklyLoads(jobs, 35))
 	o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", "mpi", "--algorithm", "solver", "--machine-type", "m5.xlarge")
+	o.must("share", "publish")
 	if published = o.previewedJobs(); len(published) >= jobs {
 		o.t.Fatalf("%d jobs are published; want some of %d", len(published), jobs)
 	}
@@ -58,6 +59,7 @@ func (o *organisation) previewedJobs() []string {
 // expectPublishedJobs checks that some jobs are published, and none that was not before.
 func (o *organisation) expectPublishedJobs(before []string) {
 	o.t.Helper()
+	o.must("share", "publish")
 	after := o.previewedJobs()
 	o.t.Logf("%d jobs were published, and now %d", len(before), len(after))
 	if len(after) == 0 {
