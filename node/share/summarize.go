@@ -122,14 +122,14 @@ type Group struct {
 // GroupRuns groups runs by workload and sorts the groups by workload identity. Within a group, runs that
 // used dynamic allocation on the same machine type are all given the same scale-out; see [job.MergePeaks].
 func GroupRuns(runs []model.Run) []Group {
-	index := map[string]int{}
+	index := map[workloadKey]int{}
 	var groups []Group
 	for _, r := range runs {
-		id := r.Workload.Identity()
-		i, seen := index[id]
+		key := keyOf(r.Workload)
+		i, seen := index[key]
 		if !seen {
 			i = len(groups)
-			index[id] = i
+			index[key] = i
 			groups = append(groups, Group{Workload: r.Workload})
 		}
 		groups[i].Runs = append(groups[i].Runs, r)

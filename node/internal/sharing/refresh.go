@@ -21,6 +21,10 @@ const (
 	// shareDelay gathers changes of the private runs that come close together, such
 	// as the batches of one import, into one refresh of what is shared.
 	shareDelay = 300 * time.Millisecond
+	// importDelay replaces shareDelay once importedRuns have arrived. The batches of so large an import can be further
+	// apart, and a refresh between two of them would fit most jobs in vain.
+	importDelay  = 1500 * time.Millisecond
+	importedRuns = 500
 	// maxShareDelay bounds that wait while changes keep coming.
 	maxShareDelay = 15 * time.Second
 	// largeRefresh is the number of published records that indicates an import.
@@ -45,6 +49,7 @@ func (s *Service) Run(ctx context.Context) {
 		if p := s.publisher.Policy; p.BatchInterval > 0 {
 			batch = time.After(time.Until(p.NextBatch(time.Now())))
 		}
+		runsBefore, _ := s.private.CountRuns(ctx) // a wrong count only changes a delay
 		end := watchdog.Begin(ctx, "publishing", "")
 		_, err := s.refresh(ctx, trigger)
 		end()
@@ -67,7 +72,7 @@ func (s *Service) Run(ctx context.Context) {
 		case <-s.reshare:
 		case <-changed:
 			trigger = share.RunsChanged
-			if !awaitQuiet(ctx, changed) {
+			if !s.awaitQuiet(ctx, changed, runsBefore) {
 				return
 			}
 		}
@@ -76,15 +81,19 @@ func (s *Service) Run(ctx context.Context) {
 
 // awaitQuiet waits until changes pause, so that a workload is first published with all runs
 // of an import. It reports false if the context ends first.
-func awaitQuiet(ctx context.Context, changed <-chan struct{}) bool {
+func (s *Service) awaitQuiet(ctx context.Context, changed <-chan struct{}, runsBefore int) bool {
 	for limit := time.After(maxShareDelay); ; {
+		pause := shareDelay
+		if runs, err := s.private.CountRuns(ctx); err == nil && runs-runsBefore >= importedRuns {
+			pause = importDelay
+		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
 			return false
 		case <-limit:
 			return true
-		case <-time.After(shareDelay):
+		case <-time.After(pause):
 			return true
 		}
 	}

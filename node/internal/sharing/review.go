@@ -122,10 +122,7 @@ func (r *runSource) Curve(w share.SourceWorkload) *share.Curve {
 
 // runsOf returns the runs of a workload, and those of them that its records are based on.
 func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted []model.Run, err error) {
-	if stored, err = s.private.Runs(ctx, private.Filter{Workload: &w}); err == nil {
-		counted, err = s.judge.Counted(ctx, stored)
-	}
-	return stored, counted, err
+	return s.judge.Stored(ctx, w)
 }
 
 // check judges the runs of one workload by the curve that would be published of them.

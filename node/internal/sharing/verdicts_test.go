@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"reflect"
 	"regexp"
 	"slices"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -174,6 +176,24 @@ func TestARunThatItsOwnerDisregardsChangesNoRecord(t *testing.T) {
 			if summaryNow, supportNow := h.published(l.workload.Job); summary == nil || !proto.Equal(summary, summaryNow) || !proto.Equal(support, supportNow) {
 				t.Errorf("%s, seed %d: the summary was\n%v\nand is now\n%v", reason, seed, summary, summaryNow)
 			}
+		}
+	}
+}
+
+func TestARememberedJudgementChangesNoVerdict(t *testing.T) {
+	h := newHome(t).start()
+	for reason, build := range lives {
+		l := newLife(string(reason), 1, build)
+		h.store(l.steps)
+		w := l.steps[0].Workload
+		stored := must(h.db.Runs(t.Context(), private.Filter{Workload: &w}))
+		counted := func() [][]model.Run {
+			return [][]model.Run{must(h.judge.Counted(t.Context(), stored)), must(h.judge.Counted(t.Context(), stored[2:]))}
+		}
+		before := counted()
+		_, whole, err := h.judge.Stored(t.Context(), w)
+		if err != nil || !reflect.DeepEqual(whole, before[0]) || !reflect.DeepEqual(counted(), before) {
+			t.Errorf("%s: other runs count once the workload has been judged (%v)", reason, err)
 		}
 	}
 }

@@ -177,22 +177,37 @@ func (a *Models) histories(ctx context.Context, of Scope) (all []predict.History
 
 // groupRuns groups the runs that a model is of by context.
 func (a *Models) groupRuns(runs []model.Run, of Scope) (all []predict.History, skipped predict.Skipped, apart int) {
-	runs = slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool {
-		w := r.Workload
-		if of.Without != "" && w.Identity() == of.Without {
-			return true
+	// Many runs share a few machine types and workloads, which are slow to look up and to identify.
+	type machine struct {
+		resources model.Resources
+		isKnown   bool
+	}
+	machines, isOmitted := map[[2]string]machine{}, map[[5]string]bool{}
+	lookup := func(infrastructure, name string) (model.Resources, bool) {
+		m, isCached := machines[[2]string{infrastructure, name}]
+		if !isCached {
+			m.resources, _, m.isKnown = a.Lookup(infrastructure, name)
+			machines[[2]string{infrastructure, name}] = m
 		}
-		m, _, known := a.Lookup(w.Infrastructure, r.Configuration.MachineType)
-		if known && m.Accelerated != of.Accelerated {
+		return m.resources, m.isKnown
+	}
+	kept := make([]model.Run, 0, len(runs))
+	for i := range runs {
+		w := &runs[i].Workload
+		names := [5]string{w.Infrastructure, w.Framework, w.Algorithm, w.Job, w.Dataset}
+		if _, isCached := isOmitted[names]; !isCached {
+			isOmitted[names] = of.Without != "" && w.Identity() == of.Without
+		}
+		if isOmitted[names] {
+			continue
+		}
+		if m, isKnown := lookup(w.Infrastructure, runs[i].Configuration.MachineType); isKnown && m.Accelerated != of.Accelerated {
 			apart++
-			return true
+			continue
 		}
-		return false
-	})
-	all, skipped = predict.Histories(runs, func(infrastructure, machine string) (model.Resources, bool) {
-		r, _, known := a.Lookup(infrastructure, machine)
-		return r, known
-	})
+		kept = append(kept, runs[i])
+	}
+	all, skipped = predict.Histories(kept, lookup)
 	return all, skipped, apart
 }
 

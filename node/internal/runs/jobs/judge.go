@@ -3,6 +3,7 @@ package jobs
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -26,24 +27,41 @@ type Judge struct {
 // judgement has the verdicts of a workload's ignored runs by their IDs.
 type judgement struct {
 	// basis names all that the verdicts depend on.
-	basis   string
+	basis string
+	// runs is the number of runs that were judged.
+	runs    int
 	ignored map[string]history.Verdict
 }
 
 // Counted returns those of some runs that count. It judges them among themselves, so they should be all or the
 // latest of each of their workloads.
 func (j Judge) Counted(ctx context.Context, runs []model.Run) ([]model.Run, error) {
-	byWorkload, ignored := map[string][]model.Run{}, map[string]history.Verdict{}
+	byWorkload, ignored := map[[5]string][]model.Run{}, map[string]history.Verdict{}
 	for _, r := range runs {
-		id := r.Workload.Identity()
-		byWorkload[id] = append(byWorkload[id], r)
+		names := [5]string{r.Workload.Infrastructure, r.Workload.Framework, r.Workload.Algorithm, r.Workload.Job, r.Workload.Dataset}
+		byWorkload[names] = append(byWorkload[names], r)
 	}
 	for _, ofWorkload := range byWorkload {
-		if err := j.judge(ctx, ofWorkload, ignored); err != nil {
+		if last, _ := j.remembered(ofWorkload[0].Workload); last != nil && last.runs == len(ofWorkload) {
+			maps.Copy(ignored, last.ignored)
+		} else if err := j.judge(ctx, ofWorkload, ignored); err != nil {
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return len(ignored) > 0 && ignored[r.ID()] != history.Counts }), nil
+	return without(runs, ignored), nil
+}
+
+func without(runs []model.Run, ignored map[string]history.Verdict) []model.Run {
+	return slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return len(ignored) > 0 && ignored[r.ID()] != history.Counts })
+}
+
+// Stored returns all runs of a workload, and those of them that count. Until the workload changes, no method judges them again.
+func (j Judge) Stored(ctx context.Context, w model.Workload) (all, counted []model.Run, err error) {
+	all, judged, err := j.read(ctx, w)
+	if err != nil {
+		return nil, nil, err
+	}
+	return all, without(all, judged.ignored), nil
 }
 
 // Verdicts returns one for each of some stored runs, among all runs of its workload.
@@ -63,23 +81,47 @@ func (j Judge) Verdicts(ctx context.Context, runs []model.Run) ([]history.Verdic
 	return verdicts, nil
 }
 
+// remembered returns the latest judgement of a workload if that has not changed since, and otherwise nil. It also returns
+// the basis of one that is made now, which is "" if the store cannot show a change.
+func (j Judge) remembered(w model.Workload) (_ *judgement, basis string) {
+	db, hasRevisions := j.Loader.from.(*private.DB)
+	if !hasRevisions {
+		return nil, ""
+	}
+	basis = fmt.Sprint(db.Revision(w), j.Catalog.Version())
+	if last, found := j.Loader.judgements.Load(w.Identity()); found && last.(*judgement).basis == basis {
+		return last.(*judgement), basis
+	}
+	return nil, basis
+}
+
 // current judges a workload, unless the store shows that it has not changed since the last time.
 func (j Judge) current(ctx context.Context, w model.Workload) (*judgement, error) {
-	judged := &judgement{ignored: map[string]history.Verdict{}}
-	if db, ok := j.Loader.from.(*private.DB); ok {
-		judged.basis = fmt.Sprint(db.Revision(w), j.Catalog.Version())
-		if last, found := j.Loader.judgements.Load(w.Identity()); found && last.(*judgement).basis == judged.basis {
-			return last.(*judgement), nil
+	if last, _ := j.remembered(w); last != nil {
+		return last, nil
+	}
+	_, judged, err := j.read(ctx, w)
+	return judged, err
+}
+
+// read returns the runs of a workload with their judgement.
+func (j Judge) read(ctx context.Context, w model.Workload) ([]model.Run, *judgement, error) {
+	_, basis := j.remembered(w) // first, so that a change during the reading outdates the result
+	runs, err := j.Loader.from.Runs(ctx, private.Filter{Job: w.Job, Workload: &w})
+	if err != nil {
+		return nil, nil, err
+	}
+	if last, basisNow := j.remembered(w); last != nil && basisNow == basis && last.runs == len(runs) {
+		return runs, last, nil
+	}
+	judged := &judgement{basis: basis, runs: len(runs), ignored: map[string]history.Verdict{}}
+	if len(runs) > 0 {
+		if err := j.judge(ctx, slices.Clone(runs), judged.ignored); err != nil {
+			return nil, nil, err
 		}
 	}
-	runs, err := j.Loader.from.Runs(ctx, private.Filter{Job: w.Job, Workload: &w})
-	if err == nil && len(runs) > 0 {
-		err = j.judge(ctx, runs, judged.ignored)
-	}
-	if err == nil {
-		j.Loader.judgements.Store(w.Identity(), judged)
-	}
-	return judged, err
+	j.Loader.judgements.Store(w.Identity(), judged)
+	return runs, judged, nil
 }
 
 // judge adds the verdicts of one workload's ignored runs by their IDs. It may overwrite runs.
