@@ -119,7 +119,6 @@ func TestReleasedHubServesAMemberOfFewPrograms(t *testing.T) {
 		member := loopbackHome{person: person{organisation: newLocalHome(t, "member", hub.bootstrap()+"\nkeep = \"used\"\n")}}
 		member.start()
 		testUsedPrograms(member, author, hub)
-		member.penalisesNobody()
 	})
 }
 

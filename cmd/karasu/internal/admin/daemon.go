@@ -50,7 +50,6 @@ Example:
 // Run starts the node and waits for the end of the context.
 func (c DaemonCmd) Run(a *cmdutil.App) error {
 	keepPrivate()
-	go limitMemory(a.Ctx, memlimit.FromCgroup)
 	h, err := a.LocateHome()
 	if err != nil {
 		return err
@@ -59,6 +58,10 @@ func (c DaemonCmd) Run(a *cmdutil.App) error {
 	if c.Stop {
 		return stopOnDemand(a, home)
 	}
+	go limitMemory(a.Ctx, memlimit.FromCgroup, func() bool {
+		_, isStarting := home.Starting()
+		return isStarting
+	})
 	defer stopOnHangup(a)()
 	if c.OnDemand {
 		if err := ondemand.CloseInherited(); err != nil {

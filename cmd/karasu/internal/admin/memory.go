@@ -24,7 +24,10 @@ const (
 // limitMemory keeps a soft memory limit until the context ends, unless GOMEMLIMIT sets one.
 // The limit follows a larger live heap: a fixed one would make the collector run constantly.
 // It always stays below the cgroup's limit, if that can be read.
-func limitMemory(ctx context.Context, cgroupLimit func() (uint64, error)) {
+//
+// While the daemon loads its records, the live heap grows so fast that a close limit would make the time of the start
+// quadratic in them. The heap may therefore double as long as isStarting is true.
+func limitMemory(ctx context.Context, cgroupLimit func() (uint64, error), isStarting func() bool) {
 	if debug.SetMemoryLimit(-1) != math.MaxInt64 || os.Getenv("GOMEMLIMIT") == "off" {
 		return
 	}
@@ -37,7 +40,11 @@ func limitMemory(ctx context.Context, cgroupLimit func() (uint64, error)) {
 			ceiling, read = memoryCeiling(cgroupLimit), time.Now()
 		}
 		metrics.Read(live)
-		wanted := max(softMemoryLimit, int64(1.25*float64(live[0].Value.Uint64()))+runtimeOverhead)
+		growth := 1.25
+		if isStarting() {
+			growth = 2
+		}
+		wanted := max(softMemoryLimit, int64(growth*float64(live[0].Value.Uint64()))+runtimeOverhead)
 		debug.SetMemoryLimit(min(wanted, ceiling))
 		select {
 		case <-ctx.Done():

@@ -33,7 +33,7 @@ func TestLimitMemory(t *testing.T) {
 			return cgroup.Load(), nil
 		}
 		ctx, cancel := context.WithCancel(t.Context())
-		go limitMemory(ctx, cgroupLimit)
+		go limitMemory(ctx, cgroupLimit, func() bool { return false })
 		expect("small heap", softMemoryLimit, softMemoryLimit)
 		live := make([]byte, softMemoryLimit)
 		expect("large heap", softMemoryLimit*5/4, softMemoryLimit*2)
@@ -48,11 +48,11 @@ func TestLimitMemory(t *testing.T) {
 		cancel()
 		expect("stopped", math.MaxInt64, math.MaxInt64)
 		debug.SetMemoryLimit(1 << 40)
-		go limitMemory(t.Context(), cgroupLimit)
+		go limitMemory(t.Context(), cgroupLimit, func() bool { return false })
 		expect("GOMEMLIMIT", 1<<40, 1<<40)
 		debug.SetMemoryLimit(math.MaxInt64)
 		t.Setenv("GOMEMLIMIT", "off")
-		go limitMemory(t.Context(), cgroupLimit)
+		go limitMemory(t.Context(), cgroupLimit, func() bool { return false })
 		expect("GOMEMLIMIT=off", math.MaxInt64, math.MaxInt64)
 	})
 }
