@@ -248,7 +248,7 @@ func (e *Exchange) announceable(stored []commons.Served) []commons.Served {
 	if !e.opts.AnnounceOwnOnly {
 		return stored
 	}
-	own := e.opts.Store.AuthorTopics()[e.opts.Self().Organisation]
+	own := e.ownTopics()
 	return slices.DeleteFunc(slices.Clone(stored), func(s commons.Served) bool { return !slices.Contains(own, s.Topic) })
 }
 

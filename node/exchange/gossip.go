@@ -30,9 +30,7 @@ type joinedTopic struct {
 	topic *pubsub.Topic
 	sub   *pubsub.Subscription
 	peers *pubsub.TopicEventHandler
-	// stop ends the goroutine that reads peers.
-	stop context.CancelFunc
-	why  interest
+	why   interest
 }
 
 // interest is the reason why a topic was joined. If several reasons apply, the one with the highest value
@@ -133,12 +131,19 @@ func (e *Exchange) join(topic model.Topic, why interest) (fresh bool, err error)
 		j.sub.Cancel()
 		return false, errors.Join(fmt.Errorf("join %s: %w", name, err), closeTopic(j.topic), e.opts.PubSub.UnregisterTopicValidator(name))
 	}
-	joined, stop := context.WithCancel(e.ctx)
-	j.stop = stop
 	e.topics[topic] = j
-	e.work.Go(func() { e.receive(j.sub) })
-	e.work.Go(func() { e.welcome(joined, j.peers) })
+	e.work.Go(func() { e.listen(j) })
 	return true, nil
+}
+
+// listen handles a topic's messages and new peers, until the node leaves the topic or the exchange closes.
+//
+//nolint:contextcheck // it outlives the call that joined the topic
+func (e *Exchange) listen(j *joinedTopic) {
+	subscribed, stop := context.WithCancel(e.ctx)
+	defer stop() // cancelling the handler of peer events does not wake its reader
+	e.work.Go(func() { e.welcome(subscribed, j.peers) })
+	e.receive(j.sub)
 }
 
 // drop leaves a joined topic while the exchange goes on running. The caller holds e.mu.
@@ -154,7 +159,6 @@ func (e *Exchange) drop(topic model.Topic) {
 func (e *Exchange) leave(topic model.Topic, j *joinedTopic) error {
 	j.sub.Cancel()
 	j.peers.Cancel()
-	j.stop()
 	err := errors.Join(closeTopic(j.topic), e.opts.PubSub.UnregisterTopicValidator(topic.String()))
 	if errors.Is(err, context.Canceled) {
 		return nil // The gossip layer is already closed.
@@ -266,7 +270,7 @@ func (e *Exchange) writeLoop() {
 
 // joinOwn joins the topics in which this node's organisation published before the node started.
 func (e *Exchange) joinOwn() {
-	for _, t := range e.opts.Store.AuthorTopics()[e.opts.Self().Organisation] {
+	for _, t := range e.ownTopics() {
 		if _, err := e.join(t, published); err != nil && !errors.Is(err, ErrTooManyTopics) {
 			e.opts.Logger.Error("cannot join topic", "topic", t.String(), "error", err)
 		}

@@ -198,7 +198,7 @@ func summary(t model.Topic) (*commons.Record, error) {
 type home struct{ program, dir string }
 
 func (h home) command(ctx context.Context, args ...string) *exec.Cmd {
-	return exec.CommandContext(ctx, h.program, append([]string{"--home", h.dir}, args...)...)
+	return exec.CommandContext(ctx, h.program, append([]string{"--home", h.dir}, args...)...) //nolint:gosec // the user names the program
 }
 
 // address waits for the daemon, and returns the address at which members join it.
