@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize/english"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -41,6 +43,15 @@ func DescribeAim(s *karasuv1.SearchSettings) string {
 		text += fmt.Sprintf(", %.10g%% confidence", 100*s.GetConfidence())
 	}
 	return text
+}
+
+// DescribeRankedAim is [DescribeAim] for sizes that Slurm's bill may rank in place of their core hours.
+func DescribeRankedAim(s *karasuv1.SearchSettings, isBilled bool) string {
+	if isBilled && s.GetObjective() == string(search.CoreHours) {
+		s = proto.CloneOf(s)
+		s.Objective = "bill"
+	}
+	return DescribeAim(s)
 }
 
 // Target is [Seconds] for a limit, which must not be rounded.

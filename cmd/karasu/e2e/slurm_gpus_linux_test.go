@@ -99,6 +99,7 @@ func (u *slurmUser) followGPUGuide(machineTypes, request, partition, gpus string
 	if u.begin(search).ends(0, "Result: "+gpus[:2]); len(u.gpusGot()) != trials {
 		u.t.Errorf("repeating the search has made further trials: %q", u.gpusGot())
 	}
+	u.begin("recommend --job bert").ends(0, "lowest bill")
 	options := u.must("recommend", "--job", "bert", "--format", "sbatch")
 	u.slurm.must(slices.Concat(u.inside, strings.Fields("sbatch --wait "+options+" train.sh"))...)
 	u.lastGot(partition, gpus)

@@ -278,7 +278,7 @@ func repeatableInput(a *cmdutil.App) io.Reader {
 // introduce says what is about to happen, unless the search has nothing left to try.
 func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, runner *trials.Runner) {
 	spent := runner.Spent()
-	a.Note("search %s: %s over %s%s", report.Clean(c.Job), describeAim(state.GetSettings(), runner.AppliesBillingRates()),
+	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeRankedAim(state.GetSettings(), runner.AppliesBillingRates()),
 		report.Counted(state.GetCandidates(), "size"), describeMethod(state.GetSettings()))
 	if peers := state.GetPeers(); peers != "" {
 		a.Note("%s", report.Clean(peers))

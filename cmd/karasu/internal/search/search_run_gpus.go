@@ -7,13 +7,11 @@ import (
 	"slices"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -52,15 +50,6 @@ func ranksByBill(a *cmdutil.App, s *karasuv1.SearchState) bool {
 	}
 	res, err := director.GetLogbook(a.Ctx, connect.NewRequest(&karasuv1.GetLogbookRequest{Job: s.GetSettings().GetWorkload().GetJob()}))
 	return err == nil && len(res.Msg.GetLogbook().GetTerms().GetScript().GetBillingRates()) > 0
-}
-
-// describeAim is [report.DescribeAim] for a search whose sizes may be ranked by Slurm's bill.
-func describeAim(s *karasuv1.SearchSettings, isBilled bool) string {
-	if isBilled && s.GetObjective() == string(search.CoreHours) {
-		s = proto.CloneOf(s)
-		s.Objective = "bill"
-	}
-	return report.DescribeAim(s)
 }
 
 // bill is what Slurm bills for a run on one size.

@@ -19,7 +19,7 @@ func Goal(g goal.Resolved) *karasuv1.JobGoal {
 	}
 	if g.Unpriced {
 		pursued, _ := g.WithoutPrices()
-		out.Text = report.DescribeAim(jobs.WithGoal(nil, pursued))
+		out.Text = report.DescribeRankedAim(jobs.WithGoal(nil, pursued), g.Billed)
 	}
 	for _, c := range g.Listed.Configurations {
 		out.Configurations = append(out.Configurations, c.String())

@@ -40,6 +40,8 @@ type Resolved struct {
 	OverruledDeadline float64
 	// Unpriced is true if core hours are known to stand in for cost.
 	Unpriced bool
+	// Billed is true if the answer weighs those core hours by Slurm's bill.
+	Billed bool
 }
 
 // From reports whether a part of the goal comes from a source.
