@@ -231,6 +231,12 @@ fuzz:
 bench:
 	go test -run '^$$' -bench . -benchmem ./...
 
+# The figures of the README and of the first table of docs/benchmarks/footprint.md, into bin/figures. Needs make data.
+# FIGURES='search cold' selects some of the parts that the script lists.
+.PHONY: figures
+figures: build
+	scripts/release/figures bin/karasu $(FIGURES)
+
 # Archives, Debian packages and checksums in dist/; the script lists its variables. Not run in CI.
 .PHONY: release
 release:
