@@ -21,12 +21,13 @@ const (
 	// shareDelay gathers changes of the private runs that come close together, such
 	// as the batches of one import, into one refresh of what is shared.
 	shareDelay = 300 * time.Millisecond
-	// importDelay replaces shareDelay once importedRuns have arrived. The batches of so large an import can be further
-	// apart, and a refresh between two of them would fit most jobs in vain.
-	importDelay  = 1500 * time.Millisecond
-	importedRuns = 500
 	// maxShareDelay bounds that wait while changes keep coming.
 	maxShareDelay = 15 * time.Second
+	// importDelay and maxImportDelay replace those once importedRuns have arrived. The batches of so large an import
+	// can be further apart, and a refresh between two of them would fit most jobs in vain.
+	importDelay    = 1500 * time.Millisecond
+	maxImportDelay = 2 * time.Minute
+	importedRuns   = 500
 	// largeRefresh is the number of published records that indicates an import.
 	largeRefresh = 16
 	// renewInterval is how often unchanged records are looked at for their age.
@@ -82,18 +83,20 @@ func (s *Service) Run(ctx context.Context) {
 // awaitQuiet waits until changes pause, so that a workload is first published with all runs
 // of an import. It reports false if the context ends first.
 func (s *Service) awaitQuiet(ctx context.Context, changed <-chan struct{}, runsBefore int) bool {
-	for limit := time.After(maxShareDelay); ; {
-		pause := shareDelay
+	for began := time.Now(); ; {
+		pause, limit := shareDelay, maxShareDelay
 		if runs, err := s.private.CountRuns(ctx); err == nil && runs-runsBefore >= importedRuns {
-			pause = importDelay
+			pause, limit = importDelay, maxImportDelay
+		}
+		remaining := limit - time.Since(began)
+		if remaining <= 0 {
+			return true
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
 			return false
-		case <-limit:
-			return true
-		case <-time.After(pause):
+		case <-time.After(min(pause, remaining)):
 			return true
 		}
 	}
