@@ -138,7 +138,7 @@ func (e *Exchange) join(topic model.Topic, why interest) (fresh bool, err error)
 
 // listen handles a topic's messages and new peers, until the node leaves the topic or the exchange closes.
 //
-//nolint:contextcheck // it outlives the call that joined the topic
+//nolint:contextcheck,nolintlint // it outlives the call that joined the topic
 func (e *Exchange) listen(j *joinedTopic) {
 	subscribed, stop := context.WithCancel(e.ctx)
 	defer stop() // cancelling the handler of peer events does not wake its reader
