@@ -126,7 +126,10 @@ func OpenDB(dir string, opts Options) (*DB, error) {
 
 // load builds the in-memory index from the stored records.
 func (d *DB) load(progress func(fraction float64)) error {
-	var firstByte byte
+	var (
+		loaded    slab
+		firstByte byte
+	)
 	return d.kv.View(func(t *kv.Txn) error {
 		err := t.Each([]byte{recordPrefix}, func(key, value []byte) error {
 			r, own, err := decodeStored(key, value)
@@ -140,8 +143,11 @@ func (d *DB) load(progress func(fraction float64)) error {
 			}
 			m := metaOf(r, own)
 			m.confirmed = value[0]&flagConfirmed != 0
-			held, _ := merge(d.slots[m.slot], m)
-			d.replace(m.slot, held)
+			held := loaded.place(m)
+			if others := d.slots[m.slot]; len(others) > 0 {
+				held, _ = merge(others, held[0])
+			}
+			d.replace(held[0].slot, held)
 			return nil
 		})
 		if err != nil {

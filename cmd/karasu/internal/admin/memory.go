@@ -24,32 +24,50 @@ const (
 // limitMemory keeps a soft memory limit until the context ends, unless GOMEMLIMIT sets one.
 // The limit follows a larger live heap: a fixed one would make the collector run constantly.
 // It always stays below the cgroup's limit, if that can be read.
-//
-// While the daemon loads its records, the live heap grows so fast that a close limit would make the time of the start
-// quadratic in them. The heap may therefore double as long as isStarting is true.
 func limitMemory(ctx context.Context, cgroupLimit func() (uint64, error), isStarting func() bool) {
 	if debug.SetMemoryLimit(-1) != math.MaxInt64 || os.Getenv("GOMEMLIMIT") == "off" {
 		return
 	}
 	defer debug.SetMemoryLimit(math.MaxInt64)
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	var ceiling int64
 	var read time.Time
+	wasStarting := false
 	for ctx.Err() == nil {
 		if time.Since(read) >= cgroupInterval {
 			ceiling, read = memoryCeiling(cgroupLimit), time.Now()
 		}
-		metrics.Read(live)
-		growth := 1.25
-		if isStarting() {
-			growth = 2
+		starting := isStarting()
+		if wasStarting && !starting {
+			collectAfterStart()
 		}
-		wanted := max(softMemoryLimit, int64(growth*float64(live[0].Value.Uint64()))+runtimeOverhead)
-		debug.SetMemoryLimit(min(wanted, ceiling))
+		debug.SetMemoryLimit(min(wantedLimit(starting), ceiling))
+		wasStarting = starting
 		select {
 		case <-ctx.Done():
 		case <-time.After(time.Second):
 		}
+	}
+}
+
+// wantedLimit leaves the heap a quarter of its live size to grow in. A limit that the collector cannot reach would make
+// it run constantly, so that is added to the gaps between live objects and to the collector's own metadata, which are
+// large in a hub. A daemon that is loading its records outgrows any such limit between two readings, and so has none.
+func wantedLimit(isStarting bool) int64 {
+	if isStarting {
+		return math.MaxInt64
+	}
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/unused:bytes"}, {Name: "/memory/classes/metadata/other:bytes"}}
+	metrics.Read(samples)
+	live, gaps, metadata := samples[0].Value.Uint64(), samples[1].Value.Uint64(), samples[2].Value.Uint64()
+	return max(softMemoryLimit, int64(1.25*float64(live)+float64(gaps+metadata))+runtimeOverhead)
+}
+
+// collectAfterStart frees the garbage of a large start. The next limit is then based on the true size of the live heap,
+// and the first request does not pay for a collection.
+func collectAfterStart() {
+	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	if metrics.Read(heap); heap[0].Value.Uint64() > softMemoryLimit {
+		debug.FreeOSMemory()
 	}
 }
 

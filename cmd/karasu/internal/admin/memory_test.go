@@ -33,7 +33,11 @@ func TestLimitMemory(t *testing.T) {
 			return cgroup.Load(), nil
 		}
 		ctx, cancel := context.WithCancel(t.Context())
-		go limitMemory(ctx, cgroupLimit, func() bool { return false })
+		var isStarting atomic.Bool
+		isStarting.Store(true)
+		go limitMemory(ctx, cgroupLimit, isStarting.Load)
+		expect("starting", math.MaxInt64, math.MaxInt64)
+		isStarting.Store(false)
 		expect("small heap", softMemoryLimit, softMemoryLimit)
 		live := make([]byte, softMemoryLimit)
 		expect("large heap", softMemoryLimit*5/4, softMemoryLimit*2)
