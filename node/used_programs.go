@@ -20,7 +20,7 @@ const maxRejoined = exchange.DefaultMaxTopics / 4
 func (a *App) askedFile() string { return filepath.Join(a.home.DataDir, "asked-programs.json") }
 
 func (a *App) newPrograms(ctx context.Context) *interest.Programs {
-	programs, err := interest.New(interest.Options{ //nolint:contextcheck // its background work ends with Close
+	programs, err := interest.New(interest.Options{
 		Network: programSource{a}, Labels: a.labels, KeepsUsedOnly: a.config.Network.KeepsUsedOnly(), File: a.askedFile(),
 		HasJoined: len(a.config.Network.Bootstrap) > 0, Logger: a.logger,
 	})

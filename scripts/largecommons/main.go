@@ -29,8 +29,12 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// slowLink is the speed of the newcomer's link in bytes per second, when it asks.
-const slowLink = 200_000
+const (
+	// slowLink is the speed of the newcomer's link in bytes per second, when it asks.
+	slowLink = 200_000
+	// repeats is how often an operation is measured for its median, if it can be repeated.
+	repeats = 3
+)
 
 var question = strings.Fields("recommend --infrastructure aws-ec2 --framework mpi --input 20GB --algorithm " + smallProgram)
 
@@ -158,22 +162,35 @@ func (b *benchmark) operations(ctx context.Context) error {
 	connect := func() error {
 		return errors.Join(member.setNetwork(`subscribe = ["none/none/none"]`), member.start(ctx), importRuns(ctx, member, "first"), member.settle(ctx))
 	}
-	for _, operation := range []struct {
-		name string
-		do   func() error
-	}{
-		{"status", command("status")},
-		{"first answer on a small program", command(question...)},
-		{"import and publish three runs", func() error { return importRuns(ctx, b.hub, "own") }},
-		{"share preview", command("share", "preview")},
-		{"a member connects and publishes", connect},
-		{"one further job of that member arrives", func() error { return importRuns(ctx, member, "second") }},
-	} {
-		before := b.hub.cpu()
-		if err := errors.Join(operation.do(), b.hub.settle(ctx)); err != nil {
-			return err
+	jobs := 0
+	publishes := func(h *home) func() error {
+		return func() error {
+			jobs++
+			return importRuns(ctx, h, fmt.Sprint("job", jobs))
 		}
-		report(operation.name, b.hub.cpu()-before, "CPU s")
+	}
+	for _, operation := range []struct {
+		name  string
+		times int
+		do    func() error
+	}{
+		{"first answer on a small program", 1, command(question...)},
+		{"status", repeats, command("status")},
+		{"import and publish three runs", repeats, publishes(b.hub)},
+		{"share preview", repeats, command("share", "preview")},
+		{"a member connects and publishes", 1, connect},
+		{"a job of that member arrives", repeats, publishes(member)},
+	} {
+		var seconds []float64
+		for range operation.times {
+			before := b.hub.cpu()
+			if err := errors.Join(operation.do(), b.hub.settle(ctx)); err != nil {
+				return err
+			}
+			seconds = append(seconds, b.hub.cpu()-before)
+		}
+		slices.Sort(seconds)
+		report(operation.name, seconds[len(seconds)/2], "CPU s")
 	}
 	return nil
 }

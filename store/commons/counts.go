@@ -29,6 +29,8 @@ type topicCounts struct {
 	served Served
 	// version differs from that of every earlier count in the database.
 	version uint64
+	// lowest are the usable records with the lowest IDs, at most keptLowest.
+	lowest []*meta
 }
 
 // countTopic returns the counts of a topic. The caller must hold d.mu.
@@ -37,11 +39,15 @@ func (d *DB) countTopic(topic model.Topic, now int64) topicCounts {
 	return g.counts.get(d, g.slots, now, func(live [][]*meta) topicCounts {
 		c := topicCounts{usable: TopicCount{Topic: topic}, served: Served{Topic: topic}, version: d.versions.Add(1)}
 		hasUsable := make(map[peer.ID]bool) // has a key for each author of a record in effect
+		lowest := lowestIDs{limit: keptLowest}
 		for _, held := range live {
 			for _, m := range inEffect(held) {
 				c.served.Records++
 				isUsable := !d.excluded(m)
 				hasUsable[m.author] = hasUsable[m.author] || isUsable
+				if isUsable {
+					lowest.offer(m)
+				}
 				if m.own {
 					c.usable.Own++
 				} else if isUsable {
@@ -49,7 +55,7 @@ func (d *DB) countTopic(topic model.Topic, now int64) topicCounts {
 				}
 			}
 		}
-		c.served.Organisations = len(hasUsable)
+		c.served.Organisations, c.lowest = len(hasUsable), lowest.sorted()
 		maps.DeleteFunc(hasUsable, func(_ peer.ID, has bool) bool { return !has })
 		c.usable.Authors = len(hasUsable)
 		return c

@@ -111,6 +111,9 @@ func TestCountsEqualARecount(t *testing.T) {
 			now = start.Add(time.Duration(rapid.IntRange(0, 6).Draw(rt, "hour")) * time.Hour)
 		case 2:
 			_, err = db.Sweep(now)
+			if slices.ContainsFunc(db.Held(nil), func(h commons.Held) bool { return h.State == commons.Lapsed }) {
+				rt.Fatal("an expired record has outlasted a sweep")
+			}
 		case 3:
 			err = db.Exclude([]commons.Exclusion{{Author: authors[who]}}[:rapid.IntRange(0, 1).Draw(rt, "exclusions")])
 		default:
@@ -127,7 +130,7 @@ func TestCountsEqualARecount(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		for _, limit := range []int{1, 2, 100} {
+		for _, limit := range []int{1, 2, 3, 100} {
 			if diff := cmp.Diff(recount(db, authors[0], limit), talliesOf(db, authors[0], limit), cmpopts.EquateEmpty()); diff != "" {
 				rt.Fatalf("the counts differ from a recount (-recount +counts):\n%s", diff)
 			}

@@ -386,9 +386,14 @@ func (d *DB) Sweep(now time.Time) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var expired []slot
-	for s, held := range d.slots {
-		if len(live(held, now.Unix())) == 0 {
-			expired = append(expired, s)
+	for _, g := range d.topics {
+		if g.counts.hasNoneExpired(now.Unix()) {
+			continue
+		}
+		for first := range g.slots {
+			if len(live(d.recordsOf(first), now.Unix())) == 0 {
+				expired = append(expired, first.slot)
+			}
 		}
 	}
 	return d.deleteSlots(expired)

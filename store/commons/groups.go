@@ -67,8 +67,19 @@ func (c *cached[T]) get(d *DB, slots slotSet, now int64, compute func(live [][]*
 	return fresh.value
 }
 
+// hasNoneExpired reports that the cached value was computed from all of its slots, and that none has expired by a time.
+func (c *cached[T]) hasNoneExpired(now int64) bool {
+	known := c.Load()
+	return known != nil && known.from == math.MinInt64 && now <= known.until
+}
+
 // recordsOf returns the records of the slot that a record is in. The caller must hold d.mu.
-func (d *DB) recordsOf(m *meta) []*meta { return d.slots[m.slot] }
+func (d *DB) recordsOf(m *meta) []*meta {
+	if m.isAlone { // almost all are, and a look-up among a million slots is slow
+		return []*meta{m}
+	}
+	return d.slots[m.slot]
+}
 
 // group adds a slot, which has at least one record, to its groups. The caller must hold d.mu for writing.
 func (d *DB) group(held []*meta) {
@@ -86,6 +97,7 @@ func (d *DB) group(held []*meta) {
 	author.topics[first.topic]++
 	for _, m := range held {
 		author.records, author.bytes, d.bytes = author.records+1, author.bytes+int64(m.size), d.bytes+int64(m.size)
+		m.isAlone = len(held) == 1
 		if m.own {
 			d.own[first] = struct{}{}
 		}

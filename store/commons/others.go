@@ -48,29 +48,50 @@ func (d *DB) IDsOfOthers(localWriter Writer, topic model.Topic, limit int) []ID 
 		return nil
 	}
 	now := d.kv.Now().Unix()
-	var (
-		ids []ID
-		// bound is an ID above which none is among the lowest. Most records are passed over by this comparison alone.
-		bound *ID
-	)
-	keepLowest := func() {
-		slices.SortFunc(ids, CompareIDs)
-		ids = ids[:min(len(ids), limit)]
+	isLocal := func(m *meta) bool { return localWriter.signed(m.author, m.writer) }
+	found := slices.DeleteFunc(slices.Clone(d.countTopic(topic, now).lowest), isLocal)
+	if len(found) < limit {
+		lowest := lowestIDs{limit: limit}
+		for first := range g.slots {
+			if usable := d.usable(live(d.recordsOf(first), now)); len(usable) > 0 && !isLocal(first) {
+				lowest.offer(usable[0])
+			}
+		}
+		found = lowest.sorted()
 	}
-	for first := range g.slots {
-		if bound != nil && CompareIDs(first.id, *bound) > 0 || localWriter.signed(first.author, first.writer) {
-			continue
-		}
-		for _, m := range d.usable(live(d.recordsOf(first), now)) {
-			ids = append(ids, m.id)
-		}
-		if len(ids)/2 >= limit {
-			keepLowest()
-			bound = new(ids[limit-1])
-		}
+	ids := make([]ID, min(len(found), limit))
+	for i := range ids {
+		ids[i] = found[i].id
 	}
-	keepLowest()
 	return ids
+}
+
+// keptLowest is how many records with the lowest IDs a topic's counts include. A question samples that few of each
+// other program once there are 64 programs, and so visits none of their other records.
+const keptLowest = 32
+
+// lowestIDs selects the records with the lowest IDs among those that it is offered.
+type lowestIDs struct {
+	limit int
+	kept  []*meta
+	// highest is nil, or a record above which none is among the lowest.
+	highest *meta
+}
+
+func (l *lowestIDs) offer(m *meta) {
+	if l.highest != nil && CompareIDs(m.id, l.highest.id) > 0 {
+		return
+	}
+	if l.kept = append(l.kept, m); len(l.kept)/2 >= l.limit {
+		l.highest = l.sorted()[l.limit-1]
+	}
+}
+
+// sorted returns the selection in ascending order.
+func (l *lowestIDs) sorted() []*meta {
+	slices.SortFunc(l.kept, func(a, b *meta) int { return CompareIDs(a.id, b.id) })
+	l.kept = l.kept[:min(len(l.kept), l.limit)]
+	return l.kept
 }
 
 // CompareIDs orders IDs by their bytes.

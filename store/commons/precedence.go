@@ -61,9 +61,9 @@ type meta struct {
 	published         int64 // see [Record.Published]
 	organisation      string
 	own               bool
-	// confirmed reports whether a peer is known to have stored the record. It is the only field that
-	// changes, and is guarded by DB.mu.
-	confirmed bool
+	// confirmed reports whether a peer is known to have stored the record, and isAlone that its slot has no other.
+	// Only these two fields change, and they are guarded by DB.mu.
+	confirmed, isAlone bool
 	// body is the SHA-256 hash of the record's kind and body. Two records with the same revision but
 	// different hashes are an equivocation.
 	body [sha256.Size]byte
