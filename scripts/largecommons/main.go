@@ -175,6 +175,7 @@ func (b *benchmark) operations(ctx context.Context) error {
 		do    func() error
 	}{
 		{"first answer on a small program", 1, command(question...)},
+		{"nothing, for the same three seconds", repeats, func() error { return nil }},
 		{"status", repeats, command("status")},
 		{"import and publish three runs", repeats, publishes(b.hub)},
 		{"share preview", repeats, command("share", "preview")},
