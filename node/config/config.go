@@ -84,7 +84,7 @@ type NetworkConfig struct {
 	AnnounceTopics bool `toml:"announce_topics"`
 	// Subscribe has topic patterns such as "aws-ec2/spark/*".
 	Subscribe []string `toml:"subscribe"`
-	// Keep is empty unless config.toml sets it.
+	// Keep is empty, and counts as [KeepAll], unless config.toml or karasu join has set it.
 	Keep Keep `toml:"keep"`
 	// SyncInterval is the mean time between two reconciliations.
 	SyncInterval Duration `toml:"sync_interval"`

@@ -3,8 +3,10 @@ package config
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/karasu-project/karasu/node/internal/base/jsonfile"
+	"github.com/karasu-project/karasu/node/p2p"
 )
 
 // decisions are the settings that Karasu has chosen for a home by itself. They are stored outside config.toml,
@@ -13,6 +15,8 @@ type decisions struct {
 	FollowHubs   *bool `json:"follow_hubs,omitempty"`
 	ModelSpreads *bool `json:"model_spreads,omitempty"`
 	GPUModels    *bool `json:"gpu_models,omitempty"`
+	// KeepUsedIn has the entries of network.bootstrap of a large community. The decision ends when the home leaves it.
+	KeepUsedIn []string `json:"keep_used_in,omitempty"`
 }
 
 func (h Home) decisionsFile() string { return filepath.Join(h.ConfigDir, "decisions.json") }
@@ -35,6 +39,15 @@ func (h Home) FollowHubsByDefault() error {
 	return nil
 }
 
+// KeepUsedByDefault makes the home store only the programs that it uses while it is a member of a community, unless
+// config.toml sets network.keep. The community is given by its entries in network.bootstrap.
+func (h Home) KeepUsedByDefault(community []string) error {
+	if err := h.decide(func(d *decisions) { d.KeepUsedIn = community }); err != nil {
+		return fmt.Errorf("saving which programs the home keeps: %w", err)
+	}
+	return nil
+}
+
 // applyDecisions fills in the settings that config.toml leaves open.
 func (h Home) applyDecisions(c *Config) error {
 	var d decisions
@@ -43,6 +56,10 @@ func (h Home) applyDecisions(c *Config) error {
 	}
 	if c.Network.FollowHubs == nil {
 		c.Network.FollowHubs = d.FollowHubs
+	}
+	isJoined := func(entry string) bool { return slices.Contains(c.Network.Bootstrap, entry) }
+	if c.Network.Keep == "" && c.Network.Role != p2p.Hub && slices.ContainsFunc(d.KeepUsedIn, isJoined) {
+		c.Network.Keep = KeepUsed
 	}
 	if c.Share.ModelSpreads == nil {
 		c.Share.ModelSpreads = d.ModelSpreads

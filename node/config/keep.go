@@ -24,9 +24,6 @@ const (
 // to fetch, which is a minute on a slow link.
 const LargeCommunity = 20_000
 
-// KeepUsedSetting makes a home store only the programs that it uses.
-func KeepUsedSetting() Setting { return Setting{"network", "keep", KeepUsed} }
-
 // KeepsUsedOnly reports whether network.keep is [KeepUsed].
 func (c NetworkConfig) KeepsUsedOnly() bool { return c.Keep == KeepUsed }
 

@@ -102,6 +102,9 @@ func TestJoiningALargeCommunity(t *testing.T) {
 	if topics := strings.Count(member.line("topics --all"), "padding"); topics != 600 {
 		t.Errorf("the member lists %d of the 600 other topics", topics)
 	}
+	if text, _ := os.ReadFile(filepath.Join(member.home, "config.toml")); strings.Contains(string(text), "\nkeep") {
+		t.Error("join has written a key that the commands of earlier releases reject")
+	}
 
 	early.start()
 	early.eventually("doctor suggests the setting", func() bool { out, _, _ := early.run("doctor"); return strings.Contains(out, `keep = "used"`) })

@@ -39,7 +39,7 @@ type communityJoin struct {
 	hubs []peer.AddrInfo
 	// follows reports that joining turns on network.follow_hubs.
 	follows bool
-	// narrows reports that joining sets network.keep to "used".
+	// narrows reports that joining makes "used" the default of network.keep.
 	narrows bool
 }
 
@@ -269,9 +269,6 @@ func (j *communityJoin) save() error {
 	if j.settings.Unnamed() {
 		settings = append(settings, config.OrganisationSetting(j.Org))
 	}
-	if j.narrows {
-		settings = append(settings, config.KeepUsedSetting())
-	}
 	if j.lasting {
 		settings = append(settings, config.LastingSetting(true))
 	}
@@ -289,6 +286,11 @@ func (j *communityJoin) save() error {
 	}
 	if j.community.Name != "" {
 		if err := j.home.Hubs().Accept(j.community.Name, j.hubs); err != nil {
+			return err
+		}
+	}
+	if j.narrows {
+		if err := j.home.KeepUsedByDefault(bootstrap); err != nil {
 			return err
 		}
 	}
