@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/exchange"
 	"github.com/karasu-project/karasu/node/internal/network/interest"
+	"github.com/karasu-project/karasu/node/internal/runs/labels"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -45,6 +46,15 @@ func (a *App) usedPrograms() (patterns []exchange.Pattern) {
 func (a *App) discardUnused(ctx context.Context) {
 	if !a.config.Network.KeepsUsedOnly() {
 		return
+	}
+	if a.hold.Active() { // a backup has the records of the programs that were asked about, but not their list
+		var stored []labels.Label
+		for _, t := range a.commons.Topics() {
+			if t.Received > 0 {
+				stored = append(stored, labels.Of(t.Topic))
+			}
+		}
+		a.programs.Adopt(stored)
 	}
 	wants := a.exchange.Wants()
 	n, err := a.commons.DiscardTopics(func(t model.Topic) bool { return !wants(exchange.Pattern(t)) })

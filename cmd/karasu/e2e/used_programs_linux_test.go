@@ -106,6 +106,30 @@ func TestJoiningALargeCommunity(t *testing.T) {
 		t.Error("join has written a key that the commands of earlier releases reject")
 	}
 
+	backup := filepath.Join(t.TempDir(), "backup.tar.gz")
+	member.line("backup " + backup)
+	member.stop()
+	restored := loopbackHome{person: person{organisation: newHome(t, "restored")}}
+	restored.line("restore " + backup)
+	restored.start()
+	if !restored.uses("amber") {
+		t.Error("a restore has dropped a program that was asked about")
+	}
+	restored.stop()
+
+	file := filepath.Join(t.TempDir(), "author.karasu")
+	author.line("records export " + file)
+	collector := startHome(t, "collector")
+	collector.line("records import " + file)
+	for _, state := range []string{"running", "stopped"} {
+		if out := collector.line("join --dry-run " + hub.address); strings.Contains(out, "ask about") {
+			t.Errorf("join would delete the records that a %s daemon has from a file:\n%s", state, out)
+		}
+		if state == "running" {
+			collector.stop()
+		}
+	}
+
 	early.start()
 	early.eventually("doctor suggests the setting", func() bool { out, _, _ := early.run("doctor"); return strings.Contains(out, `keep = "used"`) })
 	early.stop()

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -21,6 +22,9 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 	err := command.Run(a)
 	a.NoteOtherHistory()
 	if err != nil {
+		if usesPeers && !errors.As(err, new(*cmdutil.UnreachableError)) && !errors.As(err, new(*cmdutil.UsageError)) {
+			a.NoteArriving() // the command may have failed for lack of those records
+		}
 		return err
 	}
 	a.RememberSite()
@@ -29,6 +33,9 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 	}
 	if isOneOf("analyze", "checkpoint", "elastic plan") {
 		a.NoteArriving()
+	}
+	if isOneOf("records list") {
+		a.NoteKeepsUsed()
 	}
 	return nil
 }

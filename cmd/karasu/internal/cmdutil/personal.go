@@ -159,29 +159,25 @@ func (a *App) NoteRecordsAge() {
 	}
 }
 
-// NoteArriving says that a program's records are still arriving, after a command that only a home which keeps few
-// programs has to fetch them for.
+// NoteArriving says that a program's records are still arriving, for a command that does not state their age.
 func (a *App) NoteArriving() {
-	if status := a.statusIfKeepsUsed(); len(status.GetArrivingPrograms()) > 0 {
+	if settings, _ := a.localConfig(); !settings.HasJoined() {
+		return
+	}
+	status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}) // the answer itself has been given
+	if len(status.GetArrivingPrograms()) > 0 && status.GetPeers() > 0 {
 		a.Note("%s", stillArriving(status))
 	}
 }
 
 // NoteKeepsUsed says that a list of what the home stores is not all that the community has.
 func (a *App) NoteKeepsUsed() {
-	if a.statusIfKeepsUsed().GetKeepsUsedPrograms() {
+	if settings, _ := a.localConfig(); !settings.Network.KeepsUsedOnly() {
+		return
+	}
+	if status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}); status.GetKeepsUsedPrograms() {
 		a.Note("this home stores only the programs that it publishes or asks about; to list all, run: karasu topics --all")
 	}
-}
-
-// statusIfKeepsUsed returns nil unless the command's daemon may keep only the programs that it uses. That spares other
-// homes a request.
-func (a *App) statusIfKeepsUsed() *karasuv1.StatusResponse {
-	if settings, _ := a.onDemandConfig(); !settings.Network.KeepsUsedOnly() {
-		return nil
-	}
-	status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}) // the answer itself has been given
-	return status
 }
 
 func stillArriving(status *karasuv1.StatusResponse) string {
@@ -191,7 +187,7 @@ func stillArriving(status *karasuv1.StatusResponse) string {
 	if more := len(programs) - named; more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return fmt.Sprintf("your peers' records of %s were still arriving, so this answer may lack some; ask again in a minute", list)
+	return fmt.Sprintf("your peers' records of %s were still arriving, so an answer may lack some; ask again in a minute", list)
 }
 
 func recordsAge(status *karasuv1.StatusResponse, now time.Time) string {

@@ -64,6 +64,9 @@ func firstAnswer(a *cmdutil.App, r *karasuv1.BeginRunRequest, launcher *wrapper.
 			a.Note("%s", report.Clean(text))
 		}
 	}
+	if res.GetProgramArriving() {
+		a.Note("warning: your peers' records of this program have not all arrived, so the first size does not use them all")
+	}
 	r.Infrastructure, r.Framework = w.GetInfrastructure(), w.GetFramework()
 	return res.GetPredictions()[0].GetConfiguration(), nil
 }

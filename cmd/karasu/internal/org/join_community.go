@@ -60,7 +60,9 @@ func (j *communityJoin) run() error {
 	}
 	// Only a first join decides, since the setting would also apply to the hubs of an earlier one.
 	j.follows = !j.settings.HasJoined() && j.settings.Network.FollowHubs == nil
-	j.narrows = !j.settings.HasJoined() && j.settings.Network.KeepsEverythingByDefault() && j.community.Records() > config.LargeCommunity
+	if j.narrows, err = j.shouldNarrow(); err != nil {
+		return err
+	}
 	if err := j.preview(); err != nil {
 		return err
 	}

@@ -165,7 +165,7 @@ func explainResult(r *karasuv1.ImportedRecords) (importEffect, string) {
 	case exchange.NotMember:
 		return rejected, "rejected: not a member of the circle; to accept a non-member, add its ID to circle.trust in config.toml and restart the daemon"
 	case exchange.Unwanted:
-		return rejected, "rejected: network.subscribe in config.toml excludes their topics"
+		return rejected, `rejected: network.subscribe in config.toml excludes their topics, or the home keeps only the programs that it uses; keep = "all" under [network] ends the latter`
 	case exchange.Ended:
 		return rejected, "rejected: the organisation has revoked the host that signed them"
 	case exchange.Future, exchange.FarFuture:

@@ -79,7 +79,8 @@ func (c *checks) expiry(records []commons.Held, now time.Time) {
 func dropBeyondLimit(topicPeers map[string]int, d Daemon) {
 	storesAll := func(p p2p.PeerInfo) bool { return p.Connected && d.Exchange.StoresAll(p.ID) }
 	gossips := topicPeers[commons.ControlTopic().String()] > 0
-	if len(d.Stored) > exchange.DefaultMaxTopics && gossips && slices.ContainsFunc(d.Network.Peers(), storesAll) {
+	topics := max(len(d.Stored), len(d.Exchange.Known())) // a member may store only a few of the hub's
+	if topics > exchange.DefaultMaxTopics && gossips && slices.ContainsFunc(d.Network.Peers(), storesAll) {
 		maps.DeleteFunc(topicPeers, func(_ string, peers int) bool { return peers == 0 })
 	}
 }

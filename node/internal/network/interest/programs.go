@@ -110,6 +110,13 @@ func (p *Programs) Patterns() (patterns []exchange.Pattern) {
 	return patterns
 }
 
+// Adopt keeps the programs of some stored records, as if they had been asked about.
+func (p *Programs) Adopt(stored []labels.Label) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.keep(stored, true)
+}
+
 // Ask fetches a label's program, unless the node is up to date with it, and waits for that until ctx is done. The fetch
 // continues afterwards. mayReveal reports that peers may learn of the label. Without that, only a member that keeps
 // nothing else asks for the program, and only under labels that peers have published.
