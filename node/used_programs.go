@@ -42,12 +42,13 @@ func (a *App) usedPrograms() (patterns []exchange.Pattern) {
 	return append(patterns, a.programs.Patterns()...)
 }
 
-// discardUnused deletes the received records that a member no longer wants. It would miss their retractions.
+// discardUnused deletes the received records that a member no longer wants. It would miss their retractions. Some may
+// be from files, which no hub can return, so only the user's own setting deletes any.
 func (a *App) discardUnused(ctx context.Context) {
 	if !a.config.Network.KeepsUsedOnly() {
 		return
 	}
-	if a.hold.Active() { // a backup has the records of the programs that were asked about, but not their list
+	if a.hold.Active() { // a backup has the records of the programs that were asked about, but may lack their list
 		var stored []labels.Label
 		for _, t := range a.commons.Topics() {
 			if t.Received > 0 {
@@ -55,6 +56,9 @@ func (a *App) discardUnused(ctx context.Context) {
 			}
 		}
 		a.programs.Adopt(stored)
+	}
+	if a.config.Network.KeepIsDefault {
+		return
 	}
 	wants := a.exchange.Wants()
 	n, err := a.commons.DiscardTopics(func(t model.Topic) bool { return !wants(exchange.Pattern(t)) })

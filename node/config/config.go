@@ -86,6 +86,8 @@ type NetworkConfig struct {
 	Subscribe []string `toml:"subscribe"`
 	// Keep is empty, and counts as [KeepAll], unless config.toml or karasu join has set it.
 	Keep Keep `toml:"keep"`
+	// KeepIsDefault is true if karasu join has chosen Keep, and config.toml does not set it. [Load] sets it.
+	KeepIsDefault bool `toml:"-"`
 	// SyncInterval is the mean time between two reconciliations.
 	SyncInterval Duration `toml:"sync_interval"`
 	// MaxCommons limits the total size of the stored records. Zero means [exchange.DefaultTotalBytes].

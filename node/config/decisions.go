@@ -48,6 +48,20 @@ func (h Home) KeepUsedByDefault(community []string) error {
 	return nil
 }
 
+// EndKeepUsedOutside ends that default unless the home is still a member of its community, which it is if one of its
+// entries is in bootstrap. Joining that community again then decides anew.
+func (h Home) EndKeepUsedOutside(bootstrap []string) error {
+	var d decisions
+	if err := jsonfile.Read(h.decisionsFile(), &d); err != nil || len(d.KeepUsedIn) == 0 || d.keepsUsedIn(bootstrap) {
+		return err
+	}
+	return h.KeepUsedByDefault(nil)
+}
+
+func (d decisions) keepsUsedIn(bootstrap []string) bool {
+	return slices.ContainsFunc(d.KeepUsedIn, func(entry string) bool { return slices.Contains(bootstrap, entry) })
+}
+
 // applyDecisions fills in the settings that config.toml leaves open.
 func (h Home) applyDecisions(c *Config) error {
 	var d decisions
@@ -57,9 +71,8 @@ func (h Home) applyDecisions(c *Config) error {
 	if c.Network.FollowHubs == nil {
 		c.Network.FollowHubs = d.FollowHubs
 	}
-	isJoined := func(entry string) bool { return slices.Contains(c.Network.Bootstrap, entry) }
-	if c.Network.Keep == "" && c.Network.Role != p2p.Hub && slices.ContainsFunc(d.KeepUsedIn, isJoined) {
-		c.Network.Keep = KeepUsed
+	if c.Network.Keep == "" && c.Network.Role != p2p.Hub && d.keepsUsedIn(c.Network.Bootstrap) {
+		c.Network.Keep, c.Network.KeepIsDefault = KeepUsed, true
 	}
 	if c.Share.ModelSpreads == nil {
 		c.Share.ModelSpreads = d.ModelSpreads

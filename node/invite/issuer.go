@@ -284,7 +284,7 @@ func (s *Issuer) ApplyCircle(context.Context, *connect.Request[karasuv1.ApplyCir
 	if len(n.Listen) == 0 && !file.HasJoined() { // karasu leave has given the home an address
 		n.Listen = file.Network.Listen
 	}
-	n.FollowHubs, n.Keep = file.Network.FollowHubs, file.Network.Keep
+	n.FollowHubs, n.Keep, n.KeepIsDefault = file.Network.FollowHubs, file.Network.Keep, file.Network.KeepIsDefault
 	n.Role, n.Bootstrap, n.Relays, n.Allow = file.Network.Role, file.Network.Bootstrap, file.Network.Relays, file.Network.Allow
 	network, err := s.o.Home.P2P(next)
 	_, catalogErr := s.o.Home.Catalog(next)

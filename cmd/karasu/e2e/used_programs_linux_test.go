@@ -120,7 +120,10 @@ func TestJoiningALargeCommunity(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "author.karasu")
 	author.line("records export " + file)
 	collector := startHome(t, "collector")
-	collector.line("records import " + file)
+	collector.joins(hub, "ask about")
+	collector.eventually("it has joined", func() bool { out, _, _ := collector.run("status"); return strings.Contains(out, "1 connected") })
+	collector.line("leave --yes")
+	collector.eventually("the file is imported", func() bool { _, _, code := collector.run("records", "import", file); return code == 0 })
 	for _, state := range []string{"running", "stopped"} {
 		if out := collector.line("join --dry-run " + hub.address); strings.Contains(out, "ask about") {
 			t.Errorf("join would delete the records that a %s daemon has from a file:\n%s", state, out)
@@ -128,6 +131,10 @@ func TestJoiningALargeCommunity(t *testing.T) {
 		if state == "running" {
 			collector.stop()
 		}
+	}
+	collector.line("join --yes " + hub.address)
+	if settings, err := config.Load(config.Home{ConfigDir: collector.home, DataDir: collector.home}); err != nil || settings.Network.KeepsUsedOnly() {
+		t.Errorf("the choice of an earlier join applies again (%v)", err)
 	}
 
 	early.start()

@@ -291,6 +291,9 @@ func (j *communityJoin) save() error {
 			return err
 		}
 	}
+	if err := j.home.EndKeepUsedOutside(j.settings.Network.Bootstrap); err != nil {
+		return err
+	}
 	if j.narrows {
 		if err := j.home.KeepUsedByDefault(bootstrap); err != nil {
 			return err

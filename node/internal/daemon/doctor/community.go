@@ -74,13 +74,15 @@ func (c *checks) expiry(records []commons.Held, now time.Time) {
 	}
 }
 
-// dropBeyondLimit removes the topics that lack gossip peers only because a node gossips in a limited number
+// countPeerBeyondLimit gives a peer to the topics that lack gossip peers only because a node gossips in a limited number
 // of topics. A peer that stores them exchanges their records by reconciliation.
-func dropBeyondLimit(topicPeers map[string]int, d Daemon) {
+func countPeerBeyondLimit(topicPeers map[string]int, d Daemon) {
 	storesAll := func(p p2p.PeerInfo) bool { return p.Connected && d.Exchange.StoresAll(p.ID) }
 	gossips := topicPeers[commons.ControlTopic().String()] > 0
 	topics := max(len(d.Stored), len(d.Exchange.Known())) // a member may store only a few of the hub's
 	if topics > exchange.DefaultMaxTopics && gossips && slices.ContainsFunc(d.Network.Peers(), storesAll) {
-		maps.DeleteFunc(topicPeers, func(_ string, peers int) bool { return peers == 0 })
+		for topic, peers := range topicPeers {
+			topicPeers[topic] = max(peers, 1)
+		}
 	}
 }

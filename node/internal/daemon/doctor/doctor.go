@@ -132,7 +132,7 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	}
 	diagnosis := d.Network.Diagnose(ctx)
 	dropUnpublished(diagnosis.TopicPeers, d.Stored, d.Exchange.Known())
-	dropBeyondLimit(diagnosis.TopicPeers, d)
+	countPeerBeyondLimit(diagnosis.TopicPeers, d)
 	c.network(diagnosis, d.Config)
 	c.scores(diagnosis.Peers)
 	c.greylist(d.Exchange)
