@@ -127,7 +127,7 @@ func fill(ctx context.Context, dir string, records int) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	random := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // the data is synthetic
+	random := rand.New(rand.NewPCG(1, 2))
 	studies := make([][]share.Draft, 50)
 	for i := range studies {
 		studies[i] = scalingStudy(random)

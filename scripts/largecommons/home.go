@@ -43,11 +43,11 @@ func (h *home) run(ctx context.Context, input string, args ...string) (string, e
 // setNetwork adds a line to the table network of config.toml.
 func (h *home) setNetwork(line string) error {
 	file := filepath.Join(h.dir, "config.toml")
-	text, err := os.ReadFile(file) //nolint:gosec // the home is this program's own
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(file, []byte(strings.Replace(string(text), "\n[network]\n", "\n[network]\n"+line+"\n", 1)), 0o600) //nolint:gosec // likewise
+	return os.WriteFile(file, []byte(strings.Replace(string(text), "\n[network]\n", "\n[network]\n"+line+"\n", 1)), 0o600) //nolint:gosec // the home is this program's own
 }
 
 // start returns once the daemon is ready.
@@ -79,7 +79,7 @@ func (h *home) stop() {
 func (h *home) cpu() (seconds float64) {
 	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", h.daemon.Process.Pid))
 	for _, file := range threads {
-		text, _ := os.ReadFile(file) //nolint:gosec // it is in /proc
+		text, _ := os.ReadFile(file)
 		first, _, _ := strings.Cut(string(text), " ")
 		nanoseconds, _ := strconv.ParseFloat(first, 64)
 		seconds += nanoseconds / 1e9

@@ -15,7 +15,7 @@ func TestReleasedHoldsOutlastAnUpgrade(t *testing.T) {
 }
 
 // testHoldsOutlastAnUpgrade checks that an upgrade publishes no further job, and neither does a later start.
-func testHoldsOutlastAnUpgrade(t *testing.T, _ release, o *organisation) {
+func testHoldsOutlastAnUpgrade(_ *testing.T, _ release, o *organisation) {
 	o.start()
 	before := o.importDoubtfulJobs()
 	o.upgrade()
