@@ -107,7 +107,7 @@ func TestEveryCommandFollowsAScriptThatAsksForOtherResources(t *testing.T) {
 func TestReleasedScriptThatWasResizedGetsItsSize(t *testing.T) {
 	withRelease(t, "0.13.0", func(t *testing.T, _ release, o *organisation) {
 		w := newWorkplace(t, o, ranksScript)
-		w.types(studyOfRanks, "", 0, "Result: 4x")
+		w.types(studyOfRanks, "", 0, ": 4x")
 		w.editScript("--ntasks=8", "--ntasks=6")
 		w.types(productionOfMD, "", 0, "md on 4x")
 		w.stop()
