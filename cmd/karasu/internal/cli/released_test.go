@@ -20,7 +20,7 @@ import (
 const exceptionsFile = "../../../../scripts/compat/exceptions.txt"
 
 var (
-	assertion = regexp.MustCompile(`^(\[\S+\] )*(! )?(stdout|stderr|cmp|grep|exists)\b|^#|^$`)
+	assertion = regexp.MustCompile(`^(\[\S+\] )*(! )?(stdout|stderr|ttyout|cmp|grep|exists)\b|^#|^$`)
 	failure   = regexp.MustCompile(`^((?:\[\S+\] )*)(?:exit [1-9]\d*|! exec) (.*[^&])$`)
 )
 
