@@ -125,7 +125,7 @@ func PrintFleet(w *bytes.Buffer, fleet *karasuv1.AnalyzeFleetResponse) {
 	}
 	if len(split) > 0 {
 		w.WriteString("Check that a rule matches no other job and add it to config.toml (created by karasu init).\n" +
-			"For stored runs, then run karasu jobs apply. Jobs named by a rule are published without approval.\n")
+			"For stored runs, then run karasu jobs apply.\n")
 	}
 }
 

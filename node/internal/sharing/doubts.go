@@ -141,7 +141,7 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 		}
 		out = append(out, &karasuv1.Doubt{
 			Job: f.workload.Job, Kind: string(f.Kind), Finding: text, Causes: f.Kind.Causes(), Published: len(curve.sizes) > 0 && !f.replaced, Provisional: f.Provisional,
-			ConcernsOnlyPeers: f.ConcernsOnlyPeers(),
+			ConcernsOnlyPeers: f.ConcernsOnlyPeers(), Unlabelled: !f.workload.Topic().IsLabelled(),
 		})
 	}
 	return out, nil

@@ -41,8 +41,10 @@ type Doubt struct {
 	OperatorJob string `protobuf:"bytes,7,opt,name=operator_job,json=operatorJob,proto3" json:"operator_job,omitempty"`
 	// The runtimes hold for the job as it is written, so its own answers stand.
 	ConcernsOnlyPeers bool `protobuf:"varint,8,opt,name=concerns_only_peers,json=concernsOnlyPeers,proto3" json:"concerns_only_peers,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The runs lack labels or a machine type, and cannot be approved until they have them.
+	Unlabelled    bool `protobuf:"varint,9,opt,name=unlabelled,proto3" json:"unlabelled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Doubt) Reset() {
@@ -127,6 +129,13 @@ func (x *Doubt) GetOperatorJob() string {
 func (x *Doubt) GetConcernsOnlyPeers() bool {
 	if x != nil {
 		return x.ConcernsOnlyPeers
+	}
+	return false
+}
+
+func (x *Doubt) GetUnlabelled() bool {
+	if x != nil {
+		return x.Unlabelled
 	}
 	return false
 }
@@ -330,7 +339,7 @@ var File_karasu_v1_doubt_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\n" +
-	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xf2\x01\n" +
+	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\x92\x02\n" +
 	"\x05Doubt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -339,7 +348,10 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\tpublished\x18\x05 \x01(\bR\tpublished\x12 \n" +
 	"\vprovisional\x18\x06 \x01(\bR\vprovisional\x12!\n" +
 	"\foperator_job\x18\a \x01(\tR\voperatorJob\x12.\n" +
-	"\x13concerns_only_peers\x18\b \x01(\bR\x11concernsOnlyPeers\"'\n" +
+	"\x13concerns_only_peers\x18\b \x01(\bR\x11concernsOnlyPeers\x12\x1e\n" +
+	"\n" +
+	"unlabelled\x18\t \x01(\bR\n" +
+	"unlabelled\"'\n" +
 	"\x11ListDoubtsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\">\n" +
 	"\x12ListDoubtsResponse\x12(\n" +

@@ -171,6 +171,9 @@ func (c Cmd) showFleet(a *cmdutil.App, from source) error {
 			report.PrintSpendGroups(w, fleet, int(request.GetLimit()))
 		case len(fleet.GetJobs()) > 0 || len(fleet.GetTotals().GetSpend().GetUnfinished()) > 0:
 			report.PrintFleet(w, fleet)
+			if endsWithRules := len(fleet.GetSplitJobs()) > 0; endsWithRules && !a.PublishesNothing() {
+				w.WriteString("Jobs named by a rule are published without approval.\n")
+			}
 		case filtered:
 			w.WriteString("No job matches.\n")
 		case len(c.Paths) == 0:

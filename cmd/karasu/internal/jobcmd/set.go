@@ -70,7 +70,7 @@ func (c SetCmd) Run(a *cmdutil.App) error {
 	if request.GetLabels() != nil {
 		a.Note("correct the labels in your scripts and tables too; the job's costs follow its infrastructure and machine type")
 	}
-	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails()) })
+	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), !a.PublishesNothing()) })
 }
 
 func (c SetCmd) request() (*karasuv1.UpdateJobRequest, error) {

@@ -37,10 +37,10 @@ func (c ShowCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails()) })
+	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), !a.PublishesNothing()) })
 }
 
-func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails) {
+func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails, homePublishes bool) {
 	line := func(label, text string) { fmt.Fprintf(w, "%-13s%s\n", label+":", report.Clean(text)) }
 	line("Job", d.GetJob()+", "+report.Counted(d.GetRuns(), "run"))
 	if former := d.GetFormerNames(); len(former) > 0 {
@@ -51,14 +51,20 @@ func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails) {
 		line("Note", caveat)
 	}
 	line("Tuning", cmp.Or(d.GetTuning(), "off")+withSize("it last chose", d.GetNextRun()))
-	publication := cmp.Or(d.GetPublication(), "none")
-	if reason := report.WhyUnpublished(d.GetJob(), publication, d.GetPublicationReasons()); reason != "" {
-		publication += "; " + reason
+	if homePublishes {
+		line("Publication", describePublication(d))
 	}
-	line("Publication", publication)
 	for _, workload := range d.GetWorkloads() {
 		printWorkload(w, workload)
 	}
+}
+
+func describePublication(d *karasuv1.JobDetails) string {
+	state := cmp.Or(d.GetPublication(), "none")
+	if reason := report.WhyUnpublished(d.GetJob(), state, d.GetPublicationReasons()); reason != "" {
+		return state + "; " + reason
+	}
+	return state
 }
 
 func withSize(clause string, size *karasuv1.Configuration) string {
