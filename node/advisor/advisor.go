@@ -44,7 +44,7 @@ var (
 	// ErrExists means that a search of that name exists already.
 	ErrExists = errors.New("search already exists")
 	// ErrRepeated means that the configuration was reported before.
-	ErrRepeated = errors.New("configuration was already reported")
+	ErrRepeated = errors.New("size was already reported")
 	// ErrNothingToUndo means that no run has been reported in a search.
 	ErrNothingToUndo = errors.New("no run has been reported")
 )

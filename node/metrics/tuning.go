@@ -50,7 +50,7 @@ func sendSavings(out chan<- prometheus.Metric, prefix string, labels prometheus.
 	gauge("saved_usd", "Cost on the baseline at equal input, minus actual cost.", s.GetSavedUsd())
 	gauge("cost_usd", "Cost of tuned runs, including trials and failures.", s.GetCostUsd())
 	gauge("runs", "Finished runs under tuning.", float64(s.GetRuns()))
-	gauge("trials", "Runs on an untried configuration.", float64(s.GetTrials()))
+	gauge("trials", "Runs on an untried size.", float64(s.GetTrials()))
 	gauge("failures", "Failed runs, and cancelled, killed or unreported ones on a tuned size.", float64(s.GetFailures()))
 	gauge("deadline_misses", "Runs that missed their deadline.", float64(s.GetDeadlineMisses()))
 }

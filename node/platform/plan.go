@@ -48,7 +48,7 @@ type Plan struct {
 // NewPlan takes the first configuration of a recommendation.
 func NewPlan(r *karasuv1.RecommendResponse, machines *catalog.Catalog) (*Plan, error) {
 	if len(r.GetPredictions()) == 0 {
-		return nil, errors.New("there is no configuration to recommend")
+		return nil, errors.New("there is no size to recommend")
 	}
 	c := r.GetPredictions()[0].GetConfiguration()
 	_, executors := model.ParseExecutorShape(c.GetMachineType())

@@ -34,7 +34,7 @@ const (
 )
 
 // ErrNoBaseline means that the command has placeholders and no configuration is known.
-var ErrNoBaseline = errors.New("no configuration is known for the command's placeholders; give the current one with --baseline")
+var ErrNoBaseline = errors.New("no size is known for the command's placeholders; give the current one with --baseline")
 
 // Daemon is the part of the TuneService that the wrapper uses.
 type Daemon interface {

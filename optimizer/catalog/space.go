@@ -266,7 +266,7 @@ func (c *Catalog) DefaultSpace(infrastructure string, need Need) ([]Choice, erro
 			return out, nil
 		}
 		if len(scaleOuts) < 4 {
-			return nil, fmt.Errorf("%s has %d machine types, too many to try all: select some (at most %d configurations by default): %w",
+			return nil, fmt.Errorf("%s has %d machine types, too many to try all: select some (at most %d sizes by default): %w",
 				infrastructure, len(machines), MaxDefaultSpace, model.ErrInvalid)
 		}
 		if rentsGPUs := need.Accelerators && !c.Private(infrastructure); rentsGPUs { // most such jobs need only a few nodes

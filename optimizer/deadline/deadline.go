@@ -21,7 +21,7 @@ import (
 const DefaultConfidence = .95
 
 // ErrNoOptions means that there is nothing to choose from.
-var ErrNoOptions = errors.New("no configurations to choose from")
+var ErrNoOptions = errors.New("no sizes to choose from")
 
 // Option is a configuration with what is predicted of it.
 type Option struct {

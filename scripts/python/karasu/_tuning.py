@@ -56,7 +56,7 @@ class Run:
     configuration: Configuration
     input_bytes: float
     state: str = "offline"
-    reason: str = "the daemon returned no configuration"
+    reason: str = "the daemon returned no size"
     runtime_seconds: float | None = None
     billed_seconds: float | None = None
     _override: tuple[str, str] | None = field(default=None, init=False, repr=False)
@@ -132,7 +132,7 @@ class Tuner:
 
         If that cannot be saved, neither could a failure, so an offline run gets the baseline.
         """
-        with tolerate("cannot save the last good configuration"):
+        with tolerate("cannot save the last good size"):
             good = None if self._state.pinned(begin) else self._state.last_good(begin)
             if good:
                 self._state.save_last_good(begin, begin["baseline"])
@@ -166,7 +166,7 @@ class Tuner:
         deadline = time.monotonic() + self._timeout
         with tolerate("earlier reports remain queued"):
             self.flush(self._timeout / 3)
-        with tolerate("cannot read the last good configuration"):
+        with tolerate("cannot read the last good size"):
             good = self._state.last_good(begin) or run.configuration
             # Only the daemon knows which inputs a smaller size covers.
             covered = not run.input_bytes or good.nodes >= run.configuration.nodes
@@ -200,7 +200,7 @@ class Tuner:
         self._remember(report["run"], response["tuning"])
 
     def _remember(self, begin: Message, status: Message) -> None:
-        with tolerate("cannot save the last good configuration"):
+        with tolerate("cannot save the last good size"):
             if fallback := status.get("pin") or status.get("lastGood"):
                 pinned = bool(status.get("pin")) or status.get("state") == "pinned"
                 self._state.save_last_good(begin, {**fallback, "pinned": pinned})

@@ -42,7 +42,7 @@ func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv
 	fmt.Fprintf(w, "Noise: epsilon = %g, Laplace of scale %.3g on every log runtime. Half of the runtimes are off by more than a factor of %.3g.\n",
 		p.GetEpsilon(), p.GetNoiseScale(), typical)
 	fmt.Fprintf(w, "Doubling or halving one runtime changes the probability of one draw by a factor of at most %.3g.\n", math.Exp(p.GetEpsilon()))
-	fmt.Fprintln(w, "Configurations, run counts, outcomes and input sizes carry no noise.")
+	fmt.Fprintln(w, "Sizes, run counts, outcomes and input sizes carry no noise.")
 	if budget == nil { // an older daemon has no budget
 		return
 	}

@@ -349,7 +349,7 @@ func checkPossibleSizes(s *karasuv1.PossibleSizes) error {
 	}
 	for _, n := range s.GetScaleOuts() {
 		if err := (model.Configuration{MachineType: s.GetMachineType(), ScaleOut: int(n)}).Validate(); err != nil {
-			return invalid("possible sizes", "must be valid configurations: %v", err)
+			return invalid("possible sizes", "must be valid: %v", err)
 		}
 	}
 	return nil
