@@ -102,6 +102,9 @@ func addSavings(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 	}
 	if a.SavingUsd = cmp.Or(a.GetSavingUsd(), share*out.GetCostUsd()); times > 0 {
 		out.MonthlyCostUsd, a.MonthlySavingUsd = new(completed+failed), new(share*(completed-unaffected))
+		if unaffected > 0 && report.ProposesChange(out) {
+			a.Warnings = append(a.Warnings, alternationWarning(j.Current()))
+		}
 	}
 }
 

@@ -24,6 +24,7 @@ const (
 
 // The warnings that are worded here.
 const (
+	alternation     finding.Kind = "alternating-sizes"
 	shortTrials     finding.Kind = "short-trials"
 	initialFailures finding.Kind = "initial-failures"
 	otherRates      finding.Kind = "other-rates"
@@ -121,6 +122,12 @@ func ComparisonWarnings(j *sizing.Assessment, proposed model.Configuration) (w W
 		w.addText(tunedSize, fmt.Sprintf("This compares with the latest run's size, %s, whereas karasu tune status compares with the baseline, %s.", j.Current(), j.Own()))
 	}
 	return w
+}
+
+// alternationWarning explains why the monthly figures of a job that alternates between sizes differ from its backtest.
+func alternationWarning(current model.Configuration) *karasuv1.AnalysisFinding {
+	return message(finding.New(alternation).With(fmt.Sprintf("The job alternates between sizes. Its monthly cost covers all of them, "+
+		"but its saving only the runs on %s. The backtest applies the change to every run.", current)))
 }
 
 // warnings returns those of an analysis: first on the proposed settings, and then on the job.
