@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/base/users"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -25,7 +26,7 @@ const (
 )
 
 func reasonDoubtful(f finding) string {
-	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve", doubt.Worded(f.Finding))
+	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve --job %s", doubt.Worded(f.Finding), terminal.ShellWord(f.workload.Job))
 }
 
 // errRunsChanged ends an update whose runs are no longer those that were checked.

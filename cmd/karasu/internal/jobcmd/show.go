@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
@@ -64,7 +65,15 @@ func describePublication(d *karasuv1.JobDetails) string {
 	if reason := report.WhyUnpublished(d.GetJob(), state, d.GetPublicationReasons()); reason != "" {
 		return state + "; " + reason
 	}
+	if state == "withheld" && !slices.ContainsFunc(d.GetWorkloads(), hasCurrentRuns) {
+		return state + "; its current version has no runs yet"
+	}
 	return state
+}
+
+func hasCurrentRuns(w *karasuv1.JobWorkload) bool {
+	isEmptyAndCurrent := func(v *karasuv1.JobVersion) bool { return v.GetCurrent() && v.GetRuns() == 0 }
+	return !slices.ContainsFunc(w.GetVersions(), isEmptyAndCurrent)
 }
 
 func withSize(clause string, size *karasuv1.Configuration) string {

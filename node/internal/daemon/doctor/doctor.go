@@ -119,7 +119,7 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	}
 	c.departure(d)
 	c.keep(d.Config.Network, d.Stored, d.Network.Served())
-	c.doubts(d.Doubts)
+	c.doubts(d.Doubts, !d.Config.Unnamed() && !d.Config.Share.PublishesNothing())
 	c.watches(d.Watched)
 	c.credentials(d.Credentials)
 	c.membership(d.Appointments, d.Now)

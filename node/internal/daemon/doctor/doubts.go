@@ -4,20 +4,34 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// doubts names the doubtful jobs that are held, and those that peers already have.
-func (c *checks) doubts(all []*karasuv1.Doubt) {
-	var held, published []string
+// doubts names the doubtful jobs, in groups that need the same command.
+func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
+	var held, published, unlabelled, unconfirmed []string
 	for _, d := range all {
 		switch {
 		case d.GetPublished():
 			published = append(published, d.GetJob())
 		case model.IsGuessedReading(d.GetFinding()): // a table may stay private for good
+		case !homePublishes && doubt.AwaitsConfirmation(d.GetFinding()):
+		case d.GetUnlabelled():
+			unlabelled = append(unlabelled, d.GetJob())
+		case !homePublishes:
+			unconfirmed = append(unconfirmed, d.GetJob())
 		default:
 			held = append(held, d.GetJob())
 		}
+	}
+	if len(unlabelled) > 0 {
+		c.warn("doubts", "to confirm runs that are right, first add their labels and machine type with: karasu jobs set",
+			"jobs without labels have doubtful runs: %s", some(slices.Compact(unlabelled)))
+	}
+	if len(unconfirmed) > 0 {
+		c.warn("doubts", "confirm runs that are right with: karasu share approve --private --job NAME",
+			"jobs have doubtful runs: %s", some(slices.Compact(unconfirmed)))
 	}
 	const review = "review them with: karasu share approve"
 	if len(held) > 0 {
