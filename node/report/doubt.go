@@ -61,7 +61,7 @@ func describeOwnDoubts(doubts []*karasuv1.Doubt) string {
 	var sentences []string
 	onlyKeepsPrivate := func(d *karasuv1.Doubt) bool { return doubt.AwaitsConfirmation(d.GetFinding()) }
 	if aboutRuns := slices.DeleteFunc(slices.Clone(doubts), onlyKeepsPrivate); len(aboutRuns) > 0 {
-		sentences = append(sentences, stateDoubts(aboutRuns)+ifRunsAreRight+howToConfirm(aboutRuns[0]))
+		sentences = append(sentences, stateDoubts(aboutRuns)+ifRunsAreRight+howToApprove(aboutRuns[0]))
 	}
 	assumesCores := func(d *karasuv1.Doubt) bool { return strings.HasSuffix(d.GetFinding(), doubt.AssumedCores) }
 	if slices.ContainsFunc(doubts, assumesCores) {
@@ -91,21 +91,10 @@ func listFindings(doubts []*karasuv1.Doubt) string {
 	return strings.Join(findings, "; and ")
 }
 
-// addLabelsFirst ends a sentence about runs that share approve would refuse.
-const addLabelsFirst = ", first add their labels and machine type with karasu jobs set."
-
-// howToConfirm ends a sentence with the command that dismisses a doubt, and publishes nothing.
-func howToConfirm(d *karasuv1.Doubt) string {
-	if d.GetUnlabelled() {
-		return addLabelsFirst
-	}
-	return ": karasu share approve --private --job " + terminal.ShellWord(d.GetJob())
-}
-
-// howToApprove ends a sentence with the command that publishes a held job.
+// howToApprove ends a sentence with the command that dismisses a doubt, or with the one that must precede it.
 func howToApprove(d *karasuv1.Doubt) string {
 	if d.GetUnlabelled() {
-		return addLabelsFirst
+		return ", first add their labels and machine type: " + LabelCommand(d.GetJob())
 	}
 	if d.GetOperatorJob() != "" {
 		return ", " + AskOperatorToApprove(d.GetOperatorJob())

@@ -51,6 +51,11 @@ func WhyUnpublished(job, state string, reasons []string) string {
 	return ""
 }
 
+// LabelCommand returns the command that labels a job's runs, with placeholders for the labels.
+func LabelCommand(job string) string {
+	return "karasu jobs set " + terminal.ShellWord(job) + " --infrastructure SLUG --framework SLUG --algorithm SLUG --machine-type NAME"
+}
+
 // JobLabels names one of a job's workloads.
 func JobLabels(l *karasuv1.JobLabels) string {
 	text := Title(l)

@@ -200,7 +200,7 @@ func (s *Service) approvableJobs(ctx context.Context, names []string) (map[strin
 		name = model.NormalizeName(name)
 		job, ok := all[name]
 		if !ok && unlabelled[name] {
-			return nil, api.Invalid("job %q cannot be published: %s", model.Clip(name), reasonUnlabelled)
+			return nil, api.Invalid("job %q cannot be published: %s", model.Clip(name), reasonUnlabelled(name))
 		}
 		if !ok {
 			return nil, api.Invalid("job %q is unknown or needs no approval; karasu jobs lists the jobs", model.Clip(name))

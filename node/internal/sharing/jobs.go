@@ -59,7 +59,7 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 		}
 	}
 	hasOwnState := func(w share.Withheld) bool {
-		return w.Reason != reasonRecovered && w.Reason != reasonUnlabelled && w.Reason != reasonOpenStudy
+		return w.Reason != reasonRecovered && w.Reason != reasonUnlabelled(w.Workload.Job) && w.Reason != reasonOpenStudy
 	}
 	for _, w := range slices.Concat(preview.Withheld, slices.DeleteFunc(source.withheld, hasOwnState)) {
 		if j := jobs[w.Workload.Job]; j != nil && !slices.Contains(j.GetReasons(), w.Reason) {
@@ -124,7 +124,7 @@ func (s *Service) jobsBeforePreview(ctx context.Context, name string) (map[strin
 	}
 	for job, j := range jobs {
 		if !isLabelled[job] && j.GetState() != stateRetracted {
-			j.Reasons = append(j.Reasons, reasonUnlabelled)
+			j.Reasons = append(j.Reasons, reasonUnlabelled(job))
 		}
 	}
 	doubts, err := s.findingsIn(ctx, workloads)

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/base/users"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/node/terminal"
 	"github.com/karasu-project/karasu/store/commons"
@@ -18,12 +19,15 @@ import (
 const (
 	reasonRetracted  = "you retracted the job"
 	reasonUnapproved = "not approved yet; see karasu share approve"
-	reasonUnlabelled = "it lacks labels or a machine type; add them with karasu jobs set"
 	reasonUpgraded   = "an upgrade changed what it would publish; see karasu share approve"
 	reasonOpenStudy  = "its study has not ended; resume it, or run karasu search stop"
 	reasonRecovered  = "its recovered study has sizes that this home has no runs of, and stays published instead; see karasu share retract"
 	reasonUnnamed    = "this personal home publishes nothing until you run karasu join"
 )
+
+func reasonUnlabelled(job string) string {
+	return "it lacks labels or a machine type; add them with " + report.LabelCommand(job)
+}
 
 func reasonDoubtful(f finding) string {
 	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve --job %s", doubt.Worded(f.Finding), terminal.ShellWord(f.workload.Job))
@@ -93,7 +97,7 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 		case s.retracted.job(w.Job):
 			out.withhold(w, reasonRetracted)
 		case !w.Topic().IsLabelled():
-			out.withhold(w, reasonUnlabelled)
+			out.withhold(w, reasonUnlabelled(w.Job))
 		case s.ignores(users.Of(w.Job)):
 			out.withhold(w, reasonIgnored)
 		case unapproved[w.Job] && approvals.HeldByUpgrade(w.Job):

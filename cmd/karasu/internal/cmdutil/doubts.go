@@ -1,14 +1,32 @@
 package cmdutil
 
 import (
+	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
 // maxNotedJobs bounds the doubtful jobs that one command describes.
 const maxNotedJobs = 5
+
+// ListDoubts asks the daemon for the doubts about some jobs, or about all if none is named.
+func (a *App) ListDoubts(jobs ...string) ([]*karasuv1.Doubt, error) {
+	review, err := Service(a, karasuv1connect.NewReviewServiceClient)
+	if err != nil {
+		return nil, err
+	}
+	res, err := review.ListDoubts(a.Ctx, connect.NewRequest(&karasuv1.ListDoubtsRequest{Jobs: jobs}))
+	if connect.CodeOf(err) == connect.CodeUnimplemented { // a daemon of an earlier release holds nothing
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return res.Msg.GetDoubts(), nil
+}
 
 // DescribeDoubts returns a paragraph for each doubtful job. It mentions publishing only if the home publishes.
 func (a *App) DescribeDoubts(doubts []*karasuv1.Doubt) []string {

@@ -38,7 +38,15 @@ func (c ShowCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), !a.PublishesNothing()) })
+	homePublishes := !a.PublishesNothing()
+	if !homePublishes && !c.JSON { // otherwise a doubt is among the reasons that the job is not published
+		doubts, err := a.ListDoubts(res.GetDetails().GetJob())
+		if err != nil {
+			return err
+		}
+		defer a.NoteDoubts(doubts)
+	}
+	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), homePublishes) })
 }
 
 func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails, homePublishes bool) {

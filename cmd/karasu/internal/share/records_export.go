@@ -51,7 +51,7 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 	if err := c.checkTarget(a); err != nil {
 		return err
 	}
-	doubts, err := listDoubts(a)
+	doubts, err := a.ListDoubts()
 	if err != nil {
 		return err
 	}
@@ -88,21 +88,6 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 		fmt.Fprintf(w, "Exported %s and %s in %s to %s.\n",
 			report.Counted(done.Records, "record"), report.Counted(done.Retractions, "retraction"), report.Counted(len(done.Topics), "topic"), c.File)
 	})
-}
-
-func listDoubts(a *cmdutil.App) ([]*karasuv1.Doubt, error) {
-	review, err := cmdutil.Service(a, karasuv1connect.NewReviewServiceClient)
-	if err != nil {
-		return nil, err
-	}
-	res, err := review.ListDoubts(a.Ctx, connect.NewRequest(&karasuv1.ListDoubtsRequest{}))
-	if connect.CodeOf(err) == connect.CodeUnimplemented { // a daemon of an earlier release holds nothing
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return res.Msg.GetDoubts(), nil
 }
 
 // checkTarget runs first, so that the audit log lists no export that could not be written.

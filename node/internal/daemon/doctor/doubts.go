@@ -5,6 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -26,11 +27,11 @@ func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
 		}
 	}
 	if len(unlabelled) > 0 {
-		c.warn("doubts", "to confirm runs that are right, first add their labels and machine type with: karasu jobs set",
+		c.warn("doubts", "to confirm runs that are right, first add their labels and machine type with: "+report.LabelCommand("JOB"),
 			"jobs without labels have doubtful runs: %s", some(slices.Compact(unlabelled)))
 	}
 	if len(unconfirmed) > 0 {
-		c.warn("doubts", "confirm runs that are right with: karasu share approve --private --job NAME",
+		c.warn("doubts", "confirm runs that are right with: karasu share approve --job NAME",
 			"jobs have doubtful runs: %s", some(slices.Compact(unconfirmed)))
 	}
 	const review = "review them with: karasu share approve"
