@@ -28,9 +28,10 @@ func EvaluatePending(m Method, p *Problem, observed []Observation, pending []mod
 		if i < 0 || slices.ContainsFunc(told, func(o Observation) bool { return o.Configuration == c }) {
 			continue
 		}
+		seconds := min(max(believed.Predictions[i].RuntimeSeconds, model.MinRuntime.Seconds()), model.MaxRuntime.Seconds())
 		told = append(told, Observation{
 			Configuration: c, Resources: p.Candidates[i].Resources,
-			Outcome: model.OK, RuntimeSeconds: believed.Predictions[i].RuntimeSeconds,
+			Outcome: model.OK, RuntimeSeconds: seconds,
 		})
 		if believed, err = m.Evaluate(p, told); err != nil {
 			return nil, err

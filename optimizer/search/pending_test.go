@@ -61,3 +61,26 @@ func TestNothingPendingChangesNothing(t *testing.T) {
 func pendingProblem() *Problem {
 	return &Problem{Topic: spark, Candidates: space(12), Objective: Cost, Target: time.Hour}
 }
+
+// A prediction may lie outside the range of valid runtimes, which must not make a valid history an error.
+func TestAnyValidRunAllowsPendingRuns(t *testing.T) {
+	p := pendingProblem()
+	for _, name := range Names() {
+		m, err := New(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, runtime := range []time.Duration{model.MinRuntime, model.MaxRuntime} {
+			ran := p.Candidates[len(p.Candidates)/2]
+			observed := []Observation{{
+				Configuration: ran.Configuration, Resources: ran.Resources,
+				Outcome: model.OK, RuntimeSeconds: runtime.Seconds(),
+			}}
+			for _, c := range p.Candidates {
+				if _, err := EvaluatePending(m, p, observed, []model.Configuration{c.Configuration}); err != nil {
+					t.Errorf("%s after a run of %s, with %s pending: %v", name, runtime, c.Configuration, err)
+				}
+			}
+		}
+	}
+}
