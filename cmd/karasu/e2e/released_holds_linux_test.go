@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestReleasedHoldsOutlastAnUpgrade(t *testing.T) {
@@ -17,12 +18,33 @@ func TestReleasedHoldsOutlastAnUpgrade(t *testing.T) {
 // testHoldsOutlastAnUpgrade checks that an upgrade publishes no further job, and neither does a later start.
 func testHoldsOutlastAnUpgrade(_ *testing.T, _ release, o *organisation) {
 	o.start()
-	before := o.importDoubtfulJobs()
+	before := o.importDoubtfulJobs("mpi")
 	o.upgrade()
 	o.expectPublishedJobs(before)
 	o.stop()
 	o.start()
 	o.expectPublishedJobs(before)
+}
+
+// Release 0.14.0 made vllm well known, and so judges its curves by other rules.
+func TestReleasedHoldsOutlastANewStyleOfTheirFramework(t *testing.T) {
+	withRelease(t, "0.13.0", func(t *testing.T, _ release, o *organisation) {
+		o.start()
+		user := person{organisation: o}
+		for i, framework := range []string{"vllm", "llama.cpp", "openmm", "spark"} {
+			labels := fmt.Sprintf(" --job j%d --infrastructure aws-ec2 --framework %s --algorithm chat", 1000+i, framework)
+			user.line("search start --machine-types m5.xlarge --nodes 1,2,4 --target 3h" + labels)
+			for _, nodes := range []int{1, 2, 4} {
+				user.line(fmt.Sprintf("search report --job j%d --config %dxm5.xlarge --runtime %d", 1000+i, nodes, 100+9600/nodes))
+			}
+			later := time.Now().Add(time.Minute).Unix()
+			table := writeFile(t, t.TempDir(), "later.csv", fmt.Sprintf("nodes,runtime_s,start\n8,9,%d\n16,8,%[1]d\n", later))
+			user.line("import csv --machine-type m5.xlarge " + table + labels)
+		}
+		before := o.importDoubtfulJobs("vllm")
+		o.upgrade()
+		o.expectPublishedJobs(before)
+	})
 }
 
 // The home has already inherited the holds of all releases when one of them raises new ones.
@@ -34,17 +56,18 @@ func TestReleasedHoldsOutlastADowngradeAndAnUpgrade(t *testing.T) {
 		o.stop()
 		o.program = released
 		o.start()
-		before := o.importDoubtfulJobs()
+		before := o.importDoubtfulJobs("mpi")
 		o.upgrade()
 		o.expectPublishedJobs(before)
 	})
 }
 
 // importDoubtfulJobs imports jobs of which each release holds some, and returns those that it publishes.
-func (o *organisation) importDoubtfulJobs() (published []string) {
-	const jobs = 400
-	table := writeFile(o.t, o.t.TempDir(), "runs.csv", historiesWithArguments(jobs)+historiesWithWeeklyLoads(jobs, 35))
-	o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", "mpi", "--algorithm", "solver", "--machine-type", "m5.xlarge")
+func (o *organisation) importDoubtfulJobs(framework string) (published []string) {
+	const changing, weekly = 400, 35
+	const jobs = changing + weekly
+	table := writeFile(o.t, o.t.TempDir(), "runs.csv", historiesWithArguments(changing)+historiesWithWeeklyLoads(changing, weekly))
+	o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", framework, "--algorithm", "solver", "--machine-type", "m5.xlarge")
 	o.must("share", "publish")
 	if published = o.previewedJobs(); len(published) >= jobs {
 		o.t.Fatalf("%d jobs are published; want some of %d", len(published), jobs)

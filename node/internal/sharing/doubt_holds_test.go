@@ -3,6 +3,7 @@ package sharing
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -196,5 +197,38 @@ func TestARevisionIsFittedOnce(t *testing.T) {
 	h.store(l.steps[9:])
 	if slices.ContainsFunc(source.workloads, func(w share.SourceWorkload) bool { return source.Curve(w) != nil }) {
 		t.Error("the publisher would take the curve of an earlier revision")
+	}
+}
+
+// Release 0.13.0 took a framework that it did not know for one of data jobs, whose later runs join the curve of their trials.
+func TestAJobStaysHeldWhenItsFrameworkBecomesWellKnown(t *testing.T) {
+	wasHeld := map[string]bool{"gromacs": false, "mpi": false}
+	for _, framework := range strings.Fields("acemd hoomd openmm openmm-8.1 relion llama.cpp llama-cpp ollama sglang vllm spark unheard-of") {
+		wasHeld[framework] = true
+	}
+	laterRuns := map[string]func(*life){
+		"far too fast": func(l *life) { l.runs(on(4, 8), times(.01)) },
+		"flat": func(l *life) {
+			l.runs(on(1, 2, 1, 2, 4, 8, 16), func(s *step) { s.RuntimeSeconds *= float64(s.Configuration.ScaleOut) })
+		},
+	}
+	for framework, wantHeld := range wasHeld {
+		for name, addLaterRuns := range laterRuns {
+			l := newLife("job", 1, func(l *life) {
+				l.workload.Framework = framework
+				l.runs(on(1, 2), trial)
+				addLaterRuns(l)
+			})
+			h := newHome(t)
+			h.store(l.steps)
+			for _, rule := range formerRules[len(formerRules)-4:] { // as 0.13.0 leaves its database
+				must(0, h.db.InheritOnceFor(t.Context(), rule.change, func() ([]string, error) { return nil, nil }))
+			}
+			for start := range 2 {
+				if isHeld := h.isHeld("job"); isHeld != wantHeld {
+					t.Errorf("%s, later runs %s, start %d: the job is held: %t", framework, name, start, isHeld)
+				}
+			}
+		}
 	}
 }

@@ -3,10 +3,12 @@ package sharing
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
+	"github.com/karasu-project/karasu/node/internal/runs/labels"
 	"github.com/karasu-project/karasu/node/internal/runs/statedwork"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/share"
@@ -16,7 +18,7 @@ import (
 // Releases up to 0.13.0 stored no doubts, so an upgrade from one of them finds its holds by applying its rules, once.
 // Later releases store theirs, and add nothing to this file.
 
-// formerRule is a way in which some releases judged a workload otherwise than 0.13.0.
+// formerRule is a way in which some releases judged a workload otherwise than 0.14.0.
 type formerRule struct {
 	// change is the name under which the next release noted that it had inherited the rule's holds.
 	change string
@@ -25,14 +27,46 @@ type formerRule struct {
 	fit  job.Options
 	// readsSources is true if the rule also raised the doubts that its runs carry.
 	readsSources bool
+	// readsInputs is true if it also raised the doubts about their inputs.
+	readsInputs bool
 }
 
-// formerRuns are the runs of one workload.
+// formerRuns are the runs of one workload, as releases up to 0.13.0 counted them.
 type formerRuns struct {
 	stored, counted []model.Run
 	// main are the counted runs on its main curve.
 	main  []model.Run
 	style model.Style
+	// hasNewStyle is true if the workload's framework has had another style since then.
+	hasNewStyle bool
+}
+
+// programsSince014 became well known in 0.14.0. A framework with such a name was unknown before, and so one of data jobs.
+var programsSince014 = []string{"acemd", "hoomd", "llamacpp", "ollama", "openmm", "relion", "sglang", "vllm"}
+
+// formerLabels reads labels as releases up to 0.13.0 did.
+type formerLabels struct{ present labels.Rule }
+
+func (l formerLabels) FrameworkOf(t model.Topic) model.Framework {
+	name, framework := l.present.Program(labels.Of(t)).Framework, l.present.FrameworkOf(t)
+	namesNewProgram := slices.ContainsFunc(programsSince014, func(program string) bool { return strings.HasPrefix(name, program) })
+	if namesNewProgram && !framework.Executors { // vllm-spark has always been Spark
+		return model.Framework{}
+	}
+	return framework
+}
+
+func (s *Service) formerRunsOf(ctx context.Context, w model.Workload) (runs formerRuns, err error) {
+	if runs.stored, runs.counted, err = s.runsOf(ctx, w); err != nil {
+		return runs, err
+	}
+	former := formerLabels{s.labels}
+	runs.style = former.FrameworkOf(w.Topic()).Style
+	if runs.hasNewStyle = runs.style != s.labels.StyleOf(w.Topic()); runs.hasNewStyle {
+		runs.counted, err = s.judge.CountedUnder(ctx, former, runs.stored)
+	}
+	runs.main = statedwork.OneCurve(runs.counted)
+	return runs, err
 }
 
 // cliffsPerArguments is the model of releases up to 0.11.0.
@@ -40,6 +74,8 @@ var cliffsPerArguments = job.Options{CliffsPerArguments: true}
 
 // formerRules are in order of age, newest first.
 var formerRules = []formerRule{
+	// Release 0.13.0 took the jobs of some programs for data jobs.
+	{change: " former styles", readsSources: true, readsInputs: true, runs: func(w formerRuns) []model.Run { return runsIf(w.hasNewStyle, w.main) }},
 	// Release 0.12.0 found other periods among the repeated runs of a size.
 	{change: " former periods", runs: func(w formerRuns) []model.Run { return runsIf(repeatsASize(w.main), w.main) }},
 	// Releases up to 0.11.0 had another model for runs with arguments.
@@ -78,6 +114,9 @@ func (s *Service) doubtsBy(ctx context.Context, rule formerRule, w formerRuns) (
 	if rule.readsSources {
 		doubts = doubt.OfSources(runs)
 	}
+	if rule.readsInputs {
+		doubts = append(doubts, doubt.OfInputs(runs)...)
+	}
 	if !hasSeveralScaleOuts(runs) {
 		return doubts
 	}
@@ -87,7 +126,7 @@ func (s *Service) doubtsBy(ctx context.Context, rule formerRule, w formerRuns) (
 	}
 	group := share.GroupRuns(runs)[0]
 	summary, _ := share.SummarizeAsFormerly(group, s.publisher.Pseudonyms, withOwnNames)
-	return append(doubts, s.judgeCurves(ctx, runs, summary.Points, group.FittedPoints(withOwnNames, rule.fit))...)
+	return append(doubts, s.judgeCurves(ctx, w.style, runs, summary.Points, group.FittedPoints(withOwnNames, rule.fit))...)
 }
 
 // formerHolds are those that an upgrade has found.
@@ -137,11 +176,11 @@ func (s *Service) findFormerHolds(ctx context.Context, coverage private.HoldCove
 
 // formerHoldsOf is [Service.findFormerHolds] for one workload. wasApplied is keyed by the changes of rules.
 func (s *Service) formerHoldsOf(ctx context.Context, c private.WorkloadCount, wasApplied map[string]bool, decisions map[string]private.Decision) (held []heldDoubt, err error) {
-	w, runs := c.Workload, formerRuns{style: s.labels.StyleOf(c.Workload.Topic())}
-	if runs.stored, runs.counted, err = s.runsOf(ctx, w); err != nil {
+	w := c.Workload
+	runs, err := s.formerRunsOf(ctx, w)
+	if err != nil {
 		return nil, err
 	}
-	runs.main = statedwork.OneCurve(runs.counted)
 	isDecided := hasDecision(w, runs.stored, decisions)
 	for _, rule := range formerRules {
 		if !wasApplied[rule.change] && !isDecided {

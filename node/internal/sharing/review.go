@@ -139,7 +139,7 @@ func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt
 		return doubts, nil
 	}
 	measured := share.GroupRuns(main)[0].Measure(s.publisher.Lookup)
-	doubts = append(doubts, s.judgeCurves(ctx, main, measured.Points, measured.FittedPoints)...)
+	doubts = append(doubts, s.judgeCurves(ctx, s.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
 	if len(main) < len(runs) {
 		return doubts, nil
 	}
@@ -151,8 +151,7 @@ func hasSeveralScaleOuts(runs []model.Run) bool {
 }
 
 // judgeCurves judges the points of a summary, and those of the job's model, which also has the sizes that a summary leaves out.
-func (s *Service) judgeCurves(ctx context.Context, runs []model.Run, summarised, fitted []model.Point) []doubt.Doubt {
-	style := s.labels.StyleOf(runs[0].Workload.Topic())
+func (s *Service) judgeCurves(ctx context.Context, style model.Style, runs []model.Run, summarised, fitted []model.Point) []doubt.Doubt {
 	doubts := doubt.OfCurve(summarised, style)
 	for _, ofFit := range doubt.OfCurve(fitted, style) {
 		if !slices.ContainsFunc(doubts, func(d doubt.Doubt) bool { return d.Kind == ofFit.Kind }) {

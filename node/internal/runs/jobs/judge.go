@@ -51,6 +51,17 @@ func (j Judge) Counted(ctx context.Context, runs []model.Run) ([]model.Run, erro
 	return without(runs, ignored), nil
 }
 
+// CountedUnder returns those runs of one workload that would count if labels were read in another way.
+func (j Judge) CountedUnder(ctx context.Context, labels sizing.Labels, runs []model.Run) ([]model.Run, error) {
+	if len(runs) == 0 {
+		return nil, nil
+	}
+	j.Labels = labels
+	ignored := map[string]history.Verdict{}
+	err := j.judge(ctx, slices.Clone(runs), ignored)
+	return without(runs, ignored), err
+}
+
 func without(runs []model.Run, ignored map[string]history.Verdict) []model.Run {
 	return slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return len(ignored) > 0 && ignored[r.ID()] != history.Counts })
 }
