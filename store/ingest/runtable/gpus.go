@@ -132,13 +132,17 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 	return found[0]
 }
 
-// keepsSeriesOfModels reports whether the home has a job for a model of the table, and notes that. Releases up to 0.13.0
-// made each model a series. Another reading would replace those jobs, which scripts may name.
+// keepsSeriesOfModels reports whether each model of the table is a series, as in releases up to 0.13.0, and notes why.
+// A daemon of those releases stores no other reading. And if the home has such jobs, scripts may name them.
 func (t *Table) keepsSeriesOfModels(named *plan, header []string, records [][]string, column string) bool {
 	const maxLookups = 32
 	at := named.raw[column]
 	if t.opts.StoredOn == nil || named.provides("machine_type") {
 		return false
+	}
+	if t.opts.RejectsGPUModels != nil && t.opts.RejectsGPUModels() {
+		t.note("the daemon is too old to compare models of GPU, so each model is a job of its own")
+		return true
 	}
 	former := *named
 	former.series, former.ignored = nil, nil
