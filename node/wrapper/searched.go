@@ -20,6 +20,8 @@ import (
 // Searched is what the sizes of a job meant in its search on Slurm. The zero value is a job without such a search.
 type Searched struct {
 	sizing *sizing
+	// isOnSlurm is set for a job that is known to run there, although it may have had no search.
+	isOnSlurm bool
 	// present is the request of the job's script as it is now, or nil. lacksScript is true if that was not found.
 	present     *resourceRequest
 	lacksScript bool
@@ -124,6 +126,12 @@ func decodeSearched(setup *karasuv1.TrialSetup) (Searched, error) {
 // IsKnown reports whether the job has had a search on Slurm.
 func (s Searched) IsKnown() bool { return s.sizing != nil }
 
+// OnSlurm marks a job as one of Slurm, whose variables state its units even without a search.
+func (s Searched) OnSlurm() Searched {
+	s.isOnSlurm = true
+	return s
+}
+
 // CountsGPUs reports whether the job's sizes are numbers of GPUs.
 func (s Searched) CountsGPUs() bool { return s.sizing != nil && s.sizing.Layout.Unit == slurm.GPU }
 
@@ -176,6 +184,8 @@ func (s Searched) Environment(size *karasuv1.Configuration) (variables []string,
 		searched = new(sizing)
 		caveat = fmt.Sprintf("warning: the job was not searched from this home, so %s counts %s and not nodes, as with --unit; use %s or --format sbatch",
 			nodesVariable, size.GetMachineType(), unitsVariable)
+	} else if searched == nil && s.isOnSlurm {
+		searched = new(sizing)
 	}
 	return searched.environment(size), caveat
 }

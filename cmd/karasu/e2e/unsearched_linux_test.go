@@ -125,7 +125,7 @@ func TestAnAllocationIsNeverRecommended(t *testing.T) {
 	for name, c := range map[string]struct{ request, variables string }{
 		"threads":           {"--cpus-per-task=", "KARASU_MACHINE_TYPE=main-4cpu\nKARASU_UNITS=1"},
 		"ranks":             {"--ntasks=", "KARASU_UNITS=4"},
-		"threads on a node": {"--nodes=1 --cpus-per-task=", "KARASU_NODES=1\nKARASU_MACHINE_TYPE=main"},
+		"threads on a node": {"--nodes=1 --cpus-per-task=", "KARASU_NODES=1\nKARASU_MACHINE_TYPE=main\nKARASU_UNITS=1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

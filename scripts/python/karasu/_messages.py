@@ -91,7 +91,12 @@ class Recommendation:
 
     @property
     def best(self) -> Prediction:
-        """The first prediction. It can miss a target that no candidate meets."""
+        """The first prediction. It can miss a target that no candidate meets.
+
+        A Slurm job without a search may have no predictions. This then describes its latest run.
+        """
+        if not self.predictions and "latest" in self.raw:
+            return Prediction.from_json(self.raw["latest"])
         return self.predictions[0]
 
     @classmethod

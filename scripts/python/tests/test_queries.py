@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from conftest import BASELINE, LABELS, Daemon, broken_server, running_daemon
-from karasu import Client, Configuration, KarasuError, Prediction
+from karasu import Client, Configuration, KarasuError, Prediction, Recommendation
 
 STATUS = "KarasuService/Status"
 
@@ -121,3 +121,11 @@ def test_tls(tmp_path: Path) -> None:
 def test_the_timeout_covers_a_trickling_response() -> None:
     with broken_server(None) as url, pytest.raises(KarasuError, match="deadline_exceeded"):
         Client(url, token="t", timeout=0.1).call(STATUS)
+
+
+def test_best_of_a_slurm_job_without_a_search_is_its_latest_run() -> None:
+    latest = {"configuration": {"machineType": "batch-1cpu", "scaleOut": 4}, "runtimeSeconds": 900}
+    answer = Recommendation.from_json({"latest": latest, "levelKnown": True})
+    assert answer.predictions == ()
+    assert answer.best.configuration == Configuration("batch-1cpu", 4)
+    assert answer.best.runtime_seconds == 900

@@ -137,6 +137,9 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		return err
 	}
 	plan.Framework = framework
+	if report.IsOnlyMeasured(r) {
+		searched = searched.OnSlurm()
+	}
 	sizeAsTrials(plan, searched, machines)
 	text, err := plan.Format(c.Format)
 	if err != nil {
