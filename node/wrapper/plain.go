@@ -11,7 +11,7 @@ import (
 )
 
 // submitters hand their job to a service, so it continues when they are killed.
-var submitters = []string{"aws", "az", "databricks", "flink", "gcloud", "kubectl", "qsub"}
+var submitters = []string{"aws", "az", "databricks", "flink", "gcloud", "kubectl", "qsub", "sky"}
 
 // plainCommand is one of neither Spark nor Slurm. It applies its size itself, and is measured by its
 // time and exit code.
@@ -75,6 +75,8 @@ func (c plainCommand) detaches() (detached, certain bool) {
 		detached = has("--async", "--no-wait")
 	case "kubectl":
 		detached = has("apply", "create", "patch")
+	case "sky":
+		detached = has("-d", "--detach-run", "--async")
 	case "flink":
 		detached = has("-d", "--detached", "run-application")
 	}

@@ -32,11 +32,7 @@ func (a *attempt) retreat() retreat {
 	return noRetreat
 }
 
-// wasRefused reports whether Slurm rejected the job's resources, or the job was cancelled because it
-// would never get them. Repeating it is then safe.
-func (e ending) wasRefused() bool {
-	return e.onSlurm != nil && e.onSlurm.Kind == NotStarted && e.onSlurm.Confirmed
-}
+func (e ending) wasRefused() bool { return e.onSlurm != nil && e.onSlurm.wasRefused() }
 
 // repeatIfNeeded runs a job again if a size that Karasu chose was refused or, with [Job.Rerun], has failed. It returns the last ending.
 func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signals signalQueue) ending {

@@ -22,7 +22,7 @@ func (c *slurmCommand) followOwnOptions() {
 		return
 	}
 	hasOtherPartition := now.Partition != searched.Partition && searched.Partition != ""
-	if hasOtherPartition && len(c.own.Partitions()) != 1 { // the search's partition completes the command
+	if hasOtherPartition && len(c.own.Partitions()) != 1 && !c.listsOnlyOtherPartitions() { // the search's partition completes the command
 		return
 	}
 	hasSameUnit := strings.TrimPrefix(now.Asked, now.Partition) == strings.TrimPrefix(searched.Asked, searched.Partition)

@@ -37,6 +37,8 @@ type slurmJob struct {
 	Retention time.Duration
 	// DoneFile is as in [StandIn], or "".
 	DoneFile string `json:",omitempty"`
+	// WayOut tells the user how to avoid a long wait in the queue, or is "".
+	WayOut string `json:",omitempty"`
 	// Progress is the latest news of the job, for the user.
 	Progress string
 }
@@ -67,10 +69,12 @@ type follower struct {
 	record *slurm.Record
 	// checkedReason is the latest pending reason that was compared with the job's limits.
 	checkedReason string
-	limitSeconds  float64
-	pause         time.Duration
-	// answered is when Slurm last answered, and hungUp when SIGHUP last arrived.
-	answered, hungUp time.Time
+	// longWait is the text of [follower.describeLongWait] once it has one.
+	longWait     string
+	limitSeconds float64
+	pause        time.Duration
+	// began is when following began, answered when Slurm last answered, and hungUp when SIGHUP last arrived.
+	began, answered, hungUp time.Time
 	// cancellation is nil until the job is to be cancelled.
 	cancellation *cancellation
 }
@@ -99,7 +103,7 @@ func (f *follower) start(ctx context.Context, j Job, argv, env []string, attribu
 // follow returns once the job has ended, or cannot be followed any further. The launcher may still be running.
 func (f *follower) follow(ctx context.Context) Ending {
 	start := time.Now()
-	f.answered, f.pause = start, firstPause
+	f.began, f.answered, f.pause = start, start, firstPause
 	var exited <-chan struct{}
 	next := time.NewTimer(0)
 	defer next.Stop()
@@ -263,7 +267,7 @@ func (f *follower) look(ctx context.Context) (_ Ending, ended bool) {
 		return f.awaitCancellation(ctx)
 	}
 	if status.State == slurm.Pending && status.Reason != "" {
-		f.report("Slurm job %s is pending: %s", f.job.ID, status.Reason)
+		f.report("Slurm job %s is pending: %s%s", f.job.ID, status.Reason, f.describeLongWait(ctx))
 	} else if status.State == slurm.Running {
 		f.report("Slurm job %s is running", f.job.ID)
 	}

@@ -107,7 +107,7 @@ func (l *Launcher) AsAllocated(end Ending, size int) (*Launcher, error) {
 	if site.sizing.Partition == end.Slurm.Partition {
 		got.Partition = end.Slurm.Partition
 	}
-	got.Asked, got.Inferred = site.sizing.Asked, site.sizing.Inferred
+	got.Asked, got.Inferred, got.OwnPartitions = site.sizing.Asked, site.sizing.Inferred, site.sizing.OwnPartitions
 	got.WithinNode, got.HasPlaceholder = site.sizing.WithinNode, site.sizing.HasPlaceholder
 	site.sizing = got
 	return l.At(site)

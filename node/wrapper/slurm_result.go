@@ -122,6 +122,8 @@ func endingOf(id string, s slurm.Status) Ending {
 	switch {
 	case err != nil:
 		end.Kind = Unmeasured
+	case s.State == slurm.Deadline && s.ElapsedSeconds == 0:
+		return Ending{Kind: NotStarted, MissedStart: true, Note: fmt.Sprintf("Slurm job %s could not start in time for its --deadline", id)}
 	case !s.GotNodes && s.ElapsedSeconds == 0:
 		return Ending{Kind: NotStarted, Note: fmt.Sprintf("Slurm rejected it: %s", cmp.Or(s.Reason, string(s.State)))}
 	case s.State == slurm.Failed:

@@ -31,9 +31,7 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 	}
 	result := f.follow(ctx)
 	endLauncher(p)
-	if result.Kind == NotStarted && errorOutput.refusedResources() {
-		result.Confirmed = true
-	}
+	result.Refused = result.Kind == NotStarted && errorOutput.refusedResources()
 	if result.Kind == Lost && result.JobID != "" {
 		j.Note("Slurm job %s may still be in the queue; to end it: scancel %[1]s", result.JobID)
 	}

@@ -81,6 +81,7 @@ func (s *supervisor) submitAndFollow(ctx context.Context, job Job, f *follower) 
 			}
 			awaited = "Slurm's controller, to submit the job again"
 		default:
+			end.Refused = rejection.refusedResources()
 			return end
 		}
 		*f.job = unsubmitted

@@ -57,7 +57,12 @@ func Supervise(ctx context.Context, dir string, note func(format string, args ..
 	if o.Slurm != nil {
 		run = s.runOnSlurm
 	}
-	return s.store(run(context.WithoutCancel(ctx), job), note)
+	end := run(context.WithoutCancel(ctx), job)
+	// Slurm takes its nodes back by itself.
+	if end.Killed = s.hasKilled && o.Slurm == nil; end.Killed {
+		note("warning: the trial's command was killed before it had finished cleaning up, so its machines may still be rented")
+	}
+	return s.store(end, note)
 }
 
 // fromBeginning returns a reader of a whole regular file that other trials do not disturb, or else nil.
@@ -79,6 +84,9 @@ type supervisor struct {
 	// orphans reports that a child has ended, which may be an adopted one.
 	orphans     <-chan os.Signal
 	stopReaping chan struct{}
+
+	// hasKilled is true once SIGKILL has ended more than the command's servers.
+	hasKilled bool
 
 	process *process
 	start   time.Time
@@ -241,27 +249,34 @@ func (s *supervisor) cutShort(kind EndingKind, signal syscall.Signal) Ending {
 	}
 	// An exit code of 0 alone proves nothing, because many commands return it after a signal.
 	stated, _ := statedSeconds(s.trial.path(runtimeFile))
-	if stated > 0 && s.process.ending(false).result == karasuv1.RunResult_RUN_RESULT_SUCCEEDED {
+	own := Ending{Kind: kindOf(s.process.ending(false))}
+	switch {
+	case stated > 0 && own.Kind == Completed:
 		end.Kind, end.StatedSeconds = Completed, stated
+	case kind == Stopped && own.lackedMachines(s.order.SetsType): // it was cleaning up after a refusal
+		end.Kind = own.Kind
 	}
 	return end
 }
 
 // endProcesses ends the command and all that it has started, and reports whether it succeeded. They
 // get the signal first, SIGTERM if they outlast the command, and SIGKILL in the end.
+//
+// A launcher may need a server that it has started, such as SkyPilot's, to give its machines back. Servers
+// therefore get no signal until all other processes have ended.
 func (s *supervisor) endProcesses(signal syscall.Signal) bool {
-	s.tree().signal(signal)
+	s.tree().withoutServers().signal(signal)
 	poll := time.NewTicker(pollInterval)
 	defer poll.Stop()
 	var settled <-chan time.Time
-	exited, killing := s.process.done, false
+	exited, killing, sparesServers := s.process.done, false, true
 	patience, giveUp := time.After(killDelay), time.After(2*killDelay)
 	for {
 		select {
 		case <-exited:
 			exited, settled = nil, time.After(settleDelay)
 		case <-settled: // a shell's background processes ignore SIGINT
-			s.tree().signal(syscall.SIGTERM)
+			s.tree().withoutServers().signal(syscall.SIGTERM)
 		case <-patience:
 			killing = true
 		case again := <-s.signals:
@@ -274,8 +289,13 @@ func (s *supervisor) endProcesses(signal syscall.Signal) bool {
 			if left.empty() && exited == nil {
 				return true
 			}
+			onlyServersRemain := left.withoutServers().empty()
 			if killing {
+				s.hasKilled = s.hasKilled || !onlyServersRemain
 				left.signal(syscall.SIGKILL)
+			} else if onlyServersRemain && sparesServers {
+				sparesServers = false
+				left.signal(syscall.SIGTERM)
 			}
 		}
 	}

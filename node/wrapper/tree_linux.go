@@ -68,11 +68,14 @@ func treeOf(leader int) (t tree) {
 			t.group = leader
 		}
 	}
+	session, _ := unix.Getsid(0) // it cannot fail for this process
 	queue := children[os.Getpid()]
 	for i := 0; i < len(queue) && i < len(all); i++ {
 		p := queue[i]
 		queue = append(queue, children[p.pid]...)
-		if p.group != leader {
+		if p.session != session {
+			t.servers = append(t.servers, p.pid)
+		} else if p.group != leader {
 			t.others = append(t.others, p.pid)
 		}
 	}
@@ -81,8 +84,8 @@ func treeOf(leader int) (t tree) {
 
 // processStatus is the beginning of /proc/PID/stat, as proc_pid_stat(5) describes it.
 type processStatus struct {
-	pid, parent, group int
-	state              string
+	pid, parent, group, session int
+	state                       string
 }
 
 // readStatus returns false if an entry of /proc is not a process, or is one no longer.
@@ -97,6 +100,6 @@ func readStatus(entry string) (p processStatus, ok bool) {
 	}
 	p.pid = pid
 	afterName := text[bytes.LastIndexByte(text, ')')+1:] // a name may contain spaces and parentheses
-	_, err = fmt.Sscan(string(afterName), &p.state, &p.parent, &p.group)
+	_, err = fmt.Sscan(string(afterName), &p.state, &p.parent, &p.group, &p.session)
 	return p, err == nil
 }

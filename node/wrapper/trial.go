@@ -47,6 +47,8 @@ type order struct {
 	Detached *bool
 	// Waits is as in [Launcher].
 	Waits bool
+	// SetsType is true if the command has a placeholder for the machine type.
+	SetsType bool `json:",omitempty"`
 	// Dir is the folder in which the command runs, or "" for that of the supervisor.
 	Dir string `json:",omitempty"`
 }
@@ -126,7 +128,7 @@ func (t *Trial) startSupervisor(ctx context.Context, l Launch) error {
 func (t *Trial) order(l Launch) order {
 	w := l.Workload
 	run := &karasuv1.BeginRunRequest{Job: w.GetJob(), RunId: t.ID(), Infrastructure: w.GetInfrastructure(), Algorithm: w.GetAlgorithm()}
-	o := order{Detached: l.Launcher.job.Detached, Waits: l.Launcher.Waits}
+	o := order{Detached: l.Launcher.job.Detached, Waits: l.Launcher.Waits, SetsType: template(l.Launcher.Words).hasType()}
 	o.invocation = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
 	o.Env = append(environmentOf(l.Launcher.command, l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.ID(), runtimeVariable+"="+t.path(runtimeFile))
 	if l.StandIn != nil {
@@ -270,7 +272,11 @@ type Ending struct {
 	// ending, so that it is not the job's own exit code.
 	JobID     string
 	Confirmed bool
-	// LackedMemory is true if that cause is a lack of memory.
+	// Refused is true if Slurm said that the job may not have its resources, and MissedStart if its --deadline passed in the queue.
+	Refused, MissedStart bool `json:",omitempty"`
+	// Killed is true if Karasu had to kill the command, which may then not have given its machines back.
+	Killed bool `json:",omitempty"`
+	// LackedMemory is true if the confirmed cause is a lack of memory.
 	LackedMemory bool `json:",omitempty"`
 	// HadLessMemory is true if such a trial had less than its script asks for, because its cores may have no more.
 	HadLessMemory bool `json:",omitempty"`

@@ -62,6 +62,8 @@ func (r *Runner) charge(t *trial, step *karasuv1.SearchStep) float64 {
 	priced, held := Priced(r.state), t.ending.Slurm
 	ofRun := CostOf(step, priced)
 	switch {
+	case r.lackedMachines(t):
+		return 0
 	case held == nil:
 		return cmp.Or(ofRun, t.Estimate.CostPerSecond*cmp.Or(t.ending.StatedSeconds, t.ending.WallSeconds))
 	case !priced && held.CPUs > 0:

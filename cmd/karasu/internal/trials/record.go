@@ -55,6 +55,8 @@ func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Executio
 	switch {
 	case t.Outcome == model.Failed && t.IsSlurmJob:
 		r.Note("%s%s", t.ending.Note, seeOutput(t))
+	case t.Outcome == model.Failed && ranOn == asked && r.hintAtExitCode() != "":
+		r.Note("the trial on %s counts as a failure of the job%s", asked, r.hintAtExitCode())
 	case t.Outcome == model.Timeout && asked.ScaleOut < int(r.review.GetPostponedBelow()):
 		r.Note("sizes below %d may reach the time limit too, so they are skipped for now", r.review.GetPostponedBelow())
 	case gotFewer:

@@ -174,6 +174,10 @@ func (r *Runner) excuse(t *trial, kind wrapper.EndingKind, why string) error {
 	c := t.Configuration
 	switch kind {
 	case wrapper.Unavailable:
+		if r.lackedMachines(t) {
+			r.skipType(c.MachineType)
+			return nil
+		}
 		r.Excluded = append(r.Excluded, c.MachineType)
 		r.Note("the command reports that %s is unavailable, so it is excluded", c.MachineType)
 		return nil
@@ -226,8 +230,12 @@ func (r *Runner) refuse(t *trial, why string) error {
 		r.Note("Slurm rejected the job on %s; it is submitted again once the other trials have ended", t.Configuration)
 		return nil
 	}
-	if !t.ending.Confirmed {
+	// A shortage of one machine type says nothing about the command, however many types have one.
+	if isExplained := t.ending.Confirmed || r.lackedMachines(t) && r.hasOtherType(t); !isExplained {
 		r.refusals++
+	}
+	if t.ending.Kind == wrapper.Failed {
+		why += r.hintAtExitCode()
 	}
 	problem := fmt.Sprintf("the job did not start on %s (%s), which does not count against that size", t.Configuration, why)
 	if !r.doubtsCommand() {
@@ -237,6 +245,9 @@ func (r *Runner) refuse(t *trial, why string) error {
 	remedy := "correct the command, or limit the search with --nodes if the cluster is smaller"
 	if r.Launch.Launcher.SetsMachineType && !r.Launch.Launcher.Slurm {
 		remedy += ", or pass --exclude " + t.Configuration.MachineType + " if that machine type is unavailable"
+	}
+	if t.ending.MissedStart {
+		remedy = "allow a later --deadline, or " + r.Repeat + " when the cluster is less busy"
 	}
 	if r.Short != nil && t.wasRejected() {
 		remedy += "; if the time limit is too long for the partition, lower --trial-time, to which Karasu adds a minute"
@@ -258,6 +269,10 @@ func (r *Runner) refuse(t *trial, why string) error {
 	}
 	if mayBeTooLarge := r.Launch.Launcher.SetsNodes && t.Configuration.ScaleOut > 1; mayBeTooLarge && r.refusals < maxRefusals {
 		r.Note("the job did not start on %s (%s); trying at most half that size, in case the cluster is smaller", t.Configuration, why)
+		return nil
+	}
+	if r.hasOtherType(t) && r.refusals < maxRefusals {
+		r.Note("the job did not start on %s (%s); trying another machine type", t.Configuration, why)
 		return nil
 	}
 	return r.neverStarted

@@ -39,7 +39,7 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 	count := func(n int) uint32 { return uint32(min(n, math.MaxInt32)) }
 	terms := &karasuv1.TrialTerms{
 		MaxRuns: count(r.Limits.Runs), MinRuns: count(r.minRuns()), Parallel: count(r.Limits.Parallel), MaxCostUsd: r.Limits.USD,
-		ExcludedMachineTypes: r.Excluded, Unavailable: r.unavailable(), Baseline: r.Baseline,
+		ExcludedMachineTypes: r.excludedTypes(), Unavailable: r.unavailable(), Baseline: r.Baseline,
 		ControlSize: r.controlSize(), Stoppable: launcher.Stoppable,
 	}
 	terms.ChangedCommand, terms.Outline = r.changedCommand(), launcher.Outline()

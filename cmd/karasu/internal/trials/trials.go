@@ -41,7 +41,7 @@ type Options struct {
 	Limits Limits
 	// Short is nil unless the trials are short ones.
 	Short *short.Study
-	// Excluded are machine types on which no trial is started.
+	// Excluded are machine types on which no trial is started. The name of a node covers its parts.
 	Excluded []string
 	// Baseline is the size that the user compares the result with, or nil.
 	Baseline *karasuv1.Configuration
@@ -116,6 +116,10 @@ type Result struct {
 	NeedsShortTrials bool
 	// SubmittedJobs are the IDs of the Slurm jobs that came from the nodes of the trials.
 	SubmittedJobs []string
+	// Lacking are the machine types that this command's trials could not get.
+	Lacking []string
+	// Killed are the sizes of the trials that were [wrapper.Ending.Killed], including those of earlier commands.
+	Killed []string
 	// HarmlessLines are the hashes of the errors that every size has printed.
 	HarmlessLines []string
 }
@@ -147,6 +151,8 @@ type Runner struct {
 	neverStarted error
 	// cannotProveCommand is true once no smaller size is left on which the command could show that it works.
 	cannotProveCommand bool
+	// lacking are the machine types that the command has reported as unavailable.
+	lacking []string
 	// refusals counts the latest trials that did not start.
 	refusals int
 	// approaches counts the calls of [Runner.approachRejections] since the latest run or rejection.
@@ -190,6 +196,7 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 		go r.Logbook.KeepClaims(renewing, func() []string { return *r.claims.Load() })
 	}
 	r.noteRefusals()
+	r.noteExclusions()
 	r.noteWholeMachines()
 	r.fail(r.awaitOtherCommands(ctx))
 	r.resume(ctx)
@@ -229,6 +236,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
 	result.BillingRates = r.BillingRates(ctx)
+	result.Lacking, result.Killed = r.lackingTypes(), r.killedSizes()
 	if result.End == CostLimit && !result.Spent.Priced {
 		result.End = CoreHourLimit
 	}

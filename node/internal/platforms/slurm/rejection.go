@@ -13,7 +13,8 @@ var submissionLimit = lazyregexp.New(`(Max|Grp)SubmitJob`)
 func AtSubmissionLimit(printed string) bool { return submissionLimit.MatchString(printed) }
 
 // refusedRequest matches the errors of sbatch after which no job exists. After a timeout, one may.
-var refusedRequest = lazyregexp.New(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors)`)
+var refusedRequest = lazyregexp.New(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors|` +
+	`Required partition not available|User's group not permitted|Access/permission denied|Invalid (partition name|generic resource|account or account/partition))`)
 
 // RefusedRequest reports whether the error output of sbatch says that the job may not have its resources.
 func RefusedRequest(printed string) bool { return refusedRequest.MatchString(printed) }

@@ -16,11 +16,12 @@ const (
 	Running     State = "RUNNING"
 	Failed      State = "FAILED"
 	Timeout     State = "TIMEOUT"
+	Deadline    State = "DEADLINE"
 	OutOfMemory State = "OUT_OF_MEMORY"
 )
 
 // finalStates are those that a job never leaves. A job that Slurm requeues shows none of them.
-var finalStates = []State{"COMPLETED", "CANCELLED", Failed, Timeout, "NODE_FAIL", "PREEMPTED", "BOOT_FAIL", "DEADLINE", OutOfMemory}
+var finalStates = []State{"COMPLETED", "CANCELLED", Failed, Timeout, "NODE_FAIL", "PREEMPTED", "BOOT_FAIL", Deadline, OutOfMemory}
 
 // exitSignal is what a shell adds to the number of the signal that ended a command.
 const exitSignal = 128
