@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/gpu"
 )
 
 // measure is a quantity of a size that a constraint can concern.
@@ -34,8 +35,20 @@ const unknownGPUMemory = 1 << 30
 // point has a size's value of each measure. Memory is in GiB.
 type point [measures]float64
 
+// failedGPUs has the names of the GPU models on which a job has failed.
+type failedGPUs map[string]bool
+
+// memoryGiB returns what one GPU is assumed to have. A bare "a100" may have 40 or 80 GB. A failure on it shows only
+// that the job needs more than 40, and until it has failed, it may fit a job that needs 80.
+func (f failedGPUs) memoryGiB(spec gpu.Spec) float64 {
+	if f[spec.Name] {
+		return spec.MemoryGiB
+	}
+	return spec.MaxMemoryGiB
+}
+
 // pointOf assumes one rank for each accelerator, or else for each vCPU.
-func pointOf(s Size) (_ point, isKnown bool) {
+func pointOf(s Size, failedOn failedGPUs) (_ point, isKnown bool) {
 	r, count := s.Resources, float64(s.Configuration.ScaleOut)
 	width := math.Ceil(r.VCPUs)
 	if r.Accelerators > 0 {
@@ -47,7 +60,8 @@ func pointOf(s Size) (_ point, isKnown bool) {
 		totalGPUMemory: unknownGPUMemory, memoryPerGPU: unknownGPUMemory,
 	}
 	if spec, isKnown := r.GPU(); isKnown {
-		at[totalGPUMemory], at[memoryPerGPU] = count*r.GPUMemoryGiB(), spec.MemoryGiB
+		at[memoryPerGPU] = failedOn.memoryGiB(spec)
+		at[totalGPUMemory] = count * float64(max(r.Accelerators, 1)) * at[memoryPerGPU]
 	}
 	isInvalid := func(value float64) bool { return !(value > 0) || math.IsInf(value, 1) }
 	return at, !slices.ContainsFunc(at[:], isInvalid)
@@ -67,7 +81,8 @@ func (s failureSet) has(i int) bool { return s&(1<<i) != 0 }
 type evidence struct {
 	failed, survived []point
 	// failedOn has the configuration of each failed point.
-	failedOn []model.Configuration
+	failedOn   []model.Configuration
+	failedGPUs failedGPUs
 	// lackedMemory are the failures with that stated cause.
 	lackedMemory failureSet
 	// rankCounts has the outcomes on each number of ranks, and orderedCounts the same from the smallest number.
@@ -103,19 +118,25 @@ func evidenceOf(runs []Run) *evidence {
 			failureLead[r.Size]--
 		}
 	}
+	gpus := failedGPUs{}
+	for size, lead := range failureLead {
+		if lead > 0 {
+			gpus[size.Resources.GPUModel] = true
+		}
+	}
 	var outcomes []outcome
 	for _, size := range sizes {
-		if at, isKnown := pointOf(size); isKnown {
+		if at, isKnown := pointOf(size, gpus); isKnown {
 			outcomes = append(outcomes, outcome{size.Configuration, at, failureLead[size] > 0, lackedMemory[size]})
 		}
 	}
-	return newEvidence(outcomes)
+	return newEvidence(outcomes, gpus)
 }
 
 // newEvidence does not depend on the order of the outcomes, which it changes.
-func newEvidence(outcomes []outcome) *evidence {
+func newEvidence(outcomes []outcome, gpus failedGPUs) *evidence {
 	slices.SortStableFunc(outcomes, func(a, b outcome) int { return slices.Compare(a.at[:], b.at[:]) })
-	e := &evidence{rankCounts: map[float64]rankCount{}}
+	e := &evidence{failedGPUs: gpus, rankCounts: map[float64]rankCount{}}
 	var failures []outcome
 	for _, o := range evenSample(outcomes, maxSizes) {
 		if o.failed {

@@ -87,7 +87,7 @@ func (m *Model) PeersFailed() bool { return m.peersFailed }
 
 // Risk forecasts a run on an untried size. It is zero if the size's resources are unknown.
 func (m *Model) Risk(size Size) Risk {
-	at, isKnown := pointOf(size)
+	at, isKnown := pointOf(size, m.evidence.failedGPUs)
 	if !isKnown {
 		return Risk{}
 	}
@@ -117,7 +117,7 @@ func (m *Model) Risk(size Size) Risk {
 
 // Remedies returns the probability that all of the job's failed sizes were too small, and that another one is not.
 func (m *Model) Remedies(size Size) (probability float64) {
-	at, isKnown := pointOf(size)
+	at, isKnown := pointOf(size, m.evidence.failedGPUs)
 	if !isKnown || !m.HasFailed() {
 		return 0
 	}

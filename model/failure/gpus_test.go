@@ -29,3 +29,23 @@ func TestALackOfGPUMemoryIsACauseOfItsOwn(t *testing.T) {
 		t.Errorf("a model of unknown memory is too small with probability %.2f", unknown)
 	}
 }
+
+func TestAChipOfUnknownVariantMayFitUntilItHasFailed(t *testing.T) {
+	for small, chip := range map[string]string{"t4": "v100", "l40s": "a100"} {
+		lacks := func(gpuModel string) failure.Run {
+			return failure.Run{Size: onGPU(gpuModel), Failed: true, LackedMemory: true}
+		}
+		if remedies := failure.Fit(mpi, []failure.Run{lacks(small)}, nil).Remedies(onGPU(chip)); remedies < 0.1 {
+			t.Errorf("after a failure on the %s, the %s helps with probability %.2f", small, chip, remedies)
+		}
+		m, sameChip := failure.Fit(mpi, []failure.Run{lacks(chip)}, nil), onGPU(chip)
+		sameChip.Configuration.MachineType = "another-partition"
+		if remedies := m.Remedies(sameChip); remedies > 0.01 {
+			t.Errorf("after a failure on the %s, another one helps with probability %.2f", chip, remedies)
+		}
+	}
+	m := failure.Fit(mpi, []failure.Run{{Size: onGPU("a100"), Failed: true, LackedMemory: true}}, nil)
+	if remedies := m.Remedies(onGPU("a100-80")); remedies < 0.1 {
+		t.Errorf("after a failure on some A100, one with 80 GB helps with probability %.2f", remedies)
+	}
+}

@@ -68,9 +68,15 @@ func inputGrowth(theirBytes, ownBytes float64) float64 {
 }
 
 func evidenceOfSummary(s *model.Summary, inputGrowth float64) *evidence {
+	points, gpus := evenSample(s.Points, maxPeerSizes), failedGPUs{}
+	for _, p := range points {
+		if p.Outcome() == model.Failed {
+			gpus[p.Resources.GPUModel] = true
+		}
+	}
 	var outcomes []outcome
-	for _, p := range evenSample(s.Points, maxPeerSizes) {
-		at, isKnown := pointOf(Size{p.Configuration, p.Resources})
+	for _, p := range points {
+		at, isKnown := pointOf(Size{p.Configuration, p.Resources}, gpus)
 		if mightHaveFailedLater := p.Outcome() == model.Timeout; mightHaveFailedLater || !isKnown {
 			continue
 		}
@@ -78,7 +84,7 @@ func evidenceOfSummary(s *model.Summary, inputGrowth float64) *evidence {
 		at[totalGPUMemory] *= inputGrowth
 		outcomes = append(outcomes, outcome{at: at, failed: p.Outcome() == model.Failed})
 	}
-	return newEvidence(outcomes)
+	return newEvidence(outcomes, gpus)
 }
 
 // informedBy returns the prior of one more job of the witnesses' program.

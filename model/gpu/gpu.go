@@ -32,6 +32,10 @@ type Spec struct {
 	Title string
 	// MemoryGiB is the memory of one GPU. A chip has that of its smallest variant.
 	MemoryGiB float64
+	// MaxMemoryGiB is the memory of the largest variant that goes by this name. Many sites call a V100 of 32 GB just "v100".
+	MaxMemoryGiB float64
+	// HasFastFP64 is true if double precision has at least a third of the FP32 rate.
+	HasFastFP64 bool
 
 	logRates [3]float64
 }
@@ -61,6 +65,8 @@ type variant struct {
 	Spec
 	// form is "pcie", "sxm" or "nvl" if that tells the model from other variants of its chip.
 	form string
+	// statedGiB are the amounts of memory that a name of the model may state.
+	statedGiB []float64
 }
 
 type table struct {
@@ -99,9 +105,14 @@ func parseTable(text string) (table, error) {
 	}
 	for chip, variants := range byChip {
 		// The V100 and the H200 have a usual variant, which has the chip's name.
-		if _, isModel := t.specs[chip]; !isModel {
-			t.specs[chip] = chipOf(chip, variants)
+		spec, isModel := t.specs[chip]
+		if !isModel {
+			spec = chipOf(chip, variants)
 		}
+		for _, v := range variants {
+			spec.MaxMemoryGiB = max(spec.MaxMemoryGiB, v.MemoryGiB)
+		}
+		t.specs[chip] = spec
 	}
 	return t, nil
 }
@@ -111,7 +122,15 @@ func parseRow(row []string) (v variant, stems []string, err error) {
 	if v.Chip == "" {
 		v.Chip = v.Name
 	}
-	if v.MemoryGiB, err = strconv.ParseFloat(row[5], 64); err != nil {
+	for figure := range strings.SplitSeq(row[5], " ") {
+		gib, err := strconv.ParseFloat(figure, 64)
+		if err != nil {
+			return v, nil, err
+		}
+		v.statedGiB = append(v.statedGiB, gib)
+	}
+	v.MemoryGiB, v.MaxMemoryGiB = v.statedGiB[0], v.statedGiB[0]
+	if v.HasFastFP64, err = strconv.ParseBool(row[9]); err != nil {
 		return v, nil, err
 	}
 	for i, typical := range []float64{typicalBandwidth, typicalFP32, typicalFP16} {
@@ -125,7 +144,7 @@ func parseRow(row []string) (v variant, stems []string, err error) {
 }
 
 func chipOf(name string, variants []Spec) Spec {
-	chip := Spec{Name: name, Chip: name, Title: strings.ToUpper(name), MemoryGiB: math.Inf(1)}
+	chip := Spec{Name: name, Chip: name, Title: strings.ToUpper(name), MemoryGiB: math.Inf(1), HasFastFP64: variants[0].HasFastFP64}
 	for _, v := range variants {
 		chip.MemoryGiB = min(chip.MemoryGiB, v.MemoryGiB)
 		for i, rate := range v.logRates {

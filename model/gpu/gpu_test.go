@@ -27,7 +27,7 @@ func TestParse(t *testing.T) {
 		"ada6000":    {"RTX 6000 Ada", "rtx6000ada"},
 		"quadro6000": {"Quadro RTX 6000"},
 		"pro6000":    {"NVIDIA RTX PRO 6000 Blackwell Server Edition"},
-		"mi250x":     {"AMD Instinct MI250X"},
+		"mi250x":     {"AMD Instinct MI250X", "MI250X 128GB", "mi250x_64gb"},
 		"mi250":      {"MI 250"},
 	} {
 		for _, spelling := range spellings {
@@ -77,6 +77,22 @@ func TestChipIsBetweenItsVariants(t *testing.T) {
 	}
 	if chip.MemoryGiB != 40 || math.Abs(3*chip.LogScore()-want[0]-want[1]-want[2]) > 1e-12 {
 		t.Errorf("got %+v with the score %g", chip, chip.LogScore())
+	}
+}
+
+func TestMemoryAndDoublePrecision(t *testing.T) {
+	for _, want := range []Spec{
+		{Name: "a100", MemoryGiB: 40, MaxMemoryGiB: 80, HasFastFP64: true},
+		{Name: "a100-40", MemoryGiB: 40, MaxMemoryGiB: 40, HasFastFP64: true},
+		{Name: "v100", MemoryGiB: 16, MaxMemoryGiB: 32, HasFastFP64: true},
+		{Name: "mi250x", MemoryGiB: 64, MaxMemoryGiB: 64, HasFastFP64: true},
+		{Name: "a40", MemoryGiB: 48, MaxMemoryGiB: 48},
+		{Name: "b300", MemoryGiB: 270, MaxMemoryGiB: 270},
+	} {
+		got, _ := Lookup(want.Name)
+		if got.MemoryGiB != want.MemoryGiB || got.MaxMemoryGiB != want.MaxMemoryGiB || got.HasFastFP64 != want.HasFastFP64 {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
 	}
 }
 

@@ -79,6 +79,6 @@ func describe(words []string) (d description) {
 
 func (d description) fits(v variant) bool {
 	hasOtherForm := d.form != "" && v.form != "" && d.form != v.form
-	hasOtherMemory := slices.ContainsFunc(d.memoryGiB, func(gib float64) bool { return gib != v.MemoryGiB })
+	hasOtherMemory := slices.ContainsFunc(d.memoryGiB, func(gib float64) bool { return !slices.Contains(v.statedGiB, gib) })
 	return !hasOtherForm && !hasOtherMemory
 }
