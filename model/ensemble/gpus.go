@@ -18,6 +18,9 @@ const (
 	ratedGPUSD = 0.4
 	// unratedGPUSD is the same for a model without a score. Two of those differ by a factor of about two. It is assumed.
 	unratedGPUSD = 0.5
+	// fastFP64SD is how much a program's log runtime may differ on all chips with fast double precision together,
+	// besides their score. It was chosen on a table in which one benchmark of dgemm is bound by that rate.
+	fastFP64SD = 0.7
 )
 
 // GPUGroups returns the machine family and the series of a node whose GPUs have a stated model, and otherwise
@@ -56,7 +59,7 @@ func (s *site) describeGPUs(r model.Resources) bool {
 	}
 	s.family, s.series = unique.Make(family), unique.Make(series)
 	if spec, isRated := r.GPU(); isRated {
-		s.hasRatedGPUs, s.gpuScore = true, spec.LogScore()
+		s.hasRatedGPUs, s.hasFastFP64, s.gpuScore = true, spec.HasFastFP64, spec.LogScore()
 		s.slowness = gpuScoreSlope * s.gpuScore
 	}
 	return true

@@ -42,6 +42,7 @@ const (
 	typeFeature
 	shapeFeature
 	roughFeature
+	fp64Feature
 	// Only a cohort's detail has the following kinds.
 	configurationFeature
 	cliffFeature
@@ -82,7 +83,7 @@ func appendFeatures(out []feature, x *site, at needs) []feature {
 		ofSeries, ofFamily = ratedGPUSD/math.Sqrt2, ratedGPUSD/math.Sqrt2
 	}
 	out = append(out,
-		feature{column{kind: slopeFeature}, effectSlopeSD * cores},
+		trendOf(x, cores),
 		feature{column{kind: nodeFeature}, effectNodeSD * x.node},
 		feature{column{kind: seriesFeature, name: x.series}, ofSeries},
 		feature{column{kind: familyFeature, name: x.family}, ofFamily},
@@ -92,6 +93,19 @@ func appendFeatures(out []feature, x *site, at needs) []feature {
 	)
 	out = appendSpline(out, column{kind: bendFeature}, cores/bendSpacing, effectBendSD)
 	return appendSpline(out, column{kind: memoryFeature}, memory/memorySpacing, effectMemorySD)
+}
+
+// trendOf returns the feature that carries furthest from the measured clusters. On CPUs, that is the slope in their log
+// number. On rated GPUs, a slope that was fitted to 8 to 32 of them would make four cheaper than one, so they have none.
+// What carries over between their models is whether the program needs fast double precision.
+func trendOf(x *site, cores float64) feature {
+	switch {
+	case x.hasFastFP64:
+		return feature{column{kind: fp64Feature}, fastFP64SD}
+	case x.hasRatedGPUs:
+		return feature{column{kind: fp64Feature}, 0}
+	}
+	return feature{column{kind: slopeFeature}, effectSlopeSD * cores}
 }
 
 // appendSpline appends the quadratic B-splines that are not zero at a position. Their knots are the

@@ -67,7 +67,12 @@ func (l gpuLab) settings(deadline float64, counts ...uint32) *karasuv1.SearchSet
 // search follows a search on single GPUs, whose runtime is 0 if they lack memory. It returns the trials and the result.
 func (l gpuLab) search(t *testing.T, deadline float64, seconds map[string]float64) (trials []string, result string) {
 	t.Helper()
-	f := l.open(t, nil)
+	return l.searchWith(t, nil, deadline, seconds)
+}
+
+func (l gpuLab) searchWith(t *testing.T, records peers, deadline float64, seconds map[string]float64) (trials []string, result string) {
+	t.Helper()
+	f := l.open(t, records)
 	state := succeeded(f.Start(t.Context(), l.settings(deadline, 1)))
 	for !state.GetNext().GetStop() && len(trials) < 3*len(seconds) {
 		name := state.GetNext().GetPrediction().GetConfiguration().GetMachineType()

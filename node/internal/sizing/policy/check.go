@@ -59,7 +59,13 @@ func (p *Planner) CheckRelated(t Trial, problem *search.Problem, forecasts []sea
 // checkSecondSize keeps a search from ending before it has measured a ratio. Peers publish only ratios, so one size
 // cannot contradict them, even if it is far below a memory cliff. A job that has failed below its only number of vCPUs
 // is checked too, because its problem is probably larger than theirs, and may scale further.
+//
+// GPUs get no such trial. A search among their models may end after one trial without peers too, and the second would
+// cost a job of ten runs all that its peers have saved it.
 func (p *Planner) checkSecondSize(t Trial, best model.Configuration, problem *search.Problem, forecasts []search.Prediction, open []int) Trial {
+	if problem.MostlyAccelerated() {
+		return t
+	}
 	j, sizeOf := p.job, func(i int) model.Configuration { return problem.Candidates[i].Configuration }
 	knowsRatio := slices.ContainsFunc(p.timedSizes(), func(c model.Configuration) bool { return c != best })
 	knowsScaling := slices.ContainsFunc(p.timedSizes(), func(c model.Configuration) bool { return j.Cores(c) != j.Cores(best) })
