@@ -13,10 +13,11 @@ import (
 )
 
 type benchGPUsCmd struct {
-	Runs   string `help:"Table (CSV) of several owners' runs on GPUs." placeholder:"FILE" type:"path" required:""`
-	Prices string `help:"Table (CSV) of the hourly price of one GPU of each model." placeholder:"FILE" type:"path" required:""`
-	Rounds int    `help:"How often each job is asked about, with other sizes and prices." default:"6"`
-	Seed   uint64 `help:"Seed of the sizes, prices and noise." default:"1"`
+	Runs           string `help:"Table (CSV) of several owners' runs on GPUs." placeholder:"FILE" type:"path" required:""`
+	Prices         string `help:"Table (CSV) of the hourly price of one GPU of each model." placeholder:"FILE" type:"path" required:""`
+	Rounds         int    `help:"How often each job is asked about, with other sizes and prices." default:"6"`
+	Seed           uint64 `help:"Seed of the sizes, prices and noise." default:"1"`
+	ProductionRuns uint32 `help:"Number of production runs for which the searches plan, as in search run. Default: 30." placeholder:"N"`
 	cmdutil.JSONFlag
 }
 
@@ -57,7 +58,8 @@ func (c benchGPUsCmd) Run(a *cmdutil.App) error {
 	if err := readTable("--prices", c.Prices, table.ReadPrices); err != nil {
 		return err
 	}
-	result, err := consortium.GPUChoice{Table: table, Rounds: c.Rounds, Seed: c.Seed, Progress: cmdutil.Progress(a, "nodes")}.Run(a.Ctx)
+	choice := consortium.GPUChoice{Table: table, Rounds: c.Rounds, Seed: c.Seed, ProductionRuns: c.ProductionRuns, Progress: cmdutil.Progress(a, "nodes")}
+	result, err := choice.Run(a.Ctx)
 	if err != nil {
 		return err
 	}

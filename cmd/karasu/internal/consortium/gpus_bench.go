@@ -29,6 +29,8 @@ type GPUChoice struct {
 	Table  *GPUTable
 	Rounds int
 	Seed   uint64
+	// ProductionRuns is the number of runs for which the searches plan; 0 is their default.
+	ProductionRuns uint32
 	// Progress may be nil.
 	Progress func(done, total int)
 }
@@ -105,7 +107,7 @@ func (b GPUChoice) askOwner(ctx context.Context, d *daemon, owner string, prices
 	for _, j := range b.Table.jobsWhere(func(j *gpuJob) bool { return j.owner == owner }) {
 		for _, q := range b.Table.draw(j, prices, b.Seed, round) {
 			for _, method := range []string{karasuAlone, karasuJoined} {
-				s := &gpuSearch{gpuQuestion: &q, table: b.Table, daemon: d, method: method, scores: scores}
+				s := &gpuSearch{gpuQuestion: &q, table: b.Table, daemon: d, method: method, productionRuns: b.ProductionRuns, scores: scores}
 				if err := s.follow(ctx); err != nil {
 					return fmt.Errorf("%s, %s: %w", j.name, method, err)
 				}
@@ -127,11 +129,13 @@ type gpuSearch struct {
 	method string
 	scores *gpuScores
 	answer gpuAnswer
+	// productionRuns is as in [GPUChoice].
+	productionRuns uint32
 }
 
 func (s *gpuSearch) follow(ctx context.Context) (err error) {
 	w := s.table.workload(s.gpuJob)
-	settings := &karasuv1.SearchSettings{Workload: wire.FromWorkload(w), TargetSeconds: s.deadline, Solo: s.method == karasuAlone}
+	settings := &karasuv1.SearchSettings{Workload: wire.FromWorkload(w), TargetSeconds: s.deadline, Solo: s.method == karasuAlone, ProductionRuns: s.productionRuns}
 	for _, size := range s.offered {
 		settings.Configurations = append(settings.Configurations, wire.FromConfiguration(s.table.configuration(s.gpuJob, size)))
 	}
