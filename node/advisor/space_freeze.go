@@ -3,6 +3,7 @@ package advisor
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -38,7 +39,7 @@ func (a *Advisor) freeze(ctx context.Context, r request) (request, error) {
 		extra.cores = completedRange(peers, accelerated)
 	}
 	extendsDefaults := !listsSizes && (len(types)+len(r.past.runs) > 0 || extra.cores != coreRange{})
-	if !accelerated && !extendsDefaults {
+	if !accelerated && !extendsDefaults && !r.startsFromCompared {
 		return r, nil
 	}
 	choices, err := a.space(r, nil, extra)
@@ -46,20 +47,53 @@ func (a *Advisor) freeze(ctx context.Context, r request) (request, error) {
 		return r, err
 	}
 	r.accelerated = accelerated
-	return r.among(configurationsIn(choices)), nil
+	sizes := configurationsIn(choices)
+	if r.startsFromCompared && !listsSizes && !slices.Contains(sizes, r.compared) {
+		sizes = append(sizes, r.compared)
+	}
+	return r.among(sizes), nil
 }
 
-// freezeAround is [Advisor.freeze] for a search with a baseline, which may be nil. One with GPUs gives the default
-// candidates GPUs, and adds its machine type to them. Any other leaves them as they are.
+// freezeAround is [Advisor.freeze] for a search with a baseline, which may be nil. The baseline's machine type and
+// its scale-out each join the candidates, unless the user has listed others. Default types have GPUs if it has.
 func (a *Advisor) freezeAround(ctx context.Context, r request, baseline *karasuv1.Configuration) (request, error) {
-	size, unknown := a.spelled(r, baseline)
-	if unknown != nil || baseline == nil || !a.Catalog.Accelerated(r.workload.Infrastructure, size.MachineType) {
+	if baseline == nil || len(r.settings.GetConfigurations()) > 0 {
 		return a.freeze(ctx, r)
 	}
+	size, err := a.spelled(r, baseline)
+	if listsTypes := len(r.settings.GetMachineTypes()) > 0; listsTypes {
+		listsSizes := len(r.settings.GetScaleOuts()) > 0
+		if r, err = a.freeze(ctx, r); err != nil || listsSizes {
+			return r, err
+		}
+		return a.withScaleOutOf(r, size)
+	}
+	if err != nil { // nothing would say whether the job needs GPUs
+		return r, fmt.Errorf("baseline: %w", err)
+	}
 	r.compared, r.startsFromCompared = size, true
-	r, err := a.freeze(ctx, r)
+	r, err = a.freeze(ctx, r)
 	r.compared, r.startsFromCompared = model.Configuration{}, false // later requests of the search have only its settings
 	return r, err
+}
+
+// withScaleOutOf adds a size's scale-out to the default ones of a request that lists its machine type. A study keeps its steps.
+func (a *Advisor) withScaleOutOf(r request, size model.Configuration) (request, error) {
+	choices, err := a.space(r, nil, extension{})
+	if err != nil {
+		return r, err
+	}
+	sizes := configurationsIn(choices)
+	hasType := slices.ContainsFunc(sizes, func(c model.Configuration) bool { return c.MachineType == size.MachineType })
+	if !hasType || slices.Contains(sizes, size) || r.goal.IsStudy() {
+		return r, nil
+	}
+	scaleOuts := []uint32{uint32(size.ScaleOut)}
+	for _, c := range sizes {
+		scaleOuts = append(scaleOuts, uint32(c.ScaleOut))
+	}
+	slices.Sort(scaleOuts)
+	return r.edited(func(s *karasuv1.SearchSettings) { s.ScaleOuts = slices.Compact(scaleOuts) }), nil
 }
 
 // freezeSizes extends the default sizes of the machine types that the user listed to the range that

@@ -44,9 +44,9 @@ func printMeasured(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasu
 	fmt.Fprintf(w, "Next: measure other sizes with karasu search run --job %s --efficiency 70%% -- sbatch SCRIPT\n", Clean(terminal.ShellWord(settings.GetWorkload().GetJob())))
 }
 
-// fallbackHeadline replaces the headline of an answer after a lost run. It is "" otherwise.
+// fallbackHeadline replaces the headline of an answer after a lost run, or beside an uncompared baseline. It is "" otherwise.
 func fallbackHeadline(p *karasuv1.ProductionSize) string {
-	if !p.GetOverrides() || !p.GetAfterLostRun() {
+	if !handover.ReplacesAnswer(p) {
 		return ""
 	}
 	return Clean(fmt.Sprintf("Use %s, because %s.", Configuration(ProductionConfiguration(p)), p.GetObjection()))

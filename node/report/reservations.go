@@ -34,6 +34,8 @@ func Reservations(s *karasuv1.SearchState) []string {
 		return []string{"the job is being measured again, so production and other commands use its earlier runs until this search has a result"}
 	case s.GetStopReason() == "":
 		return nil
+	case s.GetUncomparedBaseline() != nil:
+		return []string{fmt.Sprintf("the search ended before it could measure its baseline, %s, which may be better", Configuration(s.GetUncomparedBaseline()))}
 	}
 	return OpenQuestions(s.GetUnmeasuredNeighbours(), s.GetCloseCall())
 }

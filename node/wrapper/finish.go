@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -66,6 +68,7 @@ func (j *Job) finish(ctx context.Context, a *attempt, e *entry, signals signalQu
 		if request := t.GetRequest(); request.GetNotable() && r.GetUsage() != nil {
 			j.Note("%s", request.GetText())
 		}
+		j.noteBetterSize(res.GetBetterSize())
 		j.flush(ctx)
 	case unsaved != nil || errors.Is(err, errRejected):
 		j.Note("the run was not recorded: %s", message(err))
@@ -76,6 +79,19 @@ func (j *Job) finish(ctx context.Context, a *attempt, e *entry, signals signalQu
 	if err := cmp.Or(uncached, j.setLastGood(r.GetRun(), baseline, good, deadline)); err != nil && unsaved == nil {
 		j.Note("cannot save the last good size: %v", err)
 	}
+}
+
+// noteBetterSize names the command that moves the job to its search's result, which may be nil.
+func (j *Job) noteBetterSize(size *karasuv1.Configuration) {
+	if size == nil {
+		return
+	}
+	words := []string{"karasu", "run", "--job", j.Request.GetJob(), "--baseline", report.Configuration(size), "--"}
+	words = append(words, j.Command...)
+	for i, word := range words {
+		words[i] = terminal.ShellWord(word)
+	}
+	j.Note("the result of the job's search, %s, is better than this size; to move the job there: %s", report.Configuration(size), strings.Join(words, " "))
 }
 
 // transient reports whether sending the same report again may succeed.

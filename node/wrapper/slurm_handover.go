@@ -191,6 +191,9 @@ type Handover struct {
 // WasLost reports whether the objection is a production run that was lost on the answer.
 func (h Handover) WasLost() bool { return h.Objection == string(handover.Lost) }
 
+// IsUncompared reports whether the objection is a baseline that the search has not measured.
+func (h Handover) IsUncompared() bool { return h.Objection == string(handover.Uncompared) }
+
 // IsResized reports whether the objection is an edit of the size in the job's script.
 func (h Handover) IsResized() bool { return h.Objection == string(handover.Resized) }
 

@@ -84,6 +84,9 @@ func (s *state) doubtFailures(predictions []Prediction) {
 // answers lists the observed candidates that are valid: by their runs, or with a
 // confidence by the probability that one more run keeps to the limit.
 func (s *state) answers(m *ensemble.Mixture, noiseSD float64) []int {
+	if s.problem.LacksAnswer {
+		return nil
+	}
 	var out []int
 	for i := range s.history.points {
 		pt := &s.history.points[i]

@@ -1924,9 +1924,11 @@ type Suggestion struct {
 	FailureNotes []string `protobuf:"bytes,111,rep,name=failure_notes,json=failureNotes,proto3" json:"failure_notes,omitempty"`
 	// The forecast of karasu predict and recommend for the same configuration. Absent unless it differs from prediction,
 	// which is that of the model that chooses trials.
-	JobForecast   *Prediction `protobuf:"bytes,130,opt,name=job_forecast,json=jobForecast,proto3" json:"job_forecast,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	JobForecast *Prediction `protobuf:"bytes,130,opt,name=job_forecast,json=jobForecast,proto3" json:"job_forecast,omitempty"`
+	// The trial is on the search's baseline, which may be better than its result, and is probably its last.
+	ChecksBaseline bool `protobuf:"varint,150,opt,name=checks_baseline,json=checksBaseline,proto3" json:"checks_baseline,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Suggestion) Reset() {
@@ -2097,6 +2099,13 @@ func (x *Suggestion) GetJobForecast() *Prediction {
 		return x.JobForecast
 	}
 	return nil
+}
+
+func (x *Suggestion) GetChecksBaseline() bool {
+	if x != nil {
+		return x.ChecksBaseline
+	}
+	return false
 }
 
 type SearchStep struct {
@@ -2301,8 +2310,10 @@ type SearchState struct {
 	UnmeasuredNeighbours []*Configuration `protobuf:"bytes,131,rep,name=unmeasured_neighbours,json=unmeasuredNeighbours,proto3" json:"unmeasured_neighbours,omitempty"`
 	// The latest command of karasu search run was edited, and the result is not based on its runs alone.
 	UnmeasuredCommand bool `protobuf:"varint,132,opt,name=unmeasured_command,json=unmeasuredCommand,proto3" json:"unmeasured_command,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The search's baseline, if no run has decided whether it is better than the incumbent, and it may be. Production then keeps it.
+	UncomparedBaseline *Configuration `protobuf:"bytes,150,opt,name=uncompared_baseline,json=uncomparedBaseline,proto3" json:"uncompared_baseline,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *SearchState) Reset() {
@@ -2522,6 +2533,13 @@ func (x *SearchState) GetUnmeasuredCommand() bool {
 		return x.UnmeasuredCommand
 	}
 	return false
+}
+
+func (x *SearchState) GetUncomparedBaseline() *Configuration {
+	if x != nil {
+		return x.UncomparedBaseline
+	}
+	return nil
 }
 
 // CloseCall is a comparison that decides a search's result, and is within the noise between runs.
@@ -2908,7 +2926,7 @@ type StartSearchRequest struct {
 	ReplacedTrials []*Run `protobuf:"bytes,3,rep,name=replaced_trials,json=replacedTrials,proto3" json:"replaced_trials,omitempty"`
 	// With restarted: the search replaces the job's search, if it has one. The earlier trials count until it has a result.
 	ReplacesSearch bool `protobuf:"varint,4,opt,name=replaces_search,json=replacesSearch,proto3" json:"replaces_search,omitempty"`
-	// The size with which the result will be compared. Default candidates have GPUs if it has, and then include its machine type.
+	// The size with which the result will be compared. Default candidates include it and its machine type, and have GPUs if it has.
 	Baseline      *Configuration `protobuf:"bytes,140,opt,name=baseline,proto3" json:"baseline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6082,7 +6100,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x06 \x01(\x01R\x05share\x12'\n" +
 	"\x0forganisation_id\x18\a \x01(\tR\x0eorganisationId\x12,\n" +
-	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\x93\x06\n" +
+	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xbd\x06\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -6109,7 +6127,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0echecks_related\x18\x11 \x01(\bR\rchecksRelated\x12%\n" +
 	"\x0eframework_note\x18n \x01(\tR\rframeworkNote\x12#\n" +
 	"\rfailure_notes\x18o \x03(\tR\ffailureNotes\x129\n" +
-	"\fjob_forecast\x18\x82\x01 \x01(\v2\x15.karasu.v1.PredictionR\vjobForecast\"\xbd\x04\n" +
+	"\fjob_forecast\x18\x82\x01 \x01(\v2\x15.karasu.v1.PredictionR\vjobForecast\x12(\n" +
+	"\x0fchecks_baseline\x18\x96\x01 \x01(\bR\x0echecksBaseline\"\xbd\x04\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +
@@ -6135,7 +6154,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB\v\n" +
 	"\t_carbon_gB\x14\n" +
 	"\x12_typical_objectiveB\r\n" +
-	"\v_core_hours\"\xdb\t\n" +
+	"\v_core_hours\"\xa7\n" +
+	"\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -6172,7 +6192,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"close_call\x18\x82\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
 	"\x15unmeasured_neighbours\x18\x83\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12.\n" +
-	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\"\xbe\x02\n" +
+	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\x12J\n" +
+	"\x13uncompared_baseline\x18\x96\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x12uncomparedBaseline\"\xbe\x02\n" +
 	"\tCloseCall\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.karasu.v1.CloseCallKindR\x04kind\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x10\n" +
@@ -6757,165 +6778,166 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	69,  // 37: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
 	21,  // 38: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
 	4,   // 39: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	2,   // 40: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	4,   // 41: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	4,   // 42: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	4,   // 43: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	4,   // 44: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	4,   // 45: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	15,  // 46: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	5,   // 47: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	4,   // 48: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	20,  // 49: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 50: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	18,  // 51: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	4,   // 52: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 53: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 54: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	20,  // 55: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 56: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	20,  // 57: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 58: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	20,  // 59: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 60: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	15,  // 61: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	4,   // 62: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	16,  // 63: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	17,  // 64: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	16,  // 65: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	16,  // 66: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	18,  // 67: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	70,  // 68: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	65,  // 69: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	4,   // 70: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	16,  // 71: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	71,  // 72: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	72,  // 73: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	16,  // 74: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	73,  // 75: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	41,  // 76: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	16,  // 77: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	66,  // 78: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	74,  // 79: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	67,  // 80: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	68,  // 81: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	21,  // 82: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	4,   // 83: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	57,  // 84: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	58,  // 85: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	75,  // 86: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	43,  // 87: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	46,  // 88: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	76,  // 89: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	77,  // 90: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	78,  // 91: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	79,  // 92: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	80,  // 93: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	81,  // 94: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	82,  // 95: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	83,  // 96: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	84,  // 97: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	85,  // 98: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	50,  // 99: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	51,  // 100: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	49,  // 101: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	50,  // 102: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	59,  // 103: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	55,  // 104: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	54,  // 105: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	53,  // 106: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	56,  // 107: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	7,   // 108: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	9,   // 109: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	11,  // 110: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	13,  // 111: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	86,  // 112: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	87,  // 113: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	88,  // 114: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	89,  // 115: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	90,  // 116: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	25,  // 117: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	27,  // 118: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	29,  // 119: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	31,  // 120: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	33,  // 121: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	35,  // 122: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	37,  // 123: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	39,  // 124: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	91,  // 125: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	92,  // 126: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	93,  // 127: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	94,  // 128: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	95,  // 129: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	96,  // 130: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	97,  // 131: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	98,  // 132: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	99,  // 133: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	100, // 134: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	101, // 135: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	102, // 136: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	42,  // 137: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	103, // 138: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	104, // 139: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	45,  // 140: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	105, // 141: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	106, // 142: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	107, // 143: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	108, // 144: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	109, // 145: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	48,  // 146: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	110, // 147: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	111, // 148: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	112, // 149: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	113, // 150: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	8,   // 151: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	10,  // 152: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	12,  // 153: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	14,  // 154: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	114, // 155: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	115, // 156: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	116, // 157: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	117, // 158: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	118, // 159: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	26,  // 160: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	28,  // 161: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	30,  // 162: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	32,  // 163: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	34,  // 164: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	36,  // 165: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	38,  // 166: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	40,  // 167: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	119, // 168: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	120, // 169: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	121, // 170: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	122, // 171: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	123, // 172: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	124, // 173: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	125, // 174: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	126, // 175: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	127, // 176: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	128, // 177: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	129, // 178: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	130, // 179: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	44,  // 180: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	131, // 181: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	132, // 182: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	47,  // 183: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	133, // 184: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	134, // 185: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	135, // 186: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	136, // 187: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	137, // 188: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	52,  // 189: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	138, // 190: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	139, // 191: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	140, // 192: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	141, // 193: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	151, // [151:194] is the sub-list for method output_type
-	108, // [108:151] is the sub-list for method input_type
-	108, // [108:108] is the sub-list for extension type_name
-	108, // [108:108] is the sub-list for extension extendee
-	0,   // [0:108] is the sub-list for field type_name
+	4,   // 40: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	2,   // 41: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	4,   // 42: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	4,   // 43: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	4,   // 44: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	4,   // 45: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	4,   // 46: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	15,  // 47: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	5,   // 48: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	4,   // 49: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	20,  // 50: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 51: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	18,  // 52: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	4,   // 53: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 54: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 55: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	20,  // 56: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 57: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	20,  // 58: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 59: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	20,  // 60: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 61: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	15,  // 62: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	4,   // 63: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	16,  // 64: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	17,  // 65: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	16,  // 66: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	16,  // 67: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	18,  // 68: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	70,  // 69: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	65,  // 70: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	4,   // 71: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	16,  // 72: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	71,  // 73: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	72,  // 74: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	16,  // 75: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	73,  // 76: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	41,  // 77: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	16,  // 78: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	66,  // 79: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	74,  // 80: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	67,  // 81: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	68,  // 82: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	21,  // 83: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	4,   // 84: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	57,  // 85: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	58,  // 86: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	75,  // 87: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	43,  // 88: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	46,  // 89: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	76,  // 90: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	77,  // 91: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	78,  // 92: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	79,  // 93: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	80,  // 94: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	81,  // 95: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	82,  // 96: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	83,  // 97: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	84,  // 98: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	85,  // 99: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	50,  // 100: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	51,  // 101: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	49,  // 102: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	50,  // 103: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	59,  // 104: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	55,  // 105: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	54,  // 106: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	53,  // 107: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	56,  // 108: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	7,   // 109: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	9,   // 110: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	11,  // 111: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	13,  // 112: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	86,  // 113: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	87,  // 114: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	88,  // 115: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	89,  // 116: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	90,  // 117: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	25,  // 118: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	27,  // 119: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	29,  // 120: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	31,  // 121: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	33,  // 122: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	35,  // 123: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	37,  // 124: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	39,  // 125: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	91,  // 126: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	92,  // 127: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	93,  // 128: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	94,  // 129: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	95,  // 130: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	96,  // 131: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	97,  // 132: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	98,  // 133: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	99,  // 134: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	100, // 135: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	101, // 136: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	102, // 137: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	42,  // 138: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	103, // 139: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	104, // 140: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	45,  // 141: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	105, // 142: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	106, // 143: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	107, // 144: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	108, // 145: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	109, // 146: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	48,  // 147: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	110, // 148: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	111, // 149: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	112, // 150: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	113, // 151: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	8,   // 152: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	10,  // 153: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	12,  // 154: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	14,  // 155: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	114, // 156: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	115, // 157: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	116, // 158: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	117, // 159: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	118, // 160: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	26,  // 161: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	28,  // 162: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	30,  // 163: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	32,  // 164: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	34,  // 165: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	36,  // 166: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	38,  // 167: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	40,  // 168: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	119, // 169: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	120, // 170: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	121, // 171: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	122, // 172: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	123, // 173: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	124, // 174: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	125, // 175: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	126, // 176: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	127, // 177: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	128, // 178: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	129, // 179: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	130, // 180: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	44,  // 181: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	131, // 182: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	132, // 183: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	47,  // 184: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	133, // 185: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	134, // 186: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	135, // 187: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	136, // 188: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	137, // 189: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	52,  // 190: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	138, // 191: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	139, // 192: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	140, // 193: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	141, // 194: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	152, // [152:195] is the sub-list for method output_type
+	109, // [109:152] is the sub-list for method input_type
+	109, // [109:109] is the sub-list for extension type_name
+	109, // [109:109] is the sub-list for extension extendee
+	0,   // [0:109] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -912,7 +912,9 @@ type FinishRunResponse struct {
 	// The run had already been finished.
 	Duplicate bool `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	// The run as recorded.
-	Run           *TunedRun `protobuf:"bytes,3,opt,name=run,proto3" json:"run,omitempty"`
+	Run *TunedRun `protobuf:"bytes,3,opt,name=run,proto3" json:"run,omitempty"`
+	// The result of the job's search, if this run on the search's baseline shows that to be better. The job does not move by itself.
+	BetterSize    *Configuration `protobuf:"bytes,150,opt,name=better_size,json=betterSize,proto3" json:"better_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -964,6 +966,13 @@ func (x *FinishRunResponse) GetDuplicate() bool {
 func (x *FinishRunResponse) GetRun() *TunedRun {
 	if x != nil {
 		return x.Run
+	}
+	return nil
+}
+
+func (x *FinishRunResponse) GetBetterSize() *Configuration {
+	if x != nil {
+		return x.BetterSize
 	}
 	return nil
 }
@@ -2390,11 +2399,13 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rscript_digest\x18< \x01(\tR\fscriptDigest\x12!\n" +
 	"\fcrash_digest\x18= \x01(\tR\vcrashDigest\x12.\n" +
 	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x12\x1a\n" +
-	"\bgpu_node\x18\x8c\x01 \x01(\tR\agpuNode\"\x89\x01\n" +
+	"\bgpu_node\x18\x8c\x01 \x01(\tR\agpuNode\"\xc5\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
-	"\x03run\x18\x03 \x01(\v2\x13.karasu.v1.TunedRunR\x03run\"\x14\n" +
+	"\x03run\x18\x03 \x01(\v2\x13.karasu.v1.TunedRunR\x03run\x12:\n" +
+	"\vbetter_size\x18\x96\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\n" +
+	"betterSize\"\x14\n" +
 	"\x12ListTuningsRequest\"z\n" +
 	"\x13ListTuningsResponse\x121\n" +
 	"\atunings\x18\x01 \x03(\v2\x17.karasu.v1.TuningStatusR\atunings\x120\n" +
@@ -2625,51 +2636,52 @@ var file_karasu_v1_tune_proto_depIdxs = []int32{
 	27, // 18: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
 	14, // 19: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
 	15, // 20: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	14, // 21: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	28, // 22: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	14, // 23: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 24: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	13, // 25: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	14, // 26: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 27: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	21, // 28: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	21, // 29: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	21, // 30: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	13, // 31: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	28, // 32: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	15, // 33: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	21, // 34: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	23, // 35: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	29, // 36: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	24, // 37: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	30, // 38: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	31, // 39: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
-	21, // 40: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 41: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	20, // 42: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	22, // 43: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	16, // 44: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	26, // 45: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
-	24, // 46: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	27, // 47: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
-	1,  // 48: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
-	2,  // 49: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	5,  // 50: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	7,  // 51: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	9,  // 52: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	11, // 53: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	17, // 54: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
-	4,  // 55: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	6,  // 56: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	8,  // 57: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	10, // 58: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	12, // 59: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	18, // 60: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
-	55, // [55:61] is the sub-list for method output_type
-	49, // [49:55] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	21, // 21: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
+	14, // 22: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	28, // 23: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	14, // 24: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 25: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	13, // 26: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	14, // 27: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 28: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	21, // 29: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	21, // 30: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	21, // 31: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	13, // 32: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	28, // 33: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	15, // 34: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	21, // 35: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	23, // 36: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	29, // 37: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	24, // 38: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	30, // 39: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	31, // 40: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
+	21, // 41: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 42: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	20, // 43: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	22, // 44: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	16, // 45: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	26, // 46: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
+	24, // 47: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	27, // 48: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
+	1,  // 49: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
+	2,  // 50: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	5,  // 51: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	7,  // 52: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	9,  // 53: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	11, // 54: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	17, // 55: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
+	4,  // 56: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	6,  // 57: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	8,  // 58: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	10, // 59: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	12, // 60: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	18, // 61: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
+	56, // [56:62] is the sub-list for method output_type
+	50, // [50:56] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }

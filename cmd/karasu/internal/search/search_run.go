@@ -37,13 +37,13 @@ type searchRunCmd struct {
 	MaxRuns      *int                `help:"Maximum number of trials, including those before a resume. Default: 10 for each version of the job, multiplied by --repeats." placeholder:"N"`
 	MinRuns      int                 `help:"Make at least this many trials, even if they are not expected to pay off." placeholder:"N"`
 	Repeats      int                 `help:"Run each size that decides the result this many times, even if the search has ended. Default: 1." placeholder:"N" default:"1"`
-	MaxCost      cmdutil.USD         `help:"Maximum cost of all trials in USD. Default: 50 for each version of the job." placeholder:"USD"`
-	MaxCoreHours *float64            `help:"Maximum core hours of all trials, for machines without prices. Default: no limit." placeholder:"HOURS"`
+	MaxCost      cmdutil.USD         `help:"Limit on the cost of all trials in USD, which is firm only with --stoppable. Default: 50 for each version of the job." placeholder:"USD"`
+	MaxCoreHours *float64            `help:"The same limit in core hours, for machines without prices. Default: no limit." placeholder:"HOURS"`
 	Parallel     int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
 	Exclude      []string            `help:"Machine types on which no trial is started, such as unavailable ones." placeholder:"NAMES"`
 	Stoppable    *bool               `help:"Stop a trial that cannot win. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
 	Detached     *bool               `help:"With --no-detached, trust the command's time and exit code, however soon it returns." negatable:""`
-	Baseline     *cmdutil.ConfigFlag `help:"Size to compare the result with. Default: that of spark-submit or the Slurm job, or else of the job's first run before the search." placeholder:"CONFIG"`
+	Baseline     *cmdutil.ConfigFlag `help:"The job's present size, which the result must beat. Default: that of spark-submit or the Slurm job, or else of the job's first run before the search." placeholder:"CONFIG"`
 	Unit         string              `help:"What the sizes of a Slurm job count: ${enum}. Default: inferred from its options; with --nodes, nodes." enum:"auto,node,task,core,gpu" default:"auto" placeholder:"UNIT"`
 	Restart      bool                `help:"Measure the job again. Its earlier trials count until the new search has a result, and stay stored."`
 	shortFlags
@@ -312,9 +312,11 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is in doubt, " +
 			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
 	}
-	hasLimit := spent.Priced || c.MaxCoreHours != nil || state.GetSettings().GetTargetSeconds() > 0
-	runsToItsEnd := !launcher.Stoppable && !launcher.Slurm
-	if runsToItsEnd && (hasLimit || !c.isBrief(a)) {
+	switch limitsCost := spent.Priced || c.MaxCoreHours != nil; {
+	case launcher.Stoppable:
+	case limitsCost:
+		a.Note("every trial runs to its end and can exceed that limit, which is firm only with --stoppable")
+	case !launcher.Slurm && (state.GetSettings().GetTargetSeconds() > 0 || !c.isBrief(a)):
 		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")
 	}
 }

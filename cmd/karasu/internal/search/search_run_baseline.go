@@ -124,6 +124,8 @@ func describePayoff(out conclusion, amount func(float64) string) string {
 		return against + ", the best size meets the limits that this size missed. Its saving is within the uncertainty."
 	case out.PayoffRuns == nil && b.MissedLimits:
 		return against + ", the best size saves nothing, but meets the limits that this size missed."
+	case saving < 0 && !b.Measured:
+		return against + ", the best size may be worse. No trial has run on that baseline."
 	case out.PayoffRuns == nil && saving > 0 && !b.Measured:
 		return against + ", the best size saves nothing beyond the uncertainty of that prediction."
 	case out.PayoffRuns == nil && saving > 0:

@@ -112,7 +112,7 @@ func Decide(f Facts) Decision {
 
 	// 4. After an objection, a job starts on its own size, if it has one.
 	case objection != None && f.Own != nil:
-		return Decision{Baseline{Size: f.Own, AwaitsSearch: true}, Own, objection}
+		return Decision{Baseline{Size: f.Own, AwaitsSearch: objection != Uncompared}, Own, objection}
 
 	// 5. It gets its search's result, or the nearest size that is possible and in time.
 	case f.Search != nil && f.Search.Result != nil:

@@ -3,6 +3,8 @@ package handover
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -19,6 +21,8 @@ const (
 	Doubtful   Objection = "the job's trials are in doubt"
 	Unfinished Objection = "the job's study is unfinished"
 	Lost       Objection = "a production run on the result of the job's search was lost"
+	// Uncompared keeps a job on its search's baseline for good. Its runs there may then lead its user to move it.
+	Uncompared Objection = "the job's search ended before it could measure its baseline, which may be better"
 	// Resized applies only if there is no other objection. See [IsResized].
 	Resized Objection = "the size in the job's script has changed since its last karasu search run"
 	// Departed is known only to clients. The daemon sees the size of such a script as one that its user has stated.
@@ -49,8 +53,20 @@ func ObjectionTo(search *karasuv1.SearchState, production Production, inDoubt bo
 		return Doubtful
 	case isStudy && isUnfinished(search, ownSize):
 		return Unfinished
+	case search.GetUncomparedBaseline() != nil && !production.hasLeft(search.GetUncomparedBaseline()):
+		return Uncompared
 	}
 	return None
+}
+
+// hasLeft reports whether a job that has run in production has another baseline than some size.
+func (p Production) hasLeft(size *karasuv1.Configuration) bool {
+	for _, run := range slices.Backward(p) {
+		if run.GetOnBaseline() {
+			return !proto.Equal(run.GetConfiguration(), size)
+		}
+	}
+	return false
 }
 
 func hasCompleted(step *karasuv1.SearchStep) bool {
@@ -89,4 +105,10 @@ func isUnfinished(study *karasuv1.SearchState, ownSize int) bool {
 	}
 	wanted := study.GetNext().GetPrediction().GetConfiguration().GetScaleOut()
 	return best < wanted && wanted < points[wasteful].GetNodes()
+}
+
+// ReplacesAnswer reports whether a job's size in production leads an answer, in place of its search's result. That is so
+// if the result may well be worse. After other objections, it is only not applied.
+func ReplacesAnswer(p *karasuv1.ProductionSize) bool {
+	return p.GetOverrides() && (p.GetAfterLostRun() || p.GetObjection() == string(Uncompared))
 }

@@ -64,7 +64,7 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 		d = handover.Decide(f)
 	}
 	switch {
-	case d.Origin == handover.Own && d.AwaitsSearch && d.Objection != handover.None:
+	case d.Origin == handover.Own && (d.AwaitsSearch && d.Objection != handover.None || d.Objection == handover.Uncompared):
 		l.remark = string(d.Objection) + ", so it keeps its own size"
 	case d.Origin == handover.LargestTrial:
 		l.remark = "no search has sized the job as it is now, so it gets its largest tried size; --baseline sets another"

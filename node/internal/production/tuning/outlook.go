@@ -118,6 +118,8 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 	case *karasuv1.BeginRunResponse:
 		question, _ := request.(*karasuv1.BeginRunRequest)
 		s.markOutdatedBaseline(ctx, model.NormalizeName(question.GetJob()), answer)
+	case *karasuv1.FinishRunResponse: // the run is stored, so an error must not make its client report it again
+		answer.BetterSize, _ = s.betterSize(ctx, answer.GetTuning().GetJob(), answer.GetRun())
 	case *karasuv1.AnalyzeFleetResponse:
 		s.markOutdatedResults(ctx, answer.GetJobs())
 	case *karasuv1.GetSearchResponse:
@@ -190,7 +192,7 @@ func (s *Service) annotateRecommendation(ctx context.Context, asked *karasuv1.Se
 	}
 	answer.Production = o.size
 	o.size.Overrides = o.size.GetOverrides() && o.overrides(asked, answer)
-	if o.size.GetOverrides() && o.size.GetAfterLostRun() {
+	if handover.ReplacesAnswer(o.size) {
 		o.ledger.leadWith(ctx, report.ProductionConfiguration(o.size), asked, answer)
 	}
 	return nil
@@ -205,7 +207,7 @@ func (o outlook) overrides(asked *karasuv1.SearchSettings, answer *karasuv1.Reco
 	switch {
 	case listsSizes && first.GetMachineType() != o.size.GetMachineType():
 		return false
-	case isOfSearch:
+	case isOfSearch, o.size.GetObjection() == string(handover.Uncompared) && !listsSizes:
 		return true
 	case lost == nil, answer.GetAnalysis().GetAdvice().GetAction() == report.ActionAddMemory:
 		return false

@@ -166,7 +166,7 @@ func (d *Director) ClaimTrial(ctx context.Context, req *connect.Request[karasuv1
 			out.Remark = reason
 		} else if jobs.Configuration(s.Check.GetAwaited()) == sizeOf(t) {
 			out.Remark = s.Check.GetState().GetNotice()
-		} else if next.GetRepeat() || next.GetChecksRelated() {
+		} else if next.GetRepeat() || next.GetChecksRelated() || next.GetChecksBaseline() {
 			out.Remark = next.GetReason()
 		}
 		for _, step := range state.GetSteps() {

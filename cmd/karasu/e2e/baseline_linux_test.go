@@ -1,0 +1,46 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// A limit of one trial ends the search on the cheaper machine type, before it has run on the baseline.
+func TestProductionKeepsAnUncomparedBaseline(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		trialSeconds, baselineSeconds int
+		target                        string
+		isResultBetter                bool
+	}{
+		"the result is better":   {1, 4, "", true},
+		"the baseline is better": {4, 1, "", false},
+		"there is no result":     {4, 1, " --target 3s", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := newLocalHome(t, "lab", "[catalog]\nfile = 'machines.csv'\n")
+			writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,usd_per_hour\nlab,new,4,16,1\nlab,old,4,16,1.02\n")
+			o.start()
+			script := writeFile(t, t.TempDir(), "job.sh", fmt.Sprintf(`case $1 in new) sleep %d ;; old) sleep %d ;; esac`, c.trialSeconds, c.baselineSeconds))
+			user, command := person{organisation: o}, " --no-detached -- sh "+script+" {machine_type} {nodes}"
+			search := "search run --job etl --infrastructure lab --framework mpi --algorithm flow --nodes 1 --baseline 1xold --max-runs 1" + c.target + command
+			if hasNoResult := c.target != ""; hasNoResult {
+				user.types(search, "", 1, "before it could measure its baseline")
+			} else {
+				user.types(search, "", 0, "Result: 1xnew", "keep the job's baseline, 1xold", "firm only with --stoppable")
+			}
+			user.types("recommend --job etl", "", 0, "Use 1xold, because")
+			user.types("recommend --job etl --format env", "", 0, "KARASU_MACHINE_TYPE=old")
+			out := user.types("run --job etl"+command, "", 0, "etl on 1xold")
+			if namesMove := strings.Contains(out, "karasu run --job etl --baseline 1xnew -- sh "); namesMove != c.isResultBetter {
+				t.Errorf("that the run names the move should be %t:\n%s", c.isResultBetter, out)
+			}
+			if !c.isResultBetter {
+				user.types("run --job etl"+command, "", 0, "etl on 1xold")
+			}
+			user.types("run --job etl --baseline 1xnew"+command, "", 0, "etl on 1xnew")
+		})
+	}
+}
