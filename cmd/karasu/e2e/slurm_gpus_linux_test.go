@@ -204,4 +204,22 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		u.begin("import csv sacct.txt --infrastructure slurm --framework mpi --algorithm openmm --map Partition=machine_type").ends(0, "Imported 2 runs")
 		u.hasConfigurations("1xmixed.a100", "1xmixed.v100")
 	})
+	c.user("sacct-parts", func(_ *testing.T, u *slurmUser) {
+		u.script(oneGPU, "torchrun; sleep $((12 / SLURM_GPUS_ON_NODE))")
+		for _, gpus := range []int{1, 2, 4} {
+			u.slurm.must(slices.Concat(u.inside, []string{"sbatch", fmt.Sprint("--gres=gpu:v100:", gpus), fmt.Sprint("--cpus-per-task=", 4*gpus), "md.sh"})...)
+		}
+		u.slurm.await("sh", "-c", `test "$(sacct -anX --name=sacct-parts -o State | grep -c COMPLETED)" = 3`)
+		rows := u.slurm.must("sacct", "-aXP", "--name=sacct-parts", "--format=JobID,JobName,Partition,State,Start,Elapsed,NNodes,NCPUS,AllocTRES,DerivedExitCode")
+		u.slurm.must("chmod", "a+r", writeFile(u.t, u.dir, "sacct.txt", rows+"\n"))
+		u.must("catalog", "slurm")
+		u.begin("import csv sacct.txt --infrastructure slurm --framework pytorch --algorithm bert --map Partition=machine_type").ends(0, "Imported 3 runs")
+		u.hasConfigurations("1xmixed.v100-4cpu-1gpu", "2xmixed.v100-4cpu-1gpu", "4xmixed.v100-4cpu-1gpu")
+		for _, gpus := range []string{"2", "4"} {
+			options := u.must("recommend", "--job", "sacct-parts", "--nodes", gpus, "--format", "sbatch")
+			u.t.Log(rows, options)
+			u.slurm.must(slices.Concat(u.inside, strings.Fields("sbatch --wait "+options+" md.sh"))...)
+			u.lastGot("mixed", gpus+"xv100")
+		}
+	})
 }

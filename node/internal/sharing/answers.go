@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -47,11 +48,12 @@ func (s *Service) warnRun(ctx context.Context, job string, begun *karasuv1.Begin
 	}
 }
 
-// isSizedInCores reports whether all of a workload's sizes count cores or ranks, so that its core hours need no machine type.
-func (s *Service) isSizedInCores(ctx context.Context, w model.Workload) bool {
+// hasKnownUnit reports whether all of a workload's sizes count cores, ranks or GPUs of a named model, so that its hours need no machine type.
+func (s *Service) hasKnownUnit(ctx context.Context, w model.Workload) bool {
 	_, runs, err := s.runsOf(ctx, w)
 	countsOther := func(r model.Run) bool {
-		return r.Configuration.MachineType != "core" && r.Configuration.MachineType != "rank"
+		name := r.Configuration.MachineType
+		return name != "core" && name != "rank" && catalog.IsUnit(name)
 	}
 	return err == nil && !slices.ContainsFunc(runs, countsOther)
 }

@@ -133,7 +133,7 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 		if f.workload.Dataset != "" && !f.workload.IsPerUnit() {
 			text += fmt.Sprintf(" (dataset %q)", model.Clip(f.workload.Dataset))
 		}
-		if f.workload.Infrastructure == model.Unlabelled && model.IsGuessedReading(f.Stated) && !s.isSizedInCores(ctx, f.workload) {
+		if f.workload.Infrastructure == model.Unlabelled && model.IsGuessedReading(f.Stated) && !s.hasKnownUnit(ctx, f.workload) {
 			text += "; " + doubt.AssumedCores
 		}
 		if f.inherited && !f.ConcernsOnlyPeers() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/gp"
@@ -128,10 +129,39 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 		isDoubted := r.Doubt != "" && slices.ContainsFunc(open, func(f finding) bool { return f.Stated == r.Doubt })
 		return isDoubted || !slices.Contains(curve.sizes, r.Configuration.ScaleOut)
 	})
+	hadAgreed := false
+	if slices.ContainsFunc(open, func(f finding) bool { return f.Kind == doubt.Inverted }) && curve.points != nil {
+		kept, hadAgreed = s.onPublishedMachines(kept, curve.points)
+	}
 	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic()))) == 0
-	isOfCurve := func(d doubt.Doubt) bool { return d.Stated == "" }
+	isOfCurve := func(d doubt.Doubt) bool {
+		return d.Stated == "" && (d.Kind != doubt.Inverted || hadAgreed || open[0].replaced)
+	}
 	if (wasSound || open[0].replaced) && slices.ContainsFunc(s.check(ctx, kept), isOfCurve) { // the runs on the published sizes have changed
 		return nil, nil
 	}
 	return kept, nil
+}
+
+// onPublishedMachines returns the runs on the configurations of a published summary, since another model of GPU needs
+// no other scale-out. hadAgreed is true if that summary ranks the models as their specifications do.
+func (s *Service) onPublishedMachines(runs []model.Run, published []model.Point) (kept []model.Run, hadAgreed bool) {
+	publishedName := map[string]string{}
+	points := slices.Clone(published)
+	for _, r := range runs {
+		own := r.Configuration.MachineType
+		if _, isSeen := publishedName[own]; !isSeen {
+			probe := model.Run{Workload: r.Workload, Configuration: r.Configuration, Outcome: model.OK, RuntimeSeconds: time.Hour.Seconds()}
+			publishedName[own] = own
+			if summary, ok := share.Summarize(share.GroupRuns([]model.Run{probe})[0], s.publisher.Pseudonyms, s.publisher.Lookup); ok {
+				publishedName[own] = summary.Points[0].Configuration.MachineType
+			}
+		}
+		size := model.Configuration{MachineType: publishedName[own], ScaleOut: r.Configuration.ScaleOut}
+		if at := slices.IndexFunc(points, func(p model.Point) bool { return p.Configuration == size }); at >= 0 {
+			points[at].Resources, _, _ = s.publisher.Lookup(r.Workload.Infrastructure, own) // a record may omit the model
+			kept = append(kept, r)
+		}
+	}
+	return kept, doubt.AgreesWithSpecifications(points)
 }

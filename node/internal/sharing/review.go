@@ -135,11 +135,14 @@ func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
 func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt.Doubt, *share.Curve) {
 	main := statedwork.OneCurve(runs)
 	doubts := slices.Concat(doubt.OfSources(runs), doubt.OfInputs(main))
-	if !hasSeveralScaleOuts(main) {
+	if !hasSeveralScaleOuts(main) && !s.hasSeveralGPUModels(main) {
 		return doubts, nil
 	}
 	measured := share.GroupRuns(main)[0].Measure(s.publisher.Lookup)
-	doubts = append(doubts, s.judgeCurves(ctx, s.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
+	if hasSeveralScaleOuts(main) {
+		doubts = append(doubts, s.judgeCurves(ctx, s.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
+	}
+	doubts = append(doubts, doubt.OfGPUs(measured.FittedPoints)...)
 	if len(main) < len(runs) {
 		return doubts, nil
 	}
@@ -148,6 +151,19 @@ func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt
 
 func hasSeveralScaleOuts(runs []model.Run) bool {
 	return slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut })
+}
+
+func (s *Service) hasSeveralGPUModels(runs []model.Run) bool {
+	isSeen, models := map[string]bool{}, map[string]bool{}
+	for i := range runs {
+		if name := runs[i].Configuration.MachineType; !isSeen[name] {
+			isSeen[name] = true
+			if resources, _, _ := s.publisher.Lookup(runs[i].Workload.Infrastructure, name); resources.GPUModel != "" {
+				models[resources.GPUModel] = true
+			}
+		}
+	}
+	return len(models) > 1
 }
 
 // judgeCurves judges the points of a summary, and those of the job's model, which also has the sizes that a summary leaves out.

@@ -46,6 +46,8 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 			t.opts.OnContradiction(r.Workload.Job, t.ambiguity)
 		}
 		t.holdMixedGPUs(p, record, r)
+		t.holdUncountedGPUs(p, record, r)
+		t.hasFailures = t.hasFailures || r.Outcome == model.Failed
 		t.noteWeakSeries(p, record, r.Workload.Job)
 		t.markTiming(p, record, place, &r)
 		t.reportDoubts(record, r)

@@ -2,6 +2,7 @@ package runtable
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/internal/guess"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // A run counts for the GPU that it had. A column of models either is the machine type, or selects the nodes with
@@ -22,53 +24,62 @@ type gpuColumn struct {
 	at int
 	// isMachineType is true if nothing else names the run's machine. isTRES is true for AllocTRES.
 	isMachineType, isTRES bool
-	nodeSize              func(infrastructure, machineType string) NodeSize
-	withGPUs              func(infrastructure, partition, gpuType string) string
+	// countsRuns is true if the column's counts are the sizes. Otherwise mayCountParts is true if they
+	// can show a run on a part of a node, and parts has the jobs that are sized in such parts.
+	countsRuns, mayCountParts bool
+	parts                     map[string]catalog.Part
+	llamaBench                llamaBench
+
+	nodeSize func(infrastructure, machineType string) NodeSize
+	withGPUs func(infrastructure, partition, gpuType string) string
 }
 
 // planGPUs follows [Options.gpuColumn], or else looks for AllocTRES.
 func (p *plan) planGPUs(opts Options) {
 	at := slices.IndexFunc(p.names, func(name string) bool {
-		isTRES := delimited.Key(name) == "alloctres" && !slices.Contains(opts.Ignore, name)
+		isTRES := isTRESColumn(name) && !slices.Contains(opts.Ignore, name)
 		return opts.gpuColumn == "" && isTRES || opts.gpuColumn != "" && name == opts.gpuColumn
 	})
 	if at == absent || opts.NodeSize == nil || opts.WithGPUs == nil {
 		return
 	}
-	p.gpus = &gpuColumn{at: at, isMachineType: p.reads(at, "machine_type"), isTRES: opts.gpuColumn == "", nodeSize: opts.NodeSize, withGPUs: opts.WithGPUs}
-	if !p.gpus.isTRES {
+	c := &gpuColumn{
+		at: at, isMachineType: p.reads(at, "machine_type"), isTRES: opts.gpuColumn == "",
+		parts: map[string]catalog.Part{}, llamaBench: opts.llamaBench, nodeSize: opts.NodeSize, withGPUs: opts.WithGPUs,
+	}
+	p.gpus = c
+	c.countsRuns = opts.cellsCountGPUs && (c.isMachineType || p.isOnStandIns())
+	c.mayCountParts = !c.isMachineType && !p.isOnStandIns() && opts.Reading.countsNodes()
+	if !c.isTRES {
 		p.ignored = slices.DeleteFunc(p.ignored, func(name string) bool { return name == opts.gpuColumn })
 	}
 }
 
-var typedGPUs = lazyregexp.New(`(?:^|,)gres/gpu:([^=,]+)=[1-9]`)
-
-// typeIn returns a row's GPU as the table spells it, or "". A job with several types has them all, joined by "+".
-func (c *gpuColumn) typeIn(record []string) string {
-	if !c.isTRES {
-		return plainName(value(record, c.at))
-	}
-	var types []string
-	for _, m := range typedGPUs.FindAllStringSubmatch(value(record, c.at), -1) {
-		types = append(types, m[1])
-	}
-	return strings.Join(types, "+")
+func (p *plan) infrastructureOf(record []string) string {
+	return model.NormalizeName(plainName(p.get(record, "infrastructure")))
 }
 
 // machineType returns that of a row which states one without regard to its GPU.
 func (c *gpuColumn) machineType(infrastructure, stated string, record []string) string {
-	gpuType := c.typeIn(record)
+	gpuType := c.gpusIn(record).name
 	switch {
-	case gpuType == "":
+	case gpuType == "", c.isMachineType && c.isOwnType(infrastructure, record):
 		return stated
 	case !c.isMachineType:
 		return c.withGPUs(infrastructure, stated, gpuType)
+	case gpu.Parse(gpuType) == "":
+		return ""
 	case infrastructure == model.Unlabelled:
 		return catalog.StandInForGPU(gpuType)
 	case c.nodeSize(infrastructure, gpuType) != NodeSize{}:
 		return gpuType
 	}
 	return gpu.Parse(gpuType)
+}
+
+// isOwnType reports whether the catalog has a machine type with the name in a row's cell, such as 8xa100.
+func (c *gpuColumn) isOwnType(infrastructure string, record []string) bool {
+	return c.llamaBench == nil && infrastructure != model.Unlabelled && c.nodeSize(infrastructure, plainName(value(record, c.at))) != NodeSize{}
 }
 
 var (
@@ -80,12 +91,16 @@ var (
 	geForceNumber = lazyregexp.New(`^[1-9]0[5-9]0$`)
 	// namesSlice matches the profile of a MIG slice, as in a100_3g.20gb.
 	namesSlice = lazyregexp.New(`[1-7]g\.\d+gb`)
+	// namesDevice matches the names of columns that list GPUs together with other processors.
+	namesDevice = lazyregexp.New(`gpu|device|accelerator|hardware`)
+	namesCPU    = lazyregexp.New(`(?i)cpu|^none$`)
 	// lacksGPU matches the cell of a run without one.
 	lacksGPU = lazyregexp.New(`(?i)^(|-|n/?a|none|no|false)$|cpu`)
 )
 
 // holdsGPUModels reports whether the name and the cells of a column show that it has models of GPU.
-func holdsGPUModels(c guess.Column) bool {
+// If the table can only be a comparison of devices, some of them may be CPUs or unknown.
+func holdsGPUModels(c guess.Column, isComparison bool) bool {
 	key := delimited.Key(c.Name)
 	if !mayNameGPU.MatchString(key) || len(c.Cells) == 0 {
 		return false
@@ -96,7 +111,7 @@ func holdsGPUModels(c guess.Column) bool {
 	}
 	isSurelyOfGPUs, known, hasNumbers := namesGPU.MatchString(key), 0, false
 	for _, cell := range cells {
-		_, isKnown := gpu.Lookup(gpu.Parse(cell))
+		isKnown := isKnownModel(parseGPUs(cell).name)
 		isKnown = isKnown || isSurelyOfGPUs && (geForceNumber.MatchString(cell) || namesSlice.MatchString(cell))
 		isNumber := cell != "" && strings.Trim(cell, "0123456789.") == ""
 		if mayBeCount := isNumber && (!isKnown || !isSurelyOfGPUs); mayBeCount {
@@ -104,6 +119,15 @@ func holdsGPUModels(c guess.Column) bool {
 		}
 		if hasNumbers = hasNumbers || isNumber; isKnown {
 			known++
+		}
+	}
+	if isComparison && !hasNumbers && namesDevice.MatchString(key) {
+		namesNoModel := func(cell string) bool {
+			name := parseGPUs(cell).name
+			return !isWord(name) || !digits.MatchString(name) || deviceName.MatchString(name)
+		}
+		if known > 0 || isSurelyOfGPUs && !slices.ContainsFunc(cells, namesNoModel) {
+			return true
 		}
 	}
 	// Runs without a GPU make the column one of series, unless its numbers would then pass for counts.
@@ -119,12 +143,26 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 	if t.opts.NodeSize == nil || t.opts.WithGPUs == nil {
 		return ""
 	}
-	var found []string
+	countsOtherUnit := func(name string) bool {
+		count, isCount := heading.SizeOf(name)
+		return isCount && !count.Qualified && count.Unit != heading.GPUs && !heading.CountsParallelism(name) && !t.isDismissed(name)
+	}
+	var found, ofComparison []string
 	for at, name := range header {
 		isFree := slices.Contains(p.ignored, lower(name)) || p.reads(at, "machine_type")
-		if isFree && !t.isDismissed(name) && holdsGPUModels(columnOf(header, records, at)) {
-			found = append(found, lower(name))
+		if !isFree || t.isDismissed(name) || !mayNameGPU.MatchString(delimited.Key(name)) {
+			continue
 		}
+		isComparison := p.reads(at, "machine_type") || !p.provides("machine_type") && !slices.ContainsFunc(header, countsOtherUnit)
+		switch c := columnOf(header, records, at); {
+		case holdsGPUModels(c, false):
+			found = append(found, lower(name))
+		case holdsGPUModels(c, isComparison):
+			ofComparison = append(ofComparison, lower(name))
+		}
+	}
+	if len(found) == 0 {
+		found = ofComparison
 	}
 	if len(found) != 1 {
 		return ""
@@ -162,7 +200,7 @@ func (t *Table) keepsSeriesOfModels(named *plan, header []string, records [][]st
 	return false
 }
 
-// useGPUModels adopts the column of models in a table that has machine types, if it changes any of them.
+// useGPUModels adopts the column of models in a table that has machine types, if it changes any of them or counts GPUs.
 func (t *Table) useGPUModels(p *plan, s *sample, header []string) (isAdopted bool) {
 	if t.opts.gpuColumn != "" || p.isOnStandIns() {
 		return false
@@ -177,27 +215,30 @@ func (t *Table) useGPUModels(p *plan, s *sample, header []string) (isAdopted boo
 	changesType := func(record []string) bool {
 		return !strings.EqualFold(with.get(record, "machine_type"), p.get(record, "machine_type"))
 	}
-	if !slices.ContainsFunc(records, changesType) {
+	countsGPUs := func(record []string) bool {
+		return with.gpus.gpusIn(record).count > 0 && !with.gpus.isOwnType(p.infrastructureOf(record), record)
+	}
+	hasCounts := slices.ContainsFunc(records, countsGPUs)
+	if !hasCounts && !slices.ContainsFunc(records, changesType) {
 		return false
 	}
-	t.opts.gpuColumn = opts.gpuColumn
+	_, hasSizes := p.at["nodes"]
+	t.opts.gpuColumn, t.opts.cellsCountGPUs = opts.gpuColumn, hasCounts && !hasSizes
 	return true
 }
 
 // besideGPUModels returns the columns that may be the size in a table with a column of models. A number that only
 // describes each model, such as its memory or its cores, is none. Nor is the model itself, even if it is 3090.
-func besideGPUModels(columns []guess.Column, models guess.Column, isTime func(guess.Column) bool) []guess.Column {
-	names := guess.Column{Name: models.Name}
+func besideGPUModels(columns []guess.Column, models guess.Column) []guess.Column {
+	var byModel completedRows
 	for _, cell := range models.Cells {
-		names.Cells = append(names.Cells, "gpu "+gpu.Parse(cell))
+		byModel.jobs = append(byModel.jobs, fmt.Sprint(parseGPUs(cell).count, modelIn(cell)))
 	}
-	byModel := completedRows{jobs: names.Cells}
-	kept := slices.DeleteFunc(slices.Clone(columns), func(c guess.Column) bool {
+	return slices.DeleteFunc(slices.Clone(columns), func(c guess.Column) bool {
 		isCount := Reading{Size: c.Name}.countsGPUsOrNodes()
-		describesModel := len(byModel.jobsInWhichVaries(c)) == 0 && !isCount && !isTime(c)
+		describesModel := len(byModel.jobsInWhichVaries(c)) == 0 && !isCount
 		return describesModel || c.Name == models.Name
 	})
-	return append(kept, names)
 }
 
 // completeGPUs makes a column of models the machine type of a table that has no other, and whose sizes count GPUs.
@@ -219,11 +260,15 @@ func (t *Table) completeGPUs(named *plan, records [][]string, column string) boo
 	if !isMachineType {
 		mapped := map[string]string{column: "machine_type"}
 		maps.Copy(mapped, t.opts.Map)
-		t.opts.Map, t.account.GPUModel, t.account.Unconfirmed = mapped, column, true
+		t.opts.Map, t.account.GPUModel, t.account.Unconfirmed = mapped, column, t.account.Unconfirmed || t.account.Tool == ""
 	}
 	cloud := t.cloudOf(records, func(record []string) string { return value(record, at) })
+	if cloud != "" && t.opts.llamaBench == nil {
+		t.opts.cellsCountGPUs, t.account.SizeInGPUModel = false, false // the counts are part of the types' names
+	}
 	if cloud == "" {
-		cloud = t.cloudOf(records, func(record []string) string { return gpu.Parse(value(record, at)) })
+		cells := gpuColumn{at: at, llamaBench: t.opts.llamaBench}
+		cloud = t.cloudOf(records, func(record []string) string { return gpu.Parse(cells.gpusIn(record).name) })
 	}
 	switch {
 	case cloud != "" && lacksInfrastructure:
@@ -232,7 +277,7 @@ func (t *Table) completeGPUs(named *plan, records [][]string, column string) boo
 		if name, inFile := named.nameOf("infrastructure"); inFile {
 			t.excluded = append(t.excluded, name)
 		}
-		t.opts.Defaults["infrastructure"] = model.Unlabelled
+		t.opts.Defaults["infrastructure"], t.account.Unconfirmed = model.Unlabelled, true
 	}
 	return true
 }
@@ -243,7 +288,7 @@ func (t *Table) comparesGPUs(records [][]string, at int) bool {
 	if t.opts.Reading.Size == "" {
 		return t.opts.Defaults["nodes"] != ""
 	}
-	hasOtherModel := func(record []string) bool { return gpu.Parse(value(record, at)) != gpu.Parse(value(records[0], at)) }
+	hasOtherModel := func(record []string) bool { return modelIn(value(record, at)) != modelIn(value(records[0], at)) }
 	stored := t.storedOnOfTable()
 	continuesModels := catalog.IsStandIn(model.Unlabelled, stored) && !catalog.IsUnit(stored)
 	return t.opts.Reading.countsGPUs() && (slices.ContainsFunc(records, hasOtherModel) || continuesModels)
@@ -254,7 +299,7 @@ func (t *Table) holdMixedGPUs(p *plan, record []string, r model.Run) {
 	if p.gpus == nil || p.gpus.isMachineType {
 		return
 	}
-	gpuType := p.gpus.typeIn(record)
+	gpuType := p.gpus.gpusIn(record).name
 	if gpuType == "" {
 		return
 	}

@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -40,6 +41,12 @@ type Account struct {
 	GPUModel string `json:"gpu_model,omitempty"`
 	// AssumesOneGPU is true if the table has models of GPU, but no size.
 	AssumesOneGPU bool `json:"assumes_one_gpu,omitempty"`
+	// AssumesOneNode is true if it compares machine types, and has no size.
+	AssumesOneNode bool `json:"assumes_one_node,omitempty"`
+	// SizeInGPUModel is true if the cells of the models count their GPUs, as in "2x RTX 4090".
+	SizeInGPUModel bool `json:"size_in_gpu_model,omitempty"`
+	// Tool is the program whose output was recognised, such as llama-bench. It decides the reading, which needs no flags.
+	Tool string `json:"tool,omitempty"`
 	// Job is the name that the file gave to its rows, or "" if they had one.
 	Job string `json:"job,omitempty"`
 	// File is the table's name without its folder, and Doubt its [model.GuessedReading].
@@ -85,6 +92,7 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 		return nil, err
 	}
 	header := in.header()
+	t.useLlamaBench(header, s)
 	named, _, err := matchColumns(header, t.planOptions(), t.presets)
 	if err != nil {
 		return nil, err
@@ -96,15 +104,20 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 	}
 	t.findMachineColumn(named, records)
 	var models *guess.Column
-	if name := t.findGPUModels(named, header, records); name != "" && !t.keepsSeriesOfModels(named, header, records, name) {
+	if name := cmp.Or(t.opts.gpuColumn, t.findGPUModels(named, header, records)); name != "" && !t.keepsSeriesOfModels(named, header, records, name) {
 		models = new(columnOf(header, records, named.raw[name]))
 	}
 	columns := t.openColumns(named, header, records)
 	if err := t.guessTime(named, header, columns, records); err != nil {
 		return nil, withHintForFormat(err, in.file)
 	}
-	if err := t.guessSize(named, header, columns, models); err != nil {
-		return nil, withHintForFormat(err, in.file)
+	if !named.isStated("nodes") && !t.leavesSizeToTRES(named, records) {
+		if err := t.guessSize(named, header, columns, records, models); err != nil {
+			return nil, withHintForFormat(err, in.file)
+		}
+	}
+	if _, hasSizes := named.at["nodes"]; models != nil && !hasSizes && t.opts.Reading.Size == "" && slices.ContainsFunc(models.Cells, hasCount) {
+		t.opts.cellsCountGPUs, t.account.SizeInGPUModel = true, true
 	}
 	if t.account.Unconfirmed && !s.isComplete() {
 		t.note("the reading is based on the first %d rows", len(s.rows))
@@ -186,6 +199,11 @@ func (t *Table) guessTime(named *plan, header []string, columns []guess.Column, 
 			if err := named.inferRate(header, t.excluded); err != nil {
 				return err
 			}
+			for _, c := range columns {
+				if err := askTimeOrRate(c.Name); err != nil && c.Times() != nil {
+					return err
+				}
+			}
 		}
 		return askFor("time", undecided.Candidates, header, timeUnits)
 	}
@@ -221,32 +239,32 @@ func (t *Table) reviewTimeUnit(p *plan, s *sample) {
 }
 
 // guessSize takes the table's column of GPU models, or nil.
-func (t *Table) guessSize(named *plan, header []string, columns []guess.Column, models *guess.Column) error {
-	if named.isStated("nodes") {
-		return nil
-	}
+func (t *Table) guessSize(named *plan, header []string, columns []guess.Column, records [][]string, models *guess.Column) error {
 	isTime := func(c guess.Column) bool {
 		if t.opts.Reading.Time != "" {
 			return lower(c.Name) == lower(t.opts.Reading.Time)
 		}
 		return named.reads(named.raw[lower(c.Name)], "runtime_s")
 	}
-	if models != nil {
-		columns = besideGPUModels(columns, *models, isTime)
-	}
 	var times []float64
 	if at := slices.IndexFunc(columns, isTime); at >= 0 {
 		times = columns[at].Times()
 	}
-	size, err := guess.SizeOf(slices.DeleteFunc(slices.Clone(columns), isTime), times)
+	columns = slices.DeleteFunc(slices.Clone(columns), isTime)
+	if models != nil && wideTableError(header) == nil {
+		columns = slices.DeleteFunc(columns, func(c guess.Column) bool { return c.Name == models.Name })
+		if isDecided, err := t.guessGPUCount(named, columns, *models, times); isDecided || err != nil {
+			return err
+		}
+		columns = besideGPUModels(columns, *models)
+	}
+	size, err := guess.SizeOf(columns, times)
 	if undecided, is := errors.AsType[*guess.UndecidedError](err); is {
 		if named.provides("nodes") && len(undecided.Candidates) == 0 {
 			return nil // each row says what is wrong with its value
 		}
-		if hasOnlyModels := models != nil && len(undecided.Candidates) == 0; hasOnlyModels && wideTableError(header) == nil {
-			t.setDefault("nodes", "1")
-			t.account.Unconfirmed, t.account.AssumesOneGPU = true, true
-			return nil
+		if len(undecided.Candidates) == 0 && wideTableError(header) == nil && t.comparesMachines(named, records) {
+			return t.assumeOneNode(columns)
 		}
 		err := askFor("size", undecided.Candidates, header, sizeUnits)
 		mayHaveOneSize := len(undecided.Candidates) == 0 && named.provides("start") // as a history may
@@ -259,6 +277,24 @@ func (t *Table) guessSize(named *plan, header []string, columns []guess.Column, 
 		return err
 	}
 	t.opts.Reading, t.account.Unconfirmed = t.opts.Reading.withSize(size), true
+	return nil
+}
+
+// comparesMachines reports whether a table without a size has several known machine types. A history more likely lacks a column.
+func (t *Table) comparesMachines(named *plan, records [][]string) bool {
+	machineType := func(record []string) string { return named.get(record, "machine_type") }
+	hasOtherType := func(record []string) bool { return machineType(record) != machineType(records[0]) }
+	isKnown := named.provides("infrastructure") || t.cloudOf(records, machineType) != ""
+	return isKnown && !named.provides("start") && !isSacctHeader(named.names) && slices.ContainsFunc(records, hasOtherType)
+}
+
+// assumeOneNode asks instead if one of some columns may be the size.
+func (t *Table) assumeOneNode(columns []guess.Column) error {
+	if _, err := countColumnOf(nil, columns, "nodes", "one machine"); err != nil {
+		return err
+	}
+	t.setDefault("nodes", "1")
+	t.account.Unconfirmed, t.account.AssumesOneNode = true, true
 	return nil
 }
 

@@ -132,8 +132,11 @@ func (t *Table) completeMachines(named *plan, records [][]string) {
 		}
 	}
 	unit := heading.Nodes
-	if t.opts.Reading.Size != "" {
+	switch {
+	case t.opts.Reading.Size != "":
 		unit = t.opts.Reading.unit()
+	case t.opts.cellsCountGPUs:
+		unit = heading.GPUs
 	}
 	if name, inFile := named.nameOf("machine_type"); inFile { // it is usable once the user names its infrastructure
 		t.excluded = append(t.excluded, name)

@@ -57,6 +57,12 @@ func (p *plan) planNodes(header []string, opts Options) error {
 		return p.planSize(header, opts)
 	}
 	c := &countColumn{perNode: opts.PerNode, perNodeAt: absent, threadsAt: absent, nodeSize: opts.NodeSize}
+	if p.gpus != nil && p.gpus.countsRuns {
+		if !p.isOnStandIns() {
+			c.name, c.unit, p.counted = model.Clip(header[p.gpus.at]), heading.GPUs, c
+		}
+		return nil
+	}
 	if !p.provides("nodes") {
 		p.inferCount(c, header, opts.Ignore)
 		return nil

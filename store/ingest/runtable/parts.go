@@ -139,7 +139,13 @@ func (c *countColumn) notes() []string {
 
 // configuration reads the size of a row, whose workload and machine type r already has.
 func (p *plan) configuration(record []string, r model.Run) (size model.Configuration, err error) {
+	if inGPUs, isInGPUs := p.sizeInGPUs(record); isInGPUs {
+		return inGPUs, nil
+	}
 	size = r.Configuration
+	if err := p.checkCountOfGPUs(record); err != nil {
+		return size, err
+	}
 	c := p.counted
 	_, namesPart := catalog.ParsePart(size.MachineType)
 	if c == nil || !c.inParts[r.Workload.Job] || namesPart {

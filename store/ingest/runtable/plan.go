@@ -111,11 +111,16 @@ type plan struct {
 	glue glueColumns
 	// gpus is nil unless a column names each run's GPU.
 	gpus *gpuColumn
+	// llamaBench is that of the [Options].
+	llamaBench llamaBench
 }
 
 // continueFrom keeps what the first rows decided for an earlier plan of the same table.
 func (p *plan) continueFrom(earlier *plan) {
 	p.states = earlier.states
+	if p.gpus != nil && earlier.gpus != nil {
+		p.gpus.parts = earlier.gpus.parts
+	}
 	if p.counted != nil && earlier.counted != nil {
 		p.counted.inParts, p.counted.halfNodes = earlier.counted.inParts, earlier.counted.halfNodes
 		p.counted.storedParts = earlier.counted.storedParts
@@ -139,7 +144,7 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	if err := p.inferRate(header, opts.Ignore); err != nil {
 		return nil, err
 	}
-	if err := p.planRate(opts.Reading.withRateInName(header), m, opts.Work); err != nil {
+	if err := p.planRate(opts.Reading.withRateInName(header), m, opts); err != nil {
 		return nil, err
 	}
 	p.planUnitColumn(header, opts.Ignore)
@@ -179,7 +184,7 @@ func matchColumns(header []string, opts Options, presets []*Mapping) (*plan, *Ma
 	}
 	p := &plan{
 		at: make(map[string]int), raw: make(map[string]int), units: make(map[string]string), arguments: make(map[string]int),
-		names: names, constants: maps.Clone(m.Constants), rules: m.Rows, preset: m.Name,
+		names: names, constants: maps.Clone(m.Constants), rules: m.Rows, preset: m.Name, llamaBench: opts.llamaBench,
 		guessed: make(map[string]string), endAt: absent, locale: opts.Locale, latest: time.Now().AddDate(1, 0, 0),
 	}
 	if p.constants == nil {

@@ -19,6 +19,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		r.SizeUnit = lower(string(r.unit()))
 	}
 	var s *sample
+	stated := t.opts.Reading
 	p, err := t.plan(in)
 	isIncomplete := errors.Is(err, ErrHeader) && t.mayGuess()
 	if isIncomplete {
@@ -47,6 +48,10 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	t.applyPandasDays(p, in.file)
 	t.inferLocale(p, s, in.file)
 	t.applyUnitOfWork(p, s)
+	if err := t.checkTimeOrRate(p, s, in.header(), stated); err != nil {
+		return nil, nil, err
+	}
+	t.chooseGPUParts(p, s)
 	if t.mayGuess() {
 		t.identify(p, s)
 		t.reviewTimeUnit(p, s)

@@ -70,8 +70,9 @@ func (p *plan) inferRate(header, excluded []string) error {
 }
 
 // planRate decides whether the column of the runtimes holds a rate. A unit in a mapping file
-// states that it does not.
-func (p *plan) planRate(header []string, m *Mapping, work float64) error {
+// states that it does not, and so does that of a [Reading] if the name only implies a rate.
+func (p *plan) planRate(header []string, m *Mapping, opts Options) error {
+	work := opts.Work
 	if work < 0 || math.IsNaN(work) || math.IsInf(work, 0) {
 		return fmt.Errorf("%w: --work must be a positive number", ErrOptions)
 	}
@@ -83,6 +84,9 @@ func (p *plan) planRate(header []string, m *Mapping, work float64) error {
 	rate, isRate := heading.RateOf(header[i])
 	stated := m.Columns["runtime_s"]
 	statedAsTime := stated.Unit != "" && stated.Column == lower(header[i])
+	if _, isDuration := units.DurationUnit(opts.Reading.TimeUnit); isDuration && rate.Implied {
+		statedAsTime = true
+	}
 	switch {
 	case heading.IsSpeedup(header[i]) && !statedAsTime:
 		return fmt.Errorf("%w: the column %q holds ratios, not times; add a column with the runtimes or with a rate such as ns/day", ErrHeader, name)

@@ -13,6 +13,13 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	if t.opts.OnReread == nil {
 		return
 	}
+	if _, isInGPUs := p.sizeInGPUs(record); isInGPUs {
+		for _, size := range p.sizesWithoutGPUs(record) {
+			former := r
+			former.Configuration = size
+			t.opts.OnReread(Reread{r, former})
+		}
+	}
 	former, wasValid := p.formerReading(record, r)
 	if !wasValid || former.RuntimeSeconds == r.RuntimeSeconds && former.Configuration == r.Configuration {
 		return

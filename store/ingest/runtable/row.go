@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/store/ingest/internal/guess"
 )
 
 // skipError says why a row is left out on purpose.
@@ -37,8 +38,13 @@ func (p *plan) get(record []string, column string) string {
 	if len(p.series) > 0 && column == "job" {
 		return p.withSeries(text, record)
 	}
-	if p.gpus != nil && column == "machine_type" {
-		return p.gpus.machineType(model.NormalizeName(plainName(p.get(record, "infrastructure"))), plainName(text), record)
+	switch {
+	case column == "runtime_s" && guess.IsOutOfMemory(text):
+		return "" // it is the row's outcome
+	case p.gpus != nil && column == "machine_type":
+		return p.gpus.machineType(p.infrastructureOf(record), plainName(text), record)
+	case p.gpus != nil && column == "nodes":
+		return p.sizeWithGPUs(record, text)
 	}
 	return text
 }
@@ -175,6 +181,9 @@ func (p *plan) provenance(record []string, r *model.Run) (err error) {
 // statedOutcome says how the run of a row ended: as the mapping's rules say, and without
 // any as the column says.
 func (p *plan) statedOutcome(record []string) (model.Outcome, error) {
+	if len(p.rules) == 0 && p.isResultOutOfMemory(record) {
+		return model.Failed, nil
+	}
 	for _, r := range p.rules {
 		if slices.ContainsFunc(r.conditions, func(c condition) bool { return !c.holds(value(record, p.raw[c.column]), p.locale) }) {
 			continue

@@ -43,6 +43,10 @@ func (p *plan) withSeries(job string, record []string) string {
 	}
 	for _, c := range p.series {
 		cell := strings.Join(strings.Fields(folded(value(record, c.at))), "_")
+		if part, isOwn := p.llamaBench.namePart(c.name, cell); isOwn {
+			job += part
+			continue
+		}
 		if _, notBoolean := parseBool(cell); !isWord(cell) || notBoolean == nil {
 			job += "-" + c.label
 		}
@@ -66,6 +70,9 @@ func (p *plan) completedRows(s *sample, setupColumns ...string) (rows completedR
 	for _, record := range s.runRecords(p) {
 		outcome, _ := p.outcome(record) // an invalid row is reported when it is read
 		size, _ := p.count(plainName(p.get(record, "nodes")))
+		if inGPUs, isInGPUs := p.sizeInGPUs(record); isInGPUs {
+			size = inGPUs.ScaleOut
+		}
 		start, _ := p.start(plainName(p.get(record, "start")))
 		seconds, _ := p.runtime(record, start, outcome)
 		arguments, _ := p.args(record)
@@ -74,7 +81,7 @@ func (p *plan) completedRows(s *sample, setupColumns ...string) (rows completedR
 		if !hasCompleted || size == 0 || !hasValidTime {
 			continue
 		}
-		job := model.NormalizeName(plainName(p.get(record, "job")))
+		job := p.jobOf(record)
 		run := guess.Run{Setup: job + "\x00" + arguments.Key(), Size: size}
 		for _, column := range setupColumns {
 			run.Setup += "\x00" + p.get(record, column)

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/store/ingest/internal/guess"
 )
 
 // stateColumn is a column of states beside the one that is read as the outcome, if there is one.
@@ -87,7 +88,12 @@ func (p *plan) statesLackOfMemory(record []string) bool {
 		cell := value(record, c.at)
 		return units.IsOutOfMemory(cell) || c.ofSteps && cell == stepOutOfMemory
 	}
-	return units.IsOutOfMemory(p.get(record, "outcome")) || slices.ContainsFunc(p.states, statesIt)
+	return units.IsOutOfMemory(p.get(record, "outcome")) || p.isResultOutOfMemory(record) || slices.ContainsFunc(p.states, statesIt)
+}
+
+// isResultOutOfMemory reports whether a row has a note such as OOM in place of its time or rate.
+func (p *plan) isResultOutOfMemory(record []string) bool {
+	return guess.IsOutOfMemory(p.resolve(record, "runtime_s", maxExpansion))
 }
 
 // doubtedSuccess returns a doubt if a column calls a successful row failed or stopped, and otherwise "".

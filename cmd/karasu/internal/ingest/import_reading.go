@@ -140,6 +140,9 @@ func (c importTable) confirmingCommand(format, file string, read runtable.Accoun
 		file = "./" + file
 	}
 	out := command("karasu import " + format + " " + terminal.ShellWord(file))
+	if read.Tool != "" { // it is read in the same way again
+		read.Reading, read.GPUModel = runtable.Reading{}, ""
+	}
 	if read.Size != "" {
 		out = out.with("size", read.Size+"="+cmp.Or(read.SizeUnit, placeholder+"UNIT"))
 	}
@@ -152,7 +155,7 @@ func (c importTable) confirmingCommand(format, file string, read runtable.Accoun
 	if read.GPUModel != "" {
 		mapped = append(slices.Clone(mapped), read.GPUModel+"=machine_type")
 	}
-	if read.AssumesOneGPU {
+	if read.AssumesOneGPU || read.AssumesOneNode {
 		c.Nodes = 1
 	}
 	out = out.withList("series", series).withList("map", mapped).withList("ignore", slices.Concat(c.Ignore, read.Unusable))
@@ -208,11 +211,20 @@ func (r *tableReading) print(w *bytes.Buffer, publishes bool) {
 	if r == nil {
 		return
 	}
+	if r.Tool != "" {
+		fmt.Fprintf(w, "  Format: %s\n", r.Tool)
+	}
 	if r.Size != "" {
 		fmt.Fprintf(w, "  Size:   %q, in %s\n", model.Clip(r.Size), report.Clean(cmp.Or(r.SizeUnit, "an unknown unit")))
 	}
 	if r.AssumesOneGPU {
 		fmt.Fprintln(w, "  Size:   assumed to be one GPU")
+	}
+	if r.AssumesOneNode {
+		fmt.Fprintln(w, "  Size:   assumed to be one machine")
+	}
+	if r.SizeInGPUModel {
+		fmt.Fprintln(w, "  Size:   the number of GPUs that each model's cell states, or else one")
 	}
 	if r.GPUModel != "" {
 		fmt.Fprintf(w, "  GPU:    %q\n", model.Clip(r.GPUModel))

@@ -28,6 +28,8 @@ const (
 	Unfinished Kind = "unfinished"
 	// WeakScaling curves have a larger input on each larger size.
 	WeakScaling Kind = "weak-scaling"
+	// Inverted comparisons have GPUs that are far faster than much stronger models.
+	Inverted Kind = "inverted"
 	// Stated doubts come from the source of a run: see [model.Run].
 	Stated Kind = "stated"
 	// Usage doubts also come from the source: the runtimes are right, but the job may not have used what its sizes say.
@@ -44,6 +46,9 @@ func (k Kind) Causes() string {
 		return "the program failed early on the larger size without an exit code, as with a fixed decomposition; it resumed a checkpoint; or it did less work"
 	case OneSize:
 		return "the script or the input fixes the number of ranks or domains; runs at the same time disturbed each other's files; or the other sizes have too little memory"
+	case Inverted:
+		return "the values are speeds or prices, and were read as times; the program failed early or did less work on the weaker GPU; " +
+			"the numbers of GPUs are wrong; or the GPU does not limit the job"
 	default:
 		return ""
 	}

@@ -42,7 +42,7 @@ func (c Column) parse(value func(string) float64) numbers {
 	values := make(numbers, len(c.Cells))
 	filled, valid := 0, 0
 	for i, cell := range c.Cells {
-		if units.IsNull(cell) {
+		if units.IsNull(cell) || IsOutOfMemory(cell) {
 			continue
 		}
 		filled++
@@ -55,6 +55,16 @@ func (c Column) parse(value func(string) float64) numbers {
 		return nil
 	}
 	return values
+}
+
+// IsOutOfMemory reports whether a cell has a note such as "OOM" or "CUDA out of memory" in place of a result.
+func IsOutOfMemory(cell string) bool {
+	const longest = len("(cuda out of memory)")
+	if len(cell) < len("oom") || len(cell) > longest || cell[0] >= '0' && cell[0] <= '9' {
+		return false
+	}
+	note := strings.ToLower(strings.Trim(cell, "()*"))
+	return units.IsOutOfMemory(strings.TrimPrefix(strings.TrimPrefix(note, "cuda"), "gpu"))
 }
 
 // locale returns the notation that the first unambiguous number reveals. The import itself reports ambiguous ones.

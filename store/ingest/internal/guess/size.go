@@ -149,6 +149,37 @@ func (c Column) counts() numbers {
 	return values
 }
 
+// MayCountMachines reports whether a column may say how many GPUs or machines each row of a comparison had, and not only one.
+func (c Column) MayCountMachines() bool {
+	// A comparison has some run within one machine. Larger numbers are settings or specifications.
+	const maxSmallest, maxLargest = 8, 1024
+	locale := c.locale()
+	levels := c.parse(func(cell string) float64 {
+		v, _ := locale.Number(cell) // 0 is no value
+		return v
+	}).levels()
+	isFraction := func(v float64) bool { return v > 1 && v != math.Trunc(v) }
+	if len(levels) == 0 || slices.ContainsFunc(levels, isFraction) || !heading.MayCountMachines(c.Name) {
+		return false
+	}
+	largest := levels[len(levels)-1]
+	return largest > 1 && (levels[0] <= maxSmallest && largest <= maxLargest || heading.CountsParallelism(c.Name))
+}
+
+// Rises reports whether the times of some runs clearly grow with their size, as a speed does.
+func Rises(runs []Run) bool {
+	if !slices.ContainsFunc(runs, func(r Run) bool { return r.Size != runs[0].Size }) {
+		return false
+	}
+	s := newSplitter(runs, nil)
+	logSizes := make([]float64, len(runs))
+	for i, r := range runs {
+		logSizes[i] = math.Log(float64(r.Size))
+	}
+	_, slope := stat.LinearRegression(s.setups.deviations(logSizes), s.setups.deviations(s.logSeconds), nil, true)
+	return slope >= -fallingExponent
+}
+
 // total multiplies a count per rank, worker or node by the number of those, if the table has more than one.
 func (s Size) total(counts []Size) Size {
 	for range unitOrder {

@@ -48,9 +48,10 @@ const (
 
 // The words of each kind. [KindOf] states their precedence.
 const (
-	incidentalWords = `id ids uuid jobid runid index idx no nr seq seed rep repeat repetition replicate trial attempt run
+	priceWords      = `cost price usd eur gbp chf cny rmb jpy inr dollar dollars euro euros cent cents rent rental fee charge billing credits`
+	incidentalWords = priceWords + ` id ids uuid jobid runid index idx no nr seq seed rep repeat repetition replicate trial attempt run
 		speedup speed efficiency eff scaling ideal ratio percent pct % score accuracy acc loss error errors residual
-		cost price usd eur gbp dollars charge billing credits energy power watts joules kwh wh
+		energy power watts joules kwh wh
 		time runtime walltime elapsed duration wait date timestamp day week month year start end submit
 		memory mem rss heap disk io network net bandwidth shuffle spill spilled gc util utilisation utilization usage load
 		output written sent received halo ghost file files log path url comment note notes list nodelist hostname
@@ -132,8 +133,12 @@ var camelCase = lazyregexp.New(`(\p{Ll})(\p{Lu}\p{Ll})`)
 
 var symbols = strings.NewReplacer("/", " per ", "%", " % ")
 
-// words splits a name into lower-case words. A slash becomes "per".
+// currency matches a sign of money. Two dollar signs enclose a formula instead, as in "$T$ (s)".
+var currency = lazyregexp.New(`^([^$]*)[$¢£¥€₹]([^$]*)$`)
+
+// words splits a name into lower-case words. A slash becomes "per", and the sign of a currency "price".
 func words(name string) []string {
+	name = currency.ReplaceAllString(name, "$1 price $2")
 	name = camelCase.ReplaceAllString(name, "$1 $2")
 	name = symbols.Replace(strings.ToLower(name))
 	return strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '%' })

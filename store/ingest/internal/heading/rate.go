@@ -19,6 +19,8 @@ type Rate struct {
 	Inverse bool
 	// PerNode is set for the rate of one node, core or GPU.
 	PerNode bool
+	// Implied is set if the name does not spell out a rate, as "tok_s" does not.
+	Implied bool
 	// subject is the name without its unit of time.
 	subject string
 }
@@ -56,6 +58,9 @@ func RateOf(name string) (Rate, bool) {
 	w := words(name)
 	rate, ok := spelledRate(name, withoutClock(w))
 	if !ok {
+		rate, ok = impliedRate(name)
+	}
+	if !ok {
 		rate, ok = abbreviatedRate(w)
 	}
 	rate.PerNode = dividedByNodes(w)
@@ -65,7 +70,11 @@ func RateOf(name string) (Rate, bool) {
 // MeasuresProgress reports whether a column is a rate of work, unlike "USD per hour" or "disk MB/s".
 func MeasuresProgress(name string) bool {
 	rate, isRate := RateOf(name)
-	return isRate && !containsAny(without(words(rate.subject), "speed"), incidentalWords)
+	harmless := "speed"
+	if strings.HasPrefix(rate.Work, "tok") { // tokens are a language model's work, whereas other output is a side effect
+		harmless += " output " + typicalWords
+	}
+	return isRate && !containsAny(without(words(rate.subject), harmless), incidentalWords)
 }
 
 // IsSpeedup reports whether a column holds speed-ups or efficiencies.

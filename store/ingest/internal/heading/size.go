@@ -2,6 +2,7 @@ package heading
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
 )
@@ -62,7 +63,31 @@ func SizeOf(name string) (count Count, ok bool) {
 		count.Per = Ranks
 	}
 	isOtherQuantity := mentionsTime(others) || containsAny(others, incidentalWords+" "+workWords+" type model name gb gib mb mib mhz ghz")
-	return count, count.Unit != "" && !isOtherQuantity
+	isSettingOfGPU := count.Unit == GPUs && containsAny(others, "layer layers main")
+	return count, count.Unit != "" && !isOtherQuantity && !isSettingOfGPU
+}
+
+// parallelism matches the names under which frameworks and their users count GPUs.
+var parallelism = lazyregexp.New(`^(tp|tensor parallel(ism)?|world|worldsize|cards)( degree)?$`)
+
+// CountsParallelism reports whether a column counts GPUs if it stands beside their models, as "tp" and "world_size" do.
+func CountsParallelism(name string) bool {
+	return parallelism.MatchString(strings.Join(without(words(name), sizeFillers), " "))
+}
+
+// MayCountMachines reports whether nothing in a name rules out that it counts the machines or GPUs of a comparison.
+func MayCountMachines(name string) bool {
+	const settings = tuningWords + ` bs bits precision quant fp vram ram gb gib concurrency clients users ctx context len length
+		layer layers ngl version cuda cc gen generation tdp temp clock mhz ghz pcie lanes slots`
+	if CountsParallelism(name) {
+		return true
+	}
+	w := words(name)
+	if count, isCount := SizeOf(name); isCount {
+		return count.Unit != Cores && count.Unit != Threads && !containsAny(w, settings)
+	}
+	isBareCount := len(w) > 0 && len(without(w, fillerWords+" nr")) == 0 && !NumbersRuns(name) && w[0] != "no"
+	return isBareCount || KindOf(name) == Unknown && TimerOf(name) == NoTime && !NumbersRuns(name) && !containsAny(w, settings)
 }
 
 // IsTotalOfThreads reports whether a column counts the threads of all ranks together.

@@ -37,8 +37,8 @@ const (
 	typicalWords = `mean avg average median med p50`
 	extremeWords = `min max minimum maximum best worst fastest slowest`
 	sideWords    = `serial sequential seq baseline base ref reference t1 cpu user sys system init setup startup comm communication io gc overhead`
-	notTimeWords = `std stddev stdev sd dev deviation var variance err error sem stderr ci cv iqr stamp start end finish submit date limit out queue wait
-		ideal expected predicted theoretical speedup speed efficiency ratio fraction percent pct % cost price usd steps id core node`
+	notTimeWords = priceWords + ` std stddev stdev sd dev deviation var variance err error sem stderr ci cv iqr stamp start end finish submit date limit out queue wait
+		ideal expected predicted theoretical speedup speed efficiency ratio fraction percent pct % steps id core node`
 )
 
 // gluedTime matches words such as "walltime" and "timesec".
@@ -58,7 +58,8 @@ func TimerOf(name string) Timer {
 	}
 	w := splitTime(words(name))
 	isStepSize := strings.Join(w, " ") == "time step"
-	if isStepSize || containsAny(w, notTimeWords) {
+	isFrequency := containsAny(w, "mhz ghz") || len(w) == 2 && w[1] == "clock" && containsAny(w[:1], "gpu sm boost memory mem")
+	if isStepSize || isFrequency || containsAny(w, notTimeWords) {
 		return NoTime
 	}
 	// "min" is a unit only at the end of a longer name, and a single letter is more often a variable.

@@ -1,0 +1,26 @@
+package e2e
+
+import "testing"
+
+// TestReleasedComparisonStaysPublishedInDoubt upgrades a home that has published a T4 as four times as fast as an A100.
+func TestReleasedComparisonStaysPublishedInDoubt(t *testing.T) {
+	withRelease(t, "0.14.0", func(t *testing.T, _ release, o *organisation) {
+		const header, query = "infrastructure,framework,algorithm,job,machine_type,nodes,runtime_s\n", "records list --topic lab/*/*"
+		writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,gpus,gpu_model,usd_per_hour\n"+
+			"lab,small,8,64,1,t4,1\nlab,large,8,64,1,a100-80,2\nlab,huge,8,64,1,h100-sxm,3\n")
+		o.configure("released", "[catalog]\nfile = 'machines.csv'\n")
+		o.start()
+		o.importTable(header + "lab,vllm,llama,serve,small,1,300\nlab,vllm,llama,serve,small,1,310\nlab,vllm,llama,serve,large,1,1200\n")
+		o.line("share publish")
+		before := o.answer(query)
+		o.upgrade()
+		o.line("share publish")
+		covers(t, query, before, o.answer(query), true)
+		user := person{organisation: o}
+		user.types("recommend --job serve", "", 0, "contradict the specifications", "What was published before stays")
+
+		o.importTable(header + "lab,vllm,llama,serve,huge,1,2500\n") // a further model waits for the approval
+		o.line("share publish")
+		covers(t, query, before, o.answer(query), true)
+	})
+}

@@ -1,0 +1,208 @@
+package runtable
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
+)
+
+// A job that ran on some of a node's GPUs is sized in GPUs, as under karasu run: 2xgpu-8cpu-1gpu. So are its
+// runs on whole nodes, which keeps them on one curve.
+
+// allocation is what a run had on all of its nodes. A number is 0 if it is unknown.
+type allocation struct {
+	runGPUs
+	cpus, nodes int
+}
+
+// parseTRES reads a cell such as cpu=8,gres/gpu:a100=2,gres/gpu=2,node=1. A site may account for the types, their total or both.
+func parseTRES(cell string) (a allocation) {
+	var types []string
+	typed := 0
+	for resource := range strings.SplitSeq(cell, ",") {
+		name, amount, _ := strings.Cut(resource, "=")
+		n, err := strconv.Atoi(amount)
+		if err != nil || n < 1 || n > model.MaxScaleOut*model.MaxAccelerators {
+			continue
+		}
+		switch gpuType, isTyped := strings.CutPrefix(name, "gres/gpu:"); {
+		case isTyped:
+			types, typed = append(types, gpuType), typed+n
+		case name == "gres/gpu":
+			a.count = n
+		case name == "cpu":
+			a.cpus = n
+		case name == "node":
+			a.nodes = n
+		}
+	}
+	a.count, a.name = cmp.Or(a.count, typed), strings.Join(types, "+")
+	return a
+}
+
+// allocationOf returns what a row had of its machine type, and one node of that. It is false unless both have a known number of GPUs.
+func (p *plan) allocationOf(record []string) (a allocation, node NodeSize, isKnown bool) {
+	c := p.gpus
+	if c == nil || !c.mayCountParts {
+		return a, node, false
+	}
+	if c.isTRES {
+		a = parseTRES(value(record, c.at))
+	} else {
+		a.runGPUs = c.gpusIn(record)
+	}
+	if a.count == 0 {
+		return a, node, false
+	}
+	machineType := p.get(record, "machine_type")
+	node = c.nodeSize(p.infrastructureOf(record), machineType)
+	if a.nodes == 0 && p.counted == nil {
+		a.nodes, _ = p.count(plainName(p.get(record, "nodes"))) // the row reports an invalid one
+	}
+	if isPerNode := !c.isTRES && a.count <= int(node.GPUs); isPerNode {
+		a.count *= a.nodes
+	}
+	if c.isTRES && node.GPUs > 0 { // the catalog has the usual node of a partition, and some may be larger
+		a.count = min(a.count, a.nodes*int(node.GPUs))
+	}
+	return a, node, a.nodes > 0 && node.GPUs > 0 && !catalog.IsPart(machineType)
+}
+
+func (a allocation) fills(node NodeSize) bool { return a.count == a.nodes*int(node.GPUs) }
+
+func (a allocation) cpusPerGPU(node NodeSize) int {
+	if a.cpus == 0 {
+		return node.coresPerGPU()
+	}
+	return max(a.cpus/a.count, 1)
+}
+
+func (n NodeSize) coresPerGPU() int { return max(int(n.Cores/n.GPUs), 1) }
+
+// chooseGPUParts finds the jobs that are sized in GPUs, and the CPUs that go with each GPU.
+func (t *Table) chooseGPUParts(p *plan, s *sample) {
+	if p.gpus == nil || !p.gpus.mayCountParts {
+		return
+	}
+	parts, isPartial := map[string]catalog.Part{}, map[string]bool{}
+	for _, record := range s.runRecords(p) {
+		a, node, isKnown := p.allocationOf(record)
+		if !isKnown {
+			continue
+		}
+		job, cpus := p.jobOf(record), a.cpusPerGPU(node)
+		// If the runs differ, advice gives each the most that any had, as far as all GPUs of a node can get that.
+		if earlier := parts[job].CPUs; earlier != 0 && earlier != cpus {
+			cpus = min(max(earlier, cpus), node.coresPerGPU())
+		}
+		parts[job], isPartial[job] = catalog.Part{CPUs: cpus, GPUs: 1}, isPartial[job] || !a.fills(node)
+	}
+	lookups := 0
+	for _, record := range s.runRecords(p) {
+		job := p.jobOf(record)
+		part, isOpen := parts[job]
+		if !isOpen {
+			continue
+		}
+		delete(parts, job)
+		var stored catalog.Part
+		if lookups++; t.opts.StoredOn != nil && lookups <= maxPartJobs {
+			stored, _ = catalog.ParsePart(t.storedMachine(p.storedJob(job))) // a whole node gives the zero value
+		}
+		switch {
+		case stored.GPUs > 0:
+			p.gpus.parts[job] = stored
+		case isPartial[job]:
+			p.gpus.parts[job] = part
+		}
+	}
+	if len(p.gpus.parts) > 0 {
+		t.note("a job that ran on some of a node's GPUs is sized in GPUs, which %q counts", model.Clip(p.names[p.gpus.at]))
+	}
+}
+
+func (p *plan) jobOf(record []string) string {
+	return model.NormalizeName(plainName(p.get(record, "job")))
+}
+
+// sizeInGPUs returns the size of a row in parts of a node, or false if it counts something else.
+func (p *plan) sizeInGPUs(record []string) (model.Configuration, bool) {
+	a, node, isKnown := p.allocationOf(record)
+	if !isKnown {
+		return model.Configuration{}, false
+	}
+	part, isInParts := p.gpus.parts[p.jobOf(record)]
+	if !isInParts && a.fills(node) {
+		return model.Configuration{}, false
+	}
+	if fits := isInParts && a.count%part.GPUs == 0 && part.PerNode(int(node.Cores), int(node.GPUs)) > 0; !fits {
+		part = catalog.Part{CPUs: min(a.cpusPerGPU(node), max(int(node.Cores), 1)), GPUs: 1}
+	}
+	part.Node = p.get(record, "machine_type")
+	return model.Configuration{MachineType: part.MachineType(), ScaleOut: a.count / part.GPUs}, true
+}
+
+// sizesWithoutGPUs returns the sizes under which a row may be stored by an import that did not count its GPUs: its nodes
+// or its cores, with or without the type of GPU.
+func (p *plan) sizesWithoutGPUs(record []string) (sizes []model.Configuration) {
+	a, _, _ := p.allocationOf(record)
+	for _, node := range slices.Compact([]string{p.get(record, "machine_type"), plainName(p.resolve(record, "machine_type", maxExpansion))}) {
+		sizes = append(sizes, model.Configuration{MachineType: node, ScaleOut: a.nodes})
+		if a.cpus > 0 {
+			sizes = append(sizes, model.Configuration{MachineType: catalog.Part{Node: node, CPUs: 1}.MachineType(), ScaleOut: a.cpus})
+		}
+	}
+	return sizes
+}
+
+func isTRESColumn(name string) bool { return delimited.Key(name) == "alloctres" }
+
+// leavesSizeToTRES reports whether the size of a dump needs no guess, because all its runs had GPUs. If they
+// differ in their GPUs per node, a dump without machine types counts GPUs.
+func (t *Table) leavesSizeToTRES(named *plan, records [][]string) bool {
+	at := slices.IndexFunc(named.names, isTRESColumn)
+	if at == absent || t.isDismissed(named.names[at]) || !named.provides("nodes") || t.opts.NodeSize == nil || t.opts.WithGPUs == nil {
+		return false
+	}
+	perNode := map[float64]bool{}
+	for _, record := range records {
+		a := parseTRES(value(record, at))
+		if a.count == 0 && value(record, at) != "" { // a job that never started has an empty cell
+			return false
+		}
+		if a.count > 0 {
+			perNode[float64(a.count)/float64(max(a.nodes, 1))] = true
+		}
+	}
+	t.opts.cellsCountGPUs = len(perNode) > 1
+	return t.opts.cellsCountGPUs
+}
+
+// holdUncountedGPUs holds a job whose rows have several numbers of GPUs on one size, as when the catalog lacks the GPUs of a node.
+func (t *Table) holdUncountedGPUs(p *plan, record []string, r model.Run) {
+	if p.gpus == nil || p.gpus.isMachineType || t.opts.OnContradiction == nil {
+		return
+	}
+	count := p.gpus.gpusIn(record).count
+	if count == 0 {
+		return
+	}
+	if t.gpuCounts == nil {
+		t.gpuCounts = map[jobOnMachine]int{}
+	}
+	size := jobOnMachine{r.Workload.Job, r.Configuration.String()}
+	if t.gpuCounts[size] = cmp.Or(t.gpuCounts[size], count); t.gpuCounts[size] != count {
+		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "has several numbers of GPUs for one size"))
+		t.notes = appendNew(t.notes, []string{"runs of one size had different numbers of GPUs, so their job is held; to keep them apart, " +
+			"give the catalog's machine types their GPUs, as karasu catalog slurm does, and import again with --replace and without --size"})
+	}
+}
+
+// countsNodes reports whether the user has left the size to the table, or has said that it counts nodes.
+func (r Reading) countsNodes() bool { return r.Size == "" || r.unit() == heading.Nodes }
