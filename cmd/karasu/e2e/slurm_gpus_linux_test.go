@@ -205,7 +205,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		u.hasConfigurations("1xmixed.a100", "1xmixed.v100")
 	})
 	c.user("sacct-parts", func(_ *testing.T, u *slurmUser) {
-		u.script(oneGPU, "torchrun; sleep $((12 / SLURM_GPUS_ON_NODE))")
+		u.script(oneGPU, "torchrun; sleep $((8 / SLURM_GPUS_ON_NODE))")
 		for _, gpus := range []int{1, 2, 4} {
 			u.slurm.must(slices.Concat(u.inside, []string{"sbatch", fmt.Sprint("--gres=gpu:v100:", gpus), fmt.Sprint("--cpus-per-task=", 4*gpus), "md.sh"})...)
 		}
@@ -217,7 +217,6 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		u.hasConfigurations("1xmixed.v100-4cpu-1gpu", "2xmixed.v100-4cpu-1gpu", "4xmixed.v100-4cpu-1gpu")
 		for _, gpus := range []string{"2", "4"} {
 			options := u.must("recommend", "--job", "sacct-parts", "--nodes", gpus, "--format", "sbatch")
-			u.t.Log(rows, options)
 			u.slurm.must(slices.Concat(u.inside, strings.Fields("sbatch --wait "+options+" md.sh"))...)
 			u.lastGot("mixed", gpus+"xv100")
 		}

@@ -123,7 +123,7 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		}
 	}
 	if len(p.gpus.parts) > 0 {
-		t.note("a job that ran on some of a node's GPUs is sized in GPUs, which %q counts", model.Clip(p.names[p.gpus.at]))
+		t.note("a job that ran on some of a node's GPUs is sized in GPUs, and not in nodes")
 	}
 }
 

@@ -71,6 +71,8 @@ func unequalPairs(points []model.Point) (pairs []unequalPair) {
 	return pairs
 }
 
+// isMuchStronger allows for programs in double precision, in which an old P100 beats an RTX 4090.
 func isMuchStronger(a, b gpu.Spec) bool {
-	return a.LogScore()-b.LogScore() >= math.Log(minScoreRatio)
+	mayLoseInFP64 := b.HasFastFP64 && !a.HasFastFP64
+	return !mayLoseInFP64 && a.LogScore()-b.LogScore() >= math.Log(minScoreRatio)
 }

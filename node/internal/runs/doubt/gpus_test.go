@@ -23,6 +23,7 @@ func TestOfGPUs(t *testing.T) {
 		{"an early failure", []model.Point{on(1, "l4", 2.87), on(1, "l40s", 31), on(1, "h100-sxm", 14)}, true},
 		{"times", []model.Point{on(1, "t4", 121), on(1, "rtx3090", 70), on(1, "a100-80", 30)}, false},
 		{"a job that hardly uses its GPU", []model.Point{on(1, "t4", 100), on(1, "h100-sxm", 120)}, false},
+		{"double precision", []model.Point{on(1, "p100", 100), on(1, "rtx4090", 400)}, false},
 		{"similar models", []model.Point{on(1, "rtx4090", 50), on(1, "h100-pcie", 100)}, false},
 		{"more of the weaker model", []model.Point{on(8, "l4", 50), on(1, "h100-sxm", 100)}, false},
 		{"an unknown model", []model.Point{on(1, "acme", 10), on(1, "h100-sxm", 100)}, false},
