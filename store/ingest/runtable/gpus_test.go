@@ -201,6 +201,9 @@ func TestLlamaBench(t *testing.T) {
 		{"a swept setting", "j-small-tg128-n_gpu_layers-20" + unit + " 1xt4 j-small-tg128-n_gpu_layers-99" + unit + " 1xt4", []test{
 			{"gpu_info": t4, "avg_ts": 41.5}, {"gpu_info": t4, "avg_ts": 11.5, "n_gpu_layers": 20},
 		}},
+		{"numbers from a spreadsheet", "2xrtx3090 1xother-cpu", []test{
+			{"gpu_info": two, "avg_ts": 140.5, "tensor_split": "0.0E+00"}, {"gpu_info": two, "avg_ts": 4.5, "n_gpu_layers": "0.0", "n_gen": "128.0"},
+		}},
 		{"no GPU", "8xcore 4xcore", []test{{"avg_ts": 9.5}, {"avg_ts": 5.5, "n_threads": 4}}},
 	} {
 		asJSON, asCSV := llamaBenchFiles(c.tests...)

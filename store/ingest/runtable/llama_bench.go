@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"math"
 	"path"
 	"slices"
 	"strconv"
@@ -23,9 +24,17 @@ var llamaResults = []string{"avg_", "stddev_", "samples_", "test_time", "build_"
 
 func (b llamaBench) cell(record []string, column string) string {
 	if at, has := b[column]; has {
-		return value(record, at)
+		return plainNumber(value(record, at))
 	}
 	return ""
+}
+
+// plainNumber gives a number one spelling, since a spreadsheet may save 0 as 0.0, 0,00 or 0E+00. It returns other text unchanged.
+func plainNumber(cell string) string {
+	if v, isNumber := finite(strings.Replace(folded(cell), ",", ".", 1)); isNumber {
+		return strconv.FormatFloat(v, 'f', -1, 64)
+	}
+	return cell
 }
 
 // gpusIn returns the GPUs that a test used, or the name "cpu".
@@ -42,7 +51,11 @@ func (b llamaBench) gpusIn(record []string) runGPUs {
 		used = selectDevices(used, strings.Split(devices, "/"))
 	}
 	shares := strings.Split(b.cell(record, "tensor_split"), "/")
-	switch hasShare := func(share string) bool { return strings.Trim(share, "0.,") != "" }; {
+	hasShare := func(share string) bool {
+		v, _ := finite(plainNumber(share)) // anything else is no share
+		return v > 0 && !math.IsInf(v, 0)
+	}
+	switch {
 	case b.cell(record, "split_mode") == "none":
 		used = selectDevices(used, []string{b.cell(record, "main_gpu")})
 	case slices.ContainsFunc(shares, hasShare):
@@ -80,10 +93,10 @@ func (b llamaBench) namePart(column, cell string) (_ string, isOwn bool) {
 	switch {
 	case b == nil:
 		return "", false
-	case isOfTest && (cell == "0" || cell == ""):
+	case isOfTest && (plainNumber(cell) == "0" || cell == ""):
 		return "", true
 	case isOfTest:
-		return "-" + prefix + cell, true
+		return "-" + prefix + plainNumber(cell), true
 	case column == "model_filename":
 		return "-" + strings.TrimSuffix(path.Base(strings.ReplaceAll(cell, `\`, "/")), ".gguf"), true
 	}
