@@ -207,7 +207,7 @@ func TestLlamaBench(t *testing.T) {
 		{"no GPU", "8xcore 4xcore", []test{{"avg_ts": 9.5}, {"avg_ts": 5.5, "n_threads": 4}}},
 	} {
 		asJSON, asCSV := llamaBenchFiles(c.tests...)
-		for _, text := range []string{asJSON, asCSV} {
+		for _, text := range []string{asJSON, asCSV, strings.NewReplacer("gpu_info", "Gpu Info", "avg_ts", "Avg Ts", "n_gen", "N Gen").Replace(asCSV)} {
 			if got := ranking(readGPUs(t, text, runtable.Options{})); got != c.want {
 				t.Errorf("%s, in a file that begins with %.5q:\n got %s\nwant %s", c.name, text, got, c.want)
 			}

@@ -22,6 +22,9 @@ var llamaTestParts = map[string]string{"n_prompt": "pp", "n_gen": "tg", "n_depth
 // llamaResults are the prefixes of the columns that are no settings of a test.
 var llamaResults = []string{"avg_", "stddev_", "samples_", "test_time", "build_", "model_", "cpu_info", "gpu_info", "main_gpu", "devices"}
 
+// llamaName undoes what a spreadsheet may do to a name, as in "Gpu Info".
+func llamaName(column string) string { return strings.ReplaceAll(lower(column), " ", "_") }
+
 func (b llamaBench) cell(record []string, column string) string {
 	if at, has := b[column]; has {
 		return plainNumber(value(record, at))
@@ -89,6 +92,7 @@ func selectDevices(all, names []string) (selected []string) {
 // namePart returns what a column adds to the name of a row's job, or false if that is as in any table.
 // The folder of a model's file differs between machines, so it is left out.
 func (b llamaBench) namePart(column, cell string) (_ string, isOwn bool) {
+	column = llamaName(column)
 	prefix, isOfTest := llamaTestParts[column]
 	switch {
 	case b == nil:
@@ -107,7 +111,7 @@ func (b llamaBench) namePart(column, cell string) (_ string, isOwn bool) {
 func (t *Table) useLlamaBench(header []string, s *sample) {
 	b := llamaBench{}
 	for at, name := range header {
-		b[lower(name)] = at
+		b[llamaName(name)] = at
 	}
 	lacks := func(column string) bool { _, has := b[column]; return !has }
 	isStated := !t.opts.Reading.isEmpty() || len(t.opts.Map) > 0 || t.opts.Mapping != nil || t.opts.Preset != ""
@@ -127,21 +131,28 @@ func (t *Table) useLlamaBench(header []string, s *sample) {
 	usesGPU := func(record []string) bool { return b.gpusIn(record).count > 0 }
 	if slices.ContainsFunc(records, usesGPU) || lacks("n_threads") {
 		t.setDefault("nodes", "1")
-		t.opts.gpuColumn, t.opts.cellsCountGPUs, t.account.SizeInGPUModel = "gpu_info", true, true
+		t.opts.gpuColumn, t.opts.cellsCountGPUs, t.account.SizeInGPUModel = lower(header[b["gpu_info"]]), true, true
 	} else {
 		r.Size, r.SizeUnit = "n_threads", "threads"
 	}
 	tests := slices.Clone(r.Series)
+	inFile := func(name string) string { return lower(header[b[name]]) }
 	for _, name := range header {
-		name = lower(name)
+		name = llamaName(name)
 		isResult := slices.ContainsFunc(llamaResults, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 		switch {
-		case documented(name), name == r.Size, name == r.Time, name == t.opts.gpuColumn, slices.Contains(tests, name):
-		case !isResult && !t.isDismissed(name) && b.isSwept(records, name, append(slices.Clone(tests), r.Size)):
+		case documented(name), name == r.Size, name == r.Time, inFile(name) == t.opts.gpuColumn, slices.Contains(tests, name):
+		case !isResult && !t.isDismissed(inFile(name)) && b.isSwept(records, name, append(slices.Clone(tests), r.Size)):
 			r.Series = append(r.Series, name)
 		default:
-			t.opts.Ignore, t.excluded = append(slices.Clone(t.opts.Ignore), name), append(t.excluded, name)
+			t.opts.Ignore, t.excluded = append(slices.Clone(t.opts.Ignore), inFile(name)), append(t.excluded, inFile(name))
 		}
+	}
+	for i, name := range r.Series {
+		r.Series[i] = inFile(name)
+	}
+	if r.Time = inFile(r.Time); r.Size != "" {
+		r.Size = inFile(r.Size)
 	}
 	t.opts.Reading, t.opts.llamaBench, t.account.Tool = r, b, toolLlamaBench
 }
