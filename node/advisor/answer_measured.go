@@ -10,7 +10,8 @@ import (
 func (a *Advisor) renderMeasured(q question, ev *evaluation) *karasuv1.RecommendResponse {
 	latest, asked := ev.job.Current(), q.tuned.GetStatus().GetBaseline()
 	out := &karasuv1.RecommendResponse{
-		Objective: ev.goal.ObjectiveNames(), Confidence: ev.requiredConfidence(), Goal: advice.Goal(q.goal.PricedIf(!ev.costReplaced)),
+		Objective: ev.goal.ObjectiveNames(), Confidence: ev.requiredConfidence(), Goal: advice.Goal(ev.goalOf(q)),
+		CostUnit: string(ev.unit()),
 		TargetSeconds: ev.goal.Deadline, BudgetUsd: ev.goal.BudgetUSD, CostBasis: ev.prices.basis(latest.MachineType),
 		JobModel: ev.jobModel(), LevelKnown: ev.levelKnown(), NeverCompleted: ev.neverCompleted(), Basis: "the job's own runs",
 		Caveats: []string{ev.job.Obstacle().Reason}, Best: a.bestSoFar(ev),

@@ -79,7 +79,7 @@ func (ev *evaluation) closeCall() *karasuv1.CloseCall {
 		Repeats: uint32(repeats), ToRepeat: jobs.FromConfigurations(toRepeat),
 	}
 	if isRatio := first.Rival != (model.Configuration{}); isRatio {
-		out.Rival, out.Objective = wire.FromConfiguration(first.Rival), string(ev.goal.Minimised()[first.Objective])
+		out.Rival, out.Objective = wire.FromConfiguration(first.Rival), ev.nameOf(ev.goal.Minimised()[first.Objective])
 	}
 	return out
 }

@@ -46,6 +46,8 @@ type request struct {
 	goal goal.Goal
 	// costReplaced is true if this request asked for cost, and gets core hours for lack of prices.
 	costReplaced bool
+	// wasCostReplaced is true if that was so when a stored search began.
+	wasCostReplaced bool
 	// gramsPerKWh is that of the region's grid; 0 is unknown.
 	gramsPerKWh float64
 	// stance is how much evidence the engine needs for a proposal.

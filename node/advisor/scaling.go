@@ -108,8 +108,17 @@ func (ev *evaluation) ownScaling(curve scalingCurve, chosen model.Configuration)
 		return nil
 	}
 	out := curve.message(ev.levelKnown())
+	ev.addHours(out)
 	out.MinEfficiency, out.ChosenNodes = ev.goal.MinEfficiency, uint32(chosen.ScaleOut)
 	return out
+}
+
+// addHours states the points of a curve in the job's unit.
+func (t *evidence) addHours(curve *karasuv1.Scaling) {
+	for _, p := range curve.GetPoints() {
+		size := model.Configuration{MachineType: curve.GetMachineType(), ScaleOut: int(p.GetNodes())}
+		p.BillingHours, p.GpuHours = t.job.MeterOn(size).Hours(p.GetRuntimeSeconds())
+	}
 }
 
 func (c scalingCurve) message(levelKnown bool) *karasuv1.Scaling {
@@ -177,6 +186,9 @@ func (a *Advisor) sweepScaling(ctx context.Context, f *predictions, chosen *kara
 		return nil, nil
 	}
 	out := curve.message(true)
+	if f.job != nil {
+		f.job.addHours(out)
+	}
 	out.ChosenNodes = chosen.GetNodes()
 	if f.target.GetSolo() {
 		return out, nil

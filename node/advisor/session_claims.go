@@ -98,6 +98,9 @@ func (b trialBackend) Open(ctx context.Context, job string) (*searches.Session, 
 		return nil, err
 	}
 	evaluate := func(ctx context.Context) (*karasuv1.SearchState, searches.Gate, error) {
+		if err := b.advisor.jobs.Rebill(ctx, t.workload.Job, t.Billing()); err != nil {
+			return nil, searches.Gate{}, err
+		}
 		ev, state, err := b.advisor.evaluatedState(ctx, t)
 		if err != nil {
 			return nil, searches.Gate{}, err

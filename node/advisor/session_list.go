@@ -47,7 +47,7 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 	if err != nil {
 		return nil, err
 	}
-	open, _ := throughGate(listed.all, e.gate)
+	open, _ := e.throughGate(listed.all)
 	p := &search.Problem{Candidates: open}
 	known := &search.Evaluation{Incumbent: candidateIndex(p, t.Result.Size)}
 	var scaling *karasuv1.Scaling
@@ -62,6 +62,7 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 		}
 	}
 	state := &karasuv1.SearchState{Settings: t.settings, Candidates: uint32(len(p.Candidates)), Problem: withoutGone(a.gone(t.request, t.runs))}
+	state.CostUnit = string(e.unitAmong(p.Candidates))
 	state.Scaling, state.WarmStart = scaling, t.followedWarmStart()
 	state.UnmeasuredCommand = t.CommandPhase() == searches.Unmeasured
 	state.Steps, _ = a.steps(e, p, known)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/base/users"
 	"github.com/karasu-project/karasu/node/internal/runs/statedwork"
@@ -20,7 +21,11 @@ func (a *Advisor) readSession(ctx context.Context, s *karasuv1.Search) (*session
 	if err != nil {
 		return nil, fmt.Errorf("stored search: %w", err)
 	}
-	r.purpose = forStoredSearch
+	stored, err := jobs.StoredGoal(s, nil)
+	if err != nil {
+		return nil, fmt.Errorf("stored search: %w", err)
+	}
+	r.purpose, r.wasCostReplaced = forStoredSearch, stored.Unpriced
 	kept, err := a.searches.Resume(ctx, s)
 	return &session{Search: kept, request: r}, err
 }

@@ -44,7 +44,7 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 	}
 	f.follow(wanted.Goal)
 	f.basis.Notes = append(f.basis.Notes, q.changeCaveats()...)
-	out := &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Goal: advice.Goal(wanted.PricedIf(f.hasPrices()))}
+	out := &karasuv1.SweepResponse{Target: f.target, Basis: f.basis, Goal: advice.Goal(wanted.In(f.unit())), CostUnit: string(f.unit())}
 	switch {
 	case seconds != 0:
 		out.Answer, err = a.answerDeadline(ctx, req, f)
@@ -82,6 +82,9 @@ func (a *Advisor) answerDeadline(ctx context.Context, req *karasuv1.SweepRequest
 	} else if f.job != nil {
 		size := f.options[picked.choice].Configuration
 		f.basis.Notes = slices.Concat(f.basis.Notes, f.job.backtestNote(size), f.job.job.Option(size).Caveats())
+	}
+	if f.job != nil && f.job.job.SearchForTimelySize() != "" {
+		f.basis.Notes = append(f.basis.Notes, f.job.job.SearchForTimelySize())
 	}
 	isSure := func(p *karasuv1.RuntimePrediction) bool {
 		return p.GetVeto() == "" && p.GetProbabilityOfMeetingDeadline() >= picked.confidence
@@ -280,6 +283,21 @@ func (f *predictions) hasPrices() bool {
 	return slices.ContainsFunc(f.options, func(o deadline.Option) bool { return o.USDPerHour > 0 })
 }
 
+// unit returns that of the predictions' costs.
+func (f *predictions) unit() goal.Unit {
+	switch {
+	case f.hasPrices():
+		return goal.USD
+	case f.job == nil:
+		return goal.CoreHours
+	}
+	sizes := make([]search.Candidate, len(f.options))
+	for i := range sizes {
+		sizes[i].Configuration = f.options[i].Configuration
+	}
+	return f.job.unitAmong(sizes)
+}
+
 // pickByForecast chooses among the allowed predictions, or among all if none is allowed.
 func (f *predictions) pickByForecast() pick {
 	if !f.goal.Tunable() || f.goal.BudgetUSD > 0 {
@@ -296,6 +314,9 @@ func (f *predictions) pickByForecast() pick {
 		c := search.Candidate{
 			Configuration: o.Configuration, Resources: model.Resources{VCPUs: o.VCPUs},
 			USDPerHour: o.USDPerHour, DriverUSDPerHour: o.DriverUSDPerHour, MinimumSeconds: o.MinimumSeconds,
+		}
+		if f.job != nil {
+			c.BillingFactor = f.job.job.BillingFactor(o.Configuration)
 		}
 		offers[i] = choice.Offer{
 			LogObjective: c.ExpectedLogObjective(objective, &search.Prediction{LogMean: o.Runtime.LogMedian, LogSD: o.Runtime.Scale}),

@@ -152,7 +152,7 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	if awaitsFirstRun := len(h.Runs) > 0 && h.Runs[0].Verdict == history.EarlierVersion; awaitsFirstRun {
 		a.Advice.Reason, a.Advice.Warnings = &karasuv1.AnalysisFinding{Kind: "new-version", Text: "The job's new version has no run yet."}, nil
 	}
-	a.Goal = advice.Goal(wanted.PricedIf(j.Machine(j.Current()).Rate.Known()))
+	a.Goal = advice.Goal(wanted.In(j.UnitOn(j.Current())))
 	a.Advice.Peers = advice.PeersInAdvice(j, a.advice)
 	a.CostBasis = s.prices.get(priceKey{w.Infrastructure, a.GetMachineType(), j.Billing(), w.Framework}).basis
 	return a, nil

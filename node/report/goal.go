@@ -9,10 +9,8 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize/english"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/optimizer/catalog"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -25,6 +23,9 @@ func DescribeAim(s *karasuv1.SearchSettings) string {
 		return "largest size with a parallel efficiency of at least " + Percent(s.GetMinEfficiency())
 	}
 	text := "lowest " + cmp.Or(s.GetObjective(), "cost")
+	if s.GetObjective() == string(InBillingHours) {
+		text = "lowest bill"
+	}
 	if Several(s.GetObjective()) {
 		text = "Pareto front of " + Listed(strings.Split(s.GetObjective(), ","))
 	}
@@ -47,9 +48,8 @@ func DescribeAim(s *karasuv1.SearchSettings) string {
 
 // DescribeRankedAim is [DescribeAim] for sizes that Slurm's bill may rank in place of their core hours.
 func DescribeRankedAim(s *karasuv1.SearchSettings, isBilled bool) string {
-	if isBilled && s.GetObjective() == string(search.CoreHours) {
-		s = proto.CloneOf(s)
-		s.Objective = "bill"
+	if isBilled {
+		s = InBillingHours.Settings(s)
 	}
 	return DescribeAim(s)
 }

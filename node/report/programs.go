@@ -93,5 +93,5 @@ func describeOutliers(p *karasuv1.PooledProgram) string {
 
 // RecommendationHeadline is the first sentence of a recommendation with one objective and at least one prediction.
 func RecommendationHeadline(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) string {
-	return Clean(recommendationHeadline(Answered(settings, r), r))
+	return Clean(recommendationHeadline(answeredInUnit(settings, r), r))
 }

@@ -13,7 +13,7 @@ func PrintReasons(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv
 	if len(r.GetPredictions()) == 0 || r.GetPredictions()[0].GetRuntimeSeconds() == 0 {
 		return
 	}
-	settings = Answered(settings, r)
+	settings = answeredInUnit(settings, r)
 	if len(r.GetFront()) > len(r.GetPredictions()) {
 		fmt.Fprintln(w, "\nThe whole Pareto front:")
 		printRanked(w, settings, r, r.GetFront(), nil)
@@ -47,6 +47,9 @@ func PrintReasons(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv
 	}
 	if next := r.GetNext(); next.GetPrediction() != nil {
 		at := standing{settings: settings, best: r.Best, incumbent: first}
+		if unit := CostUnit(Primary(settings.GetObjective())); unit.replacesCoreHours() && r.Best != nil {
+			at.best = unit.Of(first)
+		}
 		text := Configuration(next.GetPrediction().GetConfiguration())
 		if saving := expectedSaving(next, at); saving != "" {
 			text += " is expected to save " + saving
@@ -80,8 +83,8 @@ func PredictedValue(p *karasuv1.Prediction, name string) *float64 {
 		return p.EnergyWh
 	case "carbon":
 		return p.CarbonG
-	case "core-hours":
-		return p.CoreHours
+	case "core-hours", "billing-hours", "gpu-hours":
+		return CostUnit(name).Of(p)
 	}
 	return p.CostUsd
 }

@@ -52,14 +52,13 @@ func MeasuredPoints(s *karasuv1.Scaling) []*karasuv1.ScalingSize {
 
 // PrintScaling prints some points of a job's curve beside the peers' curve, and marks the chosen size.
 func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.ScalingSize) {
-	t := NewTable("SIZE", ">RUNS", ">RUNTIME", ">CORE HOURS", ">SPEED-UP", ">EFFICIENCY", ">PEERS", "")
+	unit := hoursColumn(points)
+	column := ObjectiveColumn(string(unit))
+	t := NewTable("SIZE", ">RUNS", ">RUNTIME", ">"+column, ">SPEED-UP", ">EFFICIENCY", ">PEERS", "")
 	for _, p := range points {
-		runs, coreHours, peers, mark := "forecast", Unknown, Unknown, ""
+		runs, hours, peers, mark := "forecast", Optional(unit.Of(p), CoreHours), Unknown, ""
 		if p.GetRuns() > 0 {
 			runs = Number(p.GetRuns())
-		}
-		if p.GetCoreHours() > 0 {
-			coreHours = CoreHours(p.GetCoreHours())
 		}
 		if p.PeersSpeedUp != nil {
 			peers = Percent(PeersEfficiency(s, p))
@@ -67,9 +66,9 @@ func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.Scali
 		if p.GetNodes() == s.GetChosenNodes() {
 			mark = "<"
 		}
-		t.Add(nameOfPoint(s, p), runs, Seconds(p.GetRuntimeSeconds()), coreHours, fmt.Sprintf("%.2f", p.GetSpeedUp()), Efficiency(p.GetEfficiency(), s.GetMinEfficiency()), peers, mark)
+		t.Add(nameOfPoint(s, p), runs, Seconds(p.GetRuntimeSeconds()), hours, fmt.Sprintf("%.2f", p.GetSpeedUp()), Efficiency(p.GetEfficiency(), s.GetMinEfficiency()), peers, mark)
 	}
-	t.HideUnknown("RUNTIME", "CORE HOURS", "PEERS").Print(w, "")
+	t.HideUnknown("RUNTIME", column, "PEERS").Print(w, "")
 	if n := s.GetPeerOrganisations(); n > 0 {
 		fmt.Fprintf(w, "PEERS is the efficiency that the program's other jobs suggest, including those of %s.\n", Counted(n, "other organisation"))
 	}

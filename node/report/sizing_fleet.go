@@ -185,7 +185,7 @@ func fleetTable(jobs []*karasuv1.JobAnalysis) *Table {
 			saving = Percent(a.GetSavingUsd() / j.GetCostUsd())
 		}
 		t.Add(name, cmp.Or(JobNote(j), Unknown), Number(j.GetRuns()), ClusterSize(j.GetMachineType(), j.GetScaleOut(), j.GetDynamicAllocation()), runtime,
-			Optional(j.CostUsd, Dollars), Spent(j.GetSpend()), Optional(j.IdleShare, Percent), AdviceLabel(j), predicted, saving)
+			DescribeCost(j), Spent(j.GetSpend()), Optional(j.IdleShare, Percent), AdviceLabel(j), predicted, saving)
 	}
 	return t.HideUnknown("NOTE", "SPENT", "IDLE", "PREDICTED", "SAVING")
 }

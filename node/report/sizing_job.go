@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -32,10 +34,10 @@ func PrintAdvice(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	default:
 		w.WriteString("\nNow:       ")
 	}
-	fmt.Fprintf(w, "%s: %s%s%s\n", now, Seconds(j.GetRuntimeSeconds()), costPer(j.CostUsd, "run"), costPer(j.MonthlyCostUsd, "month"))
+	fmt.Fprintf(w, "%s: %s%s%s\n", now, Seconds(j.GetRuntimeSeconds()), costPerRun(j), costPerMonth(j))
 	if to := a.GetProposed(); to.GetRuntimeSeconds() > 0 && ProposesChange(j) && a.GetAction() != ActionUndo {
 		fmt.Fprintf(w, "Proposed:  %s: %s (80%%: %s)%s\n", sizeInSentence(to.GetMachineType(), to.GetScaleOut(), j.GetDynamicAllocation() || a.GetAction() == ActionAutoscale),
-			Seconds(to.GetRuntimeSeconds()), runtimeRange(to), costPer(to.CostUsd, "run"))
+			Seconds(to.GetRuntimeSeconds()), runtimeRange(to), costPerRun(to))
 	}
 	if b := a.GetBacktest(); BacktestText(b) != "" && (ProposesChange(j) || b.GetLateRuns() > 0) {
 		fmt.Fprintf(w, "Backtest:  %s\n", BacktestText(b))
@@ -94,11 +96,18 @@ func printIndented(w *bytes.Buffer, line string) {
 	}
 }
 
-func costPer(usd *float64, unit string) string {
-	if usd == nil {
+func costPerRun(figures proto.Message) string {
+	if cost := DescribeCost(figures); cost != Unknown {
+		return ", " + cost + " per run"
+	}
+	return ""
+}
+
+func costPerMonth(j *karasuv1.JobAnalysis) string {
+	if j.MonthlyCostUsd == nil {
 		return ""
 	}
-	return ", " + Dollars(*usd) + " per " + unit
+	return ", " + Dollars(j.GetMonthlyCostUsd()) + " per month"
 }
 
 func runtimeRange(p *karasuv1.ScalingPoint) string {
@@ -162,7 +171,7 @@ func printScaling(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 			mark = "proposed"
 		}
 		t.Add(ClusterSize(p.GetMachineType(), p.GetScaleOut(), j.GetDynamicAllocation()), Seconds(p.GetRuntimeSeconds()), runtimeRange(p),
-			Optional(p.CostUsd, Dollars), Figure(float64(p.GetRuns()), "%.0f"), mark)
+			DescribeCost(p), Figure(float64(p.GetRuns()), "%.0f"), mark)
 	}
 	fmt.Fprintf(w, "\nScaling (%s):\n", ScalingBasis(j))
 	t.HideUnknown("COST").write(w)

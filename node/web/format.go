@@ -28,7 +28,7 @@ func formats() template.FuncMap {
 		"headline": report.AdviceHeadline, "proposes": report.ProposesChange, "basis": report.ScalingBasis, "conf": report.ConfFlags,
 		"alternative": report.AlternativeHeadline, "backtest": report.BacktestText, "sentences": report.FindingSentences,
 		"outcomes": report.PeerOutcomesText, "savings": report.SavingsHeadline, "verdict": report.CheckpointVerdict, "steps": report.CheckpointSteps, "plan": report.ElasticPlan,
-		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "size": size, "when": when,
+		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "costOf": costOf, "size": size, "when": when,
 		"evidence": printed(report.PrintEvidence), "body": printed(report.PrintRecordBody), "planCost": report.ElasticCost,
 		"names": report.FirstNames, "pool": report.PoolText, "gpuNote": report.GPUComparisonNote, "gpuCost": report.GPUCost, "times": report.Times, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
 		"title": report.Title, "reservations": report.Reservations, "spent": report.Spent, "spendRuns": report.SpendRuns,
@@ -82,6 +82,14 @@ func dollars(usd float64) string {
 }
 
 func cost(usd *float64) string { return report.Optional(usd, dollars) }
+
+// costOf formats the cost of a run or a forecast in the unit of its answer.
+func costOf(figures proto.Message) string {
+	if unit, amount := report.CostOf(figures); unit == report.InDollars {
+		return cost(amount)
+	}
+	return report.DescribeCost(figures)
+}
 
 // sized is a message with a configuration.
 type sized interface {

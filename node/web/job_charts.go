@@ -112,8 +112,8 @@ func (r runRow) tip() string {
 func predictionTip(p *karasuv1.ScalingPoint) string {
 	text := fmt.Sprintf("%s\n%s (80%%: %s to %s)", size(p),
 		report.Seconds(p.GetRuntimeSeconds()), report.Seconds(p.GetRuntimeLowSeconds()), report.Seconds(p.GetRuntimeHighSeconds()))
-	if p.CostUsd != nil {
-		text += "\n" + cost(p.CostUsd) + " per run"
+	if amount := costOf(p); amount != report.Unknown {
+		text += "\n" + amount + " per run"
 	}
 	if p.GetRuns() == 0 {
 		return text + "\nNot tried"

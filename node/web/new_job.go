@@ -129,14 +129,20 @@ func (a *newJobAnswer) WeightTable() weightTable {
 	return newWeightTable(report.EnsembleOfAnswer(a.RecommendResponse))
 }
 
-// Value formats a prediction's runtime, cost or core hours, as a ratio to the first one's unless a.Absolute.
+// Ranked returns the objective in the answer's unit.
+func (a *newJobAnswer) Ranked() string { return report.CostUnit(a.GetCostUnit()).Rename(a.GetObjective()) }
+
+// RankedNoun returns the heading of its column.
+func (a *newJobAnswer) RankedNoun() string { return capital(report.ObjectiveNoun(a.Ranked())) }
+
+// Value formats a prediction's runtime, cost or hours, as a ratio to the first one's unless a.Absolute.
 func (a *newJobAnswer) Value(p *karasuv1.Prediction, objective string) string {
 	first, value := report.PredictedValue(a.GetPredictions()[0], objective), report.PredictedValue(p, objective)
 	switch {
 	case value == nil || first == nil || *first == 0:
 		return report.Unknown
 	case a.Absolute:
-		return strings.TrimSuffix(report.Objective(objective, *value), " core hours") // the heading has the unit
+		return strings.TrimSuffix(report.Objective(objective, *value), " "+report.ObjectiveNoun(objective)) // the heading has the unit
 	}
 	return strings.Replace(report.Times(*value / *first), "x", "×", 1)
 }

@@ -2,14 +2,19 @@ package wrapper
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
+
+// ErrUnanswered means that Slurm is busy or restarting.
+var ErrUnanswered = errors.New("which does not answer")
 
 // Site is what is known of the machines on which a command runs. The zero value is nothing.
 type Site struct {
@@ -25,6 +30,8 @@ type Site struct {
 	sizing *sizing
 	// retention is how long Slurm's controller remembers a job that has ended; 0 is unknown or for ever.
 	retention time.Duration
+	// answers has what Slurm has said about each machine type. The copies of a site share it.
+	answers *answers
 }
 
 // NeedsSite reports whether a command is sized with the help of a [Site].
@@ -34,17 +41,22 @@ func NeedsSite(words []string, getenv func(string) string) bool {
 }
 
 // ReadSite asks Slurm about the cluster of a command of sbatch, srun or salloc. For any other command,
-// it returns the zero value. The caller adds the catalog.
+// it returns the zero value. The caller adds the catalog. If Slurm fails for the moment, the error matches [ErrUnanswered].
 func ReadSite(ctx context.Context, words []string, getenv func(string) string) (Site, error) {
 	c, onSlurm := (&Job{Command: words, Getenv: getenv}).parse().(*slurmCommand)
 	if !onSlurm {
 		return Site{}, nil
 	}
 	cluster, retention, err := c.client().Describe(ctx)
-	if err != nil {
-		return Site{}, fmt.Errorf("cannot read the Slurm cluster: %w", err)
+	site := Site{answers: &answers{}}
+	switch {
+	case slurm.IsUnanswered(err):
+		return site, fmt.Errorf("cannot read the Slurm cluster, %w: %w", ErrUnanswered, err)
+	case err != nil:
+		return site, fmt.Errorf("cannot read the Slurm cluster: %w", err)
 	}
-	return Site{Cluster: &cluster, retention: retention}, nil
+	site.Cluster, site.retention = &cluster, retention
+	return site, nil
 }
 
 // partition returns a partition if it is also a machine type. The name "" is the default partition.

@@ -1,6 +1,7 @@
 package wrapper
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/karasu-project/karasu/node/report"
@@ -24,6 +25,9 @@ type Comparison struct {
 	hidesBilling bool
 	// billingFactor is as in [handover.Request.BillingFactor].
 	billingFactor float64
+	// statedBest is the result's cost in the unit of its study, or 0 if the other fields have that.
+	statedBest float64
+	statedUnit report.CostUnit
 }
 
 // CompareWithOwnSize returns nil unless a Slurm job states another size than its study has chosen.
@@ -50,6 +54,9 @@ func (l *Launcher) CompareWithOwnSize(study *karasuv1.Scaling) *Comparison {
 	out.Cost = out.BestCost / sizeRatio / out.TimeRatio
 	request := c.resourcesOn(own.MachineType)
 	out.BilledRatio, out.hidesBilling = request.BilledRatio(int(best.GetNodes())), !request.Memory.Allowance.Billing.IsKnown
+	if unit, hours := report.CostOf(best); hours != nil && (unit == report.InBillingHours || unit == report.InGPUHours) {
+		out.statedUnit, out.statedBest = unit, *hours
+	}
 	out.billingFactor = request.BillingFactor(int(best.GetNodes()))
 	return out
 }
@@ -59,18 +66,15 @@ func (c *Comparison) BillDiffers() bool { return c != nil && c.BilledRatio > 0 &
 
 // String returns a sentence.
 func (c *Comparison) String() string {
-	own, unit := c.Configuration, "core hours"
+	own, unit, best := c.Configuration, cmp.Or(c.statedUnit, report.CostUnit(c.Unit)), cmp.Or(c.statedBest, c.BestCost)
 	if !c.Measured {
 		own += " (forecast)"
-	}
-	if c.Unit == "gpu-hours" {
-		unit = "GPU hours"
 	}
 	text := fmt.Sprintf("Against the script's own size, %s, the best one takes %.2f times as long, and ", own, c.TimeRatio)
 	if c.BillDiffers() {
 		return text + fmt.Sprintf("Slurm bills %.2f times as much for it with the memory that it gets in production.", c.BilledRatio)
 	}
-	text += fmt.Sprintf("uses %s instead of %s %s.", report.CoreHours(c.BestCost), report.CoreHours(c.Cost), unit)
+	text += fmt.Sprintf("uses %s instead of %s.", report.CoreHours(best), unit.Amount(c.Cost*best/c.BestCost))
 	if c.hidesBilling {
 		text += " The site does not show how it bills, so this assumes that memory is free."
 	}

@@ -5,12 +5,51 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
-// followOwnOptions replaces the sizing of the job's search, if the command now asks for another partition, or
-// for other resources in each unit. A partition with the same nodes and no tighter limits keeps the machine type.
+// followOwnOptions replaces the sizing of the job's search, if the command no longer asks for what that has measured.
 func (c *slurmCommand) followOwnOptions() {
+	searched := c.site.sizing
+	c.followOwnMachines()
+	if c.departsFromSearch() || c.inSearch || c.hasNodes() || !c.hasOtherRanksThan(searched) {
+		return
+	}
+	if now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)}); err == nil {
+		now.departed, now.hasOtherRanks, now.Inferred = true, true, searched.Inferred
+		c.site.sizing = now
+	}
+}
+
+// ranksIn returns the command's ranks in each unit of a sizing. They are zero if the machine types choose them.
+func (c *slurmCommand) ranksIn(s *sizing) slurm.Ranks {
+	if len(s.Parts) > 0 || c.has(ranksPlaceholder) {
+		return slurm.Ranks{}
+	}
+	return c.own.RanksOf(s.Layout.Unit)
+}
+
+// hasOtherRanksThan reports whether the command divides its nodes or GPUs in another way than a search, which may be nil.
+// A job can scale quite differently then, although its machine type is the same.
+func (c *slurmCommand) hasOtherRanksThan(searched *sizing) bool {
+	var unknown slurm.Ranks
+	if searched == nil || searched.Ranks == unknown {
+		return false
+	}
+	now := c.ranksIn(searched)
+	return now != unknown && now != searched.Ranks
+}
+
+// HasOtherRanksThan reports whether a Slurm job has other ranks or threads on each node or GPU than a search has measured.
+func (l *Launcher) HasOtherRanksThan(searched Searched) bool {
+	c, onSlurm := l.command.(*slurmCommand)
+	return onSlurm && c.hasOtherRanksThan(searched.sizing)
+}
+
+// followOwnMachines replaces the sizing if the command now asks for another partition, or for other resources in each
+// unit. A partition with the same nodes and no tighter limits keeps the machine type.
+func (c *slurmCommand) followOwnMachines() {
 	searched := c.site.sizing
 	isComparable := searched != nil && searched.Asked != ""
 	if !isComparable || c.inSearch || c.hasNodes() {

@@ -55,7 +55,7 @@ func (l *Launcher) TimeLimitOn(size model.Configuration) float64 {
 // noteLimit explains what the time limit and the memory of a Slurm job have changed about a run, and warns of an edit.
 func (j *Job) noteLimit(kind command, size *karasuv1.Configuration) {
 	c, onSlurm := kind.(*slurmCommand)
-	if onSlurm && c.departsFromSearch() {
+	if onSlurm && (c.departsFromSearch() || c.hasOtherRanksThan(c.site.sizing)) {
 		j.Note("warning: %s%s", handover.Departed, DepartedHint)
 	}
 	if !onSlurm || c.site.sizing.timingOn(size.GetMachineType()) == nil {
@@ -78,6 +78,7 @@ func (l *Launcher) WithRuntimes(ctx context.Context, search *karasuv1.SearchStat
 	}
 	site := l.job.Site
 	site.sizing = c.timedSizing(ctx, search)
+	site.sizing.Ranks = c.ranksIn(site.sizing)
 	return l.At(site)
 }
 
@@ -135,35 +136,37 @@ func (c *slurmCommand) timedSizing(ctx context.Context, search *karasuv1.SearchS
 	if earlier := sized.Timing; earlier != nil && earlier.isEdited(t.Searched) && !hasMeasuredEdit { // the trials are still those of the earlier script
 		t.Searched.Script = earlier.Searched.Script
 	}
-	if t.Allowance = allowance; hidden != nil {
+	switch earlier := sized.knownAllowance(); {
+	case hidden == nil:
+		t.Allowance = allowance
+	case earlier.Billing.IsKnown:
+		t.Allowance = earlier
+	default:
 		t.MaxSeconds = t.Searched.Seconds // no longer one is known to be allowed
 	}
 	sized.Timing = t
 	return &sized
 }
 
-// allowance asks Slurm only once for each sizing.
+// allowance returns that of the sizing's own machine type. A process asks Slurm only once for it.
 func (c *slurmCommand) allowance(ctx context.Context) (slurm.Allowance, error) {
 	s := c.site.sizing
-	if s.present != nil || s.hidden != nil {
-		return *cmp.Or(s.present, new(slurm.Allowance)), s.hidden
+	if !s.asked.isCurrent() {
+		if s.asked = c.askAllowance(ctx, c.own, cmp.Or(s.Partition, slurm.PartitionOf(s.Node))); s.asked.err == nil {
+			s.present = new(s.asked.allowance.Or(s.knownAllowance()))
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
-	defer cancel()
-	a, err := c.client().Allowance(ctx, c.own, cmp.Or(s.Partition, slurm.PartitionOf(s.Node)))
-	if s.hidden = err; err == nil {
-		s.present = &a
-	}
-	return a, err
+	return *cmp.Or(s.present, new(slurm.Allowance)), s.asked.err
 }
 
 // withPresentAllowance returns a copy of the command's sizing. It keeps the stored limits if Slurm does not answer.
 func (c *slurmCommand) withPresentAllowance(ctx context.Context) *sizing {
-	sized := *c.site.sizing
-	if sized.Timing == nil {
-		return &sized
+	if c.site.sizing.Timing == nil {
+		return new(*c.site.sizing)
 	}
-	if allowance, err := c.allowance(ctx); err == nil {
+	allowance, err := c.allowance(ctx)
+	sized := *c.site.sizing
+	if err == nil {
 		sized.Timing = new(*sized.Timing)
 		sized.Timing.Allowance = allowance
 	}

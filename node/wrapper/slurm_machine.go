@@ -109,6 +109,7 @@ func (l *Launcher) AsAllocated(end Ending, size int) (*Launcher, error) {
 	}
 	got.Asked, got.Inferred, got.OwnPartitions = site.sizing.Asked, site.sizing.Inferred, site.sizing.OwnPartitions
 	got.WithinNode, got.HasPlaceholder = site.sizing.WithinNode, site.sizing.HasPlaceholder
+	got.Ranks = site.sizing.Ranks
 	site.sizing = got
 	return l.At(site)
 }
@@ -138,6 +139,9 @@ func (l *Launcher) Doubt(end Ending, asked model.Configuration) string {
 		return fmt.Sprintf("a trial of %s ran on %s%s", asked.MachineType, got.MachineType, oneKind)
 	case gotLess, gotMore:
 		return fmt.Sprintf("a trial of %s got %s for each; make the job's tasks per node fit that machine type, or start again without it", asked.MachineType, report.Counted(cpus, "CPU"))
+	}
+	if got.Layout.Unit == slurm.Task && !l.Provisional() { // the trial asked for the CPUs of its machine type, and not of the script
+		got.Layout.CPUs = cmp.Or(part.CPUs, got.Layout.CPUs)
 	}
 	return doubtOfAddedCPUs(end.Slurm, got.Layout, asked.ScaleOut)
 }

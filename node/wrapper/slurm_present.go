@@ -113,9 +113,12 @@ func (s Searched) IsEdited() bool {
 	return s.present != nil && s.sizing.Timing != nil && s.sizing.Timing.hasNotSeen(s.present.Script)
 }
 
-// departure returns the size in the present script, if that no longer asks for the machine type of an answer. It is nil otherwise.
+// departure returns the size in the present script, if that no longer asks for the machine type or the ranks of an answer. It is nil otherwise.
 func (s Searched) departure(answer *karasuv1.Configuration) *karasuv1.Configuration {
-	if s.sizing == nil || !s.sizing.departed || answer.GetMachineType() == s.sizing.MachineType {
+	if s.sizing == nil || !s.sizing.departed {
+		return nil
+	}
+	if isOfPresentScript := answer.GetMachineType() == s.sizing.MachineType && !s.sizing.hasOtherRanks; isOfPresentScript {
 		return nil
 	}
 	return &karasuv1.Configuration{MachineType: s.sizing.MachineType, ScaleOut: uint32(max(s.sizing.Layout.Own, 1))}

@@ -147,6 +147,9 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	}
 	question := proto.CloneOf(r)
 	question.DryRun = r.GetDryRun() || obstacle != "" // do not begin a trial that cannot be applied
+	if c, onSlurm := a.command.(*slurmCommand); onSlurm && obstacle == "" && !c.asWritten {
+		question.Billing = c.billOfRun(ctx, r)
+	}
 	var err error
 	a.answer, err = j.ask(ctx, question)
 	if a.online = err == nil; !a.online {

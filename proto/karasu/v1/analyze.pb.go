@@ -942,7 +942,12 @@ type JobAnalysis struct {
 	// Absent unless the job has a search. Only AnalyzeJob sets it.
 	Production *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
 	// Absent unless Slurm has measured the job. Only AnalyzeJob sets it.
-	Request       *RequestAdvice `protobuf:"bytes,111,opt,name=request,proto3" json:"request,omitempty"`
+	Request *RequestAdvice `protobuf:"bytes,111,opt,name=request,proto3" json:"request,omitempty"`
+	// As in Prediction.
+	BillingHours *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours     *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	// As in SearchState.
+	CostUnit      string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1241,6 +1246,27 @@ func (x *JobAnalysis) GetRequest() *RequestAdvice {
 		return x.Request
 	}
 	return nil
+}
+
+func (x *JobAnalysis) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *JobAnalysis) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
+	}
+	return 0
+}
+
+func (x *JobAnalysis) GetCostUnit() string {
+	if x != nil {
+		return x.CostUnit
+	}
+	return ""
 }
 
 // FollowUp compares a job's runs before and after a change.
@@ -1544,7 +1570,10 @@ type ScalingPoint struct {
 	// Successful runs on this configuration.
 	Runs uint32 `protobuf:"varint,8,opt,name=runs,proto3" json:"runs,omitempty"`
 	// On the Pareto front of cost and runtime, among scaling and also_tried.
-	Pareto        bool `protobuf:"varint,9,opt,name=pareto,proto3" json:"pareto,omitempty"`
+	Pareto bool `protobuf:"varint,9,opt,name=pareto,proto3" json:"pareto,omitempty"`
+	// As in Prediction.
+	BillingHours  *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1640,6 +1669,20 @@ func (x *ScalingPoint) GetPareto() bool {
 		return x.Pareto
 	}
 	return false
+}
+
+func (x *ScalingPoint) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *ScalingPoint) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
+	}
+	return 0
 }
 
 // SizingAdvice is the one change to make next.
@@ -2289,7 +2332,7 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\x10deadline_seconds\x18\x03 \x01(\x01R\x0fdeadlineSeconds\x12\x12\n" +
 	"\x04solo\x18\x04 \x01(\bR\x04solo\">\n" +
 	"\x12AnalyzeJobResponse\x12(\n" +
-	"\x03job\x18\x01 \x01(\v2\x16.karasu.v1.JobAnalysisR\x03job\"\xc5\r\n" +
+	"\x03job\x18\x01 \x01(\v2\x16.karasu.v1.JobAnalysisR\x03job\"\xd1\x0e\n" +
 	"\vJobAnalysis\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12&\n" +
 	"\x0einfrastructure\x18\x02 \x01(\tR\x0einfrastructure\x12\x1c\n" +
@@ -2338,14 +2381,20 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
 	"production\x122\n" +
-	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\x1a>\n" +
+	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\x12)\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\x04R\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x05R\bgpuHours\x88\x01\x01\x12\x1c\n" +
+	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\x1a>\n" +
 	"\x10PeerWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\v\n" +
 	"\t_cost_usdB\x11\n" +
 	"\x0f_runs_per_monthB\x13\n" +
 	"\x11_monthly_cost_usdB\r\n" +
-	"\v_idle_share\"\xae\x03\n" +
+	"\v_idle_shareB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hours\"\xae\x03\n" +
 	"\bFollowUp\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\tR\x03end\x12\x14\n" +
@@ -2375,7 +2424,7 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\bcost_usd\x18\x03 \x01(\x01H\x00R\acostUsd\x88\x01\x01\x12\x1f\n" +
 	"\vinput_bytes\x18\x04 \x01(\x01R\n" +
 	"inputBytesB\v\n" +
-	"\t_cost_usd\"\xd0\x02\n" +
+	"\t_cost_usd\"\xbe\x03\n" +
 	"\fScalingPoint\x12\x1c\n" +
 	"\texecutors\x18\x01 \x01(\rR\texecutors\x12'\n" +
 	"\x0fruntime_seconds\x18\x02 \x01(\x01R\x0eruntimeSeconds\x12.\n" +
@@ -2385,8 +2434,13 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\fmachine_type\x18\x06 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\a \x01(\rR\bscaleOut\x12\x12\n" +
 	"\x04runs\x18\b \x01(\rR\x04runs\x12\x16\n" +
-	"\x06pareto\x18\t \x01(\bR\x06paretoB\v\n" +
-	"\t_cost_usd\"\xb9\x06\n" +
+	"\x06pareto\x18\t \x01(\bR\x06pareto\x12)\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\x01R\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x02R\bgpuHours\x88\x01\x01B\v\n" +
+	"\t_cost_usdB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hours\"\xb9\x06\n" +
 	"\fSizingAdvice\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12\x14\n" +
 	"\x05trial\x18\x02 \x01(\bR\x05trial\x123\n" +

@@ -1652,8 +1652,12 @@ type Prediction struct {
 	CoreHours *float64 `protobuf:"fixed64,11,opt,name=core_hours,json=coreHours,proto3,oneof" json:"core_hours,omitempty"`
 	// Energy and carbon are based on per-processor figures, not on watts of the machine type.
 	EnergyEstimated bool `protobuf:"varint,12,opt,name=energy_estimated,json=energyEstimated,proto3" json:"energy_estimated,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What Slurm bills: the billing of sacct x runtime in hours. Present only if that is the answer's cost_unit.
+	BillingHours *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	// GPUs x runtime in hours. Present only if that is the answer's cost_unit.
+	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Prediction) Reset() {
@@ -1768,6 +1772,20 @@ func (x *Prediction) GetEnergyEstimated() bool {
 		return x.EnergyEstimated
 	}
 	return false
+}
+
+func (x *Prediction) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *Prediction) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
+	}
+	return 0
 }
 
 // Weight is the share of the ensemble that one origin's knowledge carries.
@@ -2132,7 +2150,10 @@ type SearchStep struct {
 	CoreHours       *float64 `protobuf:"fixed64,11,opt,name=core_hours,json=coreHours,proto3,oneof" json:"core_hours,omitempty"`
 	EnergyEstimated bool     `protobuf:"varint,12,opt,name=energy_estimated,json=energyEstimated,proto3" json:"energy_estimated,omitempty"`
 	// The run contradicts the job's other runs, and is ignored until a repeat confirms it.
-	Implausible   bool `protobuf:"varint,13,opt,name=implausible,proto3" json:"implausible,omitempty"`
+	Implausible bool `protobuf:"varint,13,opt,name=implausible,proto3" json:"implausible,omitempty"`
+	// As in Prediction.
+	BillingHours  *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2258,6 +2279,20 @@ func (x *SearchStep) GetImplausible() bool {
 	return false
 }
 
+func (x *SearchStep) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *SearchStep) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
+	}
+	return 0
+}
+
 type SearchState struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Settings *SearchSettings        `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
@@ -2312,8 +2347,11 @@ type SearchState struct {
 	UnmeasuredCommand bool `protobuf:"varint,132,opt,name=unmeasured_command,json=unmeasuredCommand,proto3" json:"unmeasured_command,omitempty"`
 	// The search's baseline, if no run has decided whether it is better than the incumbent, and it may be. Production then keeps it.
 	UncomparedBaseline *Configuration `protobuf:"bytes,150,opt,name=uncompared_baseline,json=uncomparedBaseline,proto3" json:"uncompared_baseline,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The unit in which the answer states costs: usd, billing-hours, gpu-hours or core-hours. Where the objective is
+	// core-hours for lack of prices, its values remain core hours, although billing hours may rank the sizes.
+	CostUnit      string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchState) Reset() {
@@ -2540,6 +2578,13 @@ func (x *SearchState) GetUncomparedBaseline() *Configuration {
 		return x.UncomparedBaseline
 	}
 	return nil
+}
+
+func (x *SearchState) GetCostUnit() string {
+	if x != nil {
+		return x.CostUnit
+	}
+	return ""
 }
 
 // CloseCall is a comparison that decides a search's result, and is within the noise between runs.
@@ -2774,6 +2819,9 @@ type TrialSpending struct {
 	Cost float64 `protobuf:"fixed64,4,opt,name=cost,proto3" json:"cost,omitempty"`
 	// The further trials that the cost covers. They were made before the job or its command changed.
 	EarlierTrials uint32 `protobuf:"varint,5,opt,name=earlier_trials,json=earlierTrials,proto3" json:"earlier_trials,omitempty"`
+	// The cost in the search's cost_unit, if that is one of these.
+	BillingHours  *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2839,6 +2887,20 @@ func (x *TrialSpending) GetCost() float64 {
 func (x *TrialSpending) GetEarlierTrials() uint32 {
 	if x != nil {
 		return x.EarlierTrials
+	}
+	return 0
+}
+
+func (x *TrialSpending) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *TrialSpending) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
 	}
 	return 0
 }
@@ -3861,8 +3923,10 @@ type RecommendResponse struct {
 	UnmeasuredNeighbours []*Configuration `protobuf:"bytes,132,rep,name=unmeasured_neighbours,json=unmeasuredNeighbours,proto3" json:"unmeasured_neighbours,omitempty"`
 	// The peers' records of the job's program have not all arrived yet.
 	ProgramArriving bool `protobuf:"varint,133,opt,name=program_arriving,json=programArriving,proto3" json:"program_arriving,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As in SearchState.
+	CostUnit      string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecommendResponse) Reset() {
@@ -4180,6 +4244,13 @@ func (x *RecommendResponse) GetProgramArriving() bool {
 		return x.ProgramArriving
 	}
 	return false
+}
+
+func (x *RecommendResponse) GetCostUnit() string {
+	if x != nil {
+		return x.CostUnit
+	}
+	return ""
 }
 
 // Sources describes the jobs in the pooled model of a program, the organisation's own included.
@@ -6066,7 +6137,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0fproduction_runs\x18\x0e \x01(\rR\x0eproductionRuns\x12%\n" +
 	"\x0emin_efficiency\x18\x0f \x01(\x01R\rminEfficiency\x122\n" +
 	"\x15machine_types_assumed\x18\x10 \x01(\bR\x13machineTypesAssumed\x12,\n" +
-	"\x12scale_outs_assumed\x18\x11 \x01(\bR\x10scaleOutsAssumed\"\x9c\x05\n" +
+	"\x12scale_outs_assumed\x18\x11 \x01(\bR\x10scaleOutsAssumed\"\x8a\x06\n" +
 	"\n" +
 	"Prediction\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -6083,7 +6154,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\x01H\x05R\acarbonG\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"core_hours\x18\v \x01(\x01H\x06R\tcoreHours\x88\x01\x01\x12)\n" +
-	"\x10energy_estimated\x18\f \x01(\bR\x0fenergyEstimatedB\v\n" +
+	"\x10energy_estimated\x18\f \x01(\bR\x0fenergyEstimated\x12)\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\aR\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\bR\bgpuHours\x88\x01\x01B\v\n" +
 	"\t_cost_usdB\x0f\n" +
 	"\r_cost_low_usdB\x10\n" +
 	"\x0e_cost_high_usdB\f\n" +
@@ -6091,7 +6164,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB \n" +
 	"\x1e_probability_of_meeting_targetB\v\n" +
 	"\t_carbon_gB\r\n" +
-	"\v_core_hours\"\xfb\x01\n" +
+	"\v_core_hoursB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hours\"\xfb\x01\n" +
 	"\x06Weight\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +
@@ -6128,7 +6204,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0eframework_note\x18n \x01(\tR\rframeworkNote\x12#\n" +
 	"\rfailure_notes\x18o \x03(\tR\ffailureNotes\x129\n" +
 	"\fjob_forecast\x18\x82\x01 \x01(\v2\x15.karasu.v1.PredictionR\vjobForecast\x12(\n" +
-	"\x0fchecks_baseline\x18\x96\x01 \x01(\bR\x0echecksBaseline\"\xbd\x04\n" +
+	"\x0fchecks_baseline\x18\x96\x01 \x01(\bR\x0echecksBaseline\"\xab\x05\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +
@@ -6145,7 +6221,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"core_hours\x18\v \x01(\x01H\x06R\tcoreHours\x88\x01\x01\x12)\n" +
 	"\x10energy_estimated\x18\f \x01(\bR\x0fenergyEstimated\x12 \n" +
-	"\vimplausible\x18\r \x01(\bR\vimplausibleB\f\n" +
+	"\vimplausible\x18\r \x01(\bR\vimplausible\x12)\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\aR\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\bR\bgpuHours\x88\x01\x01B\f\n" +
 	"\n" +
 	"_objectiveB\a\n" +
 	"\x05_bestB\v\n" +
@@ -6154,7 +6232,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"_energy_whB\v\n" +
 	"\t_carbon_gB\x14\n" +
 	"\x12_typical_objectiveB\r\n" +
-	"\v_core_hours\"\xa7\n" +
+	"\v_core_hoursB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hours\"\xc5\n" +
 	"\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
@@ -6193,7 +6274,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"close_call\x18\x82\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
 	"\x15unmeasured_neighbours\x18\x83\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12.\n" +
 	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\x12J\n" +
-	"\x13uncompared_baseline\x18\x96\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x12uncomparedBaseline\"\xbe\x02\n" +
+	"\x13uncompared_baseline\x18\x96\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x12uncomparedBaseline\x12\x1c\n" +
+	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\"\xbe\x02\n" +
 	"\tCloseCall\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.karasu.v1.CloseCallKindR\x04kind\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x10\n" +
@@ -6213,13 +6295,18 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"cost_ratio\x18\a \x01(\x01R\tcostRatio\x12\x1a\n" +
 	"\bmeasured\x18\b \x01(\bR\bmeasured\x12!\n" +
-	"\ffirst_failed\x18\t \x01(\bR\vfirstFailed\"\x94\x01\n" +
+	"\ffirst_failed\x18\t \x01(\bR\vfirstFailed\"\x82\x02\n" +
 	"\rTrialSpending\x12\x16\n" +
 	"\x06trials\x18\x01 \x01(\rR\x06trials\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\rR\astopped\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\rR\x06failed\x12\x12\n" +
 	"\x04cost\x18\x04 \x01(\x01R\x04cost\x12%\n" +
-	"\x0eearlier_trials\x18\x05 \x01(\rR\rearlierTrials\"\x90\x01\n" +
+	"\x0eearlier_trials\x18\x05 \x01(\rR\rearlierTrials\x12)\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\x00R\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x01R\bgpuHours\x88\x01\x01B\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hours\"\x90\x01\n" +
 	"\tWorkCheck\x12\x18\n" +
 	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x16\n" +
 	"\x06notice\x18\x02 \x01(\tR\x06notice\x12\x18\n" +
@@ -6281,7 +6368,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
 	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
-	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\xf1\r\n" +
+	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\x8f\x0e\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -6335,7 +6422,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"close_call\x18\x83\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
 	"\x15unmeasured_neighbours\x18\x84\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12*\n" +
-	"\x10program_arriving\x18\x85\x01 \x01(\bR\x0fprogramArrivingB\a\n" +
+	"\x10program_arriving\x18\x85\x01 \x01(\bR\x0fprogramArriving\x12\x1c\n" +
+	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnitB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +
@@ -6966,6 +7054,7 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_api_proto_msgTypes[2].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[13].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[16].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[20].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[21].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[37].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[40].OneofWrappers = []any{}

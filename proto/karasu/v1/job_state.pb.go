@@ -39,8 +39,10 @@ type StoredJob struct {
 	// A change that has begun. The job is not published until it is complete.
 	PendingMove     *StoredMove `protobuf:"bytes,7,opt,name=pending_move,json=pendingMove,proto3" json:"pending_move,omitempty"`
 	PendingDeletion bool        `protobuf:"varint,8,opt,name=pending_deletion,json=pendingDeletion,proto3" json:"pending_deletion,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The latest that a search or a production run has sent for each machine type.
+	Billing       *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredJob) Reset() {
@@ -127,6 +129,13 @@ func (x *StoredJob) GetPendingDeletion() bool {
 		return x.PendingDeletion
 	}
 	return false
+}
+
+func (x *StoredJob) GetBilling() *BillingRates {
+	if x != nil {
+		return x.Billing
+	}
+	return nil
 }
 
 // StoredChoice names a job's current workload, until a later run is in another.
@@ -466,7 +475,7 @@ var File_karasu_v1_job_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\n" +
-	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\"\xf6\x02\n" +
+	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\x1a\x17karasu/v1/pricing.proto\"\xaa\x03\n" +
 	"\tStoredJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x121\n" +
 	"\acurrent\x18\x02 \x01(\v2\x17.karasu.v1.StoredChoiceR\acurrent\x124\n" +
@@ -475,7 +484,8 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\x10keeps_own_labels\x18\x05 \x01(\bR\x0ekeepsOwnLabels\x122\n" +
 	"\tlog_moves\x18\x06 \x03(\v2\x15.karasu.v1.StoredMoveR\blogMoves\x128\n" +
 	"\fpending_move\x18\a \x01(\v2\x15.karasu.v1.StoredMoveR\vpendingMove\x12)\n" +
-	"\x10pending_deletion\x18\b \x01(\bR\x0fpendingDeletion\"y\n" +
+	"\x10pending_deletion\x18\b \x01(\bR\x0fpendingDeletion\x122\n" +
+	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\"y\n" +
 	"\fStoredChoice\x120\n" +
 	"\bworkload\x18\x01 \x01(\v2\x14.karasu.v1.JobLabelsR\bworkload\x12\x1f\n" +
 	"\vunix_millis\x18\x02 \x01(\x01R\n" +
@@ -529,7 +539,8 @@ var file_karasu_v1_job_state_proto_goTypes = []any{
 	(*StoredVersion)(nil), // 2: karasu.v1.StoredVersion
 	(*StoredLoan)(nil),    // 3: karasu.v1.StoredLoan
 	(*StoredMove)(nil),    // 4: karasu.v1.StoredMove
-	(*JobLabels)(nil),     // 5: karasu.v1.JobLabels
+	(*BillingRates)(nil),  // 5: karasu.v1.BillingRates
+	(*JobLabels)(nil),     // 6: karasu.v1.JobLabels
 }
 var file_karasu_v1_job_state_proto_depIdxs = []int32{
 	1,  // 0: karasu.v1.StoredJob.current:type_name -> karasu.v1.StoredChoice
@@ -537,17 +548,18 @@ var file_karasu_v1_job_state_proto_depIdxs = []int32{
 	3,  // 2: karasu.v1.StoredJob.loans:type_name -> karasu.v1.StoredLoan
 	4,  // 3: karasu.v1.StoredJob.log_moves:type_name -> karasu.v1.StoredMove
 	4,  // 4: karasu.v1.StoredJob.pending_move:type_name -> karasu.v1.StoredMove
-	5,  // 5: karasu.v1.StoredChoice.workload:type_name -> karasu.v1.JobLabels
-	5,  // 6: karasu.v1.StoredVersion.workload:type_name -> karasu.v1.JobLabels
-	5,  // 7: karasu.v1.StoredLoan.own:type_name -> karasu.v1.JobLabels
-	5,  // 8: karasu.v1.StoredLoan.borrowed:type_name -> karasu.v1.JobLabels
-	5,  // 9: karasu.v1.StoredMove.from:type_name -> karasu.v1.JobLabels
-	5,  // 10: karasu.v1.StoredMove.to:type_name -> karasu.v1.JobLabels
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	5,  // 5: karasu.v1.StoredJob.billing:type_name -> karasu.v1.BillingRates
+	6,  // 6: karasu.v1.StoredChoice.workload:type_name -> karasu.v1.JobLabels
+	6,  // 7: karasu.v1.StoredVersion.workload:type_name -> karasu.v1.JobLabels
+	6,  // 8: karasu.v1.StoredLoan.own:type_name -> karasu.v1.JobLabels
+	6,  // 9: karasu.v1.StoredLoan.borrowed:type_name -> karasu.v1.JobLabels
+	6,  // 10: karasu.v1.StoredMove.from:type_name -> karasu.v1.JobLabels
+	6,  // 11: karasu.v1.StoredMove.to:type_name -> karasu.v1.JobLabels
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_job_state_proto_init() }
@@ -556,6 +568,7 @@ func file_karasu_v1_job_state_proto_init() {
 		return
 	}
 	file_karasu_v1_jobs_proto_init()
+	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_job_state_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

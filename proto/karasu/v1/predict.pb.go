@@ -161,8 +161,11 @@ type RuntimePrediction struct {
 	CoreHours *float64 `protobuf:"fixed64,11,opt,name=core_hours,json=coreHours,proto3,oneof" json:"core_hours,omitempty"`
 	// Of a run within both the budget and the deadline. Only a sweep of a job with a budget and a completed run has it.
 	ProbabilityOfMeetingLimits *float64 `protobuf:"fixed64,12,opt,name=probability_of_meeting_limits,json=probabilityOfMeetingLimits,proto3,oneof" json:"probability_of_meeting_limits,omitempty"`
-	unknownFields              protoimpl.UnknownFields
-	sizeCache                  protoimpl.SizeCache
+	// As in Prediction.
+	BillingHours  *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RuntimePrediction) Reset() {
@@ -275,6 +278,20 @@ func (x *RuntimePrediction) GetCoreHours() float64 {
 func (x *RuntimePrediction) GetProbabilityOfMeetingLimits() float64 {
 	if x != nil && x.ProbabilityOfMeetingLimits != nil {
 		return *x.ProbabilityOfMeetingLimits
+	}
+	return 0
+}
+
+func (x *RuntimePrediction) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *RuntimePrediction) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
 	}
 	return 0
 }
@@ -718,7 +735,9 @@ type SweepResponse struct {
 	// The best prediction for that goal, if it has neither a deadline nor an efficiency.
 	Choice *RuntimePrediction `protobuf:"bytes,7,opt,name=choice,proto3" json:"choice,omitempty"`
 	// Doubts about the runs that the answer is based on.
-	Doubts        []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	Doubts []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// As in SearchState.
+	CostUnit      string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -807,6 +826,13 @@ func (x *SweepResponse) GetDoubts() []*Doubt {
 		return x.Doubts
 	}
 	return nil
+}
+
+func (x *SweepResponse) GetCostUnit() string {
+	if x != nil {
+		return x.CostUnit
+	}
+	return ""
 }
 
 // DeadlineAnswer is the best configuration for a deadline.
@@ -912,7 +938,7 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\targuments\x18\x06 \x03(\v2\x13.karasu.v1.ArgumentR\targuments\x12\x12\n" +
 	"\x04solo\x18\a \x01(\bR\x04solo\x12\x16\n" +
 	"\x06method\x18\b \x01(\tR\x06method\x12\x18\n" +
-	"\avariant\x18\t \x01(\tR\avariant\"\x98\x05\n" +
+	"\avariant\x18\t \x01(\tR\avariant\"\x86\x06\n" +
 	"\x11RuntimePrediction\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x14\n" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12'\n" +
@@ -928,13 +954,18 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	" \x01(\tR\x04veto\x12\"\n" +
 	"\n" +
 	"core_hours\x18\v \x01(\x01H\x04R\tcoreHours\x88\x01\x01\x12F\n" +
-	"\x1dprobability_of_meeting_limits\x18\f \x01(\x01H\x05R\x1aprobabilityOfMeetingLimits\x88\x01\x01B\v\n" +
+	"\x1dprobability_of_meeting_limits\x18\f \x01(\x01H\x05R\x1aprobabilityOfMeetingLimits\x88\x01\x01\x12)\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\x06R\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\aR\bgpuHours\x88\x01\x01B\v\n" +
 	"\t_cost_usdB\x0f\n" +
 	"\r_cost_low_usdB\x10\n" +
 	"\x0e_cost_high_usdB\"\n" +
 	" _probability_of_meeting_deadlineB\r\n" +
 	"\v_core_hoursB \n" +
-	"\x1e_probability_of_meeting_limits\"\xc6\x01\n" +
+	"\x1e_probability_of_meeting_limitsB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hours\"\xc6\x01\n" +
 	"\x10PredictionSource\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +
@@ -973,7 +1004,7 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\x10deadline_seconds\x18\x04 \x01(\x01R\x0fdeadlineSeconds\x12\x1e\n" +
 	"\n" +
 	"confidence\x18\x05 \x01(\x01R\n" +
-	"confidence\"\x9f\x03\n" +
+	"confidence\"\xbd\x03\n" +
 	"\rSweepResponse\x123\n" +
 	"\x06target\x18\x01 \x01(\v2\x1b.karasu.v1.PredictionTargetR\x06target\x12>\n" +
 	"\vpredictions\x18\x02 \x03(\v2\x1c.karasu.v1.RuntimePredictionR\vpredictions\x120\n" +
@@ -982,7 +1013,8 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\ascaling\x18\x05 \x01(\v2\x12.karasu.v1.ScalingR\ascaling\x12&\n" +
 	"\x04goal\x18\x06 \x01(\v2\x12.karasu.v1.JobGoalR\x04goal\x124\n" +
 	"\x06choice\x18\a \x01(\v2\x1c.karasu.v1.RuntimePredictionR\x06choice\x12(\n" +
-	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\"\xf3\x01\n" +
+	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12\x1c\n" +
+	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\"\xf3\x01\n" +
 	"\x0eDeadlineAnswer\x12)\n" +
 	"\x10deadline_seconds\x18\x01 \x01(\x01R\x0fdeadlineSeconds\x12\x1e\n" +
 	"\n" +

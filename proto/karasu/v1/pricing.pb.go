@@ -205,6 +205,61 @@ func (x *WorkerGroup) GetSpot() bool {
 	return false
 }
 
+// BillingRates are what Slurm bills for a job's sizes. They depend on the job's script, so they are not part of the catalog.
+type BillingRates struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The billing of sacct, by the name of a size, such as "2xgpu.a100-8cpu-1gpu". They replace all earlier rates of their machine types.
+	Rates map[string]float64 `protobuf:"bytes,1,rep,name=rates,proto3" json:"rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	// They rank their sizes as core hours do, and need no unit of their own.
+	FollowCores   bool `protobuf:"varint,2,opt,name=follow_cores,json=followCores,proto3" json:"follow_cores,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BillingRates) Reset() {
+	*x = BillingRates{}
+	mi := &file_karasu_v1_pricing_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BillingRates) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BillingRates) ProtoMessage() {}
+
+func (x *BillingRates) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_pricing_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BillingRates.ProtoReflect.Descriptor instead.
+func (*BillingRates) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_pricing_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *BillingRates) GetRates() map[string]float64 {
+	if x != nil {
+		return x.Rates
+	}
+	return nil
+}
+
+func (x *BillingRates) GetFollowCores() bool {
+	if x != nil {
+		return x.FollowCores
+	}
+	return false
+}
+
 var File_karasu_v1_pricing_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_pricing_proto_rawDesc = "" +
@@ -225,7 +280,14 @@ const file_karasu_v1_pricing_proto_rawDesc = "" +
 	"\vWorkerGroup\x12\x18\n" +
 	"\aworkers\x18\x01 \x01(\rR\aworkers\x12\x18\n" +
 	"\aminimum\x18\x02 \x01(\rR\aminimum\x12\x12\n" +
-	"\x04spot\x18\x03 \x01(\bR\x04spotB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x04spot\x18\x03 \x01(\bR\x04spot\"\xa5\x01\n" +
+	"\fBillingRates\x128\n" +
+	"\x05rates\x18\x01 \x03(\v2\".karasu.v1.BillingRates.RatesEntryR\x05rates\x12!\n" +
+	"\ffollow_cores\x18\x02 \x01(\bR\vfollowCores\x1a8\n" +
+	"\n" +
+	"RatesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_pricing_proto_rawDescOnce sync.Once
@@ -239,18 +301,21 @@ func file_karasu_v1_pricing_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_pricing_proto_rawDescData
 }
 
-var file_karasu_v1_pricing_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_karasu_v1_pricing_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_karasu_v1_pricing_proto_goTypes = []any{
-	(*Pricing)(nil),     // 0: karasu.v1.Pricing
-	(*WorkerGroup)(nil), // 1: karasu.v1.WorkerGroup
+	(*Pricing)(nil),      // 0: karasu.v1.Pricing
+	(*WorkerGroup)(nil),  // 1: karasu.v1.WorkerGroup
+	(*BillingRates)(nil), // 2: karasu.v1.BillingRates
+	nil,                  // 3: karasu.v1.BillingRates.RatesEntry
 }
 var file_karasu_v1_pricing_proto_depIdxs = []int32{
 	1, // 0: karasu.v1.Pricing.groups:type_name -> karasu.v1.WorkerGroup
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	3, // 1: karasu.v1.BillingRates.rates:type_name -> karasu.v1.BillingRates.RatesEntry
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_pricing_proto_init() }
@@ -264,7 +329,7 @@ func file_karasu_v1_pricing_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_pricing_proto_rawDesc), len(file_karasu_v1_pricing_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

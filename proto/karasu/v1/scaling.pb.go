@@ -119,7 +119,10 @@ type ScalingSize struct {
 	// The speed-up divided by the growth in nodes since the reference.
 	Efficiency float64 `protobuf:"fixed64,6,opt,name=efficiency,proto3" json:"efficiency,omitempty"`
 	// What the program's pooled model expects without this job's runs. Absent without peers' jobs.
-	PeersSpeedUp  *float64 `protobuf:"fixed64,7,opt,name=peers_speed_up,json=peersSpeedUp,proto3,oneof" json:"peers_speed_up,omitempty"`
+	PeersSpeedUp *float64 `protobuf:"fixed64,7,opt,name=peers_speed_up,json=peersSpeedUp,proto3,oneof" json:"peers_speed_up,omitempty"`
+	// As in Prediction.
+	BillingHours  *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -203,6 +206,20 @@ func (x *ScalingSize) GetPeersSpeedUp() float64 {
 	return 0
 }
 
+func (x *ScalingSize) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *ScalingSize) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
+	}
+	return 0
+}
+
 var File_karasu_v1_scaling_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_scaling_proto_rawDesc = "" +
@@ -213,7 +230,7 @@ const file_karasu_v1_scaling_proto_rawDesc = "" +
 	"\x06points\x18\x02 \x03(\v2\x16.karasu.v1.ScalingSizeR\x06points\x12%\n" +
 	"\x0emin_efficiency\x18\x03 \x01(\x01R\rminEfficiency\x12!\n" +
 	"\fchosen_nodes\x18\x04 \x01(\rR\vchosenNodes\x12-\n" +
-	"\x12peer_organisations\x18\x05 \x01(\rR\x11peerOrganisations\"\xf8\x01\n" +
+	"\x12peer_organisations\x18\x05 \x01(\rR\x11peerOrganisations\"\xe6\x02\n" +
 	"\vScalingSize\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\rR\x04runs\x12'\n" +
@@ -224,8 +241,13 @@ const file_karasu_v1_scaling_proto_rawDesc = "" +
 	"\n" +
 	"efficiency\x18\x06 \x01(\x01R\n" +
 	"efficiency\x12)\n" +
-	"\x0epeers_speed_up\x18\a \x01(\x01H\x00R\fpeersSpeedUp\x88\x01\x01B\x11\n" +
-	"\x0f_peers_speed_upB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x0epeers_speed_up\x18\a \x01(\x01H\x00R\fpeersSpeedUp\x88\x01\x01\x12)\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\x01R\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x02R\bgpuHours\x88\x01\x01B\x11\n" +
+	"\x0f_peers_speed_upB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hoursB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_scaling_proto_rawDescOnce sync.Once

@@ -351,7 +351,9 @@ type TrialTerms struct {
 	// The number of runs that each size which decides the result must have. 0 and 1 ask for no repeat.
 	Repeats uint32 `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	// It takes the place of max_cost_usd in a search without prices. 0 is no limit.
-	MaxCoreHours  float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
+	MaxCoreHours float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
+	// Absent unless Slurm has just shown its weights. The job then keeps the rates that it has.
+	Billing       *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -533,6 +535,13 @@ func (x *TrialTerms) GetMaxCoreHours() float64 {
 	return 0
 }
 
+func (x *TrialTerms) GetBilling() *BillingRates {
+	if x != nil {
+		return x.Billing
+	}
+	return nil
+}
+
 // CommandOutline tells the kinds of a changed command apart. Its hashes leave out dates and times, and have at most 128 bytes.
 type CommandOutline struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -605,8 +614,7 @@ type ScriptRequest struct {
 	TimeLimitSeconds float64                `protobuf:"fixed64,3,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"`
 	// What Slurm bills for one unit of each size, relative to one unit of the script's own. A missing size has 1.
 	BillingFactors map[uint32]float64 `protobuf:"bytes,110,rep,name=billing_factors,json=billingFactors,proto3" json:"billing_factors,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
-	// In a search that compares models of GPU: what Slurm bills for a second on each size, such as "2xgpu.a100-8cpu-1gpu".
-	// It ranks the sizes that have no price.
+	// Those of TrialTerms.billing for the search's own sizes, if it seeks the lowest cost and they do not follow its cores.
 	BillingRates map[string]float64 `protobuf:"bytes,140,rep,name=billing_rates,json=billingRates,proto3" json:"billing_rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	// The command line states the size, so the script may have another.
 	SizeIsStated  bool `protobuf:"varint,141,opt,name=size_is_stated,json=sizeIsStated,proto3" json:"size_is_stated,omitempty"`
@@ -708,7 +716,10 @@ type LoggedTrial struct {
 	Details []byte `protobuf:"bytes,11,opt,name=details,proto3" json:"details,omitempty"`
 	// The job or its command has changed since, so the trial does not count towards max_runs. Its cost counts until a version
 	// begins, and always if the user has stated a cost limit.
-	Uncounted     bool `protobuf:"varint,80,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
+	Uncounted bool `protobuf:"varint,80,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
+	// What Slurm has recorded for the trial's job; 0 is unknown.
+	BillingHours  float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3" json:"billing_hours,omitempty"`
+	GpuHours      float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3" json:"gpu_hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -825,6 +836,20 @@ func (x *LoggedTrial) GetUncounted() bool {
 		return x.Uncounted
 	}
 	return false
+}
+
+func (x *LoggedTrial) GetBillingHours() float64 {
+	if x != nil {
+		return x.BillingHours
+	}
+	return 0
+}
+
+func (x *LoggedTrial) GetGpuHours() float64 {
+	if x != nil {
+		return x.GpuHours
+	}
+	return 0
 }
 
 // TrialEstimate is what was expected of a trial when it was claimed. 0 is unknown.
@@ -1673,7 +1698,7 @@ var File_karasu_v1_trials_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\n" +
-	"\x16karasu/v1/trials.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x1akarasu/v1/production.proto\"\xfc\x02\n" +
+	"\x16karasu/v1/trials.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xfc\x02\n" +
 	"\aLogbook\x12+\n" +
 	"\x05setup\x18\x01 \x01(\v2\x15.karasu.v1.TrialSetupR\x05setup\x12+\n" +
 	"\x05terms\x18\x02 \x01(\v2\x15.karasu.v1.TrialTermsR\x05terms\x12.\n" +
@@ -1690,7 +1715,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x06sizing\x18\x01 \x01(\fR\x06sizing\x12\x1d\n" +
 	"\n" +
 	"short_plan\x18\x02 \x01(\fR\tshortPlan\x12)\n" +
-	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\xa6\a\n" +
+	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\xda\a\n" +
 	"\n" +
 	"TrialTerms\x12\x19\n" +
 	"\bmax_runs\x18\x01 \x01(\rR\amaxRuns\x12\x19\n" +
@@ -1715,7 +1740,8 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x06usages\x18p \x03(\v2\x18.karasu.v1.ResourceUsageR\x06usages\x12+\n" +
 	"\x12script_has_no_size\x18q \x01(\bR\x0fscriptHasNoSize\x12\x18\n" +
 	"\arepeats\x18x \x01(\rR\arepeats\x12$\n" +
-	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHoursB\n" +
+	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHours\x122\n" +
+	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abillingB\n" +
 	"\n" +
 	"\b_outline\"R\n" +
 	"\x0eCommandOutline\x12\x12\n" +
@@ -1734,7 +1760,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +
 	"\x11BillingRatesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xb6\x03\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xfa\x03\n" +
 	"\vLoggedTrial\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x15.karasu.v1.TrialPhaseR\x05phase\x12>\n" +
@@ -1748,7 +1774,9 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\acrashed\x18\n" +
 	" \x01(\bR\acrashed\x12\x18\n" +
 	"\adetails\x18\v \x01(\fR\adetails\x12\x1c\n" +
-	"\tuncounted\x18P \x01(\bR\tuncounted\"\x97\x01\n" +
+	"\tuncounted\x18P \x01(\bR\tuncounted\x12$\n" +
+	"\rbilling_hours\x18\xa0\x01 \x01(\x01R\fbillingHours\x12\x1c\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01R\bgpuHours\"\x97\x01\n" +
 	"\rTrialEstimate\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\x01R\aseconds\x12\x12\n" +
 	"\x04cost\x18\x02 \x01(\x01R\x04cost\x12&\n" +
@@ -1879,9 +1907,10 @@ var file_karasu_v1_trials_proto_goTypes = []any{
 	nil,                          // 24: karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
 	(*Configuration)(nil),        // 25: karasu.v1.Configuration
 	(*ResourceUsage)(nil),        // 26: karasu.v1.ResourceUsage
-	(Outcome)(0),                 // 27: karasu.v1.Outcome
-	(*SearchState)(nil),          // 28: karasu.v1.SearchState
-	(*SearchStep)(nil),           // 29: karasu.v1.SearchStep
+	(*BillingRates)(nil),         // 27: karasu.v1.BillingRates
+	(Outcome)(0),                 // 28: karasu.v1.Outcome
+	(*SearchState)(nil),          // 29: karasu.v1.SearchState
+	(*SearchStep)(nil),           // 30: karasu.v1.SearchStep
 }
 var file_karasu_v1_trials_proto_depIdxs = []int32{
 	3,  // 0: karasu.v1.Logbook.setup:type_name -> karasu.v1.TrialSetup
@@ -1894,44 +1923,45 @@ var file_karasu_v1_trials_proto_depIdxs = []int32{
 	25, // 7: karasu.v1.TrialTerms.control_size:type_name -> karasu.v1.Configuration
 	5,  // 8: karasu.v1.TrialTerms.outline:type_name -> karasu.v1.CommandOutline
 	26, // 9: karasu.v1.TrialTerms.usages:type_name -> karasu.v1.ResourceUsage
-	21, // 10: karasu.v1.ScriptRequest.billing_factors:type_name -> karasu.v1.ScriptRequest.BillingFactorsEntry
-	22, // 11: karasu.v1.ScriptRequest.billing_rates:type_name -> karasu.v1.ScriptRequest.BillingRatesEntry
-	0,  // 12: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
-	25, // 13: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
-	8,  // 14: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
-	27, // 15: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
-	2,  // 16: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
-	23, // 17: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
-	3,  // 18: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
-	4,  // 19: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
-	28, // 20: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
-	25, // 21: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
-	29, // 22: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
-	24, // 23: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
-	7,  // 24: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
-	7,  // 25: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
-	4,  // 26: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
-	1,  // 27: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
-	7,  // 28: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
-	7,  // 29: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
-	1,  // 30: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
-	9,  // 31: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
-	11, // 32: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
-	13, // 33: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
-	15, // 34: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
-	17, // 35: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
-	19, // 36: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
-	10, // 37: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
-	12, // 38: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
-	14, // 39: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
-	16, // 40: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
-	18, // 41: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
-	20, // 42: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
-	37, // [37:43] is the sub-list for method output_type
-	31, // [31:37] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	27, // 10: karasu.v1.TrialTerms.billing:type_name -> karasu.v1.BillingRates
+	21, // 11: karasu.v1.ScriptRequest.billing_factors:type_name -> karasu.v1.ScriptRequest.BillingFactorsEntry
+	22, // 12: karasu.v1.ScriptRequest.billing_rates:type_name -> karasu.v1.ScriptRequest.BillingRatesEntry
+	0,  // 13: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
+	25, // 14: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
+	8,  // 15: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
+	28, // 16: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
+	2,  // 17: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
+	23, // 18: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
+	3,  // 19: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
+	4,  // 20: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
+	29, // 21: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
+	25, // 22: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
+	30, // 23: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
+	24, // 24: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
+	7,  // 25: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
+	7,  // 26: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
+	4,  // 27: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
+	1,  // 28: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
+	7,  // 29: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
+	7,  // 30: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
+	1,  // 31: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
+	9,  // 32: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
+	11, // 33: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
+	13, // 34: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
+	15, // 35: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
+	17, // 36: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
+	19, // 37: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
+	10, // 38: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
+	12, // 39: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
+	14, // 40: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
+	16, // 41: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
+	18, // 42: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
+	20, // 43: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
+	38, // [38:44] is the sub-list for method output_type
+	32, // [32:38] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_trials_proto_init() }
@@ -1940,6 +1970,7 @@ func file_karasu_v1_trials_proto_init() {
 		return
 	}
 	file_karasu_v1_api_proto_init()
+	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_production_proto_init()
 	file_karasu_v1_trials_proto_msgTypes[0].OneofWrappers = []any{}
 	file_karasu_v1_trials_proto_msgTypes[2].OneofWrappers = []any{}

@@ -211,7 +211,9 @@ type BeginRunRequest struct {
 	// the part of that node which an earlier run has got. Without this, the job counts whole nodes.
 	AcceptsAllocation bool `protobuf:"varint,130,opt,name=accepts_allocation,json=acceptsAllocation,proto3" json:"accepts_allocation,omitempty"`
 	// If the job leaves its model of GPU to Slurm: the machine types of the nodes that it may get, one for each model.
-	GpuNodes      []string `protobuf:"bytes,140,rep,name=gpu_nodes,json=gpuNodes,proto3" json:"gpu_nodes,omitempty"`
+	GpuNodes []string `protobuf:"bytes,140,rep,name=gpu_nodes,json=gpuNodes,proto3" json:"gpu_nodes,omitempty"`
+	// Absent unless Slurm has just shown its weights. The job then keeps the rates that it has.
+	Billing       *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -452,6 +454,13 @@ func (x *BeginRunRequest) GetAcceptsAllocation() bool {
 func (x *BeginRunRequest) GetGpuNodes() []string {
 	if x != nil {
 		return x.GpuNodes
+	}
+	return nil
+}
+
+func (x *BeginRunRequest) GetBilling() *BillingRates {
+	if x != nil {
+		return x.Billing
 	}
 	return nil
 }
@@ -2309,7 +2318,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xa7\t\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xdb\t\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2346,7 +2355,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x0epossible_sizes\x18\x1b \x01(\v2\x18.karasu.v1.PossibleSizesR\rpossibleSizes\x128\n" +
 	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventions\x12.\n" +
 	"\x12accepts_allocation\x18\x82\x01 \x01(\bR\x11acceptsAllocation\x12\x1c\n" +
-	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodesB\x0e\n" +
+	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodes\x122\n" +
+	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abillingB\x0e\n" +
 	"\f_tune_memory\"Q\n" +
 	"\rPossibleSizes\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +
@@ -2604,15 +2614,16 @@ var file_karasu_v1_tune_proto_goTypes = []any{
 	nil,                            // 20: karasu.v1.TunedRun.MemoryEntry
 	(*Configuration)(nil),          // 21: karasu.v1.Configuration
 	(*Pricing)(nil),                // 22: karasu.v1.Pricing
-	(*Backtest)(nil),               // 23: karasu.v1.Backtest
-	(*PeerEffect)(nil),             // 24: karasu.v1.PeerEffect
-	(*Execution)(nil),              // 25: karasu.v1.Execution
-	(Timing)(0),                    // 26: karasu.v1.Timing
-	(*ResourceUsage)(nil),          // 27: karasu.v1.ResourceUsage
-	(*RealisedSavings)(nil),        // 28: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),               // 29: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),           // 30: karasu.v1.PeerOutcomes
-	(*RequestAdvice)(nil),          // 31: karasu.v1.RequestAdvice
+	(*BillingRates)(nil),           // 23: karasu.v1.BillingRates
+	(*Backtest)(nil),               // 24: karasu.v1.Backtest
+	(*PeerEffect)(nil),             // 25: karasu.v1.PeerEffect
+	(*Execution)(nil),              // 26: karasu.v1.Execution
+	(Timing)(0),                    // 27: karasu.v1.Timing
+	(*ResourceUsage)(nil),          // 28: karasu.v1.ResourceUsage
+	(*RealisedSavings)(nil),        // 29: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),               // 30: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),           // 31: karasu.v1.PeerOutcomes
+	(*RequestAdvice)(nil),          // 32: karasu.v1.RequestAdvice
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
 	21, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
@@ -2620,68 +2631,69 @@ var file_karasu_v1_tune_proto_depIdxs = []int32{
 	21, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
 	3,  // 3: karasu.v1.BeginRunRequest.possible_sizes:type_name -> karasu.v1.PossibleSizes
 	1,  // 4: karasu.v1.BeginRunRequest.conventions:type_name -> karasu.v1.Conventions
-	21, // 5: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	21, // 6: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	21, // 7: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	23, // 8: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	19, // 9: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	24, // 10: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
-	21, // 11: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
-	2,  // 12: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	21, // 13: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,  // 14: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	25, // 15: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	25, // 16: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	26, // 17: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
-	27, // 18: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
-	14, // 19: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
-	15, // 20: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	21, // 21: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
-	14, // 22: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	28, // 23: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	14, // 24: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 25: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	13, // 26: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	14, // 27: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 28: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	21, // 29: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	21, // 30: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	21, // 31: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	13, // 32: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	28, // 33: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	15, // 34: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	21, // 35: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	23, // 36: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	29, // 37: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	24, // 38: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	30, // 39: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	31, // 40: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
-	21, // 41: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 42: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	20, // 43: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	22, // 44: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	16, // 45: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	26, // 46: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
-	24, // 47: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	27, // 48: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
-	1,  // 49: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
-	2,  // 50: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	5,  // 51: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	7,  // 52: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	9,  // 53: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	11, // 54: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	17, // 55: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
-	4,  // 56: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	6,  // 57: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	8,  // 58: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	10, // 59: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	12, // 60: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	18, // 61: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
-	56, // [56:62] is the sub-list for method output_type
-	50, // [50:56] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	23, // 5: karasu.v1.BeginRunRequest.billing:type_name -> karasu.v1.BillingRates
+	21, // 6: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	21, // 7: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	21, // 8: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	24, // 9: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	19, // 10: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	25, // 11: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	21, // 12: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
+	2,  // 13: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
+	21, // 14: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,  // 15: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
+	26, // 16: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	26, // 17: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	27, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
+	28, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
+	14, // 20: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
+	15, // 21: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
+	21, // 22: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
+	14, // 23: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	29, // 24: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	14, // 25: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 26: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	13, // 27: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	14, // 28: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 29: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	21, // 30: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	21, // 31: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	21, // 32: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	13, // 33: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	29, // 34: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	15, // 35: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	21, // 36: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	24, // 37: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	30, // 38: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	25, // 39: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	31, // 40: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	32, // 41: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
+	21, // 42: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 43: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	20, // 44: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	22, // 45: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	16, // 46: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	27, // 47: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
+	25, // 48: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	28, // 49: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
+	1,  // 50: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
+	2,  // 51: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	5,  // 52: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	7,  // 53: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	9,  // 54: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	11, // 55: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	17, // 56: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
+	4,  // 57: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	6,  // 58: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	8,  // 59: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	10, // 60: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	12, // 61: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	18, // 62: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
+	57, // [57:63] is the sub-list for method output_type
+	51, // [51:57] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }

@@ -33,7 +33,12 @@ const (
 	gpusPerNode  quantity = "$SLURM_GPUS_ON_NODE"
 	allGPUs      quantity = "$((SLURM_JOB_NUM_NODES * SLURM_GPUS_ON_NODE))"
 	tasksOneNode quantity = "${SLURM_NTASKS}" // of a job that asks for tasks, but uses them as threads
+	// threadsOfRank is cpusPerTask in a search that varies it for each of several tasks.
+	threadsOfRank quantity = "${SLURM_CPUS_PER_TASK:-1}"
 )
+
+// TasksAndThreads takes the place of the unit in a search that varies both.
+const TasksAndThreads = "task and threads"
 
 // growing has the quantities that change with the size, for each unit.
 var growing = map[string][]quantity{
@@ -41,6 +46,8 @@ var growing = map[string][]quantity{
 	"task": {nodes, tasks, tasksOneNode},
 	"core": {cpusPerTask},
 	"gpu":  {nodes, tasks, gpusPerNode, allGPUs},
+
+	TasksAndThreads: {nodes, tasks, cpusPerTask, threadsOfRank},
 }
 
 // own returns a quantity on the script's own size, or 0 if Slurm would not set it.
@@ -110,6 +117,7 @@ var shellLines = []sizeLine{
 	{lazyregexp.New(`(?:--include[ =]"?localhost:|--gpu_ids[ =]"?)(\d+(?:,\d+)+)`), gpusPerNode, listOfGPUs, ""},
 	{lazyregexp.New(`\s--?(?:devices?|gpus)[ =]+["']?(\d+(?:,\d+)+)`), gpusPerNode, "", "if this lists GPUs, replace it with " + listOfGPUs},
 	{lazyregexp.New(`\bCUDA_VISIBLE_DEVICES=["']?(\d)`), gpusPerNode, "", "remove this setting, since Slurm makes it for each size"},
+	{lazyregexp.New(`\bOMP_NUM_THREADS=["']?(1)\b`), threadsOfRank, "", "set this to " + string(threadsOfRank)},
 }
 
 var settingsLines = []sizeLine{
@@ -133,7 +141,7 @@ type edit struct {
 	replacement, advice string
 }
 
-// FixedSizes returns the lines that keep the job from following its size. unit is node, task, core or gpu.
+// FixedSizes returns the lines that keep the job from following its size. unit is node, task, core, gpu or [TasksAndThreads].
 func (j *Job) FixedSizes(unit string) []FixedSize {
 	if !j.mentions(setsSubdomains) && j.mentions(runsDecomposed) {
 		j.addFile(filepath.Join(j.workDir, "system", "decomposeParDict"))

@@ -27,7 +27,11 @@ func BestChart(s *karasuv1.SearchState, height int) string {
 		return ""
 	}
 	name := report.Primary(s.GetSettings().GetObjective())
-	unit := map[string]string{"cost": "USD", "runtime": "seconds", "energy": "Wh", "carbon": "g CO2e", "core-hours": "vCPU-hours"}[name]
+	unit := map[string]string{"cost": "USD", "runtime": "seconds", "energy": "Wh", "carbon": "g CO2e"}[name]
+	caption := "best " + report.ObjectiveNoun(name)
+	if unit != "" { // hours are their own unit
+		caption += " in " + unit
+	}
 	first := len(s.GetSteps()) - len(best) + 1
 	// Every value several columns wide: steps, not slopes, since nothing lies between runs.
 	repeat := max(1, min(8, 60/len(best)))
@@ -38,5 +42,5 @@ func BestChart(s *karasuv1.SearchState, height int) string {
 		}
 	}
 	return asciigraph.Plot(steps, asciigraph.Height(height), asciigraph.Precision(3),
-		asciigraph.Caption(fmt.Sprintf("best %s in %s after runs %d to %d", report.ObjectiveNoun(name), unit, first, len(s.GetSteps()))))
+		asciigraph.Caption(fmt.Sprintf("%s after runs %d to %d", caption, first, len(s.GetSteps()))))
 }

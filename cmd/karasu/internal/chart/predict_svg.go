@@ -18,10 +18,10 @@ import (
 )
 
 // WriteSweepSVG draws runtime and cost over the number of nodes, a line a machine type
-// with 80% intervals, side by side. Without prices, core hours replace cost. A sweep of one machine type
+// with 80% intervals, side by side. Without prices, hours replace cost. A sweep of one machine type
 // also has speed-up and efficiency.
 func WriteSweepSVG(path string, s *karasuv1.SweepResponse) error {
-	expense := coreHours
+	expense := hoursIn(report.CostUnit(report.CostUnit(s.GetCostUnit()).Rename("core-hours")))
 	if slices.ContainsFunc(s.GetPredictions(), func(p *karasuv1.RuntimePrediction) bool { return p.CostUsd != nil }) {
 		expense = cost
 	}
@@ -138,11 +138,20 @@ var (
 	cost = quantity{"cost", "USD per run", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
 		return p.GetCostUsd(), p.GetCostLowUsd(), p.GetCostHighUsd(), p.CostUsd != nil
 	}}
-	coreHours = quantity{"core hours", "core hours per run", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
-		perSecond := p.GetCoreHours() / p.GetRuntimeSeconds()
-		return p.GetCoreHours(), perSecond * p.GetRuntimeLowSeconds(), perSecond * p.GetRuntimeHighSeconds(), p.CoreHours != nil
-	}}
 )
+
+// hoursIn is the cost of sizes without a price.
+func hoursIn(unit report.CostUnit) quantity {
+	noun := report.ObjectiveNoun(string(unit))
+	return quantity{noun, noun + " per run", func(p *karasuv1.RuntimePrediction) (float64, float64, float64, bool) {
+		hours := unit.Of(p)
+		if hours == nil {
+			return 0, 0, 0, false
+		}
+		perSecond := *hours / p.GetRuntimeSeconds()
+		return *hours, perSecond * p.GetRuntimeLowSeconds(), perSecond * p.GetRuntimeHighSeconds(), true
+	}}
+}
 
 // machineTypesOf lists the machine types of a sweep in its order.
 func machineTypesOf(s *karasuv1.SweepResponse) []string {

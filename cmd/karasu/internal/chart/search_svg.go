@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"image/color"
 
 	"gonum.org/v1/plot/plotter"
@@ -83,7 +84,8 @@ func scatterPlot(s *karasuv1.SearchState) *figure {
 }
 
 func axisLabel(name string) string {
-	return map[string]string{"cost": "USD per run", "runtime": "seconds", "energy": "Wh per run", "carbon": "g CO2e per run", "core-hours": "core hours per run"}[name]
+	labels := map[string]string{"cost": "USD per run", "runtime": "seconds", "energy": "Wh per run", "carbon": "g CO2e per run"}
+	return cmp.Or(labels[name], report.ObjectiveNoun(name)+" per run")
 }
 
 func frontColor() color.Color { return color.RGBA{R: 31, G: 119, B: 180, A: 255} }

@@ -33,7 +33,7 @@ func tradeOffOf(r *karasuv1.RecommendResponse) *tradeOff {
 		return nil
 	}
 	t := &tradeOff{}
-	t.x, t.y = axes(r.GetObjective())
+	t.x, t.y = axes(report.CostUnit(r.GetCostUnit()).Rename(r.GetObjective()))
 	t.front, t.listed = t.place(r.GetFront()...), t.place(r.GetPredictions()...)
 	if now := report.SizeInUse(r); now != nil {
 		t.current = t.place(now)

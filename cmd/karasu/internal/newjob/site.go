@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"errors"
 	"cmp"
 	"fmt"
 	"slices"
@@ -30,10 +31,13 @@ type Siting struct {
 // unless that describes the infrastructure in another way.
 func (s Siting) Locate(a *cmdutil.App) (wrapper.Site, error) {
 	site, err := wrapper.ReadSite(a.Ctx, s.Command, a.Getenv)
+	site.Infrastructure = model.NormalizeName(s.Infrastructure)
+	if errors.Is(err, wrapper.ErrUnanswered) {
+		return s.asStored(a, site, err)
+	}
 	if err != nil {
 		return site, err
 	}
-	site.Infrastructure = model.NormalizeName(s.Infrastructure)
 	if site.Catalog, err = a.Catalog(""); err != nil || site.Cluster == nil {
 		return site, err
 	}
@@ -48,6 +52,23 @@ func (s Siting) Locate(a *cmdutil.App) (wrapper.Site, error) {
 		return site, err
 	}
 	return s.adopt(a, home, site)
+}
+
+// asStored returns the site with the cluster that the home has last seen. If it has none, it returns the error of Slurm.
+func (s Siting) asStored(a *cmdutil.App, site wrapper.Site, unanswered error) (wrapper.Site, error) {
+	home, err := a.LocateHome()
+	if err != nil || a.API != "" {
+		return site, unanswered
+	}
+	stored, err := home.Clusters()
+	at := slices.IndexFunc(stored, func(c catalog.Cluster) bool { return c.Infrastructure == site.Infrastructure })
+	if err != nil || at < 0 {
+		return site, unanswered
+	}
+	a.Note("warning: %v; its partitions are taken to be as before", unanswered)
+	site.Cluster, site.Extensible = &stored[at], !s.DryRun
+	site.Catalog, err = a.Catalog("")
+	return site, err
 }
 
 func (s Siting) adopt(a *cmdutil.App, home config.Home, site wrapper.Site) (wrapper.Site, error) {

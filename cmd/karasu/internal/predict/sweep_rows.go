@@ -42,7 +42,7 @@ func chosenRow(s *karasuv1.SweepResponse) *karasuv1.RuntimePrediction {
 	return nil
 }
 
-// byCost orders predictions by cost, those without a price last and by core hours, and then by runtime.
+// byCost orders predictions by cost, those without a price last and by their hours, and then by runtime.
 func byCost(a, b *karasuv1.RuntimePrediction) int {
 	cost := func(p *karasuv1.RuntimePrediction) float64 {
 		if p.CostUsd == nil {
@@ -50,7 +50,10 @@ func byCost(a, b *karasuv1.RuntimePrediction) int {
 		}
 		return p.GetCostUsd()
 	}
-	return cmp.Or(cmp.Compare(cost(a), cost(b)), cmp.Compare(a.GetCoreHours(), b.GetCoreHours()), cmp.Compare(a.GetRuntimeSeconds(), b.GetRuntimeSeconds()))
+	hours := func(p *karasuv1.RuntimePrediction) float64 {
+		return *cmp.Or(p.BillingHours, p.GpuHours, new(p.GetCoreHours()))
+	}
+	return cmp.Or(cmp.Compare(cost(a), cost(b)), cmp.Compare(hours(a), hours(b)), cmp.Compare(a.GetRuntimeSeconds(), b.GetRuntimeSeconds()))
 }
 
 // paretoFront returns the predictions that are faster than all cheaper ones.

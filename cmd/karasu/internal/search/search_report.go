@@ -64,7 +64,7 @@ func (c searchReportCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	s := res.GetState()
+	s := report.InCostUnit(res.GetState())
 	if req.GetOutcome() == karasuv1.Outcome_OUTCOME_OK && !c.Abandon {
 		noteSurprise(a, c.Job, res.GetExpected(), req.GetRuntimeSeconds())
 	}

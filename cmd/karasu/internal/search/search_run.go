@@ -278,7 +278,7 @@ func repeatableInput(a *cmdutil.App) io.Reader {
 // introduce says what is about to happen, unless the search has nothing left to try.
 func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, runner *trials.Runner) {
 	spent := runner.Spent()
-	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeRankedAim(state.GetSettings(), runner.AppliesBillingRates()),
+	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeAim(runner.Unit().Settings(state.GetSettings())),
 		report.Counted(state.GetCandidates(), "size"), describeMethod(state.GetSettings()))
 	if peers := state.GetPeers(); peers != "" {
 		a.Note("%s", report.Clean(peers))
@@ -288,7 +288,7 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		noteRanking(a, launcher, runner)
 	}
 	if spent.Trials > 0 {
-		a.Note("resuming after %s, which cost %s", report.Counted(spent.Trials, "trial"), trials.Amount(spent.Cost, spent.Priced))
+		a.Note("resuming after %s, which cost %s", report.Counted(spent.Trials, "trial"), spent.Describe())
 	}
 	left := c.maxRuns() - spent.Trials
 	concluded := state.GetNext().GetStop() && spent.Trials >= c.MinRuns
@@ -300,7 +300,7 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 	case spent.Priced:
 		money = "; the limit for all trials is " + report.Dollars(c.maxCostUSD()) + " (--max-cost)"
 	case c.MaxCoreHours != nil:
-		money = "; the limit for all trials is " + trials.Amount(c.maxCoreHours(), false) + " (--max-core-hours)"
+		money = "; the limit for all trials is " + report.InCoreHours.Amount(c.maxCoreHours()) + " (--max-core-hours)"
 	case !c.isBrief(a):
 		money = "; no cost limit applies without prices or --max-core-hours"
 	}

@@ -36,6 +36,9 @@ func warnOfFixedSizes(a *cmdutil.App, launcher *wrapper.Launcher) (hasWarned boo
 			batch.FlagsForGPUsOfOneNode(script))
 		unit = "gpu"
 	}
+	if launcher.VariesThreads() {
+		unit = batch.TasksAndThreads
+	}
 	fixed := job.FixedSizes(unit)
 	var lines []string
 	for _, f := range fixed {

@@ -55,7 +55,7 @@ func (p *progress) starting(description string) {
 
 // recorded shows a trial's result.
 func (p *progress) recorded(state *karasuv1.SearchState, index int) {
-	p.wasQuick = p.app.Now().Sub(p.started) < quickTrial
+	p.wasQuick, state = p.app.Now().Sub(p.started) < quickTrial, report.InCostUnit(state)
 	measured := describeStep(state, state.GetSteps()[index])
 	hasSuspectRuns := trials.IsChecking(state) && !report.IsRemeasuring(state)
 	if run := state.GetSteps()[index].GetRun(); hasSuspectRuns { // they are no basis for a verdict

@@ -25,6 +25,9 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 		}
 		return launcher, nil
 	}
+	if err := c.checkRanks(a, launcher); err != nil {
+		return nil, err
+	}
 	machineTypes, sizes := dimensions(c.asked)
 	want := wrapper.Counting{Unit: c.unit(), MachineTypes: machineTypes, ListsTypes: len(machineTypes) > 0, ListsNodes: len(sizes) > 0}
 	resumes, err := c.listsSearchedTypes(a, machineTypes)
@@ -63,6 +66,22 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 		c.asked.MachineTypes = compared // they name the job's unit on each of the listed nodes
 	}
 	return newjob.WithNodeType(a, launcher)
+}
+
+// checkRanks keeps the trials of two layouts out of one search.
+func (c searchRunCmd) checkRanks(a *cmdutil.App, launcher *wrapper.Launcher) error {
+	if c.Restart {
+		return nil
+	}
+	searched, err := c.logbook.Searched()
+	if err != nil || !launcher.HasOtherRanksThan(searched) {
+		return nil //nolint:nilerr // the error recurs if the sizing is needed
+	}
+	existing, err := c.existingSearch(a)
+	if usesNoEarlierTrial := existing != nil && (isUntried(existing) || report.IsRemeasuring(existing)); err != nil || usesNoEarlierTrial {
+		return err
+	}
+	return cmdutil.Usagef("the job has other ranks or threads than its search has measured; add --restart to measure it as it is now, or give each layout its own --job")
 }
 
 func hasOwnType(machineTypes []string, launcher *wrapper.Launcher) bool {
@@ -144,6 +163,10 @@ func (c searchRunCmd) noteUnit(a *cmdutil.App, launcher *wrapper.Launcher, state
 	}
 	oneLineNotes(a)("%s", text)
 	if launcher.HoldsNodes() {
-		a.Note("the job gets exclusive nodes, so its program must limit itself to the requested %s; core hours count only those, but your site may charge for the nodes", plural)
+		counted := "core hours count only those, but your site may charge for the nodes"
+		if report.UnitOfSearch(state) == report.InBillingHours {
+			counted = "Slurm bills the whole nodes"
+		}
+		a.Note("the job gets exclusive nodes, so its program must limit itself to the requested %s; %s", plural, counted)
 	}
 }

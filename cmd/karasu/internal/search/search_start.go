@@ -49,7 +49,7 @@ func (c searchStartCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	s := res.GetState()
+	s := report.InCostUnit(res.GetState())
 	a.NotePrices(s.GetSettings(), s.GetNext().GetPrediction())
 	return c.Show(a, res, func(w *bytes.Buffer) {
 		fmt.Fprintf(w, "Search %s: %s over %s%s.\n", report.Clean(c.Job), report.DescribeAim(s.GetSettings()),

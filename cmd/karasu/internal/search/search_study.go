@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -35,7 +34,7 @@ func describeEfficiency(s *karasuv1.Scaling, run *karasuv1.Run) string {
 // printStudyResult names the size that a study has found, and how to run the job on it.
 func printStudyResult(w *bytes.Buffer, s *karasuv1.Scaling, out conclusion, perWork string) {
 	chosen := report.ChosenPoint(s)
-	fmt.Fprintf(w, "Result: %s, %s and %s %s", out.Best, report.Seconds(chosen.GetRuntimeSeconds()), trials.Amount(chosen.GetCoreHours(), false), perWork)
+	fmt.Fprintf(w, "Result: %s, %s and %s %s", out.Best, report.Seconds(chosen.GetRuntimeSeconds()), report.DescribeCost(chosen), perWork)
 	if chosen != s.GetPoints()[0] {
 		fmt.Fprintf(w, ", with %s", report.DescribeSpeedUp(s, chosen))
 	}

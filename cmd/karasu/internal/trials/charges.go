@@ -7,7 +7,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -26,12 +25,21 @@ type Spending struct {
 	// Cost also covers trials that added no run. It is in USD if Priced, and else in core hours.
 	Cost   float64
 	Priced bool
+	// InUnit is that cost in the search's Unit.
+	InUnit float64
+	Unit   report.CostUnit
 }
+
+// Describe prints the cost in the search's unit.
+func (s Spending) Describe() string { return s.Unit.Amount(s.InUnit) }
 
 // SpentBy returns what the trials of a search have used.
 func SpentBy(state *karasuv1.SearchState) Spending {
-	s := state.GetSpending()
-	return Spending{Trials: int(s.GetTrials()), Stopped: int(s.GetStopped()), Failed: int(s.GetFailed()), Earlier: int(s.GetEarlierTrials()), Cost: s.GetCost(), Priced: Priced(state)}
+	s, unit := state.GetSpending(), report.UnitOfSearch(state)
+	return Spending{
+		Trials: int(s.GetTrials()), Stopped: int(s.GetStopped()), Failed: int(s.GetFailed()), Earlier: int(s.GetEarlierTrials()),
+		Cost: s.GetCost(), Priced: Priced(state), InUnit: *cmp.Or(unit.Of(s), new(s.GetCost())), Unit: unit,
+	}
 }
 
 // Spent returns what the trials that have ended have used.
@@ -40,12 +48,15 @@ func (r *Runner) Spent() Spending { return SpentBy(r.state) }
 // Priced reports whether the costs of a search's runs are known.
 func Priced(state *karasuv1.SearchState) bool { return state.GetCostBasis() != "" }
 
-// Amount formats a cost in the unit of [Spending].
-func Amount(cost float64, priced bool) string {
-	if priced {
-		return report.Dollars(cost)
+// describeEstimate prints the expected cost of a trial in the search's unit.
+func (r *Runner) describeEstimate(t *trial) string {
+	if rate, hasRate := r.rates()[t.Configuration.String()]; hasRate {
+		return r.Unit().Amount(rate * t.Estimate.Seconds / secondsPerHour)
 	}
-	return report.Objective(string(search.CoreHours), cost)
+	if Priced(r.state) {
+		return report.Dollars(t.Estimate.Cost)
+	}
+	return report.InCoreHours.Amount(t.Estimate.Cost)
 }
 
 // CostOf returns the cost of a run in the unit of [Spending].
@@ -79,11 +90,16 @@ func (r *Runner) DescribeWorstCost() string {
 	if r.Short == nil && r.Launch.Launcher.TimeLimitSeconds() == 0 {
 		return "the job states no time limit, so only that of its partition bounds the cost of a trial"
 	}
+	unit, rates := r.Unit(), r.rates()
+	worstHours := func(c model.Configuration) float64 { return rates[c.String()] * r.longestSeconds(c) / secondsPerHour }
+	if rates == nil {
+		unit, worstHours = report.InCoreHours, r.worstCoreHours
+	}
 	var costs []float64
 	for _, c := range r.candidates() {
 		if r.available(c) && !r.excluded(c) {
 			runsLeft := max(max(maxRunsPerSize, r.Limits.Repeats)-len(stepsOn(r.state, c)), 0)
-			costs = append(costs, slices.Repeat([]float64{r.worstCoreHours(c)}, runsLeft)...)
+			costs = append(costs, slices.Repeat([]float64{worstHours(c)}, runsLeft)...)
 		}
 	}
 	slices.Sort(costs)
@@ -99,7 +115,7 @@ func (r *Runner) DescribeWorstCost() string {
 		return text
 	}
 	return fmt.Sprintf("%s, which is %s on %s; at worst, %s on the largest sizes would cost %s",
-		text, Amount(r.worstCoreHours(next), false), next, report.Counted(len(costs), "trial"), Amount(total, false))
+		text, unit.Amount(worstHours(next)), next, report.Counted(len(costs), "trial"), unit.Amount(total))
 }
 
 // longestSeconds returns the time after which a Slurm trial on a configuration ends at the latest.
@@ -116,13 +132,15 @@ func (r *Runner) worstCoreHours(c model.Configuration) float64 {
 
 // coresOf returns the CPUs of a configuration, or 0 if they are unknown.
 func (r *Runner) coresOf(c model.Configuration) float64 {
-	site := r.Launch.Launcher.Site()
-	if site.Catalog != nil {
-		if machine, known := site.Catalog.ResourcesOf(site.Infrastructure, c.MachineType); known {
-			return machine.VCPUs * float64(c.ScaleOut)
-		}
+	return r.machineOf(c).VCPUs * float64(c.ScaleOut)
+}
+
+// machineOf is zero for an unknown machine type.
+func (r *Runner) machineOf(c model.Configuration) (machine model.Resources) {
+	if site := r.Launch.Launcher.Site(); site.Catalog != nil {
+		machine, _ = site.Catalog.ResourcesOf(site.Infrastructure, c.MachineType)
 	}
-	return 0
+	return machine
 }
 
 // candidates returns the configurations that the search lists, or else the default sizes of its machine types.

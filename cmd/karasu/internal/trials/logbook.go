@@ -126,6 +126,10 @@ func (r *Runner) log(ctx context.Context, t *trial) (err error) {
 	case settled:
 		m.Phase, m.Outcome, m.Cost = karasuv1.TrialPhase_TRIAL_PHASE_SETTLED, wire.FromOutcome(t.Outcome), t.Cost
 		m.WallSeconds, m.OverheadSeconds, m.Crashed = t.ending.WallSeconds, t.OverheadSeconds, t.crashed()
+		if held := t.ending.Slurm; held != nil {
+			hours := t.ending.HeldSeconds() / secondsPerHour
+			m.BillingHours, m.GpuHours = held.Billing*hours, float64(held.GPUs)*hours
+		}
 		if m.Details, err = json.Marshal(t.notes); err != nil {
 			return err
 		}

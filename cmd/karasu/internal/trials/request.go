@@ -2,7 +2,9 @@ package trials
 
 import (
 	"context"
+	"maps"
 
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -15,16 +17,65 @@ func (r *Runner) SeeksLowestCost() bool {
 	return !r.isStudy() && (objective == search.Cost || objective == search.CoreHours && !r.CountsCoreHours)
 }
 
-// BillingRates returns [wrapper.Launcher.BillingRates] for the search's sizes, unless prices or another goal rank them.
-func (r *Runner) BillingRates(ctx context.Context) map[string]float64 {
+// Bill returns what Slurm bills for the search's sizes. It is empty if they have prices.
+func (r *Runner) Bill(ctx context.Context) wrapper.Bill {
 	if Priced(r.state) {
-		return nil
+		return wrapper.Bill{}
 	}
-	return r.Launch.Launcher.BillingRates(ctx, r.billedSizes())
+	return r.Launch.Launcher.Bill(ctx, r.candidates())
 }
 
-// AppliesBillingRates is false if the daemon has got none, or is too old for them.
-func (r *Runner) AppliesBillingRates() bool { return r.review.GetBillingRates() > 0 }
+// addBill adds the job's rates to some terms.
+func (r *Runner) addBill(ctx context.Context, terms *karasuv1.TrialTerms) {
+	r.billing = r.Bill(ctx).Rates
+	if terms.Billing = r.billing; r.billing == nil || r.billing.GetFollowCores() {
+		return
+	}
+	terms.Script.BillingRates = map[string]float64{}
+	for _, size := range r.billedSizes() {
+		name := report.Configuration(size)
+		if rate, isKnown := r.billing.GetRates()[name]; isKnown {
+			terms.Script.BillingRates[name] = rate
+		}
+	}
+}
+
+// Unit returns that of the search's costs. A daemon of release 0.14.0 ranks by Slurm's bill without saying so.
+func (r *Runner) Unit() report.CostUnit {
+	if r.state.GetCostUnit() == "" && r.review.GetBillingRates() > 0 {
+		return report.InBillingHours
+	}
+	return report.UnitOfSearch(r.state)
+}
+
+// rates returns the cost of an hour on each size, by its name. It is nil if the search's unit is dollars or core hours.
+func (r *Runner) rates() map[string]float64 {
+	unit, rates := r.Unit(), map[string]float64{}
+	if unit != report.InBillingHours && unit != report.InGPUHours {
+		return nil
+	}
+	// The daemon's figures also cover the job's earlier rates, if Slurm has not answered.
+	add := func(size *karasuv1.Configuration, hours *float64, seconds float64) {
+		if hours != nil && seconds > 0 {
+			rates[report.Configuration(size)] = *hours / seconds * secondsPerHour
+		}
+	}
+	next := r.state.GetNext().GetPrediction()
+	add(next.GetConfiguration(), unit.Of(next), next.GetRuntimeSeconds())
+	for _, step := range r.state.GetSteps() {
+		add(step.GetRun().GetConfiguration(), unit.Of(step), step.GetRun().GetRuntimeSeconds())
+	}
+	if unit == report.InBillingHours {
+		maps.Copy(rates, r.billing.GetRates())
+		return rates
+	}
+	for _, c := range r.candidates() {
+		if gpus := r.machineOf(c).Accelerators; gpus > 0 {
+			rates[c.String()] = float64(gpus) * float64(c.ScaleOut)
+		}
+	}
+	return rates
+}
 
 // billedSizes returns the sizes of a search that ranks by Slurm's bill, and otherwise nil.
 func (r *Runner) billedSizes() (sizes []*karasuv1.Configuration) {

@@ -110,7 +110,7 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 func (r *Runner) announce(t *trial, stopAfter float64) {
 	text := fmt.Sprintf("trial %d of at most %d: %s", r.begun()+1, r.Limits.Runs, t.Configuration)
 	if e := t.Estimate; e.Seconds > 0 {
-		text += fmt.Sprintf(", expected to take %s and %s", report.Seconds(e.Seconds), Amount(e.Cost, Priced(r.state)))
+		text += fmt.Sprintf(", expected to take %s and %s", report.Seconds(e.Seconds), r.describeEstimate(t))
 	}
 	launcher := r.Launch.Launcher
 	if limit := launcher.TimeLimitOn(t.Configuration); r.Short == nil && limit > launcher.TimeLimitSeconds() {

@@ -52,6 +52,7 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 		terms.MeasuresOwnSize = r.isStudy()
 		terms.Script = &karasuv1.ScriptRequest{MachineType: launcher.Own.MachineType, ScaleOut: count(launcher.Own.ScaleOut), TimeLimitSeconds: launcher.TimeLimitSeconds()}
 		launcher.RequestTerms(ctx, terms, r.state, r.billedSizes(), r.endings())
+		r.addBill(ctx, terms)
 	}
 	return terms
 }

@@ -110,8 +110,9 @@ type Result struct {
 	Changed *Measured
 	// HasPassedCheck is as in [Runner.HasPassedCheck].
 	HasPassedCheck bool
-	// BillingRates are those of [Runner.BillingRates].
-	BillingRates map[string]float64
+	// Unit is that of [Runner.Unit]. Rates has the cost of an hour on each size, and is nil if that is dollars or core hours.
+	Unit  report.CostUnit
+	Rates map[string]float64
 	// NeedsShortTrials is true if the futility is that a batch script reaches its time limit.
 	NeedsShortTrials bool
 	// SubmittedJobs are the IDs of the Slurm jobs that came from the nodes of the trials.
@@ -161,6 +162,8 @@ type Runner struct {
 	hasRepeatedCrash bool
 	// disruptions counts the latest trials that were [wrapper.Disrupted].
 	disruptions int
+	// billing has the rates of the latest terms, and may be nil.
+	billing *karasuv1.BillingRates
 }
 
 // New returns a runner for a search, with the trials that it already has.
@@ -235,7 +238,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 		Launcher: r.Launch.Launcher, Futility: futile.reason + futile.pointer, Changed: r.Changed(), SubmittedJobs: r.submittedJobs(),
 		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
-	result.BillingRates = r.BillingRates(ctx)
+	result.Unit, result.Rates = r.Unit(), r.rates()
 	result.Lacking, result.Killed = r.lackingTypes(), r.killedSizes()
 	if result.End == CostLimit && !result.Spent.Priced {
 		result.End = CoreHourLimit

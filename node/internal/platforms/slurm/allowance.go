@@ -24,11 +24,11 @@ type Allowance struct {
 // Allowance reads that of a command's job in a partition. It omits the limits of its quality of service and
 // its account if sacctmgr does not show them.
 func (c Client) Allowance(ctx context.Context, command *Command, partition string) (Allowance, error) {
-	details, err := c.run(ctx, "scontrol", "--all", "show", "partition", partition)
+	details, err := c.ask(ctx, "scontrol", "--all", "show", "partition", partition)
 	if err != nil {
 		return Allowance{}, err
 	}
-	settings, err := c.run(ctx, "scontrol", "show", "config")
+	settings, err := c.ask(ctx, "scontrol", "show", "config")
 	if err != nil {
 		return Allowance{}, err
 	}
@@ -49,6 +49,16 @@ func (c Client) Allowance(ctx context.Context, command *Command, partition strin
 	}
 	a.DefaultSeconds = lowerLimit(parseLimit(attribute(details, "DefaultTime")), a.MaxSeconds)
 	return a, ctx.Err()
+}
+
+// Or returns the allowance with those parts of an earlier one that Slurm has not shown this time.
+func (a Allowance) Or(earlier Allowance) Allowance {
+	if a.HasHiddenLimits && !earlier.HasHiddenLimits && earlier.Billing.IsKnown {
+		a.MaxSeconds, a.MaxMiBPerNode = lowerLimit(a.MaxSeconds, earlier.MaxSeconds), lowerLimit(a.MaxMiBPerNode, earlier.MaxMiBPerNode)
+		a.DefaultSeconds, a.HasHiddenLimits = lowerLimit(a.DefaultSeconds, a.MaxSeconds), false
+	}
+	a.Billing = cmp.Or(a.Billing, earlier.Billing)
+	return a
 }
 
 // readMemory prefers the settings of the partition to those of the cluster.

@@ -32,6 +32,18 @@ type Billing struct {
 	Combination                   Combination `json:",omitempty"`
 }
 
+// HasWeights is false for a partition that bills each CPU as 1, as Slurm does by default.
+func (b Billing) HasWeights() bool {
+	b.Combination = Summed
+	return b != Billing{IsKnown: true, CPU: 1}
+}
+
+// SameAs reports whether two partitions or models of GPU have the same weights, however the site has written them.
+func (b Billing) SameAs(other Billing) bool {
+	b.GPU, b.GPUModel, other.GPU, other.GPUModel = b.GPU+b.GPUModel, 0, other.GPU+other.GPUModel, 0
+	return b == other
+}
+
 // Grant is what a job gets on all of its nodes together.
 type Grant struct{ Nodes, CPUs, MiB, GPUs int }
 

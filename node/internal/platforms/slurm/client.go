@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // queryTimeout bounds one command. Slurm's own MessageTimeout is 10 seconds by default.
@@ -45,6 +47,24 @@ func (e *commandError) Error() string {
 
 func (e *commandError) Unwrap() error { return e.cause }
 
+// noAnswer matches Slurm's messages for a controller or a database that is busy or restarting.
+var noAnswer = lazyregexp.New(`(?i)timed out|unable to contact slurm controller|zero bytes were transmitted`)
+
+// IsUnanswered reports whether a command has failed for the moment, and not because the site hides what it asked for.
+func IsUnanswered(err error) bool {
+	failure, isOfCommand := errors.AsType[*commandError](err)
+	return errors.Is(err, context.DeadlineExceeded) || isOfCommand && noAnswer.MatchString(failure.printed)
+}
+
+// ask is [Client.run] for a question about the cluster, which it repeats once if it gets no answer.
+func (c Client) ask(ctx context.Context, program string, arguments ...string) ([]string, error) {
+	lines, err := c.run(ctx, program, arguments...)
+	if IsUnanswered(err) && ctx.Err() == nil {
+		return c.run(ctx, program, arguments...)
+	}
+	return lines, err
+}
+
 // run returns the lines that a command prints. Its error is a *commandError.
 func (c Client) run(ctx context.Context, program string, arguments ...string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
@@ -62,7 +82,7 @@ func (c Client) run(ctx context.Context, program string, arguments ...string) ([
 	cmd.Stderr, cmd.WaitDelay = &stderr, time.Second
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, &commandError{program, stderr.String(), err}
+		return nil, &commandError{program, stderr.String(), cmp.Or(ctx.Err(), err)}
 	}
 	isHeading := func(line string) bool { return strings.TrimSpace(line) == "" || strings.HasPrefix(line, "CLUSTER: ") }
 	return slices.DeleteFunc(strings.Split(string(out), "\n"), isHeading), nil

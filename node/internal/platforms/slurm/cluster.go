@@ -22,18 +22,25 @@ import (
 const partitionFormat = "%P|%D|%c|%m|%G|%s|%Z|%h"
 
 // Describe returns the cluster without a label, and for how long its controller remembers a job that
-// has ended. That is 0 if it never forgets one. A site may hide its nodes, so if sinfo fails, the cluster has no partitions.
+// has ended. That is 0 if it never forgets one. A site may hide its nodes, so if sinfo refuses, the cluster has no partitions.
+// A question that [IsUnanswered] is an error, since the caller would store a wrong cluster.
 func (c Client) Describe(ctx context.Context) (_ catalog.Cluster, retention time.Duration, err error) {
-	settings, err := c.run(ctx, "scontrol", "show", "config")
+	settings, err := c.ask(ctx, "scontrol", "show", "config")
 	if err != nil {
 		return catalog.Cluster{}, 0, err
 	}
 	retention = time.Duration(positive(setting(settings, "MinJobAge"))) * time.Second
 	cluster := catalog.Cluster{Name: setting(settings, "ClusterName")}
-	if groups, hidden := c.nodeGroups(ctx, "--all"); hidden == nil && len(groups) > 0 {
+	switch groups, hidden := c.nodeGroups(ctx, "--all"); {
+	case IsUnanswered(hidden):
+		return catalog.Cluster{}, 0, hidden
+	case hidden == nil && len(groups) > 0:
 		cluster.Partitions, err = parsePartitions(groups)
 	}
-	exclusive := c.exclusivePartitions(ctx)
+	exclusive, hidden := c.exclusivePartitions(ctx)
+	if IsUnanswered(hidden) {
+		return catalog.Cluster{}, 0, hidden
+	}
 	for i := range cluster.Partitions {
 		p := &cluster.Partitions[i]
 		p.Exclusive = p.Exclusive || exclusive[p.Name] || setting(settings, "SelectType") == "select/linear"
@@ -42,19 +49,19 @@ func (c Client) Describe(ctx context.Context) (_ catalog.Cluster, retention time
 }
 
 // exclusivePartitions names those that grant whole nodes. From Slurm 26.05, sinfo no longer shows that.
-func (c Client) exclusivePartitions(ctx context.Context) map[string]bool {
-	lines, _ := c.run(ctx, "scontrol", "--all", "--oneliner", "show", "partition")
+func (c Client) exclusivePartitions(ctx context.Context) (map[string]bool, error) {
+	lines, err := c.ask(ctx, "scontrol", "--all", "--oneliner", "show", "partition")
 	names := map[string]bool{}
 	for _, line := range lines {
 		details := []string{line}
 		grantsNodes := slices.Contains([]string{"NODE", "TOPO"}, attribute(details, "Exclusive"))
 		names[attribute(details, "PartitionName")] = grantsNodes || attribute(details, "ExclusiveTopo") == "YES"
 	}
-	return names
+	return names, err
 }
 
 func (c Client) nodeGroups(ctx context.Context, filters ...string) ([]string, error) {
-	return c.run(ctx, "sinfo", append([]string{"--noheader", "--exact", "--noconvert", "--format=" + partitionFormat}, filters...)...)
+	return c.ask(ctx, "sinfo", append([]string{"--noheader", "--exact", "--noconvert", "--format=" + partitionFormat}, filters...)...)
 }
 
 // setting returns the first word of a value in lines such as "MinJobAge = 300 sec", or "".

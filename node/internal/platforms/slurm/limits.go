@@ -147,7 +147,7 @@ func (j *Job) associationLimits(ctx context.Context, s Status, field string) (li
 // database returns some columns of the rows that sacctmgr shows for a query, or nil if it fails.
 func (c Client) database(ctx context.Context, columns []string, query ...string) (rows [][]string) {
 	c.Cluster = "" // sacctmgr has no such option
-	lines, _ := c.run(ctx, "sacctmgr", slices.Concat([]string{"--noheader", "--parsable2", "show"}, query, []string{"format=" + strings.Join(columns, ",")})...)
+	lines, _ := c.ask(ctx, "sacctmgr", slices.Concat([]string{"--noheader", "--parsable2", "show"}, query, []string{"format=" + strings.Join(columns, ",")})...)
 	for _, line := range lines {
 		if row := strings.Split(line, "|"); len(row) == len(columns) {
 			rows = append(rows, row)

@@ -24,6 +24,8 @@ type Record struct {
 	MemoryGiB         float64
 	// Node is the most common kind among the job's nodes. It is Mixed if there are others.
 	Node catalog.Partition
+	// Billing is the rate at which Slurm has billed the job, or 0.
+	Billing float64 `json:",omitempty"`
 	// GPUModel is Slurm's type of all of the job's GPUs, or "".
 	GPUModel string
 	// Tasks and TaskNodes are the totals of the steps that ran for most of the job's time.
@@ -55,7 +57,7 @@ type Record struct {
 func (j *Job) Record(ctx context.Context, s Status) Record {
 	got := parseResources(s.resources)
 	r := Record{Partition: s.Partition, Nodes: s.Nodes, CPUs: int(got["cpu"]), GPUs: int(got["gres/gpu"]), MemoryGiB: got["mem"] / 1024}
-	r.ElapsedSeconds = s.ElapsedSeconds
+	r.ElapsedSeconds, r.Billing = s.ElapsedSeconds, got["billing"]
 	details, _ := j.Client.run(ctx, "scontrol", "show", "job", j.ID)
 	for _, line := range details {
 		if path, found := strings.CutPrefix(strings.TrimSpace(line), "StdOut="); found {

@@ -164,6 +164,23 @@ func (c *Command) UnitOfPlaceholder(placeholder string) Unit {
 	return Node
 }
 
+// Ranks is how a job divides each of its units among tasks. It can be stored as JSON.
+type Ranks struct {
+	// Threads are the CPUs of one task. They are 0 for a GPU, whose machine type already has its CPUs.
+	Tasks, Threads int
+}
+
+// RanksOf returns those of each node or GPU. They are zero for other units, and if Slurm chooses the job's nodes.
+func (c *Command) RanksOf(unit Unit) Ranks {
+	switch r := c.request(); {
+	case unit == GPU && r.gpus > 0:
+		return Ranks{Tasks: ceilDiv(r.tasks, r.gpus)}
+	case unit == Node && c.Unscalable() == nil:
+		return Ranks{Tasks: ceilDiv(r.tasks, r.nodes), Threads: r.cpusPerTask}
+	}
+	return Ranks{}
+}
+
 // Tasks returns how many the job gets, whether it says so or not.
 func (c *Command) Tasks() int { return c.request().tasks }
 

@@ -56,6 +56,8 @@ func Analysis(j *sizing.Assessment, a policy.Advice, stored []model.Run) *karasu
 	}
 	hours, machine := held*out.GetRuntimeSeconds()/3600, j.Machine(current)
 	out.CostUsd, out.VcpuHours, out.GibHours = j.Price(current, held, out.GetRuntimeSeconds()), hours*machine.VCPUs, hours*machine.MemoryGiB
+	out.CostUnit = string(j.UnitOn(current))
+	out.BillingHours, out.GpuHours = j.MeterOn(current).Hours(out.GetRuntimeSeconds())
 	out.Advice = proposal(j, a, out.GetMemory())
 	if a.Action == policy.Undo {
 		addUndo(j, out)
@@ -108,9 +110,11 @@ func point(j *sizing.Assessment, c model.Configuration) *karasuv1.ScalingPoint {
 		executors = int(math.Ceil(v.UnitExecutors * float64(c.ScaleOut) / float64(j.Current().ScaleOut)))
 	}
 	o := j.Option(c)
+	billingHours, gpuHours := j.MeterOn(c).Hours(o.Seconds)
 	return &karasuv1.ScalingPoint{
 		MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), Executors: uint32(executors), Runs: uint32(j.Tried(c)),
 		RuntimeSeconds: o.Seconds, RuntimeLowSeconds: o.Low, RuntimeHighSeconds: o.High, CostUsd: o.CostUSD,
+		BillingHours: billingHours, GpuHours: gpuHours,
 	}
 }
 

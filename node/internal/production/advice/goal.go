@@ -19,7 +19,7 @@ func Goal(g goal.Resolved) *karasuv1.JobGoal {
 	}
 	if g.Unpriced {
 		pursued, _ := g.WithoutPrices()
-		out.Text = report.DescribeRankedAim(jobs.WithGoal(nil, pursued), g.Billed)
+		out.Text = report.DescribeAim(report.CostUnit(g.Unit).Settings(jobs.WithGoal(nil, pursued)))
 	}
 	for _, c := range g.Listed.Configurations {
 		out.Configurations = append(out.Configurations, c.String())

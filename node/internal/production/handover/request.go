@@ -45,7 +45,7 @@ func (r Request) Allows(size, result int) bool {
 	case size > start:
 		return r.suits(size)
 	}
-	// Tuning compares sizes by their core hours, so it would mistake one with dearer units for a saving.
+	// With prices, or in an older daemon, tuning ignores billed memory, and would mistake a size with dearer units for a saving.
 	hasDearerUnits := r.BillingFactor(size) > r.BillingFactor(start)+tolerance
 	return start == result && r.suits(size) && !hasDearerUnits
 }

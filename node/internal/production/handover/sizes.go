@@ -11,8 +11,9 @@ import (
 
 // Measured is a size with the medians of its runs.
 type Measured struct {
-	Size               *karasuv1.Configuration
-	Seconds, CoreHours float64
+	Size *karasuv1.Configuration
+	// Cost is in the unit that ranks the job's sizes.
+	Seconds, Cost float64
 }
 
 // nearestPossible returns the smallest size from one on that the job's command can request, or else the largest.
@@ -25,7 +26,7 @@ func nearestPossible(size *karasuv1.Configuration, possible *karasuv1.PossibleSi
 	return &karasuv1.Configuration{MachineType: size.GetMachineType(), ScaleOut: ascending[min(at, len(ascending)-1)]}
 }
 
-// inTime returns a size, unless its trials missed the target. It then returns the one with the fewest core hours
+// inTime returns a size, unless its trials missed the target. It then returns the cheapest one
 // that met the target, or else the fastest.
 func (s *Search) inTime(size *karasuv1.Configuration) *karasuv1.Configuration {
 	lateness := func(m Measured) float64 { return max(m.Seconds-s.TargetSeconds, 0) }
@@ -37,6 +38,6 @@ func (s *Search) inTime(size *karasuv1.Configuration) *karasuv1.Configuration {
 		return m.Size.GetMachineType() == size.GetMachineType() && m.Size.GetScaleOut() < size.GetScaleOut()
 	})
 	return slices.MinFunc(candidates, func(a, b Measured) int {
-		return cmp.Or(cmp.Compare(lateness(a), lateness(b)), cmp.Compare(a.CoreHours, b.CoreHours))
+		return cmp.Or(cmp.Compare(lateness(a), lateness(b)), cmp.Compare(a.Cost, b.Cost))
 	}).Size
 }

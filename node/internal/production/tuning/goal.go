@@ -76,6 +76,9 @@ func goalClauses(j *sizing.Assessment, c model.Configuration) []string {
 	if concernsSearch := g.From(goal.Search) || g.OverruledDeadline > 0; !concernsSearch || c == (model.Configuration{}) {
 		return clauses
 	}
+	if unit := j.UnitOn(c); g.Unpriced || j.IsBilled() {
+		g = g.In(unit)
+	}
 	clauses = append(clauses, "goal: "+advice.Goal(g).GetText())
 	if !g.Listed.Admits(c) {
 		clauses = append(clauses, c.String()+" is not among those sizes")

@@ -60,7 +60,8 @@ func (l *ledger) recommended(ctx context.Context, r *karasuv1.BeginRunRequest, m
 func (l *ledger) describeRecommended(size *karasuv1.Configuration) string {
 	w, _ := l.workload()
 	clause := "takes the fewest core hours"
-	if machine, err := l.advisor.Catalog.Lookup(w.Infrastructure, size.GetMachineType()); err == nil && machine.USDPerHour > 0 {
+	machine, _ := l.advisor.Catalog.Lookup(w.Infrastructure, size.GetMachineType()) // an unknown one has no price
+	if isBilled := len(l.billing.GetRates()) > 0 && !l.billing.GetFollowCores(); isBilled || machine.USDPerHour > 0 {
 		clause = "costs least"
 	}
 	if l.state.GetSettings().GetTargetSeconds() > 0 {

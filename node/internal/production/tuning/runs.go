@@ -61,7 +61,7 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 	}
 	_, err := wire.ToTime("scheduled time", r.GetScheduledUnixMillis())
 	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkLimit(r.GetLimitSeconds()),
-		checkPossibleSizes(r.GetPossibleSizes()), pricing.Validate(r.GetPricing()))
+		checkPossibleSizes(r.GetPossibleSizes()), pricing.Validate(r.GetPricing()), jobs.CheckRates("billing", r.GetBilling().GetRates()))
 }
 
 // checkSeconds validates a duration for which 0 means none.

@@ -53,6 +53,7 @@ func (l *ledger) viewOf(ctx context.Context, selected []model.Run) (*view, error
 	if v.all, err = l.jobs.WithSearch(ctx, v.all, l.state); err != nil {
 		return nil, err
 	}
+	v.all.Goal.Bill = jobs.Rebilled(v.all.Goal.Bill, l.billing)
 	for i := range selected {
 		v.stored[selected[i].ID()] = v.all.Runs[i]
 	}

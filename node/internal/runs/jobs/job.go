@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -195,4 +197,7 @@ func (l *Loader) KeepChoice(ctx context.Context, name string) error {
 }
 
 // HasRecord reports false for a job with one version, for which no workload has been stored as chosen.
-func (j Job) HasRecord() bool { return j.record != nil }
+func (j Job) HasRecord() bool {
+	onlyRates := &karasuv1.StoredJob{Job: j.record.GetJob(), Billing: j.record.GetBilling()}
+	return j.record != nil && !proto.Equal(j.record, onlyRates)
+}

@@ -79,6 +79,7 @@ func (s *Search) Halt(reason string, unavailable []*karasuv1.Configuration) {
 // SetTerms replaces the terms of the trials. A conclusion holds only among the sizes that were open, so it
 // lapses if the new terms allow more, or if they ask for more repeats.
 func (s *Search) SetTerms(terms *karasuv1.TrialTerms) {
+	terms = s.takeBilling(terms)
 	asksForRepeats := terms.GetRepeats() > max(s.logbook.GetTerms().GetRepeats(), 1)
 	if asksForRepeats || allowsMore(terms, s.logbook.GetTerms()) {
 		s.Continue(s.Result.Size)

@@ -209,8 +209,7 @@ func (l limits) lostAfter(t *karasuv1.LoggedTrial) float64 {
 	if best != nil && competes {
 		// The typical value is adjusted to the search's input, which may be smaller than the real one.
 		toBeat := max(best.GetTypicalObjective(), best.GetObjective())
-		toBeat *= l.billingRatio(best, t)
-		seconds = min(seconds, secondsUntil(excess*toBeat, e.GetObjectivePerSecond()))
+		seconds = min(seconds, l.secondsToCostOf(best, excess*toBeat, t))
 	}
 	// Only a run that is clearly slower than before shows a change, and a repeat that is cut off would bias its median.
 	if l.isChecking() || l.isRequestedRepeat(t) {

@@ -63,7 +63,7 @@ func TestCoreHoursLimitATrialAsDollarsDo(t *testing.T) {
 
 func TestATrialOnCheaperGPUsMayRunLonger(t *testing.T) {
 	a100, t4 := &karasuv1.Configuration{MachineType: "gpu.a100", ScaleOut: 1}, &karasuv1.Configuration{MachineType: "gpu.t4", ScaleOut: 2}
-	best := &karasuv1.SearchStep{Run: &karasuv1.Run{Configuration: a100, RuntimeSeconds: 100}, CoreHours: new(200.0), TypicalObjective: new(200.0)}
+	best := &karasuv1.SearchStep{Run: &karasuv1.Run{Configuration: a100, RuntimeSeconds: 100}, CoreHours: new(200.0), BillingHours: new(80 * 100 / 3600.0), TypicalObjective: new(200.0)}
 	script := &karasuv1.ScriptRequest{BillingRates: map[string]float64{"1xgpu.a100": 80, "2xgpu.t4": 20}}
 	l := limits{
 		&karasuv1.SearchState{Settings: &karasuv1.SearchSettings{}, Steps: []*karasuv1.SearchStep{best}},

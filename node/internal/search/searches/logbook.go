@@ -68,17 +68,24 @@ func spending(logbook *karasuv1.Logbook) *karasuv1.TrialSpending {
 	}
 	spent := &karasuv1.TrialSpending{Stopped: count(karasuv1.Outcome_OUTCOME_TIMEOUT), Failed: count(karasuv1.Outcome_OUTCOME_FAILED)}
 	spent.Trials = count(karasuv1.Outcome_OUTCOME_OK) + spent.Stopped + spent.Failed
-	firstOfVersion := int(max(trialsBeforeVersion(logbook), logbook.GetTrialsBeforeChange()))
-	for i, t := range logbook.GetTrials() {
-		switch {
-		case !t.GetUncounted():
-			spent.Cost += t.GetCost()
-		case i >= firstOfVersion, !logbook.GetTerms().GetMaxCostPerVersion():
-			spent.Cost += t.GetCost()
+	for _, t := range chargedTrials(logbook) {
+		spent.Cost += t.GetCost()
+		if t.GetUncounted() {
 			spent.EarlierTrials++
 		}
 	}
 	return spent
+}
+
+// chargedTrials returns the trials whose cost counts towards the limit.
+func chargedTrials(logbook *karasuv1.Logbook) (charged []*karasuv1.LoggedTrial) {
+	firstOfVersion := int(max(trialsBeforeVersion(logbook), logbook.GetTrialsBeforeChange()))
+	for i, t := range logbook.GetTrials() {
+		if !t.GetUncounted() || i >= firstOfVersion || !logbook.GetTerms().GetMaxCostPerVersion() {
+			charged = append(charged, t)
+		}
+	}
+	return charged
 }
 
 func invalid(field, problem string) error { return &model.FieldError{Field: field, Problem: problem} }
@@ -151,6 +158,6 @@ func checkTrial(t *karasuv1.LoggedTrial) error {
 	_, err := wire.ToConfiguration(t.GetConfiguration())
 	e := t.GetEstimate()
 	return cmp.Or(err, checkName("trial ID", t.GetId()), checkText("host", t.GetHost()), checkDocument("details", t.GetDetails()),
-		checkAmounts("trial", t.GetCost(), t.GetWallSeconds(), t.GetOverheadSeconds()),
+		checkAmounts("trial", t.GetCost(), t.GetBillingHours(), t.GetGpuHours(), t.GetWallSeconds(), t.GetOverheadSeconds()),
 		checkAmounts("estimate", e.GetSeconds(), e.GetCost(), e.GetCostPerSecond(), e.GetObjectivePerSecond()))
 }

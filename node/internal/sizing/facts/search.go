@@ -24,7 +24,7 @@ func (j *Job) hasAimOfSearch() bool {
 	searched := j.History.Goal.Searched
 	searched.Confidence = cmp.Or(searched.Confidence, params.DefaultConfidence)
 	unpriced, _ := searched.WithoutPrices()
-	return j.SameAim(searched) || j.SameAim(unpriced)
+	return j.SameAim(searched) || j.SameAim(unpriced) && !j.DepartsFromBill()
 }
 
 // OnSearchResult reports whether the job's own size is the best that its search has found.

@@ -19,14 +19,14 @@ func seconds(r *history.Run) float64 { return r.RuntimeSeconds }
 
 func spent(j *facts.Job, r *history.Run) *float64 { return j.Machine(r.Configuration).Spent(&r.Run) }
 
-// costOf measures runs in USD if all have a price, and else in vCPU seconds.
+// costOf measures runs in USD if all have a price, and else in vCPU seconds, weighted by Slurm's bill.
 func costOf(j *facts.Job, runs []*history.Run) (cost measure, priced bool) {
 	costs := make(map[*history.Run]float64, len(runs))
 	for _, r := range runs {
 		usd := spent(j, r)
 		if usd == nil {
 			return func(r *history.Run) float64 {
-				return j.VCPUs(r.Configuration) / float64(r.Configuration.ScaleOut) * r.MeanScaleOut() * r.RuntimeSeconds
+				return j.BillingFactor(r.Configuration) * j.VCPUs(r.Configuration) / float64(r.Configuration.ScaleOut) * r.MeanScaleOut() * r.RuntimeSeconds
 			}, false
 		}
 		costs[r] = *usd

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
@@ -158,13 +159,16 @@ func (p *Planner) resizeWithinLimits(candidates []model.Configuration) Advice {
 func (p *Planner) whyDeadlineUnmet(candidates []model.Configuration) finding.Finding {
 	best := p.closest(candidates)
 	reason := finding.New(finding.DeadlineUnmet, p.rules.Limit(), float64(best.ScaleOut), p.slowSeconds(best))
-	if best.MachineType != p.job.Current().MachineType {
-		return reason.With("Its machine type is " + best.MachineType + ".")
+	var sentences []string
+	if refusals := p.job.Refusals(); best.MachineType != p.job.Current().MachineType {
+		sentences = append(sentences, "Its machine type is "+best.MachineType+".")
+	} else if len(refusals) > 0 {
+		sentences = append(sentences, "Note that "+refusals[0]+".")
 	}
-	if refusals := p.job.Refusals(); len(refusals) > 0 {
-		return reason.With("Note that " + refusals[0] + ".")
+	if remedy := p.SearchForTimelySize(); remedy != "" {
+		sentences = append(sentences, strings.ToUpper(remedy[:1])+remedy[1:]) // a full stop would be copied with the command
 	}
-	return reason
+	return reason.With(strings.Join(sentences, " "))
 }
 
 // actionTo returns the action that leads from one configuration to another.

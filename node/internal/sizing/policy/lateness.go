@@ -1,7 +1,11 @@
 package policy
 
 import (
+	"cmp"
+	"fmt"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
@@ -20,6 +24,21 @@ const Punctual finding.Kind = "punctual"
 // usuallyLate reports whether a typical run on a size misses the requested deadline.
 func (p *Planner) usuallyLate(c model.Configuration) bool {
 	return p.forecasts.Of(c).Seconds > p.job.ApplicationSeconds()
+}
+
+// SearchForTimelySize returns a clause that names the search which would find a size that meets the deadline.
+// It is "" unless the job has had a search, and a typical run on each of its measured sizes is now late.
+func (p *Planner) SearchForTimelySize() string {
+	j := p.job
+	wasSearched := j.History.Search.Size != model.Configuration{}
+	if !wasSearched || j.Deadline == 0 || j.Runs() == 0 || !seq.All(j.TriedSizes, p.usuallyLate) {
+		return ""
+	}
+	flags := "--restart --target " + time.Duration(j.Deadline*float64(time.Second)).String()
+	if input := cmp.Or(j.InputBytes, j.Latest.Input()); input > 0 {
+		flags += fmt.Sprintf(" --input %.0fMB", math.Ceil(input/1e6))
+	}
+	return "no measured size is in time any more; to look for one, repeat the job's karasu search run with " + flags
 }
 
 // riskAccepted reports whether a size is the job's own because its search chose it for this deadline, and

@@ -168,5 +168,9 @@ func (t tuner) whyNoSizeIsSafe() string {
 	} else if j.Latest.RuntimeSeconds <= j.ApplicationSeconds() && !j.Latest.Late {
 		reason = "the last run was in time, but the forecasts allow for slower ones, so " + reason
 	}
-	return strings.Join(slices.Concat([]string{reason}, j.Refusals(), t.rules.GrowthLimits()), "; ")
+	clauses := slices.Concat([]string{reason}, j.Refusals(), t.rules.GrowthLimits())
+	if remedy := t.SearchForTimelySize(); remedy != "" {
+		clauses = append(clauses, remedy)
+	}
+	return strings.Join(clauses, "; ")
 }

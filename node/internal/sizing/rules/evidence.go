@@ -66,8 +66,9 @@ func (k *Checker) comparable(c model.Configuration) string {
 	priced := k.forecasts.CostUSD(c) != nil && k.forecasts.CostUSD(own) != nil
 	sameUnit := cluster.InExecutors(c) == cluster.InExecutors(own)
 	neitherPriced := k.forecasts.CostUSD(c) == nil && k.forecasts.CostUSD(own) == nil
+	byBill := neitherPriced && k.job.HasRate(c) && k.job.HasRate(own)
 	byCoreHours := neitherPriced && k.job.Listed.NamesType(c.MachineType)
-	if c.MachineType == own.MachineType || (priced || byCoreHours) && sameUnit {
+	if c.MachineType == own.MachineType || (priced || byBill || byCoreHours) && sameUnit {
 		return ""
 	}
 	return "its cost cannot be compared"

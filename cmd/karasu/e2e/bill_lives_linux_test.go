@@ -1,0 +1,364 @@
+package e2e
+
+import (
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	billedLives = flag.Uint64("billed-lives", 3, "number of generated lives of a job that Slurm bills")
+	billedSeed  = flag.Uint64("billed-seed", 0, "seed of the first of those lives")
+)
+
+// billedPartition has eight nodes with 16 CPUs, and four GPUs if it has a model.
+type billedPartition struct {
+	name, model string
+	// speed is in percent, and the weights are for one CPU, GiB and GPU.
+	speed, cpu, gib, gpu int
+}
+
+// billedJob is a job on an imitated Slurm. It counts GPUs or nodes among several partitions, or cores within one.
+type billedJob struct {
+	*workplace
+	unit       string
+	partitions []billedPartition
+	// gib is the script's memory for each unit, or for all of its cores.
+	gib, inputMB int
+	// isPriced makes the job a twin, whose catalog has prices in proportion to the rates.
+	isPriced bool
+	// decisions has each size that the job was given or recommended.
+	decisions []string
+}
+
+func drawBilledJob(seed uint64, random *rand.Rand) billedJob {
+	j := billedJob{unit: []string{"gpu", "node", "core"}[seed%3], gib: 4 << random.IntN(3), inputMB: 4000}
+	draw := func(name, model string, speed int) billedPartition {
+		p := billedPartition{name: name, model: model, speed: speed + random.IntN(speed/4), cpu: 1 + random.IntN(4), gib: random.IntN(3)}
+		if model != "" {
+			p.gpu = speed * (1 + random.IntN(12)) / 10
+		}
+		return p
+	}
+	switch j.unit {
+	case "gpu":
+		j.partitions = []billedPartition{draw("volta", "v100", 200), draw("ampere", "a100", 400), draw("hopper", "h100", 700)}
+	case "node":
+		j.partitions = []billedPartition{draw("old", "", 100), draw("new", "", 150)}
+		j.partitions[1].cpu++ // so that some weight is not 1
+	default:
+		j.partitions = []billedPartition{draw("main", "", 200)}
+		j.partitions[0].gib++
+	}
+	return j
+}
+
+// rate is Slurm's billing for a size, or 0 for an unknown machine type.
+func (j *billedJob) rate(machineType string, size int) float64 {
+	for _, p := range j.partitions {
+		switch {
+		case !strings.HasPrefix(machineType, p.name):
+		case j.unit == "gpu":
+			return float64(size * (4*p.cpu + j.gib*p.gib + p.gpu))
+		case j.unit == "node":
+			return float64(size * (16*p.cpu + j.gib*p.gib))
+		default:
+			return float64(size*p.cpu + j.gib*p.gib)
+		}
+	}
+	return 0
+}
+
+func (j *billedJob) install(t *testing.T) {
+	j.workplace = newWorkplace(t, newLocalHome(t, "uni", ""), "")
+	unbilled, _ := os.ReadFile("testdata/sbatch.sh")
+	billed, err := os.ReadFile("testdata/billed_sbatch.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, j.slurm, "unbilled", string(unbilled))
+	writeFile(t, j.slurm, "sbatch", string(billed))
+	const mayTimeOut = `#!/bin/bash
+if [[ -e ${0%/*}/busy && "${0##*/} $*" =~ $(<"${0%/*}/busy") ]]; then echo 'Socket timed out on send/recv operation' >&2; exit 1; fi
+`
+	weights, sinfo, scontrol := "", mayTimeOut, mayTimeOut+`echo 'ClusterName = centre'; echo "StdOut=${0%/*}/output"`+"\n"
+	for _, p := range j.partitions {
+		gres := "(null)"
+		if p.model != "" {
+			gres = "gpu:" + p.model + ":4"
+		}
+		weights += fmt.Sprintln(p.name, p.cpu, p.gib, p.gpu)
+		sinfo += fmt.Sprintf("[[ $* == *--partition=* && $* != *--partition=%[1]s* ]] || echo '%[1]s|8|16|256000|%[2]s|1-infinite|1|NO'\n", p.name, gres)
+		scontrol += fmt.Sprintf("[[ $* != *'partition %[1]s' ]] || echo 'PartitionName=%[1]s TRESBillingWeights=CPU=%d,Mem=%dG,GRES/gpu=%d'\n", p.name, p.cpu, p.gib, p.gpu)
+	}
+	writeFile(t, j.slurm, "weights", weights)
+	writeFile(t, j.slurm, "sinfo", sinfo)
+	writeFile(t, j.slurm, "scontrol", scontrol)
+	j.line("catalog slurm --infrastructure uni")
+	j.writeScript()
+}
+
+// writeScript also gives a twin the prices that follow from it.
+func (j *billedJob) writeScript() {
+	request, workers := fmt.Sprintf("--nodes=1 --ntasks=1 --cpus-per-task=8 --mem=%dM", 1024*j.gib), "SLURM_CPUS_PER_TASK"
+	switch j.unit {
+	case "gpu":
+		request, workers = fmt.Sprintf("--nodes=1 --ntasks=1 --cpus-per-task=4 --gres=gpu:1 --mem-per-cpu=%dM", 256*j.gib), "SLURM_GPUS"
+	case "node":
+		request, workers = fmt.Sprintf("--nodes=2 --ntasks-per-node=16 --mem=%dM", 1024*j.gib), "SLURM_NNODES"
+	}
+	speeds, prices := "", "cloud,machine_type,usd_per_hour\n"
+	for _, p := range j.partitions {
+		speeds += fmt.Sprintf("%s) speed=%d ;; ", p.name, p.speed)
+		prices += fmt.Sprintf("uni,%s,%g\n", p.name, j.rate(p.name, map[string]int{"gpu": 4, "node": 1}[j.unit])/1024)
+	}
+	writeFile(j.t, j.folder, "md.sh", fmt.Sprintf("#!/bin/bash\n#SBATCH --partition=%s --time=600 %s\ncase $SLURM_JOB_PARTITION in %s esac\necho $(($(<../input) * (10 + 90 / %s) / speed)) >$ELAPSED\n",
+		j.partitions[0].name, request, speeds, workers))
+	writeFile(j.t, filepath.Dir(j.folder), "input", fmt.Sprint(j.inputMB))
+	if j.isPriced {
+		j.stop()
+		writeFile(j.t, j.home, "prices.csv", prices)
+		j.configure("uni", "[catalog]\nfile = 'prices.csv'\n")
+		j.start()
+	}
+}
+
+func (j *billedJob) search(flags string) string {
+	var names []string
+	for _, p := range j.partitions {
+		names = append(names, p.name)
+	}
+	if len(names) > 1 {
+		flags += " --machine-types " + strings.Join(names, ",")
+	}
+	if j.unit == "gpu" {
+		flags += " --unit gpu --nodes 1,2,4"
+	}
+	return j.decide(fmt.Sprintf("search run --job md --algorithm gromacs --solo --target 25m --min-runs 4 --input %dMB %s", j.inputMB, flags))
+}
+
+func (j *billedJob) night() {
+	flags := ""
+	if len(j.partitions) > 1 {
+		flags = " --vary-machine-type"
+	}
+	j.decide(fmt.Sprintf("run --job md --input %dMB%s", j.inputMB, flags))
+}
+
+// decide runs a command that submits jobs, and notes their sizes.
+func (j *billedJob) decide(command string) (output string) {
+	j.t.Helper()
+	before := len(j.billed())
+	stdout, stderr, code := j.run(strings.Fields(command + submitMD)...)
+	if output = stdout + stderr; code != 0 && !strings.Contains(output, "has no answer") {
+		j.t.Fatalf("karasu %s: exit code %d:\n%s", command, code, output)
+	}
+	j.t.Logf("karasu %s\n%s", command, output)
+	j.statesOneUnit(command, output)
+	j.decisions = append(j.decisions, fmt.Sprint(command, j.billed()[before:]))
+	return output
+}
+
+// billed returns the partition, the billing and the seconds of each job so far.
+func (j *billedJob) billed() []string {
+	text, _ := os.ReadFile(filepath.Join(j.slurm, "billed")) // it is missing until a job has run
+	return slices.Collect(strings.Lines(string(text)))
+}
+
+var otherUnit = regexp.MustCompile(`(?i)[\d.]+ (core|GPU) hours|lowest core hours|CORE HOURS  |\$\d`)
+
+func (j *billedJob) statesOneUnit(source, text string) {
+	j.t.Helper()
+	if found := otherUnit.FindString(text); found != "" && !j.isPriced {
+		j.t.Errorf("%s states %q:\n%s", source, found, text)
+	}
+}
+
+// answers returns the size that recommend names for the job's own target and for two others. It checks the cost of
+// every size in every answer.
+func (j *billedJob) answers() (sizes []string) {
+	j.t.Helper()
+	for _, command := range []string{"recommend", "recommend --target 12m", "recommend --target 2h", "predict sweep", "search status", "analyze"} {
+		isRecommendation := strings.HasPrefix(command, "recommend")
+		if j.isPriced && !isRecommendation {
+			continue
+		}
+		text := j.line(command + " --job md --json")
+		if isRecommendation {
+			var answer struct{ Predictions []struct{ Configuration any } }
+			if err := json.Unmarshal([]byte(text), &answer); err != nil {
+				j.t.Fatal(err)
+			}
+			sizes = append(sizes, fmt.Sprint(answer.Predictions[0]))
+		}
+		if j.isPriced {
+			continue
+		}
+		var answer any
+		if err := json.Unmarshal([]byte(text), &answer); err != nil || j.checkCosts(command, answer) == 0 || !strings.Contains(text, `"billing-hours"`) {
+			j.t.Errorf("%s has no billing hours (%v):\n%s", command, err, text)
+		}
+	}
+	return sizes
+}
+
+// checkCosts compares each cost in some JSON with Slurm's, and returns their number.
+func (j *billedJob) checkCosts(command string, value any) (checked int) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			checked += j.checkCosts(command, item)
+		}
+	case map[string]any:
+		for key, item := range v {
+			if key != "scaling" && key != "spending" { // their figures name no machine type
+				checked += j.checkCosts(command, item)
+			}
+		}
+		hours, isBilled := v["billing_hours"].(float64)
+		if _, hasCores := v["core_hours"]; !isBilled && !hasCores {
+			return checked
+		}
+		run, size := v, v
+		if nested, isStep := v["run"].(map[string]any); isStep {
+			run = nested
+		}
+		if nested, hasConfiguration := run["configuration"].(map[string]any); hasConfiguration {
+			size = nested
+		}
+		scaleOut := cmp.Or(size["scale_out"], size["nodes"]).(float64)
+		want := j.rate(size["machine_type"].(string), int(scaleOut)) * run["runtime_seconds"].(float64) / 3600
+		if math.Abs(hours-want) > 1e-3*want {
+			j.t.Errorf("%s states %g billing hours instead of %g: %v", command, hours, want, v)
+		}
+		checked++
+	}
+	return checked
+}
+
+// texts checks that all commands and pages state billing hours, and that they agree on those of the next run.
+func (j *billedJob) texts() {
+	j.t.Helper()
+	if j.isPriced {
+		return
+	}
+	texts := map[string]string{"the search's page": j.page("search?name=md"), "the job's page": j.page("job?name=md")}
+	for _, command := range []string{"recommend --job md --explain", "predict sweep --job md", "search status --job md", "analyze --job md", "search list"} {
+		texts[command] = j.line(command)
+	}
+	for source, text := range texts {
+		if j.statesOneUnit(source, text); !strings.Contains(strings.ToLower(text), "billing hours") {
+			j.t.Errorf("%s states no billing hours:\n%s", source, text)
+		}
+	}
+	status, _, _ := j.run("tune", "status", "--job", "md") // it fails until the job is tuned
+	j.statesOneUnit("tune status", status)
+}
+
+// whileBusy lets some of Slurm's commands time out.
+func (j *billedJob) whileBusy(pattern string, do func()) {
+	path := writeFile(j.t, j.slurm, "busy", pattern)
+	do()
+	if err := os.Remove(path); err != nil {
+		j.t.Fatal(err)
+	}
+}
+
+func (j *billedJob) live(random *rand.Rand) {
+	var total float64
+	output := j.search("")
+	for _, line := range j.billed() {
+		var partition string
+		var billing, seconds float64
+		_, _ = fmt.Sscan(line, &partition, &billing, &seconds)
+		total += billing * seconds / 3600
+	}
+	if want := fmt.Sprintf("The search cost %.3g billing hours", total); !j.isPriced && total < 999 && !strings.Contains(output, want) {
+		j.t.Errorf("the search does not say %q", want)
+	}
+	searchedMB := j.inputMB
+	busy := func() string { return []string{"show partition .", "scontrol", "sinfo", "oneliner"}[random.IntN(4)] }
+	events := []func(){
+		j.night,
+		func() { j.whileBusy(busy(), j.night) },
+		func() {
+			j.inputMB += j.inputMB / 2
+			j.writeScript()
+			j.night()
+			j.night()
+		},
+		func() {
+			j.gib *= 4
+			j.writeScript()
+			j.night()
+		},
+		func() {
+			searchedMB = j.inputMB
+			j.search("--restart")
+		},
+		func() {
+			presentMB := j.inputMB
+			j.inputMB = searchedMB
+			j.writeScript()
+			j.search("")
+			before, jobs := j.answers(), len(j.billed())
+			j.whileBusy(busy(), func() { j.search("") })
+			if after := j.answers(); !slices.Equal(before, after) || len(j.billed()) != jobs {
+				j.t.Errorf("a failed question has changed %q to %q, with %d trials", before, after, len(j.billed())-jobs)
+			}
+			j.inputMB = presentMB
+			j.writeScript()
+		},
+	}
+	for _, i := range random.Perm(len(events)) {
+		j.decisions = append(j.decisions, j.answers()...)
+		j.texts()
+		events[i]()
+	}
+	j.decisions = append(j.decisions, j.answers()...)
+	j.texts()
+}
+
+// TestLivesOfABilledJob checks these laws through searches, restarts, growing inputs, edits and failing questions:
+//
+//  1. All commands and pages state billing hours, and those of each size are Slurm's.
+//  2. A question that Slurm does not answer changes no answer.
+//  3. The job gets the same sizes as a twin with prices in proportion to its rates. No price can stand for the memory of
+//     a job that counts cores, so that has no twin.
+func TestLivesOfABilledJob(t *testing.T) {
+	t.Parallel()
+	for i := range *billedLives {
+		seed := *billedSeed + i
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			decisions := func(isPriced bool) []string {
+				random := rand.New(rand.NewPCG(seed, 7))
+				j := drawBilledJob(seed, random)
+				j.isPriced = isPriced
+				if isPriced && j.unit == "core" {
+					return nil
+				}
+				t.Logf("%+v", j)
+				j.install(t)
+				j.live(random)
+				j.stop()
+				return j.decisions
+			}
+			billed := decisions(false)
+			for step, priced := range decisions(true) {
+				if billed[step] != priced {
+					t.Fatalf("at step %d, the weights lead to\n%s\nand the prices to\n%s", step, billed[step], priced)
+				}
+			}
+		})
+	}
+}
