@@ -60,7 +60,9 @@ func (j *Job) finish(ctx context.Context, a *attempt, e *entry, signals signalQu
 	case err == nil:
 		baseline, good, deadline = t.GetBaseline(), t.GetLastGood(), t.GetTargetSeconds()
 		uncached = j.Spool.setPin(r.GetRun().GetJob(), baseline, t.GetPin())
-		j.Note("%s", summary(res))
+		if r.GetShortage() == gotMachines {
+			j.Note("%s", summary(res))
+		}
 		if res.GetRun().GetFailedProbation() {
 			a.failedProbation, j.baselineFromSearch = true, false
 			j.Note("the result of the job's search is not known to complete this work, so the job returns to %s", report.TunedConfiguration(baseline))

@@ -1,5 +1,7 @@
 package wrapper
 
+import karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+
 // ShortageHint is a clause for the user of a command with a placeholder for the machine type, after it has failed.
 const ShortageHint = "if the machines were unavailable, make the command exit with code 69, so that another type is tried"
 
@@ -7,12 +9,36 @@ const ShortageHint = "if the machines were unavailable, make the command exit wi
 // such an attempt is not priced, published or held against its size. setsType is true if the command has a placeholder
 // for the machine type. Any other command may mean something else by its exit code.
 func (e Ending) lackedMachines(setsType bool) bool {
-	return e.Kind == Unavailable && setsType || e.wasRefused() || e.MissedStart
+	return e.Kind == Unavailable && setsType || e.wasRefused() || e.Closed || e.MissedStart
 }
 
 // wasRefused reports whether Slurm rejected the job's resources, or the job was cancelled because it
 // would never get them. Repeating it is then safe.
 func (e Ending) wasRefused() bool { return e.Kind == NotStarted && (e.Refused || e.Confirmed) }
+
+// shortageOf applies that rule to a run in production.
+func (j *Job) shortageOf(end ending) karasuv1.Shortage {
+	result := Ending{Kind: kindOf(end)}
+	if end.onSlurm != nil {
+		result = *end.onSlurm
+	}
+	switch {
+	case !result.lackedMachines(template(j.Command).hasType()):
+		return gotMachines
+	case result.wasRefused() || result.Closed:
+		return karasuv1.Shortage_SHORTAGE_REFUSED
+	}
+	return karasuv1.Shortage_SHORTAGE_BUSY
+}
+
+const gotMachines = karasuv1.Shortage_SHORTAGE_UNSPECIFIED
+
+// excuseShortage corrects the report of a run that did not get its machines. It drops the run's time, which an older daemon would price.
+func (j *Job) excuseShortage(r *karasuv1.FinishRunRequest, end ending) {
+	if r.Shortage = j.shortageOf(end); r.GetShortage() != gotMachines {
+		r.Result, r.Note, r.RuntimeSeconds, r.BilledSeconds, r.Usage = karasuv1.RunResult_RUN_RESULT_EXCUSED, end.note, 0, 0, nil
+	}
+}
 
 // LackedMachines reports whether a trial did not get its machines, which says nothing about its job.
 func (l *Launcher) LackedMachines(end Ending) bool {

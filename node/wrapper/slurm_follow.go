@@ -37,7 +37,7 @@ type slurmJob struct {
 	Retention time.Duration
 	// DoneFile is as in [StandIn], or "".
 	DoneFile string `json:",omitempty"`
-	// WayOut tells the user how to avoid a long wait in the queue, or is "".
+	// WayOut tells the user how a trial can avoid a long wait in the queue.
 	WayOut string `json:",omitempty"`
 	// Progress is the latest news of the job, for the user.
 	Progress string
@@ -46,8 +46,10 @@ type slurmJob struct {
 // follower asks Slurm about a job until that has ended, and cancels it if necessary.
 type follower struct {
 	job *slurmJob
-	// keepsWaiting is true if a job that cannot start is left in the queue.
-	keepsWaiting bool
+	// keepsWaiting, unless it is nil, reports whether a job that cannot start is left in the queue.
+	keepsWaiting func() bool
+	// wayOut returns how the user can avoid a long wait there.
+	wayOut func() string
 	// runtimePath is the value of $KARASU_RUNTIME_FILE.
 	runtimePath string
 	// changed is called when the job has got its ID or other progress.
@@ -278,11 +280,12 @@ func (f *follower) look(ctx context.Context) (_ Ending, ended bool) {
 func (f *follower) review(ctx context.Context, launching bool) {
 	s := f.status
 	needsLauncher := !f.job.Batch() && (s.State == slurm.Pending || s.State == slurm.Running)
+	givesUp := s.State == slurm.Pending && (f.keepsWaiting == nil || !f.keepsWaiting())
 	switch {
 	case s.Ended():
-	case s.CannotStart() && !f.keepsWaiting:
+	case givesUp && s.CannotStart():
 		f.cancel(NotStarted, "Slurm's reason is "+s.Reason)
-	case !f.keepsWaiting && f.exceedsLimit(ctx):
+	case givesUp && f.exceedsLimit(ctx):
 		f.cancel(NotStarted, "it alone exceeds the limit behind Slurm's reason, "+s.Reason)
 	case needsLauncher && !launching: // it would hold its nodes until its time limit
 		f.cancel(Interrupted, "the command ended before its job")

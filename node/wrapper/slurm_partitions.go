@@ -1,8 +1,10 @@
 package wrapper
 
 import (
+	"context"
 	"slices"
 
+	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
@@ -58,7 +60,46 @@ func (s Site) goneTypes() (names []string) {
 			names = append(names, choice.MachineType)
 		}
 	}
+	if isOtherCluster := len(names) == len(s.sizing.Listed)+len(s.sizing.Compared); isOtherCluster {
+		return nil
+	}
 	return names
+}
+
+// unreachableTypes returns the machine types of a job's search that are gone, or that its present list of partitions omits.
+func unreachableTypes(kind command) []string {
+	c, onSlurm := kind.(*slurmCommand)
+	if !onSlurm {
+		return nil
+	}
+	names := c.site.goneTypes()
+	if !c.hasNewPartitionList() {
+		return names
+	}
+	for _, choice := range c.site.sizing.Compared {
+		if !slices.Contains(c.own.Partitions(), choice.Partition) {
+			names = append(names, choice.MachineType)
+		}
+	}
+	return names
+}
+
+// UnreachableTypes returns the machine types of a job's search that its cluster no longer has, or that its script's present list
+// of partitions omits. It is empty if Slurm does not answer.
+func (s Spool) UnreachableTypes(ctx context.Context, searched Searched, job string, getenv func(string) string) []string {
+	if searched.sizing == nil || len(searched.sizing.Compared)+len(searched.sizing.Listed) < 2 {
+		return nil
+	}
+	c, _ := s.presentCommand(searched, job, getenv)
+	if c == nil {
+		c = &slurmCommand{own: slurm.Parse([]string{"sbatch", "--wrap=true"}, getenv), site: searched.On(Site{})}
+	}
+	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
+	defer cancel()
+	if cluster, _, err := c.client().Describe(ctx); err == nil {
+		c.site.Cluster = &cluster
+	}
+	return unreachableTypes(c)
 }
 
 // GoneTypes returns the machine types of a search on Slurm that the cluster no longer has.

@@ -18,7 +18,9 @@ func TestAListOfPartitionsThatTheSearchDidNotHaveIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	words := func(partitions string) []string { return strings.Fields("srun --exclusive -N1 -p " + partitions + " a") }
+	words := func(partitions string) []string {
+		return strings.Fields("srun --exclusive -N1 -p " + partitions + " a")
+	}
 	for _, c := range []struct {
 		searched, now string
 		isKept        bool

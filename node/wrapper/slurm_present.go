@@ -28,22 +28,18 @@ func (c setupCopy) keepScriptPath(l *Launcher) error {
 // WithPresentScript returns a job's search with its script and the cluster's limits as they are now. What this host
 // cannot read stays as the search last saw it.
 func (s Spool) WithPresentScript(ctx context.Context, searched Searched, job string, getenv func(string) string) Searched {
-	if searched.sizing == nil || searched.sizing.Timing == nil {
+	if searched.sizing == nil {
 		return searched
 	}
-	var words []string
-	dir := s.setupOf(model.NormalizeName(job)).dir
-	if dir == "" || readJSON(filepath.Join(dir, scriptFile), &words) != nil {
-		searched.lacksScript = true
+	c, isMissing := s.presentCommand(searched, job, getenv)
+	if c != nil && c.hasNewPartitionList() {
+		searched.partitionList = c.own.Partitions()
+	}
+	if searched.sizing.Timing == nil {
 		return searched
 	}
-	if hasNoScript := len(words) == 0; hasNoScript {
-		return searched
-	}
-	j := &Job{Command: words, Getenv: getenv, Site: searched.On(Site{})}
-	c, onSlurm := j.parse().(*slurmCommand)
-	if !onSlurm || c.own.Unread != nil {
-		searched.lacksScript = true
+	if c == nil {
+		searched.lacksScript = isMissing
 		return searched
 	}
 	if searched.machines != nil {
@@ -60,6 +56,24 @@ func (s Spool) WithPresentScript(ctx context.Context, searched Searched, job str
 	searched.sizing.Layout = c.layoutFor(searched.sizing.MachineType)
 	searched.present = new(c.request(searched.sizing.MachineType))
 	return searched
+}
+
+// presentCommand reads the job's script as it is now. It returns nil if the job has none, or if that is missing.
+func (s Spool) presentCommand(searched Searched, job string, getenv func(string) string) (_ *slurmCommand, isMissing bool) {
+	var words []string
+	dir := s.setupOf(model.NormalizeName(job)).dir
+	if dir == "" || readJSON(filepath.Join(dir, scriptFile), &words) != nil {
+		return nil, true
+	}
+	if hasNoScript := len(words) == 0; hasNoScript {
+		return nil, false
+	}
+	j := &Job{Command: words, Getenv: getenv, Site: searched.On(Site{})}
+	c, onSlurm := j.parse().(*slurmCommand)
+	if !onSlurm || c.own.Unread != nil {
+		return nil, true
+	}
+	return c, false
 }
 
 // InCatalog returns a job's search for which [Spool.WithPresentScript] also follows a change of the script's partition or threads.

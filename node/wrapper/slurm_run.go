@@ -3,6 +3,7 @@ package wrapper
 import (
 	"cmp"
 	"context"
+	"sync"
 	"syscall"
 	"time"
 
@@ -14,8 +15,11 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 	if end, stopped := stoppedEarly(signals); stopped {
 		return end
 	}
-	// Only a size that Karasu chose is given up, because the job can then run on its own.
-	f := &follower{job: call.Slurm, signals: signals, runtimePath: runtimePath, keepsWaiting: a.retreat() == noRetreat}
+	// Only a size that Karasu chose is given up, because the job can then run on another.
+	hasSecondChoice := sync.OnceValue(func() bool { return j.hasSecondChoice(ctx, a) })
+	f := &follower{job: call.Slurm, signals: signals, runtimePath: runtimePath}
+	f.keepsWaiting = func() bool { return a.retreat() == noRetreat && !hasSecondChoice() }
+	f.wayOut = func() string { return wayOutOfRun(a, hasSecondChoice()) }
 	f.changed = func() {
 		if f.job.Progress != "" {
 			j.Note("%s", f.job.Progress)
@@ -31,7 +35,7 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 	}
 	result := f.follow(ctx)
 	endLauncher(p)
-	result.Refused = result.Kind == NotStarted && errorOutput.refusedResources()
+	result = errorOutput.explain(result)
 	if result.Kind == Lost && result.JobID != "" {
 		j.Note("Slurm job %s may still be in the queue; to end it: scancel %[1]s", result.JobID)
 	}

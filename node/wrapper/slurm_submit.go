@@ -81,8 +81,7 @@ func (s *supervisor) submitAndFollow(ctx context.Context, job Job, f *follower) 
 			}
 			awaited = "Slurm's controller, to submit the job again"
 		default:
-			end.Refused = rejection.refusedResources()
-			return end
+			return rejection.explain(end)
 		}
 		*f.job = unsubmitted
 		f.report("waiting for %s", awaited)
@@ -112,13 +111,18 @@ func (f *follower) sleep(pause time.Duration) bool {
 type rejectionWriter struct {
 	next io.Writer
 	// hidesLimit omits the message about a limit on submitted jobs, for a caller that waits and tries again.
-	hidesLimit                       bool
-	refused, atLimit, lostController atomic.Bool
-	written                          int
+	hidesLimit                               bool
+	refused, closed, atLimit, lostController atomic.Bool
+	written                                  int
 }
 
-// refusedResources is false at a limit on submitted jobs, which applies to every size.
-func (w *rejectionWriter) refusedResources() bool { return w.refused.Load() && !w.atLimit.Load() }
+// explain adds Slurm's reason to the ending of a job that did not start. A limit on submitted jobs is no refusal of its resources.
+func (w *rejectionWriter) explain(end Ending) Ending {
+	if end.Kind == NotStarted && !w.atLimit.Load() {
+		end.Refused, end.Closed = w.refused.Load(), w.closed.Load()
+	}
+	return end
+}
 
 func (w *rejectionWriter) Write(p []byte) (int, error) {
 	const maxRejectionBytes = 4096 // later output is that of a job of srun
@@ -128,6 +132,9 @@ func (w *rejectionWriter) Write(p []byte) (int, error) {
 	w.written += len(p)
 	if slurm.RefusedRequest(string(p)) {
 		w.refused.Store(true)
+	}
+	if slurm.ClosedPartition(string(p)) {
+		w.closed.Store(true)
 	}
 	if slurm.AtSubmissionLimit(string(p)) {
 		w.atLimit.Store(true)

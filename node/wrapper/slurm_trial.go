@@ -14,6 +14,7 @@ import (
 func (s *supervisor) runOnSlurm(ctx context.Context, job *Job) Ending {
 	f := &follower{job: s.order.Slurm, runtimePath: s.trial.path(runtimeFile), signals: s.signals, instructions: s.instructions}
 	f.outlastsSession = true
+	f.wayOut = func() string { return f.job.WayOut }
 	f.changed = func() {
 		_ = writeJSON(s.trial.path(slurmFile), f.job) // without it, only a killed supervisor loses the job
 	}

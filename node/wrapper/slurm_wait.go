@@ -26,14 +26,25 @@ func (f *follower) describeLongWait(ctx context.Context) string {
 	default:
 		return ""
 	}
-	if f.job.WayOut != "" {
-		f.longWait += "; " + f.job.WayOut
+	if wayOut := f.wayOut(); wayOut != "" { // a trial of an earlier release has none
+		f.longWait += "; " + wayOut
 	}
 	return f.longWait
 }
 
 // exampleDeadline is relative, because the job is submitted again once it has passed.
 const exampleDeadline = "a --deadline such as now+4hours"
+
+// wayOutOfRun says how a production run can get other machines than those for which it waits.
+func wayOutOfRun(a *attempt, hasSecondChoice bool) string {
+	switch {
+	case hasSecondChoice:
+		return "with " + exampleDeadline + ", a run that cannot start in time gets another machine type"
+	case a.isTuned():
+		return "with " + exampleDeadline + ", a run that cannot start in time gets the job's baseline"
+	}
+	return "it may start sooner with a shorter --time, or with several names in --partition"
+}
 
 // wayOutOfTrial says how a search can go on without the machines for which its trial waits.
 func (c *slurmCommand) wayOutOfTrial(machineType string) string {

@@ -272,8 +272,9 @@ type Ending struct {
 	// ending, so that it is not the job's own exit code.
 	JobID     string
 	Confirmed bool
-	// Refused is true if Slurm said that the job may not have its resources, and MissedStart if its --deadline passed in the queue.
-	Refused, MissedStart bool `json:",omitempty"`
+	// Refused is true if sbatch said that the job may not have its resources, and Closed if it may not use its partition.
+	// MissedStart is true if its --deadline passed in the queue.
+	Refused, Closed, MissedStart bool `json:",omitempty"`
 	// Killed is true if Karasu had to kill the command, which may then not have given its machines back.
 	Killed bool `json:",omitempty"`
 	// LackedMemory is true if the confirmed cause is a lack of memory.

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"net/http/httptrace"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -78,6 +79,8 @@ type Job struct {
 	neverCompleted bool
 	// baselineFromSearch is as in the daemon's latest answer.
 	baselineFromSearch bool
+	// unavailable are the machine types that this run cannot get.
+	unavailable []string
 	// simulatedSleep lets a test set the wall clock ahead.
 	simulatedSleep time.Duration
 }
@@ -139,6 +142,9 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	a := &attempt{command: j.parse()}
 	given := r.GetBaseline()
 	obstacle := a.command.describe(r)
+	if canChangeType(a.command, r) {
+		r.UnavailableMachineTypes = slices.Concat(unreachableTypes(a.command), j.unavailable)
+	}
 	if given != nil && !proto.Equal(given, r.GetBaseline()) {
 		j.Note("--baseline %s is ignored: spark-submit sets executors, and its own settings are the baseline", report.Configuration(given))
 	}
@@ -168,7 +174,7 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 		a.answer.Reason = "not tuned, because " + obstacle
 	}
 	if back != noRetreat && a.answer.GetBaseline() != nil {
-		a.answer.Configuration, a.answer.State, a.answer.Reason = a.answer.GetBaseline(), "fallback", "Slurm refused the previous size"
+		a.answer.Configuration, a.answer.State, a.answer.Reason = a.answer.GetBaseline(), "fallback", "the job did not start on the previous size"
 	}
 	isTuned := a.answer.GetBaseline() != nil && !proto.Equal(a.answer.GetConfiguration(), a.answer.GetBaseline())
 	if refusal := refusalOfTuned(a.command, a.answer); refusal != "" && isTuned {
@@ -376,6 +382,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	j.addDigests(a, end)
 	j.addUsage(ctx, a, end)
 	j.excuseRefusal(ctx, e, end)
+	j.excuseShortage(r, end)
 	j.finish(ctx, a, e, signals)
 	return end
 }

@@ -3783,9 +3783,11 @@ type RecommendRequest struct {
 	// If set, what is used today, to compare with.
 	Current *Configuration `protobuf:"bytes,2,opt,name=current,proto3" json:"current,omitempty"`
 	// Add the verdicts to the weights, which may wait for a pooled model.
-	Verdicts      bool `protobuf:"varint,3,opt,name=verdicts,proto3" json:"verdicts,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Verdicts bool `protobuf:"varint,3,opt,name=verdicts,proto3" json:"verdicts,omitempty"`
+	// As in BeginRunRequest. They matter only to a job that has a search.
+	UnavailableMachineTypes []string `protobuf:"bytes,170,rep,name=unavailable_machine_types,json=unavailableMachineTypes,proto3" json:"unavailable_machine_types,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
 }
 
 func (x *RecommendRequest) Reset() {
@@ -3837,6 +3839,13 @@ func (x *RecommendRequest) GetVerdicts() bool {
 		return x.Verdicts
 	}
 	return false
+}
+
+func (x *RecommendRequest) GetUnavailableMachineTypes() []string {
+	if x != nil {
+		return x.UnavailableMachineTypes
+	}
+	return nil
 }
 
 type RecommendResponse struct {
@@ -6364,11 +6373,12 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\bsearches\x18\x01 \x03(\v2\x16.karasu.v1.SearchStateR\bsearches\"'\n" +
 	"\x13DeleteSearchRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"\x16\n" +
-	"\x14DeleteSearchResponse\"\x99\x01\n" +
+	"\x14DeleteSearchResponse\"\xd6\x01\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
 	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
-	"\bverdicts\x18\x03 \x01(\bR\bverdicts\"\x8f\x0e\n" +
+	"\bverdicts\x18\x03 \x01(\bR\bverdicts\x12;\n" +
+	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\"\x8f\x0e\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +

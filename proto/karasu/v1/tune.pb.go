@@ -89,6 +89,59 @@ func (RunResult) EnumDescriptor() ([]byte, []int) {
 	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{0}
 }
 
+// Shortage says why a run did not get its machines.
+type Shortage int32
+
+const (
+	// It got them.
+	Shortage_SHORTAGE_UNSPECIFIED Shortage = 0
+	// None were free in time.
+	Shortage_SHORTAGE_BUSY Shortage = 1
+	// The scheduler refused the job. Recommendations avoid its machine type until a run has got it, or tuning is resumed.
+	Shortage_SHORTAGE_REFUSED Shortage = 2
+)
+
+// Enum value maps for Shortage.
+var (
+	Shortage_name = map[int32]string{
+		0: "SHORTAGE_UNSPECIFIED",
+		1: "SHORTAGE_BUSY",
+		2: "SHORTAGE_REFUSED",
+	}
+	Shortage_value = map[string]int32{
+		"SHORTAGE_UNSPECIFIED": 0,
+		"SHORTAGE_BUSY":        1,
+		"SHORTAGE_REFUSED":     2,
+	}
+)
+
+func (x Shortage) Enum() *Shortage {
+	p := new(Shortage)
+	*p = x
+	return p
+}
+
+func (x Shortage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Shortage) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_tune_proto_enumTypes[1].Descriptor()
+}
+
+func (Shortage) Type() protoreflect.EnumType {
+	return &file_karasu_v1_tune_proto_enumTypes[1]
+}
+
+func (x Shortage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Shortage.Descriptor instead.
+func (Shortage) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{1}
+}
+
 // Conventions are the ways in which releases of karasu run have treated a command.
 type Conventions int32
 
@@ -129,11 +182,11 @@ func (x Conventions) String() string {
 }
 
 func (Conventions) Descriptor() protoreflect.EnumDescriptor {
-	return file_karasu_v1_tune_proto_enumTypes[1].Descriptor()
+	return file_karasu_v1_tune_proto_enumTypes[2].Descriptor()
 }
 
 func (Conventions) Type() protoreflect.EnumType {
-	return &file_karasu_v1_tune_proto_enumTypes[1]
+	return &file_karasu_v1_tune_proto_enumTypes[2]
 }
 
 func (x Conventions) Number() protoreflect.EnumNumber {
@@ -142,7 +195,7 @@ func (x Conventions) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Conventions.Descriptor instead.
 func (Conventions) EnumDescriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{2}
 }
 
 type BeginRunRequest struct {
@@ -212,6 +265,9 @@ type BeginRunRequest struct {
 	AcceptsAllocation bool `protobuf:"varint,130,opt,name=accepts_allocation,json=acceptsAllocation,proto3" json:"accepts_allocation,omitempty"`
 	// If the job leaves its model of GPU to Slurm: the machine types of the nodes that it may get, one for each model.
 	GpuNodes []string `protobuf:"bytes,140,rep,name=gpu_nodes,json=gpuNodes,proto3" json:"gpu_nodes,omitempty"`
+	// Machine types that this run cannot get, at most 256. A size that Karasu has chosen on one of them is replaced, for this run alone, by
+	// the best other one that has met the job's goal. If there is none, or the size is pinned or stated, the answer keeps its type.
+	UnavailableMachineTypes []string `protobuf:"bytes,170,rep,name=unavailable_machine_types,json=unavailableMachineTypes,proto3" json:"unavailable_machine_types,omitempty"`
 	// Absent unless Slurm has just shown its weights. The job then keeps the rates that it has.
 	Billing       *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -458,6 +514,13 @@ func (x *BeginRunRequest) GetGpuNodes() []string {
 	return nil
 }
 
+func (x *BeginRunRequest) GetUnavailableMachineTypes() []string {
+	if x != nil {
+		return x.UnavailableMachineTypes
+	}
+	return nil
+}
+
 func (x *BeginRunRequest) GetBilling() *BillingRates {
 	if x != nil {
 		return x.Billing
@@ -522,7 +585,7 @@ type BeginRunResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Absent while the baseline is unknown: run the job unchanged.
 	Configuration *Configuration `protobuf:"bytes,1,opt,name=configuration,proto3" json:"configuration,omitempty"`
-	// As TuningStatus.state.
+	// As TuningStatus.state, or "second choice" if BeginRunRequest.unavailable_machine_types has changed the size.
 	State  string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// What to use while the daemon is unreachable.
@@ -718,7 +781,10 @@ type FinishRunRequest struct {
 	// Absent unless the run was a Slurm job.
 	Usage *ResourceUsage `protobuf:"bytes,110,opt,name=usage,proto3" json:"usage,omitempty"`
 	// The machine type of the nodes whose GPUs the job got, where Slurm has several models. The run counts for it.
-	GpuNode       string `protobuf:"bytes,140,opt,name=gpu_node,json=gpuNode,proto3" json:"gpu_node,omitempty"`
+	GpuNode string `protobuf:"bytes,140,opt,name=gpu_node,json=gpuNode,proto3" json:"gpu_node,omitempty"`
+	// With RUN_RESULT_EXCUSED: the run did not get its machines. It is neither priced nor stored, and it stays in the
+	// history only with not_started.
+	Shortage      Shortage `protobuf:"varint,170,opt,name=shortage,proto3,enum=karasu.v1.Shortage" json:"shortage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -912,6 +978,13 @@ func (x *FinishRunRequest) GetGpuNode() string {
 		return x.GpuNode
 	}
 	return ""
+}
+
+func (x *FinishRunRequest) GetShortage() Shortage {
+	if x != nil {
+		return x.Shortage
+	}
+	return Shortage_SHORTAGE_UNSPECIFIED
 }
 
 type FinishRunResponse struct {
@@ -1651,7 +1724,7 @@ type TunedRun struct {
 	// Milliseconds since 1970 UTC.
 	StartUnixMillis float64        `protobuf:"fixed64,3,opt,name=start_unix_millis,json=startUnixMillis,proto3" json:"start_unix_millis,omitempty"`
 	Configuration   *Configuration `protobuf:"bytes,4,opt,name=configuration,proto3" json:"configuration,omitempty"`
-	// As TuningStatus.state when the run began, or offline if the daemon was not reached.
+	// As TuningStatus.state when the run began, second choice, or offline if the daemon was not reached.
 	State          string    `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`
 	Result         RunResult `protobuf:"varint,6,opt,name=result,proto3,enum=karasu.v1.RunResult" json:"result,omitempty"`
 	RuntimeSeconds float64   `protobuf:"fixed64,7,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
@@ -2318,7 +2391,8 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xdb\t\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\x98\n" +
+	"\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2355,7 +2429,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x0epossible_sizes\x18\x1b \x01(\v2\x18.karasu.v1.PossibleSizesR\rpossibleSizes\x128\n" +
 	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventions\x12.\n" +
 	"\x12accepts_allocation\x18\x82\x01 \x01(\bR\x11acceptsAllocation\x12\x1c\n" +
-	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodes\x122\n" +
+	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodes\x12;\n" +
+	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\x122\n" +
 	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abillingB\x0e\n" +
 	"\f_tune_memory\"Q\n" +
 	"\rPossibleSizes\x12!\n" +
@@ -2380,7 +2455,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9f\a\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd1\a\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2409,7 +2484,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rscript_digest\x18< \x01(\tR\fscriptDigest\x12!\n" +
 	"\fcrash_digest\x18= \x01(\tR\vcrashDigest\x12.\n" +
 	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x12\x1a\n" +
-	"\bgpu_node\x18\x8c\x01 \x01(\tR\agpuNode\"\xc5\x01\n" +
+	"\bgpu_node\x18\x8c\x01 \x01(\tR\agpuNode\x120\n" +
+	"\bshortage\x18\xaa\x01 \x01(\x0e2\x13.karasu.v1.ShortageR\bshortage\"\xc5\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -2561,7 +2637,11 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x11RUN_RESULT_FAILED\x10\x02\x12\x16\n" +
 	"\x12RUN_RESULT_EXCUSED\x10\x03\x12\x16\n" +
 	"\x12RUN_RESULT_UNKNOWN\x10\x04\x12\x18\n" +
-	"\x14RUN_RESULT_CANCELLED\x10\x05*\x7f\n" +
+	"\x14RUN_RESULT_CANCELLED\x10\x05*M\n" +
+	"\bShortage\x12\x18\n" +
+	"\x14SHORTAGE_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rSHORTAGE_BUSY\x10\x01\x12\x14\n" +
+	"\x10SHORTAGE_REFUSED\x10\x02*\x7f\n" +
 	"\vConventions\x12\x1b\n" +
 	"\x17CONVENTIONS_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16CONVENTIONS_AS_WRITTEN\x10\x01\x12\x1e\n" +
@@ -2588,112 +2668,114 @@ func file_karasu_v1_tune_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_tune_proto_rawDescData
 }
 
-var file_karasu_v1_tune_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_karasu_v1_tune_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_karasu_v1_tune_proto_goTypes = []any{
 	(RunResult)(0),                 // 0: karasu.v1.RunResult
-	(Conventions)(0),               // 1: karasu.v1.Conventions
-	(*BeginRunRequest)(nil),        // 2: karasu.v1.BeginRunRequest
-	(*PossibleSizes)(nil),          // 3: karasu.v1.PossibleSizes
-	(*BeginRunResponse)(nil),       // 4: karasu.v1.BeginRunResponse
-	(*FinishRunRequest)(nil),       // 5: karasu.v1.FinishRunRequest
-	(*FinishRunResponse)(nil),      // 6: karasu.v1.FinishRunResponse
-	(*ListTuningsRequest)(nil),     // 7: karasu.v1.ListTuningsRequest
-	(*ListTuningsResponse)(nil),    // 8: karasu.v1.ListTuningsResponse
-	(*GetTuningRequest)(nil),       // 9: karasu.v1.GetTuningRequest
-	(*GetTuningResponse)(nil),      // 10: karasu.v1.GetTuningResponse
-	(*UpdateTuningRequest)(nil),    // 11: karasu.v1.UpdateTuningRequest
-	(*UpdateTuningResponse)(nil),   // 12: karasu.v1.UpdateTuningResponse
-	(*TuningBounds)(nil),           // 13: karasu.v1.TuningBounds
-	(*TuningStatus)(nil),           // 14: karasu.v1.TuningStatus
-	(*TunedRun)(nil),               // 15: karasu.v1.TunedRun
-	(*RunExpectation)(nil),         // 16: karasu.v1.RunExpectation
-	(*GetConventionsRequest)(nil),  // 17: karasu.v1.GetConventionsRequest
-	(*GetConventionsResponse)(nil), // 18: karasu.v1.GetConventionsResponse
-	nil,                            // 19: karasu.v1.BeginRunResponse.MemoryEntry
-	nil,                            // 20: karasu.v1.TunedRun.MemoryEntry
-	(*Configuration)(nil),          // 21: karasu.v1.Configuration
-	(*Pricing)(nil),                // 22: karasu.v1.Pricing
-	(*BillingRates)(nil),           // 23: karasu.v1.BillingRates
-	(*Backtest)(nil),               // 24: karasu.v1.Backtest
-	(*PeerEffect)(nil),             // 25: karasu.v1.PeerEffect
-	(*Execution)(nil),              // 26: karasu.v1.Execution
-	(Timing)(0),                    // 27: karasu.v1.Timing
-	(*ResourceUsage)(nil),          // 28: karasu.v1.ResourceUsage
-	(*RealisedSavings)(nil),        // 29: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),               // 30: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),           // 31: karasu.v1.PeerOutcomes
-	(*RequestAdvice)(nil),          // 32: karasu.v1.RequestAdvice
+	(Shortage)(0),                  // 1: karasu.v1.Shortage
+	(Conventions)(0),               // 2: karasu.v1.Conventions
+	(*BeginRunRequest)(nil),        // 3: karasu.v1.BeginRunRequest
+	(*PossibleSizes)(nil),          // 4: karasu.v1.PossibleSizes
+	(*BeginRunResponse)(nil),       // 5: karasu.v1.BeginRunResponse
+	(*FinishRunRequest)(nil),       // 6: karasu.v1.FinishRunRequest
+	(*FinishRunResponse)(nil),      // 7: karasu.v1.FinishRunResponse
+	(*ListTuningsRequest)(nil),     // 8: karasu.v1.ListTuningsRequest
+	(*ListTuningsResponse)(nil),    // 9: karasu.v1.ListTuningsResponse
+	(*GetTuningRequest)(nil),       // 10: karasu.v1.GetTuningRequest
+	(*GetTuningResponse)(nil),      // 11: karasu.v1.GetTuningResponse
+	(*UpdateTuningRequest)(nil),    // 12: karasu.v1.UpdateTuningRequest
+	(*UpdateTuningResponse)(nil),   // 13: karasu.v1.UpdateTuningResponse
+	(*TuningBounds)(nil),           // 14: karasu.v1.TuningBounds
+	(*TuningStatus)(nil),           // 15: karasu.v1.TuningStatus
+	(*TunedRun)(nil),               // 16: karasu.v1.TunedRun
+	(*RunExpectation)(nil),         // 17: karasu.v1.RunExpectation
+	(*GetConventionsRequest)(nil),  // 18: karasu.v1.GetConventionsRequest
+	(*GetConventionsResponse)(nil), // 19: karasu.v1.GetConventionsResponse
+	nil,                            // 20: karasu.v1.BeginRunResponse.MemoryEntry
+	nil,                            // 21: karasu.v1.TunedRun.MemoryEntry
+	(*Configuration)(nil),          // 22: karasu.v1.Configuration
+	(*Pricing)(nil),                // 23: karasu.v1.Pricing
+	(*BillingRates)(nil),           // 24: karasu.v1.BillingRates
+	(*Backtest)(nil),               // 25: karasu.v1.Backtest
+	(*PeerEffect)(nil),             // 26: karasu.v1.PeerEffect
+	(*Execution)(nil),              // 27: karasu.v1.Execution
+	(Timing)(0),                    // 28: karasu.v1.Timing
+	(*ResourceUsage)(nil),          // 29: karasu.v1.ResourceUsage
+	(*RealisedSavings)(nil),        // 30: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),               // 31: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),           // 32: karasu.v1.PeerOutcomes
+	(*RequestAdvice)(nil),          // 33: karasu.v1.RequestAdvice
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
-	21, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
-	22, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
-	21, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
-	3,  // 3: karasu.v1.BeginRunRequest.possible_sizes:type_name -> karasu.v1.PossibleSizes
-	1,  // 4: karasu.v1.BeginRunRequest.conventions:type_name -> karasu.v1.Conventions
-	23, // 5: karasu.v1.BeginRunRequest.billing:type_name -> karasu.v1.BillingRates
-	21, // 6: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	21, // 7: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	21, // 8: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	24, // 9: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	19, // 10: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	25, // 11: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
-	21, // 12: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
-	2,  // 13: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	21, // 14: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	22, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
+	23, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
+	22, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
+	4,  // 3: karasu.v1.BeginRunRequest.possible_sizes:type_name -> karasu.v1.PossibleSizes
+	2,  // 4: karasu.v1.BeginRunRequest.conventions:type_name -> karasu.v1.Conventions
+	24, // 5: karasu.v1.BeginRunRequest.billing:type_name -> karasu.v1.BillingRates
+	22, // 6: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	22, // 7: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	22, // 8: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	25, // 9: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	20, // 10: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	26, // 11: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	22, // 12: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
+	3,  // 13: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
+	22, // 14: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
 	0,  // 15: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	26, // 16: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	26, // 17: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	27, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
-	28, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
-	14, // 20: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
-	15, // 21: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	21, // 22: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
-	14, // 23: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	29, // 24: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	14, // 25: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 26: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	13, // 27: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	14, // 28: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 29: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	21, // 30: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	21, // 31: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	21, // 32: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	13, // 33: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	29, // 34: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	15, // 35: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	21, // 36: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	24, // 37: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	30, // 38: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	25, // 39: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	31, // 40: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	32, // 41: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
-	21, // 42: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 43: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	20, // 44: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	22, // 45: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	16, // 46: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	27, // 47: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
-	25, // 48: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	28, // 49: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
-	1,  // 50: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
-	2,  // 51: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	5,  // 52: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	7,  // 53: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	9,  // 54: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	11, // 55: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	17, // 56: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
-	4,  // 57: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	6,  // 58: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	8,  // 59: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	10, // 60: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	12, // 61: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	18, // 62: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
-	57, // [57:63] is the sub-list for method output_type
-	51, // [51:57] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	27, // 16: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	27, // 17: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	28, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
+	29, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
+	1,  // 20: karasu.v1.FinishRunRequest.shortage:type_name -> karasu.v1.Shortage
+	15, // 21: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
+	16, // 22: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
+	22, // 23: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
+	15, // 24: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	30, // 25: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	15, // 26: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	22, // 27: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	14, // 28: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	15, // 29: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	22, // 30: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	22, // 31: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	22, // 32: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	22, // 33: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	14, // 34: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	30, // 35: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	16, // 36: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	22, // 37: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	25, // 38: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	31, // 39: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	26, // 40: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	32, // 41: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	33, // 42: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
+	22, // 43: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 44: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	21, // 45: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	23, // 46: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	17, // 47: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	28, // 48: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
+	26, // 49: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	29, // 50: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
+	2,  // 51: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
+	3,  // 52: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	6,  // 53: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	8,  // 54: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	10, // 55: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	12, // 56: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	18, // 57: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
+	5,  // 58: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	7,  // 59: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	9,  // 60: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	11, // 61: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	13, // 62: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	19, // 63: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
+	58, // [58:64] is the sub-list for method output_type
+	52, // [52:58] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }
@@ -2714,7 +2796,7 @@ func file_karasu_v1_tune_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_tune_proto_rawDesc), len(file_karasu_v1_tune_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      3,
 			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   2,

@@ -63,8 +63,13 @@ type StoredTuning struct {
 	// type that the job has had, and first_gpu_node_alias the name under which its runs there are stored.
 	FirstGpuNode      string `protobuf:"bytes,140,opt,name=first_gpu_node,json=firstGpuNode,proto3" json:"first_gpu_node,omitempty"`
 	FirstGpuNodeAlias string `protobuf:"bytes,141,opt,name=first_gpu_node_alias,json=firstGpuNodeAlias,proto3" json:"first_gpu_node_alias,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Those of SHORTAGE_REFUSED, unless the size was one that tuning had chosen.
+	RefusedMachineTypes []string `protobuf:"bytes,170,rep,name=refused_machine_types,json=refusedMachineTypes,proto3" json:"refused_machine_types,omitempty"`
+	// The size of the latest trial that did not get its machines, and how often in a row that has happened.
+	MissedTrial      *Configuration `protobuf:"bytes,171,opt,name=missed_trial,json=missedTrial,proto3" json:"missed_trial,omitempty"`
+	MissedTrialCount uint32         `protobuf:"varint,172,opt,name=missed_trial_count,json=missedTrialCount,proto3" json:"missed_trial_count,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StoredTuning) Reset() {
@@ -223,6 +228,27 @@ func (x *StoredTuning) GetFirstGpuNodeAlias() string {
 	return ""
 }
 
+func (x *StoredTuning) GetRefusedMachineTypes() []string {
+	if x != nil {
+		return x.RefusedMachineTypes
+	}
+	return nil
+}
+
+func (x *StoredTuning) GetMissedTrial() *Configuration {
+	if x != nil {
+		return x.MissedTrial
+	}
+	return nil
+}
+
+func (x *StoredTuning) GetMissedTrialCount() uint32 {
+	if x != nil {
+		return x.MissedTrialCount
+	}
+	return 0
+}
+
 // PendingRun is the wrapper's record of a run that the daemon has not acknowledged.
 type PendingRun struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -290,7 +316,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\x9e\x06\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xc0\a\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -314,7 +340,10 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\x16work_since_unix_millis\x18P \x01(\x01R\x13workSinceUnixMillis\x12#\n" +
 	"\rawaits_search\x18n \x01(\bR\fawaitsSearch\x12%\n" +
 	"\x0efirst_gpu_node\x18\x8c\x01 \x01(\tR\ffirstGpuNode\x120\n" +
-	"\x14first_gpu_node_alias\x18\x8d\x01 \x01(\tR\x11firstGpuNodeAlias\"\x8c\x01\n" +
+	"\x14first_gpu_node_alias\x18\x8d\x01 \x01(\tR\x11firstGpuNodeAlias\x123\n" +
+	"\x15refused_machine_types\x18\xaa\x01 \x03(\tR\x13refusedMachineTypes\x12<\n" +
+	"\fmissed_trial\x18\xab\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\vmissedTrial\x12-\n" +
+	"\x12missed_trial_count\x18\xac\x01 \x01(\rR\x10missedTrialCount\"\x8c\x01\n" +
 	"\n" +
 	"PendingRun\x123\n" +
 	"\x06report\x18\x01 \x01(\v2\x1b.karasu.v1.FinishRunRequestR\x06report\x12\x17\n" +
@@ -340,18 +369,20 @@ var file_karasu_v1_tune_state_proto_goTypes = []any{
 	(*TuningStatus)(nil),     // 2: karasu.v1.TuningStatus
 	(*BeginRunRequest)(nil),  // 3: karasu.v1.BeginRunRequest
 	(*RealisedSavings)(nil),  // 4: karasu.v1.RealisedSavings
-	(*FinishRunRequest)(nil), // 5: karasu.v1.FinishRunRequest
+	(*Configuration)(nil),    // 5: karasu.v1.Configuration
+	(*FinishRunRequest)(nil), // 6: karasu.v1.FinishRunRequest
 }
 var file_karasu_v1_tune_state_proto_depIdxs = []int32{
 	2, // 0: karasu.v1.StoredTuning.status:type_name -> karasu.v1.TuningStatus
 	3, // 1: karasu.v1.StoredTuning.settings:type_name -> karasu.v1.BeginRunRequest
 	4, // 2: karasu.v1.StoredTuning.archived:type_name -> karasu.v1.RealisedSavings
-	5, // 3: karasu.v1.PendingRun.report:type_name -> karasu.v1.FinishRunRequest
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	5, // 3: karasu.v1.StoredTuning.missed_trial:type_name -> karasu.v1.Configuration
+	6, // 4: karasu.v1.PendingRun.report:type_name -> karasu.v1.FinishRunRequest
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_state_proto_init() }
@@ -359,6 +390,7 @@ func file_karasu_v1_tune_state_proto_init() {
 	if File_karasu_v1_tune_state_proto != nil {
 		return
 	}
+	file_karasu_v1_api_proto_init()
 	file_karasu_v1_job_proto_init()
 	file_karasu_v1_tune_proto_init()
 	type x struct{}

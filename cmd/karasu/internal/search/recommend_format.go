@@ -24,6 +24,9 @@ import (
 // ask requests a recommendation that the format can express, unless the user chose the candidates.
 func (c RecommendCmd) ask(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, settings *karasuv1.SearchSettings) (res *connect.Response[karasuv1.RecommendResponse], err error) {
 	request := &karasuv1.RecommendRequest{Settings: settings, Current: c.current(), Verdicts: c.Explain}
+	if searched, err := a.Searched(c.Job); c.Job != "" && err == nil { // a format reports the error
+		request.UnavailableMachineTypes = a.Spool().UnreachableTypes(a.Ctx, searched, c.Job, a.Getenv)
+	}
 	res, err = client.Recommend(a.Ctx, connect.NewRequest(request))
 	defer func() {
 		if res != nil && c.Format != "text" {

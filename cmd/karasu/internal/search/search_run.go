@@ -40,7 +40,7 @@ type searchRunCmd struct {
 	MaxCost      cmdutil.USD         `help:"Limit on the cost of all trials in USD, which is firm only with --stoppable. Default: 50 for each version of the job." placeholder:"USD"`
 	MaxCoreHours *float64            `help:"The same limit in core hours, for machines without prices. Default: no limit." placeholder:"HOURS"`
 	Parallel     int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
-	Exclude      []string            `help:"Machine types on which no trial is started, such as unavailable ones." placeholder:"NAMES"`
+	Exclude      []string            `help:"Machine types on which no trial is started, such as busy ones, named as in --machine-types." placeholder:"NAMES"`
 	Stoppable    *bool               `help:"Stop a trial that cannot win. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
 	Detached     *bool               `help:"With --no-detached, trust the command's time and exit code, however soon it returns." negatable:""`
 	Baseline     *cmdutil.ConfigFlag `help:"The job's present size, which the result must beat. Default: that of spark-submit or the Slurm job, or else of the job's first run before the search." placeholder:"CONFIG"`
@@ -151,6 +151,9 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		a.Note("warning: %s", c.describeChange(changed))
 	}
 	result, err := runner.Run(a.Ctx)
+	if lacksConclusion := err != nil || result.Signal != nil; len(result.Killed) > 0 && (lacksConclusion || c.JSON) {
+		a.Note("warning: %s", describeKilled(result.Killed))
+	}
 	hasReachedLimit := result.Spent.Trials >= c.maxRuns()
 	if hasReachedLimit && result.HasUncheckedChange() && !isRestarting {
 		a.Note("warning: the limit of %s leaves none to measure the changed command; raise --max-runs, or use --restart", report.Counted(c.maxRuns(), "trial"))

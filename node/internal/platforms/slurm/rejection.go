@@ -13,11 +13,17 @@ var submissionLimit = lazyregexp.New(`(Max|Grp)SubmitJob`)
 func AtSubmissionLimit(printed string) bool { return submissionLimit.MatchString(printed) }
 
 // refusedRequest matches the errors of sbatch after which no job exists. After a timeout, one may.
-var refusedRequest = lazyregexp.New(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors|` +
-	`Required partition not available|User's group not permitted|Access/permission denied|Invalid (partition name|generic resource|account or account/partition))`)
+var refusedRequest = lazyregexp.New(`Batch job submission failed: (Requested (node|partition) configuration|Job violates|Node count|More processors)`)
 
 // RefusedRequest reports whether the error output of sbatch says that the job may not have its resources.
 func RefusedRequest(printed string) bool { return refusedRequest.MatchString(printed) }
+
+// closedPartition matches those that hold for every size: the partition or its type of GPU is drained, forbidden or gone.
+var closedPartition = lazyregexp.New(`Batch job submission failed: (Required partition not available|User's group not permitted|Access/permission denied|` +
+	`Invalid (partition name|generic resource|account or account/partition))`)
+
+// ClosedPartition reports whether the error output of sbatch says that the job may not use its partition.
+func ClosedPartition(printed string) bool { return closedPartition.MatchString(printed) }
 
 // lostController matches the errors of Slurm's src/common/slurm_errno.c that are about reaching the controller, and not about the job.
 var lostController = lazyregexp.New(`Unable to contact slurm controller|Socket timed out on send/recv|Zero Bytes were transmitted|` +

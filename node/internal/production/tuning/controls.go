@@ -104,7 +104,7 @@ func (s *Service) control(ctx context.Context, job string, r *karasuv1.UpdateTun
 		}
 		// Ending a pause or a pin must not also bring back sizes that failed.
 		if !r.GetPaused() && (v.decision.State == policy.Suspended || !t.GetPaused() && t.GetPin() == nil) {
-			l.state.Suspension = ""
+			l.state.Suspension, l.state.RefusedMachineTypes = "", nil
 			for _, e := range t.GetHistory() {
 				e.Forgiven = true
 			}

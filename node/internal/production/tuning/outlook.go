@@ -107,7 +107,7 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 	switch answer := response.(type) {
 	case *karasuv1.RecommendResponse:
 		question, _ := request.(*karasuv1.RecommendRequest)
-		return s.annotateRecommendation(ctx, question.GetSettings(), answer)
+		return s.annotateRecommendation(ctx, question, answer)
 	case *karasuv1.AnalyzeJobResponse:
 		o, err := s.outlookOf(ctx, answer.GetJob().GetJob())
 		answer.Job.Production, answer.Job.Request = o.size, o.request
@@ -178,7 +178,8 @@ func (s *Service) markOutdatedResults(ctx context.Context, list []*karasuv1.JobA
 	}
 }
 
-func (s *Service) annotateRecommendation(ctx context.Context, asked *karasuv1.SearchSettings, answer *karasuv1.RecommendResponse) error {
+func (s *Service) annotateRecommendation(ctx context.Context, question *karasuv1.RecommendRequest, answer *karasuv1.RecommendResponse) error {
+	asked := question.GetSettings()
 	w := wire.ToLabels(asked.GetWorkload().GetJob(), asked.GetWorkload())
 	o, err := s.outlookOf(ctx, w.Job)
 	if err != nil {
@@ -195,7 +196,7 @@ func (s *Service) annotateRecommendation(ctx context.Context, asked *karasuv1.Se
 	if handover.ReplacesAnswer(o.size) {
 		o.ledger.leadWith(ctx, report.ProductionConfiguration(o.size), asked, answer)
 	}
-	return nil
+	return o.ledger.omitGoneTypes(ctx, question, answer)
 }
 
 // overrides reports whether an objection to the job's search also concerns an answer. Other advice for a tuned job stays visible.

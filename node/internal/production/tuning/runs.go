@@ -54,6 +54,9 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 	if nodes := r.GetGpuNodes(); len(nodes) > maxGPUNodes || slices.ContainsFunc(nodes, isInvalidName) {
 		return w, invalid("gpu_nodes", "must be at most %d machine types", maxGPUNodes)
 	}
+	if err := checkUnavailable(r.GetUnavailableMachineTypes()); err != nil {
+		return w, err
+	}
 	if size := r.GetFirstSize(); size != nil {
 		if _, err := wire.ToConfiguration(size); err != nil {
 			return w, err
@@ -134,11 +137,15 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if d.State == search.TuningTrial {
 		out.Backtest = advice.Backtest(j, policy.Choice(d.Configuration))
 	}
-	if out.Peers = advice.PeersInDecision(j, v.guard, d); !r.GetDryRun() {
+	out.Peers = advice.PeersInDecision(j, v.guard, d)
+	if err := l.avoidShortage(ctx, r, out); err != nil {
+		return nil, err
+	}
+	if !r.GetDryRun() {
 		e := l.enter(r, s.advisor.Now())
 		e.Peers = out.GetPeers()
 		l.assign(e, out.GetConfiguration(), out.GetState())
-		v.expect(e, j, due, d.Configuration)
+		v.expect(e, j, due, cmp.Or(jobs.Configuration(out.GetConfiguration()), d.Configuration))
 		e.Memory = out.GetMemory()
 		l.publishAfterBegin(v)
 		if err := l.save(ctx); err != nil {
@@ -164,6 +171,8 @@ func checkFinish(r *karasuv1.FinishRunRequest) (job string, start time.Time, err
 		return "", start, invalid("run", "is a dry run, which has no result")
 	case r.GetResult() <= running || r.GetResult() > cancelled:
 		return "", start, invalid("result", "is missing or unknown")
+	case r.GetShortage() != gotMachines && r.GetResult() != excused:
+		return "", start, invalid("shortage", "needs the result RUN_RESULT_EXCUSED")
 	case proto.Size(r.GetUsage()) > maxNote:
 		return "", start, invalid("usage", "must have at most %d bytes", maxNote)
 	case max(len(r.GetScriptDigest()), len(r.GetCrashDigest())) > maxDigest:
@@ -217,6 +226,7 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 		if err := l.record(e, r); err != nil {
 			return nil, err
 		}
+		l.recordShortage(e, r)
 	}
 	if err := l.link(ctx, e, logs...); err != nil {
 		return nil, err

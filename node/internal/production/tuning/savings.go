@@ -38,6 +38,9 @@ func (l *ledger) account(v *view) {
 				bill.price(e, comparison)
 			}
 		}
+		if e.GetState() == jobs.SecondChoice { // its size is not tuning's doing, so it neither saves nor loses
+			e.BaselineCostUsd, e.MarginUsd = e.CostUsd, 0
+		}
 		if sizeUnknown(e) != "" {
 			e.CostUsd, e.BaselineCostUsd = nil, nil
 		}
@@ -59,9 +62,9 @@ func sizeUnknown(e *karasuv1.TunedRun) string {
 	return ""
 }
 
-// savingsOf returns one run's contribution; nil while it is running.
+// savingsOf returns one run's contribution; nil while it is running, or if it never started.
 func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
-	if e.GetResult() == running {
+	if e.GetResult() == running || e.GetNotStarted() {
 		return nil
 	}
 	one := func(when bool) uint32 {

@@ -23,6 +23,9 @@ const ReportOrigin = job.ProductionOrigin
 // UnknownFramework labels a tuned command of which nothing else is known.
 const UnknownFramework = "command"
 
+// SecondChoice is the state of a run that got another machine type, because that of its size was unavailable.
+const SecondChoice = "second choice"
+
 // Start returns when a tuned run began.
 func Start(e *karasuv1.TunedRun) time.Time {
 	return time.UnixMilli(int64(e.GetStartUnixMillis())).UTC()
@@ -34,8 +37,9 @@ func ExcludesOverhead(e *karasuv1.TunedRun) bool { return e.GetImported() || e.G
 
 // TuningOf returns what the engine needs of an entry of the ledger.
 func TuningOf(e *karasuv1.TunedRun) history.Tuning {
+	isImposed := e.GetState() == string(search.TuningPinned) || e.GetState() == SecondChoice
 	t := history.Tuning{
-		Chosen: !e.GetOnBaseline() && e.GetState() != string(search.TuningPinned), Unconfirmed: e.GetSizeUnconfirmed(), Forgiven: e.GetForgiven(),
+		Chosen: !e.GetOnBaseline() && !isImposed, Unconfirmed: e.GetSizeUnconfirmed(), Forgiven: e.GetForgiven(),
 		Reported: !e.GetResultFromLog(), Late: e.GetMissedDeadline(), Deadline: e.GetTargetSeconds(), OutOfTime: e.GetTimedOut(),
 		OutOfMemory: ranOutOfMemory(e), NotStarted: e.GetNotStarted(),
 		Expected: history.Expectation{
@@ -173,7 +177,8 @@ func applyEntry(r *history.Run, e *karasuv1.TunedRun, requested bool) {
 	r.Tuning, r.Outcome = TuningOf(e), cmp.Or(outcome(e), r.Outcome)
 	r.Start, r.RuntimeSeconds, r.Workload.InputBytes = Start(e), e.GetRuntimeSeconds(), e.GetInputBytes()
 	r.Timing = cmp.Or(model.Timing(e.GetTiming()), r.Timing)
-	if wasDisturbed(e) {
+	// A shortage must leave no trace in the job's answers, which would otherwise take the second choice for its present size.
+	if isStandIn := e.GetState() == SecondChoice && !e.GetOnBaseline(); isStandIn || wasDisturbed(e) {
 		r.Verdict = history.Excused
 	}
 	r.Lost = e.GetVerdict() == string(harm.Lost)
