@@ -22,6 +22,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"google.golang.org/protobuf/proto"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -271,7 +272,8 @@ func liveWithShortages(t *testing.T, random *rand.Rand) {
 			t.Errorf("the run does not say that it got a second choice:\n%s", notes)
 		}
 	}
-	if d := cmp.Diff(twin.answers(), u.answers()); d != "" {
+	// The twin has made its trials in another order, which changes the fifth digit of a forecast.
+	if d := cmp.Diff(twin.answers(), u.answers(), cmpopts.EquateApprox(0.001, 0)); d != "" {
 		t.Errorf("the answers differ (-without +with shortages):\n%s", d)
 	}
 
