@@ -101,8 +101,9 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 		return c.printFormat(a, settings, res.Msg)
 	}
 	c.noteOtherSize(a, res.Msg)
+	measured := c.measuredGPUs(a, settings, res.Msg)
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
-		report.PrintRecommendation(w, settings, res.Msg)
+		report.PrintComparison(w, settings, res.Msg, measured)
 		printPlatformNotes(w, settings.GetWorkload(), res.Msg)
 		chart.PrintTradeOff(w, res.Msg)
 		if c.Explain {
