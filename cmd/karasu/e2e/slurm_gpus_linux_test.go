@@ -115,6 +115,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 	t.Parallel()
 	c := startGPUCluster(t)
 	const oneGPU, onNodes = "#SBATCH -p mixed --ntasks=1 --cpus-per-task=4 --gres=gpu:1", "#SBATCH -p mixed --nodes=1 --ntasks-per-node=4 --cpus-per-task=4 --gres=gpu:4"
+	c.findSizesThatFit()
 	c.user("types", func(_ *testing.T, u *slurmUser) {
 		u.followGPUGuide("mixed.t4,mixed.v100,mixed.a100", "--gres=gpu:1", "mixed", "2xa100")
 	})
