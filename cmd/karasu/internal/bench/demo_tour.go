@@ -3,7 +3,6 @@ package bench
 import (
 	"bytes"
 	"fmt"
-	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
@@ -54,7 +53,6 @@ func printStory(w *bytes.Buffer, s *demo.Story) {
 
 func printGain(w *bytes.Buffer, s *demo.Story) {
 	fmt.Fprintf(w, "\nOn average, a first size costs %s too much alone, and %s with peers.\n", report.Percent(s.ExcessAlone), report.Percent(s.ExcessWithPeers))
-	fmt.Fprintf(w, "A late or failed run counts as %s too much.\n", report.Percent(demo.MaxCostRatio-1))
 	fmt.Fprintf(w, "Peers do not always help: of %s, %d started better and %d worse.\n\n", report.Counted(s.Jobs, "new job"), s.Better, s.Worse)
 }
 
@@ -80,13 +78,20 @@ func printOtherMethods(w *bytes.Buffer, s *demo.Story) {
 	if s.Training == nil {
 		return
 	}
-	var durations []string
+	var durations, hours []string
 	for _, mode := range modes {
 		for _, played := range s.Training.Played {
 			if played.Mode == mode.key {
-				durations = append(durations, fmt.Sprintf("%s (%.0f worker hours) %s", report.Seconds(played.Seconds), played.WorkerHours, mode.name))
+				durations, hours = append(durations, report.Seconds(played.Seconds)), append(hours, fmt.Sprintf("%.0f worker hours", played.WorkerHours))
 			}
 		}
 	}
-	fmt.Fprintf(w, "karasu elastic     trains a model in %s.\n", strings.Join(durations, ", "))
+	if len(durations) < len(modes) {
+		return
+	}
+	figures := durations
+	if takesAsLong := durations[0] == durations[1]; takesAsLong {
+		figures = hours
+	}
+	fmt.Fprintf(w, "karasu elastic     trains a model in %s %s, and in %s %s.\n", figures[0], modes[0].name, figures[1], modes[1].name)
 }

@@ -17,23 +17,31 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// assumeSizes lists the candidates of a search without labels. Unlike a study, it may begin on any of them.
+// assumeSizes lists the candidates of a search without labels. Threads on this machine stay within its cores.
+// Any other study keeps the daemon's defaults.
 func assumeSizes(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) {
-	if len(s.GetScaleOuts())+len(s.GetConfigurations()) > 0 {
+	isLocal := RunsThreadsHere(launcher)
+	if len(s.GetScaleOuts())+len(s.GetConfigurations()) > 0 || s.GetMinEfficiency() > 0 && !isLocal {
 		return
 	}
 	sizes := append([]int{1}, catalog.DefaultScaleOuts()...)
-	isLocal := launcher.CountsRanks() && runsHere(launcher.Words)
 	if isLocal {
 		cores := runtime.NumCPU()
 		sizes = append(sizes, 48, 64, 96, 128, 192, 256)
 		sizes = append(slices.DeleteFunc(sizes, func(n int) bool { return n >= cores }), cores)
-		a.Note("trying sizes up to this machine's %s; list others with --nodes", report.Counted(cores, "core"))
+		if !cmdutil.IsTerminal(a.Stderr) { // a person is told with the result, if the cores have limited it
+			a.Note("trying sizes up to this machine's %s; list others with --nodes", report.Counted(cores, "core"))
+		}
 	}
 	for _, n := range sizes {
 		s.ScaleOuts = append(s.ScaleOuts, uint32(n))
 	}
 	s.ScaleOutsAssumed = !isLocal // production must not exceed the cores either
+}
+
+// RunsThreadsHere reports whether a command's sizes are ranks or threads of a program on this machine.
+func RunsThreadsHere(launcher *wrapper.Launcher) bool {
+	return launcher.CountsRanks() && runsHere(launcher.Words)
 }
 
 // launcherName matches shells, interpreters and other programs that may start their work on other machines.

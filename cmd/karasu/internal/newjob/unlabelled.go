@@ -65,6 +65,7 @@ func namesMachines(s *karasuv1.SearchSettings, launcher *wrapper.Launcher) bool 
 // labelNew is [Label] for a job with a command. A search whose machines nobody has named counts the command's own unit.
 func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
 	w := s.GetWorkload()
+	isPlainProgram := w.GetInfrastructure()+w.GetFramework()+w.GetAlgorithm() == "" && !launcher.Spark && !namesMachines(s, launcher)
 	needsNoLabels := needsNoPrices(s) && !namesMachines(s, launcher)
 	assumed, err := inferLabels(a, w, launcher)
 	_, lacksFlags := errors.AsType[missingFlagsError](err)
@@ -75,11 +76,21 @@ func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	case needsNoLabels && lacksLabels, hasUnknownMachines:
 		searchWithoutLabels(a, s, launcher)
 		return nil
+	case lacksFlags && isPlainProgram && !statesGoal(s):
+		return cmdutil.Usagef("state a goal, such as --efficiency 70%%, --target 20m or --objective runtime; " +
+			"for the lowest cost in dollars, name its program with --algorithm, and add --framework, --infrastructure and --machine-types")
 	case lacksFlags && lacksMachineType:
-		return fmt.Errorf("%w; if the infrastructure has several machine types, also name the job's with --machine-types", err)
+		err = fmt.Errorf("%w; if the infrastructure has several machine types, also name the job's with --machine-types", err)
+	}
+	if lacksFlags && !statesGoal(s) && !namesMachines(s, launcher) {
+		return fmt.Errorf("%w; the goals --efficiency, --target and --objective runtime need no labels", err)
 	}
 	noteAssumed(a, assumed)
 	return err
+}
+
+func statesGoal(s *karasuv1.SearchSettings) bool {
+	return needsNoPrices(s) || s.GetBudgetUsd() > 0 || s.GetTargetSeconds() > 0 || cmp.Or(s.GetObjective(), string(search.Cost)) != string(search.Cost)
 }
 
 // needsNoPrices reports whether runtimes alone can answer a goal. The smallest size that meets a target is the cheapest at any price.
@@ -107,8 +118,8 @@ func searchWithoutLabels(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *w
 	kind := "study"
 	if s.GetMinEfficiency() == 0 {
 		kind = "search"
-		assumeSizes(a, s, launcher)
 	}
+	assumeSizes(a, s, launcher)
 	namesProgram := w.GetFramework() != model.Unlabelled || w.GetAlgorithm() != model.Unlabelled
 	if !namesProgram && cmdutil.IsTerminal(a.Stderr) { // the user expects no peers, and the result says that nothing is published
 		return

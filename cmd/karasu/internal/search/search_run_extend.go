@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"fmt"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -83,7 +84,8 @@ func (c searchRunCmd) suggestLargerSizes(w *bytes.Buffer, r trials.Result) {
 	var sizes []string
 	for _, halves := range []int{3, 4, 6, 8} {
 		size := model.Configuration{MachineType: scaling.GetMachineType(), ScaleOut: (int(chosen.GetNodes())*halves + 1) / 2}
-		if size.Validate() == nil && r.Launcher.Refusal(size) == "" {
+		exceedsCores := size.ScaleOut > runtime.NumCPU() && newjob.RunsThreadsHere(r.Launcher)
+		if size.Validate() == nil && r.Launcher.Refusal(size) == "" && !exceedsCores {
 			sizes = append(sizes, strconv.Itoa(size.ScaleOut))
 		}
 	}
