@@ -36,6 +36,8 @@ type billedJob struct {
 	gib, inputMB int
 	// isPriced makes the job a twin, whose catalog has prices in proportion to the rates.
 	isPriced bool
+	// hasAnyUnit is true if the job's texts need not state billing hours.
+	hasAnyUnit bool
 	// decisions has each size that the job was given or recommended.
 	decisions []string
 }
@@ -78,8 +80,8 @@ func (j *billedJob) rate(machineType string, size int) float64 {
 	return 0
 }
 
-func (j *billedJob) install(t *testing.T) {
-	j.workplace = newWorkplace(t, newLocalHome(t, "uni", ""), "")
+func (j *billedJob) install(t *testing.T, o *organisation) {
+	j.workplace = newWorkplace(t, o, "")
 	unbilled, _ := os.ReadFile("testdata/sbatch.sh")
 	billed, err := os.ReadFile("testdata/billed_sbatch.sh")
 	if err != nil {
@@ -178,7 +180,7 @@ var otherUnit = regexp.MustCompile(`(?i)[\d.]+ (core|GPU) hours|lowest core hour
 
 func (j *billedJob) statesOneUnit(source, text string) {
 	j.t.Helper()
-	if found := otherUnit.FindString(text); found != "" && !j.isPriced {
+	if found := otherUnit.FindString(text); found != "" && !j.isPriced && !j.hasAnyUnit {
 		j.t.Errorf("%s states %q:\n%s", source, found, text)
 	}
 }
@@ -348,7 +350,7 @@ func TestLivesOfABilledJob(t *testing.T) {
 					return nil
 				}
 				t.Logf("%+v", j)
-				j.install(t)
+				j.install(t, newLocalHome(t, "uni", ""))
 				j.live(random)
 				j.stop()
 				return j.decisions

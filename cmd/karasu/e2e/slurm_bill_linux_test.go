@@ -123,11 +123,11 @@ func TestSlurmBillRanksEveryCommand(t *testing.T) {
 		}
 	})
 	c.user("edited-layout", func(t *testing.T, u *slurmUser) {
-		u.script("#SBATCH -p old --nodes=1 --ntasks-per-node=16 --cpus-per-task=4 --time=120", "solve")
+		u.script("#SBATCH -p old --nodes=1 --ntasks-per-node=2 --cpus-per-task=4 --time=120", "solve")
 		u.search("--efficiency 30% --unit node"+submitMD).ends(0, "Result: 3xold")
-		u.script("#SBATCH -p old --nodes=1 --ntasks-per-node=64 --cpus-per-task=1 --time=120", "solve")
+		u.script("#SBATCH -p old --nodes=1 --ntasks-per-node=8 --cpus-per-task=1 --time=120", "solve")
 		u.begin(optionsOfMD).ends(0, "--nodes=1", "warning", "--restart")
-		if run := u.night("", "warning", "--restart"); run.workers != 64 {
+		if run := u.night("", "warning", "--restart"); run.workers != 8 {
 			t.Errorf("the edited script got %+v", run)
 		}
 		u.search("--efficiency 30% --unit node"+submitMD).ends(2, "--restart")

@@ -2,7 +2,7 @@
 # Wraps the stand-in for sbatch. It exports the job's partition, and adds Slurm's billing to the job's state.
 # Each line of the file weights has a partition, and its weights for a CPU, a GiB and a GPU.
 here=$(dirname "$0")
-[[ " $(sed -n 's/^#SBATCH //p' "${!#}") $*" =~ .*\ --partition=([^ ]+) ]]
+[[ " $(sed -n 's/^#SBATCH //p' "${!#}") $*" =~ .*\ --partition[=\ ]([^ ]+) ]]
 export SLURM_JOB_PARTITION=${BASH_REMATCH[1]}
 id=$(bash "$here/unbilled" "$@") || exit
 read -r _ cpu gib gpu < <(grep "^$SLURM_JOB_PARTITION " "$here/weights")

@@ -58,7 +58,7 @@ func (j *Job) Record(ctx context.Context, s Status) Record {
 	got := parseResources(s.resources)
 	r := Record{Partition: s.Partition, Nodes: s.Nodes, CPUs: int(got["cpu"]), GPUs: int(got["gres/gpu"]), MemoryGiB: got["mem"] / 1024}
 	r.ElapsedSeconds, r.Billing = s.ElapsedSeconds, got["billing"]
-	details, _ := j.Client.run(ctx, "scontrol", "show", "job", j.ID)
+	details, _ := j.Client.ask(ctx, "scontrol", "show", "job", j.ID)
 	for _, line := range details {
 		if path, found := strings.CutPrefix(strings.TrimSpace(line), "StdOut="); found {
 			r.OutputFile = j.expand(ctx, path, details)
