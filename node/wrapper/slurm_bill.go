@@ -124,6 +124,10 @@ func (c *slurmCommand) billedSizes(listed []model.Configuration) map[string][]in
 		if isOfCluster := err == nil && m.MaxNodes > 0; !isOfCluster || m.USDPerHour > 0 {
 			continue
 		}
+		// A search goes on without a type that is gone. A production run keeps the stored rates instead.
+		if c.inSearch && slices.Contains(c.site.goneTypes(), m.Name) {
+			continue
+		}
 		if sizes[m.Name] == nil {
 			sizes[m.Name] = slices.Clone(c.site.Catalog.ScaleOutsOf(c.site.Infrastructure, []string{m.Name}))
 			for n := 1; n <= min(m.MaxNodes, exactSizes); n++ {

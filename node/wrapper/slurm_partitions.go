@@ -39,6 +39,16 @@ func (s *sizing) comparedPartitions() (names []string) {
 	return names
 }
 
+// wasRemoved reports whether the catalog has kept a partition or a type of GPU that sinfo no longer shows.
+func (s Site) wasRemoved(name string) bool {
+	if s.Catalog == nil || s.Cluster == nil || len(s.Cluster.Partitions) == 0 {
+		return false
+	}
+	m, err := s.Catalog.Lookup(s.Infrastructure, name)
+	_, found := s.Cluster.Partition(name)
+	return err == nil && m.MaxNodes > 0 && !found
+}
+
 // goneTypes returns the machine types among which the job's search chose, and which the cluster no longer has.
 // It is empty if the site hides its nodes.
 func (s Site) goneTypes() (names []string) {

@@ -32,12 +32,17 @@ func (f *follower) describeLongWait(ctx context.Context) string {
 	return f.longWait
 }
 
-// exampleDeadline is relative, because the job is submitted again once it has passed.
-const exampleDeadline = "a --deadline such as now+4hours"
+const (
+	// exampleDeadline is relative, because the job is submitted again once it has passed.
+	exampleDeadline    = "a --deadline such as now+4hours"
+	waitEndsAtDeadline = "its --deadline limits the wait"
+)
 
 // wayOutOfRun says how a production run can get other machines than those for which it waits.
 func wayOutOfRun(a *attempt, hasSecondChoice bool) string {
-	switch {
+	switch c, onSlurm := a.command.(*slurmCommand); {
+	case onSlurm && c.own.HasDeadline():
+		return waitEndsAtDeadline
 	case hasSecondChoice:
 		return "with " + exampleDeadline + ", a run that cannot start in time gets another machine type"
 	case a.isTuned():
@@ -48,6 +53,9 @@ func wayOutOfRun(a *attempt, hasSecondChoice bool) string {
 
 // wayOutOfTrial says how a search can go on without the machines for which its trial waits.
 func (c *slurmCommand) wayOutOfTrial(machineType string) string {
+	if c.own.HasDeadline() {
+		return waitEndsAtDeadline
+	}
 	if s := c.site.sizing; c.hasType() || s != nil && len(s.Compared)+len(s.Listed) > 1 {
 		return "to go on with other types, press Ctrl-C and add --exclude " + catalog.NodeOf(machineType) + ", or give the job " + exampleDeadline
 	}

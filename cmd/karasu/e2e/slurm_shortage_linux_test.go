@@ -108,7 +108,8 @@ func (s shortage) test(t *testing.T, u *slurmUser, node string) {
 	u.begin("search run --job md"+compare+"--min-runs 3 -- sbatch md.sh").ends(0, "Result: 1x"+a100)
 
 	administer(s.begin)
-	t.Log(u.begin("search run --job new"+compare+"--solo --min-runs 3 -- sbatch "+deadline+"md.sh").ends(0, "Result: 1x"+v100))
+	t.Cleanup(func() { _, _ = u.slurm.output("scancel", "--name=other", "--partition="+s.name) })
+	u.begin("search run --job new"+compare+"--solo --min-runs 3 -- sbatch "+deadline+"md.sh").ends(0, "Result: 1x"+v100, "ranked by Slurm's bill", a100)
 	jobs := len(u.slurm.ended(u.name))
 	u.begin("search run --job new"+compare+"--min-runs 3 --exclude "+a100+" -- sbatch md.sh").ends(0, "Result: 1x"+v100)
 	if got := len(u.slurm.ended(u.name)); got != jobs {

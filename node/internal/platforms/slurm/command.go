@@ -159,6 +159,9 @@ func (c *Command) IsHeld() bool { return c.has("hold") }
 // IsDeferred reports whether the job waits for a time or for another job.
 func (c *Command) IsDeferred() bool { return c.has("begin") || c.has("dependency") }
 
+// HasDeadline reports whether Slurm gives the job up if it cannot end by some time.
+func (c *Command) HasDeadline() bool { return c.has("deadline") }
+
 // Partitions returns those in which the job may run. None is the cluster's default.
 func (c *Command) Partitions() []string {
 	return strings.FieldsFunc(c.value("partition"), func(r rune) bool { return r == ',' })

@@ -41,7 +41,7 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 	t := history.Tuning{
 		Chosen: !e.GetOnBaseline() && !isImposed, Unconfirmed: e.GetSizeUnconfirmed(), Forgiven: e.GetForgiven(),
 		Reported: !e.GetResultFromLog(), Late: e.GetMissedDeadline(), Deadline: e.GetTargetSeconds(), OutOfTime: e.GetTimedOut(),
-		OutOfMemory: ranOutOfMemory(e), NotStarted: e.GetNotStarted(),
+		OutOfMemory: ranOutOfMemory(e), NotStarted: e.GetNotStarted(), SecondChoice: e.GetState() == SecondChoice,
 		Expected: history.Expectation{
 			Seconds: e.GetExpected().GetRuntimeSeconds(), BaselineSeconds: e.GetExpected().GetBaselineSeconds(),
 			LateFactor: e.GetExpected().GetLateFactor(), InputBytes: e.GetExpected().GetInputBytes(), Slowdown: e.GetExpected().GetSlowdown(),
@@ -178,7 +178,7 @@ func applyEntry(r *history.Run, e *karasuv1.TunedRun, requested bool) {
 	r.Start, r.RuntimeSeconds, r.Workload.InputBytes = Start(e), e.GetRuntimeSeconds(), e.GetInputBytes()
 	r.Timing = cmp.Or(model.Timing(e.GetTiming()), r.Timing)
 	// A shortage must leave no trace in the job's answers, which would otherwise take the second choice for its present size.
-	if isStandIn := e.GetState() == SecondChoice && !e.GetOnBaseline(); isStandIn || wasDisturbed(e) {
+	if isStandIn := r.SecondChoice && !e.GetOnBaseline(); isStandIn || wasDisturbed(e) {
 		r.Verdict = history.Excused
 	}
 	r.Lost = e.GetVerdict() == string(harm.Lost)

@@ -163,9 +163,10 @@ func (a *Attempt) belowBaseline(earlier []*Attempt) bool {
 	return false
 }
 
-// needsDefaultDeadline is false once a run has been found good, so that later drift changes nothing.
+// needsDefaultDeadline is false once a run has been found good, so that later drift changes nothing. That deadline
+// bounds what tuning may risk, so it does not apply to a second choice.
 func (a *Attempt) needsDefaultDeadline() bool {
-	return a.succeeded() && !a.Baseline && a.Deadline == 0 && a.Verdict != Good
+	return a.succeeded() && !a.Baseline && !a.SecondChoice && a.Deadline == 0 && a.Verdict != Good
 }
 
 // missedDefaultDeadline compares a run with its expectation. If it exceeds that, a baseline run of

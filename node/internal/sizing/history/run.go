@@ -37,6 +37,8 @@ type Run struct {
 type Tuning struct {
 	// Chosen is true if Karasu chose the size, and Unconfirmed if the job may have ignored it.
 	Chosen, Unconfirmed bool
+	// SecondChoice is true if the run got its size only because another was unavailable.
+	SecondChoice bool
 	// Forgiven is true if the user has resumed tuning since.
 	Forgiven bool
 	// OutOfTime is true if the scheduler ended the run at its time limit.
