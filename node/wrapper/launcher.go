@@ -118,7 +118,7 @@ func (l *Launcher) TimeLimitSeconds() float64 {
 func (l *Launcher) CanSelect(machineType string) bool {
 	node, _ := l.job.Site.nodeOf(machineType)
 	_, isPartition := l.job.Site.partition(cmp.Or(node.Name, machineType))
-	return isPartition || template(l.Words).hasType()
+	return isPartition || template(l.Words).hasType() || slices.Contains(l.GoneTypes(), machineType) // the search skips it
 }
 
 // CountsRanks reports whether the command takes its size as a number of ranks or threads.

@@ -101,9 +101,9 @@ func (s shortage) test(t *testing.T, u *slurmUser, node string) {
 	// A job must start within 12 seconds to end by this deadline.
 	deadline := ""
 	if s.waits {
-		deadline = "--deadline=now+72 "
+		deadline = "--deadline=now+7212 "
 	}
-	u.script("#SBATCH -p "+own+" --ntasks=1 --cpus-per-task=2 --gres=gpu:1 --time=1", "torchrun")
+	u.script("#SBATCH -p "+own+" --ntasks=1 --cpus-per-task=2 --gres=gpu:1 --time=120", "torchrun")
 	compare := fmt.Sprintf(" --algorithm gromacs --unit gpu --nodes 1 --machine-types %s,%s,%s ", t4, v100, a100)
 	u.begin("search run --job md"+compare+"--min-runs 3 -- sbatch md.sh").ends(0, "Result: 1x"+a100)
 
