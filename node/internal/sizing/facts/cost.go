@@ -52,11 +52,11 @@ func (j *Job) HasRate(c model.Configuration) bool {
 	return isBilled || j.Machine(c).Rate.Known()
 }
 
-// BillingFactor returns what Slurm bills for a core hour on a size, or 1 unless the job [Job.IsBilled]. Every ranking of
-// sizes without a price multiplies their core hours by it. A machine type without a rate gets the highest factor of the
-// others, so that it is not chosen for its core hours alone.
+// BillingFactor returns what Slurm bills for a core hour on a size, or 1 if it has a price or the job no bill. Every
+// ranking of sizes without a price multiplies their core hours by it. A machine type without a rate gets the highest
+// factor of the others, so that it is not chosen for its core hours alone.
 func (j *Job) BillingFactor(c model.Configuration) (factor float64) {
-	if !j.IsBilled() {
+	if !j.IsBilled() || j.Machine(c).Rate.Known() {
 		return 1
 	}
 	if rate, isKnown := j.bill.Rate(c); isKnown {

@@ -47,6 +47,9 @@ func TestTheBillAppliesUnlessSomethingTakesItsPlace(t *testing.T) {
 		if unit, factor, ofOther := j.UnitOn(size), j.BillingFactor(size), j.BillingFactor(sizeOf(1, "t4")); unit != c.unit || factor != c.factor || ofOther != c.ofOther {
 			t.Errorf("%s: the unit is %s, and the factors are %g and %g", c.name, unit, factor, ofOther)
 		}
+		if factor := j.BillingFactor(sizeOf(1, "priced")); factor != 1 {
+			t.Errorf("%s: a price is multiplied by %g", c.name, factor)
+		}
 		billingHours, gpuHours := j.MeterOn(size).Hours(1800)
 		if (billingHours != nil && *billingHours == 16) != (c.unit == goal.BillingHours) || (gpuHours != nil && *gpuHours == 1) != (c.unit == goal.GPUHours) {
 			t.Errorf("%s: half an hour costs %v billing hours and %v GPU hours", c.name, billingHours, gpuHours)
