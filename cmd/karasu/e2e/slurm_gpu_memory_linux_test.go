@@ -32,7 +32,9 @@ func (c *slurmCluster) findSizesThatFit() {
 	c.user("memory", func(_ *testing.T, u *slurmUser) {
 		u.imitatesRuntimes()
 		u.needsGPUMemory("-p p-t4 --gres=gpu:1", 20)
-		u.search("--machine-types p-t4,p-v100 --unit gpu --nodes 1 -- sbatch md.sh").ends(0, "Result: 1xp-v100")
+		u.search("--machine-types p-t4 --unit gpu --nodes 1,4 -- sbatch md.sh").ends(1, "no answer")
+		u.must("search", "delete", "--job", "md")
+		u.search(models+"--nodes 1 -- sbatch md.sh").ends(0, "Result: 1xp-v100")
 	})
 	c.user("outgrown", func(t *testing.T, u *slurmUser) {
 		u.imitatesRuntimes()
