@@ -226,7 +226,7 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 	if c.JSON {
 		launch.Stdout = a.Stderr
 	}
-	progress := &progress{app: a, isBrief: c.isBrief(a), mayQueue: launcher.Slurm}
+	progress := progress{app: a, isBrief: c.isBrief(a)}
 	return trials.New(a.Ctx, state, trials.Options{
 		Daemon: client, Journal: journal, Logbook: c.logbook, SharesDaemon: !a.StartsDaemon(),
 		Launch: launch, Short: c.short.study, Excluded: c.Exclude, Baseline: c.statedBaseline(launcher),
@@ -235,7 +235,7 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 			USD: c.maxCostUSD(), CoreHours: c.maxCoreHours(), IsCostPerVersion: c.MaxCost == 0 && c.MaxCoreHours == nil,
 		},
 		Note: oneLineNotes(a), CountsCoreHours: c.asked.GetObjective() == "core-hours",
-		Starting: progress.starting, Recorded: progress.recorded, Repeat: c.repeatAdvice(), Confirm: c.confirmer(a),
+		IsBrief: progress.isBrief, Starting: progress.starting, Recorded: progress.recorded, Repeat: c.repeatAdvice(), Confirm: c.confirmer(a),
 		Move: func(ctx context.Context, allocated *wrapper.Launcher) (*wrapper.Launcher, error) {
 			uninterrupted := *a
 			uninterrupted.Ctx = ctx
@@ -276,52 +276,6 @@ func repeatableInput(a *cmdutil.App) io.Reader {
 		a.Note("trials do not read from a pipe; if the command needs standard input, redirect it from a file")
 	}
 	return nil
-}
-
-// introduce says what is about to happen, unless the search has nothing left to try.
-func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, runner *trials.Runner) {
-	spent := runner.Spent()
-	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeAim(runner.Unit().Settings(state.GetSettings())),
-		report.Counted(state.GetCandidates(), "size"), describeMethod(state.GetSettings()))
-	if peers := state.GetPeers(); peers != "" {
-		a.Note("%s", report.Clean(peers))
-	}
-	if launcher.Slurm {
-		c.noteUnit(a, launcher, state)
-		noteRanking(a, launcher, runner)
-	}
-	if spent.Trials > 0 {
-		a.Note("resuming after %s, which cost %s", report.Counted(spent.Trials, "trial"), spent.Describe())
-	}
-	left := c.maxRuns() - spent.Trials
-	concluded := state.GetNext().GetStop() && spent.Trials >= c.MinRuns
-	if left <= 0 || concluded {
-		return
-	}
-	money := ""
-	switch {
-	case spent.Priced:
-		money = "; the limit for all trials is " + report.Dollars(c.maxCostUSD()) + " (--max-cost)"
-	case c.MaxCoreHours != nil:
-		money = "; the limit for all trials is " + report.InCoreHours.Amount(c.maxCoreHours()) + " (--max-core-hours)"
-	case !c.isBrief(a):
-		money = "; no cost limit applies without prices or --max-core-hours"
-	}
-	a.Note("the command will run up to %s (--max-runs), so its job must be safe to repeat%s", report.Counted(left, "time"), money)
-	if launcher.Slurm {
-		a.Note("%s", runner.DescribeWorstCost())
-	}
-	if launcher.HidesSlurm && !launcher.Trusted() {
-		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is in doubt, " +
-			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
-	}
-	switch limitsCost := spent.Priced || c.MaxCoreHours != nil; {
-	case launcher.Stoppable:
-	case limitsCost:
-		a.Note("every trial runs to its end and can exceed that limit, which is firm only with --stoppable")
-	case !launcher.Slurm && (state.GetSettings().GetTargetSeconds() > 0 || !c.isBrief(a)):
-		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")
-	}
 }
 
 func oneLineNotes(a *cmdutil.App) func(format string, args ...any) {

@@ -161,7 +161,9 @@ func (c searchRunCmd) noteUnit(a *cmdutil.App, launcher *wrapper.Launcher, state
 	if next := state.GetNext().GetPrediction().GetConfiguration(); next != nil {
 		text += fmt.Sprintf("; %s is: %s", report.Configuration(next), shellLine(launcher.Command(next)))
 	}
-	oneLineNotes(a)("%s", text)
+	if !c.isBrief(a) {
+		oneLineNotes(a)("%s", text)
+	}
 	if launcher.HoldsNodes() {
 		counted := "core hours count only those, but your site may charge for the nodes"
 		if report.UnitOfSearch(state) == report.InBillingHours {

@@ -107,10 +107,21 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 	return true, nil
 }
 
+// longWaitSeconds is the runtime from which a person wants to know how long a free trial will take.
+const longWaitSeconds = 60
+
 func (r *Runner) announce(t *trial, stopAfter float64) {
 	text := fmt.Sprintf("trial %d of at most %d: %s", r.begun()+1, r.Limits.Runs, t.Configuration)
-	if e := t.Estimate; e.Seconds > 0 {
-		text += fmt.Sprintf(", expected to take %s and %s", report.Seconds(e.Seconds), r.describeEstimate(t))
+	if r.IsBrief {
+		text = fmt.Sprintf("trial %d: %s", r.begun()+1, t.Configuration)
+	}
+	isCharged := Priced(r.state) || r.Launch.Launcher.Slurm
+	switch seconds := t.Estimate.Seconds; {
+	case seconds == 0:
+	case isCharged || !r.IsBrief:
+		text += fmt.Sprintf(", expected to take %s and %s", report.Seconds(seconds), r.describeEstimate(t))
+	case seconds >= longWaitSeconds:
+		text += ", about " + report.Seconds(seconds)
 	}
 	launcher := r.Launch.Launcher
 	if limit := launcher.TimeLimitOn(t.Configuration); r.Short == nil && limit > launcher.TimeLimitSeconds() {

@@ -52,6 +52,8 @@ type Options struct {
 	// Note receives progress messages. Recorded is called with the index of each step that a trial adds.
 	Note     func(format string, args ...any)
 	Recorded func(state *karasuv1.SearchState, step int)
+	// IsBrief is true if a person has just read the limits, so that no trial repeats them.
+	IsBrief bool
 	// Starting receives the description of each trial that is about to start.
 	Starting func(description string)
 	// Confirm asks the user a question until the context ends. It is nil if nobody can answer.

@@ -1,0 +1,72 @@
+package search
+
+import (
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// introduce says what is about to happen, and warns of what that can cost.
+func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, state *karasuv1.SearchState, runner *trials.Runner) {
+	spent, isBrief := runner.Spent(), c.isBrief(a)
+	hasConcluded := state.GetNext().GetStop() && spent.Trials >= c.MinRuns
+	hasTrialsLeft := spent.Trials < c.maxRuns() && !hasConcluded
+	if !isBrief {
+		c.noteAim(a, state, runner)
+	} else if hasTrialsLeft {
+		a.Note("%s", c.openingLine(spent))
+	}
+	if launcher.Slurm {
+		c.noteUnit(a, launcher, state)
+		noteRanking(a, launcher, runner, isBrief)
+	}
+	if !isBrief && spent.Trials > 0 {
+		a.Note("resuming after %s, which cost %s", report.Counted(spent.Trials, "trial"), spent.Describe())
+	}
+	if !hasTrialsLeft {
+		return
+	}
+	if !isBrief {
+		c.noteLimits(a, spent)
+	}
+	c.warnOfCost(a, launcher, runner)
+}
+
+func (c searchRunCmd) noteAim(a *cmdutil.App, state *karasuv1.SearchState, runner *trials.Runner) {
+	a.Note("search %s: %s over %s%s", report.Clean(c.Job), report.DescribeAim(runner.Unit().Settings(state.GetSettings())),
+		report.Counted(state.GetCandidates(), "size"), describeMethod(state.GetSettings()))
+	if peers := state.GetPeers(); peers != "" {
+		a.Note("%s", report.Clean(peers))
+	}
+}
+
+func (c searchRunCmd) noteLimits(a *cmdutil.App, spent trials.Spending) {
+	money := "no cost limit applies without prices or --max-core-hours"
+	switch {
+	case spent.Priced:
+		money = "the limit for all trials is " + report.Dollars(c.maxCostUSD()) + " (--max-cost)"
+	case c.MaxCoreHours != nil:
+		money = "the limit for all trials is " + report.InCoreHours.Amount(c.maxCoreHours()) + " (--max-core-hours)"
+	}
+	a.Note("the command will run up to %s (--max-runs), so its job must be safe to repeat; %s", report.Counted(c.maxRuns()-spent.Trials, "time"), money)
+}
+
+// warnOfCost names the ways in which this command's trials can cost more than its limits suggest.
+func (c searchRunCmd) warnOfCost(a *cmdutil.App, launcher *wrapper.Launcher, runner *trials.Runner) {
+	if launcher.Slurm {
+		a.Note("%s", runner.DescribeWorstCost())
+	}
+	if launcher.HidesSlurm && !launcher.Trusted() {
+		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is in doubt, " +
+			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
+	}
+	switch limitsCost := runner.Spent().Priced || c.MaxCoreHours != nil; {
+	case launcher.Stoppable:
+	case limitsCost:
+		a.Note("every trial runs to its end and can exceed that limit, which is firm only with --stoppable")
+	case !launcher.Slurm && !c.isBrief(a):
+		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")
+	}
+}
