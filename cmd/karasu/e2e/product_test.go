@@ -16,6 +16,10 @@ import (
 var binary string
 
 func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "xz" {
+		imitateXZ(os.Args[1:])
+		return
+	}
 	dir, err := os.MkdirTemp("", "karasu-e2e-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
