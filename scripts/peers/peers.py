@@ -13,6 +13,13 @@ replayed on one thread in the same call, the others on one thread in this proces
     python scripts/peers/peers.py --karasu bin/karasu --runs scout.csv --methods botorch-nei,botorch-nei:mean=constant
     python scripts/peers/peers.py --karasu bin/karasu --runs scout.csv --methods none --fronts botorch-nehvi
 
+The libraries get the related jobs' runtimes unrounded. All methods choose among untried
+candidates, the Gaussian processes know the noise, and a failure counts as the worst runtime
+seen. Without related jobs, the libraries start with CherryPick's three design runs. BoTorch
+models log cost with a linear mean and a Matern 5/2 kernel, which were chosen on other seeds.
+Karasu's prior was tuned on scout, which favours it there. Avoid --every 5, which omits two
+of the five targets.
+
 A method may be followed by a colon and choices of its recipe, key=value,key=value, to
 see what they matter: scripts/peers/gaussian.py and tuners.py list them. All methods on
 90 searches take some seven minutes of one core.

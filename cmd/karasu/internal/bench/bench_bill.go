@@ -30,6 +30,7 @@ func (benchBillCmd) Help() string {
 	return `A new node on loopback receives the records of synthetic members, as in bench peers. It then sizes a job that it
 has never run, with and without a target. The job runs in production on the size that the node names.
 Two further policies stop losing trials as search run does, and then tune the job as karasu run does.
+The baselines are no search, the best of three trials, CherryPick and the method of Karasu's paper.
 
 Examples:
   karasu bench bill

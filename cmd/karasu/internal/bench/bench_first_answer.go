@@ -25,6 +25,8 @@ type benchFirstAnswerCmd struct {
 func (benchFirstAnswerCmd) Help() string {
 	return `A new node on loopback asks karasu recommend about jobs that it has never run: alone, and after
 peers have published other jobs of the table. Two rules that need only a price list are the baselines.
+They assume that twice the vCPUs save 38% of the runtime, and one also requires 4 GiB per vCPU. Peers have
+measured 8 random sizes without mistakes, so the figures are not comparable with those of bench joining.
 
 Examples:
 

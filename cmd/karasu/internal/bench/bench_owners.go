@@ -25,7 +25,9 @@ type benchOwnersCmd struct {
 // Help implements kong's interface for examples.
 func (benchOwnersCmd) Help() string {
 	return `Each organisation publishes its studies on a node of its own. Each in turn then imports the others' record
-files, and is asked for first answers, forecasts and sizes that meet a deadline.
+files, and is asked for first answers, forecasts and sizes that meet a deadline, which is 20% above the
+runtime of one measured size. The baselines are linear scaling, and the peers' median speed-up for each
+doubling of the vCPUs.
 
 The table has the columns ` + strings.Join(consortium.OwnersColumns, ", ") + `.
 It may also have gpus, input_bytes and framework, which defaults to mpi.

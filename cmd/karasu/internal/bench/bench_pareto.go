@@ -91,7 +91,7 @@ type benchCalibrationCmd struct {
 // Help implements kong's interface for examples.
 func (benchCalibrationCmd) Help() string {
 	return `Compares the stated probability of meeting the runtime target with the observed frequency,
-in five bins.
+in five bins. The public tables err in opposite directions, so no single recalibration fixes them.
 
 Example:
 

@@ -44,7 +44,9 @@ type benchPeersCmd struct {
 func (benchPeersCmd) Help() string {
 	return `A new node on loopback receives the records of more and more synthetic members, and after each step is asked
 about jobs that it has never run. Each member has measured its job on 2 to 9 neighbouring sizes. Of
-their jobs, 20% are mislabelled, and 25% are noisy, stale or wrongly sized.
+their jobs, 20% are mislabelled, and 25% are noisy, stale or wrongly sized. The baselines are the price
+list and a robust regression over the same records. With 100 members, that regression has a better first size
+than Karasu on lumos and c3o. With --label sql --peers-run other-programs, unlike jobs share one class.
 
 Examples:
 

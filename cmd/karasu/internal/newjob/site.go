@@ -1,8 +1,8 @@
 package newjob
 
 import (
-	"errors"
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"

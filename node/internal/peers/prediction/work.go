@@ -17,7 +17,8 @@ import (
 
 const (
 	// OtherWorkSD is the standard deviation of log runtime between two owners' jobs with the same label.
-	// docs/design/predict.md says on which laboratories it was fitted.
+	// It is the root mean square of the unexplained error in 372 forecasts between C3O, scout and CherryPick. Fitted on two
+	// pairs of these and tested on the third, its intervals hold 76% of the runtimes, but only 35% between C3O and scout.
 	OtherWorkSD = 1.3
 	// MaxChanceByLabel caps the probability of meeting a limit while only a label says how long a job takes. The
 	// label may be wrong, and then no margin is safe.

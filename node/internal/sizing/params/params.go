@@ -134,7 +134,9 @@ const (
 	// DefaultConfidence is the probability with which a proposal must meet its limits.
 	DefaultConfidence = 0.9
 	// MaxUnprovenChance limits that probability for a size that may meet a memory cliff.
-	// docs/design/predict.md has the measurement. It is not below DefaultConfidence, so such a size can still be proposed.
+	// Such sizes were in time about that often when their curve gave them 90% or more: 91% on scout, 88% on Lumos,
+	// 86% on CherryPick and 75% on the multi-cloud table.
+	// It is not below DefaultConfidence, so such a size can still be proposed.
 	MaxUnprovenChance = 0.9
 	// MinApplicationShare is the share of a deadline that is left to the application, however long
 	// submitting it takes.
