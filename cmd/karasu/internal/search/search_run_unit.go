@@ -73,9 +73,9 @@ func (c searchRunCmd) checkRanks(a *cmdutil.App, launcher *wrapper.Launcher) err
 	if c.Restart {
 		return nil
 	}
-	searched, err := c.logbook.Searched()
-	if err != nil || !launcher.HasOtherRanksThan(searched) {
-		return nil //nolint:nilerr // the error recurs if the sizing is needed
+	searched, _ := c.logbook.Searched() // an error recurs if the sizing is needed
+	if !launcher.HasOtherRanksThan(searched) {
+		return nil
 	}
 	existing, err := c.existingSearch(a)
 	if usesNoEarlierTrial := existing != nil && (isUntried(existing) || report.IsRemeasuring(existing)); err != nil || usesNoEarlierTrial {
