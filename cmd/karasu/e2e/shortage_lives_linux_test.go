@@ -36,9 +36,11 @@ var (
 // rentedTypes have one GPU each, and these prices in USD per hour.
 var rentedTypes = map[string]float64{"g4dn.xlarge": 0.526, "g6.xlarge": 0.8048, "g5.xlarge": 1.006, "g6e.xlarge": 1.861, "g7e.2xlarge": 3.363}
 
-// cloudLauncher finds its type in the file offers, with the seconds that it takes and its exit code.
+// cloudLauncher finds its type in the file offers, with the seconds that it takes on one node and its exit code.
 const cloudLauncher = `cd "$(dirname "$0")"
+nodes=$2
 set -- $(grep "^$1 " offers)
+set -- $1 $(($2 * (nodes + 9) / (10 * nodes))) $3
 echo "$@" >>attempts
 [ -z "$KARASU_TRIAL" ] || [ $2 = 0 ] || echo $2 >"$KARASU_RUNTIME_FILE"
 exit $3
@@ -142,7 +144,7 @@ func (u *tenant) usd(machineTypes ...string) (sum float64) {
 
 // search measures every available type, and returns the result and the cost of all trials so far.
 func (u *tenant) search(targetSeconds int) (best string, usd float64) {
-	line := fmt.Sprintf("search run --json --job bert --infrastructure aws-ec2 --framework pytorch --algorithm bert --nodes 1 --min-runs 5 --target %ds --machine-types %s",
+	line := fmt.Sprintf("search run --json --job bert --infrastructure aws-ec2 --framework pytorch --algorithm bert --nodes 1 --min-runs 10 --target %ds --machine-types %s",
 		targetSeconds, strings.Join(slices.Sorted(maps.Keys(rentedTypes)), ","))
 	out, notes, _ := u.run(u.withLauncher(line)...) // it fails if no available type is in time
 	var result struct {
@@ -194,7 +196,11 @@ func TestLivesWithShortages(t *testing.T) {
 	for seed := *shortageSeed; seed < *shortageSeed+*shortageLives; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			liveWithShortages(t, rand.New(rand.NewPCG(seed, 69)))
+			live := liveWithShortages
+			if seed%3 == 2 {
+				live = tuneWithShortages
+			}
+			live(t, rand.New(rand.NewPCG(seed, 69)))
 		})
 	}
 }
@@ -272,8 +278,8 @@ func liveWithShortages(t *testing.T, random *rand.Rand) {
 			t.Errorf("the run does not say that it got a second choice:\n%s", notes)
 		}
 	}
-	// The twin has made its trials in another order, which changes the fifth digit of a forecast.
-	if d := cmp.Diff(twin.answers(), u.answers(), cmpopts.EquateApprox(0.001, 0)); d != "" {
+	// The twin has made its trials in another order, which changes a forecast by about a thousandth.
+	if d := cmp.Diff(twin.answers(), u.answers(), cmpopts.EquateApprox(0.01, 0)); d != "" {
 		t.Errorf("the answers differ (-without +with shortages):\n%s", d)
 	}
 
@@ -299,6 +305,39 @@ func liveWithShortages(t *testing.T, random *rand.Rand) {
 		if notes, code := u.night(flags); code != 69 || len(u.attempts()) != 1 {
 			t.Errorf("a size of the user's had the attempts %v:\n%s", u.attempts(), notes)
 		}
+	}
+}
+
+// tuneWithShortages has an ordinary search on several nodes, which leaves sizes for tuning to try. Only laws 2 and 3 can be
+// checked without knowing those sizes.
+func tuneWithShortages(t *testing.T, random *rand.Rand) {
+	const target, nights = 1800, 20
+	names, seconds := slices.Sorted(maps.Keys(rentedTypes)), map[string]int{}
+	for _, name := range names {
+		seconds[name] = int((0.8 + random.Float64()) / rentedTypes[name] * 3600)
+	}
+	u := newTenant(t, seconds)
+	u.refuses(nil)
+	u.must(u.withLauncher(fmt.Sprintf("search run --job bert --infrastructure aws-ec2 --framework pytorch --algorithm bert --nodes 1,2,4,8 --min-runs 5 --target %ds --machine-types %s",
+		target, strings.Join(names, ",")))...)
+	attempts := u.attempts()
+	for night := range nights {
+		refusals := map[string]int{names[random.IntN(len(names))]: 0, names[random.IntN(len(names))]: 300}
+		isAvailable := func(a cloudAttempt) bool {
+			_, isRefused := refusals[a.machineType]
+			return a.code == 0 && a.seconds <= target && !isRefused
+		}
+		u.refuses(refusals)
+		if notes, code := u.night(""); code != 0 && slices.ContainsFunc(attempts, isAvailable) {
+			t.Fatalf("night %d without %v has failed after %v:\n%s", night, refusals, attempts, notes)
+		}
+		attempts = append(attempts, u.attempts()...)
+	}
+	var list struct{ Runs []storedRun }
+	u.query(&list, "runs", "list")
+	completed := slices.DeleteFunc(attempts, func(a cloudAttempt) bool { return a.code != 0 })
+	if len(list.Runs) != len(completed) || slices.ContainsFunc(list.Runs, func(r storedRun) bool { return r.Outcome != "OUTCOME_OK" }) {
+		t.Errorf("the home has %+v after %v", list.Runs, completed)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -69,6 +70,10 @@ var lives = map[history.Verdict]func(*life){
 	history.Excused: func(l *life) {
 		l.runs(on(8, 8, 4, 2), good)
 		l.runs(on(4), times(2), tuned("excused"), disregarded)
+	},
+	history.SecondChoice: func(l *life) {
+		l.runs(on(8, 8, 4, 2), good)
+		l.runs(on(4), times(1.3), good, func(s *step) { s.entry.State = jobs.SecondChoice }, disregarded)
 	},
 	history.Forgiven: func(l *life) {
 		l.runs(on(8, 8, 4, 2), good)

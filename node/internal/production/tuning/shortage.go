@@ -3,7 +3,6 @@ package tuning
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
-	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -93,39 +91,58 @@ func (l *ledger) avoidShortage(ctx context.Context, r *karasuv1.BeginRunRequest,
 	return nil
 }
 
-// secondChoice returns a size on none of some machine types, and a phrase that describes it, or nil. It is the measured size that
-// recommend ranks first among those that met the job's goal. Without one, it is the size that the job had before its search.
+// secondChoice returns a size on none of some machine types, and a phrase that describes it, or nil. It is the best measured size
+// that has met the job's goal. Without one, it is the size that the job had before its search.
 func (l *ledger) secondChoice(ctx context.Context, r *karasuv1.BeginRunRequest, unavailable []string) (_ *karasuv1.Configuration, origin string, err error) {
 	timely, err := l.timelySizes(ctx, r)
 	if err != nil {
 		return nil, "", err
 	}
 	timely = slices.DeleteFunc(timely, func(size *karasuv1.Configuration) bool { return hasTypeAmong(size, unavailable) })
-	if len(timely) > 0 {
-		question := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: l.status.GetJob(), InputBytes: r.GetInputBytes()}, Configurations: timely}
-		ranked, err := l.advisor.Recommend(ctx, question, nil)
-		if err != nil {
-			return nil, "", err
-		}
-		for _, p := range ranked.GetPredictions() {
-			isTimely := slices.ContainsFunc(timely, func(size *karasuv1.Configuration) bool { return proto.Equal(size, p.GetConfiguration()) })
-			if isAffordable := ranked.GetBudgetUsd() == 0 || p.GetCostUsd() <= ranked.GetBudgetUsd(); isTimely && isAffordable {
-				return p.GetConfiguration(), "the best other size that has met the job's goal", nil
-			}
-		}
+	if size := l.bestOf(ctx, timely, r.GetInputBytes()); size != nil {
+		return size, "the best other size that has met the job's goal", nil
 	}
-	own, err := l.spelled(cmp.Or(l.state.GetSettings().GetBaseline(), l.terms.GetBaseline()))
-	if isUnknown := own == nil || err != nil; isUnknown || hasTypeAmong(own, unavailable) {
+	own, _ := l.spelled(cmp.Or(l.state.GetSettings().GetBaseline(), l.terms.GetBaseline())) // one that the catalog lacks has no name
+	if own.GetMachineType() == "" || hasTypeAmong(own, unavailable) {
 		return nil, "", nil
 	}
 	return own, "the job's own size", nil
 }
 
+// bestOf returns the one of some timely sizes that recommend ranks first and that is within the job's budget, or nil. The rules of
+// a recommendation weigh a size against the job's present one, and may reject all. The alternative here is a lost run, so a job
+// without a budget then gets the first, which is the fastest.
+func (l *ledger) bestOf(ctx context.Context, timely []*karasuv1.Configuration, inputBytes float64) *karasuv1.Configuration {
+	if len(timely) == 0 {
+		return nil
+	}
+	question := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: l.status.GetJob(), InputBytes: inputBytes}, Configurations: timely}
+	ranked, _ := l.advisor.Recommend(ctx, question, nil) // the run needs a size even without a ranking
+	budget := ranked.GetBudgetUsd()
+	for _, p := range ranked.GetPredictions() {
+		isTimely := slices.ContainsFunc(timely, func(size *karasuv1.Configuration) bool { return proto.Equal(size, p.GetConfiguration()) })
+		if isTimely && (budget == 0 || p.GetCostUsd() <= budget) {
+			return p.GetConfiguration()
+		}
+	}
+	if budget > 0 {
+		return nil
+	}
+	return timely[0]
+}
+
+// isWithinBounds reports whether the user's bounds on tuning allow a size.
+func (l *ledger) isWithinBounds(size *karasuv1.Configuration) bool {
+	b, nodes := l.status.GetBounds(), size.GetScaleOut()
+	allowsType := len(b.GetMachineTypes()) == 0 || hasTypeAmong(size, b.GetMachineTypes())
+	return allowsType && nodes >= b.GetMinNodes() && nodes <= cmp.Or(b.GetMaxNodes(), nodes)
+}
+
 // timelySizes returns the sizes whose latest run has completed, and whose median runtime meets the job's target on the request's
-// input. A client that does not vary the machine type can apply only those of the job's search.
+// input, the fastest first. A client that does not vary the machine type can apply only those of the job's search.
 func (l *ledger) timelySizes(ctx context.Context, r *karasuv1.BeginRunRequest) ([]*karasuv1.Configuration, error) {
 	searched, _, err := l.searchResult(ctx)
-	if err != nil && !errors.Is(err, advisor.ErrMachinesGone) {
+	if err != nil {
 		return nil, err
 	}
 	searchedTypes := slices.Clone(searched.GetMachineTypes())
@@ -153,12 +170,16 @@ func (l *ledger) timelySizes(ctx context.Context, r *karasuv1.BeginRunRequest) (
 	}
 	w, _ := l.workload()
 	target := cmp.Or(l.state.GetSettings().GetTargetSeconds(), searched.GetTargetSeconds())
+	sizes = slices.DeleteFunc(sizes, func(c model.Configuration) bool { return latest[c] != model.OK })
+	slices.SortStableFunc(sizes, func(a, b model.Configuration) int {
+		return cmp.Compare(stats.Median(seconds[a]), stats.Median(seconds[b]))
+	})
 	var timely []*karasuv1.Configuration
 	for _, c := range sizes {
 		size := wire.FromConfiguration(c)
 		_, unknown := l.advisor.Catalog.Lookup(w.Infrastructure, c.MachineType)
 		isApplicable := unknown == nil && (r.GetVaryMachineType() || hasTypeAmong(size, searchedTypes))
-		if isApplicable && latest[c] == model.OK && (target == 0 || stats.Median(seconds[c]) <= target) {
+		if isApplicable && l.isWithinBounds(size) && (target == 0 || stats.Median(seconds[c]) <= target) {
 			timely = append(timely, size)
 		}
 	}

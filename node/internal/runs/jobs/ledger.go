@@ -178,7 +178,9 @@ func applyEntry(r *history.Run, e *karasuv1.TunedRun, requested bool) {
 	r.Start, r.RuntimeSeconds, r.Workload.InputBytes = Start(e), e.GetRuntimeSeconds(), e.GetInputBytes()
 	r.Timing = cmp.Or(model.Timing(e.GetTiming()), r.Timing)
 	// A shortage must leave no trace in the job's answers, which would otherwise take the second choice for its present size.
-	if isStandIn := r.SecondChoice && !e.GetOnBaseline(); isStandIn || wasDisturbed(e) {
+	if r.SecondChoice && !e.GetOnBaseline() {
+		r.Verdict = history.SecondChoice
+	} else if wasDisturbed(e) {
 		r.Verdict = history.Excused
 	}
 	r.Lost = e.GetVerdict() == string(harm.Lost)

@@ -24,6 +24,7 @@ The command ` + "`karasu runs list`" + ` and the job's web page show the reason,
 var remedies = map[Verdict]string{
 	OtherWork:      "Trials often time a shorter case than production. To size the production case, search it under another job name.",
 	OtherContext:   "None is needed. The Spark contexts of one command count together, as one run.",
+	SecondChoice:   "Nothing. The job's [usual size was unavailable](trials.md#shortages).",
 	Excused:        "Fix the other cause, such as a lost node. Too many excused runs [suspend tuning](tuning.md#verdicts).",
 	EarlierVersion: "None is needed. After a [rollback](../guides/job-changes.md#roll-back), use `karasu jobs set NAME --use-version N`.",
 	Replaced:       "None is needed. A row counts again if you import its table with `--replace`.",

@@ -22,6 +22,7 @@ const (
 	// Package jobs reads the tuning ledger, and then calls [MarkUnmeasured], [ExcludeBursts] and [MarkIncomplete].
 	OtherContext Verdict = "other-context"
 	Excused      Verdict = "excused"
+	SecondChoice Verdict = "second-choice"
 	Forgiven     Verdict = "forgiven"
 	Restarted    Verdict = "restarted"
 	Ambiguous    Verdict = "ambiguous"
@@ -51,6 +52,7 @@ var reasons = map[Verdict]string{ //nolint:gosec // PassedPeak is no password
 	OtherWork:      "may have done other work than the job's trials",
 	OtherContext:   "counted with another Spark context of its command",
 	Excused:        "late or lost for another cause than its size",
+	SecondChoice:   "a second choice during a shortage",
 	Forgiven:       "late or lost before tuning was resumed",
 	Restarted:      "restarted, so the runtime is only that of its last attempt",
 	Ambiguous:      "began or ended in an hour in which the clocks changed",
