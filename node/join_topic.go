@@ -58,6 +58,8 @@ func (a *App) fetchUnused(ctx context.Context, match func(model.Topic) bool) {
 	a.fetchPrograms(ctx, slices.Collect(maps.Values(matching))...)
 }
 
+func (a *App) fetchProgram(ctx context.Context, t model.Topic) { a.fetchPrograms(ctx, labels.Of(t)) }
+
 // fetchPrograms waits briefly for some programs in a member that keeps only those that it uses. Any other has them.
 func (a *App) fetchPrograms(ctx context.Context, programs ...labels.Label) {
 	if !a.config.Network.KeepsUsedOnly() {

@@ -1,9 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
@@ -24,13 +28,55 @@ func (a *App) newPrograms(ctx context.Context) *interest.Programs {
 	programs, err := interest.New(interest.Options{
 		Network: programSource{a}, Labels: a.labels, KeepsUsedOnly: a.config.Network.KeepsUsedOnly(), File: a.askedFile(),
 		HasJoined: len(a.config.Network.Bootstrap) > 0, Logger: a.logger,
+		RefreshAfter: cmp.Or(time.Duration(a.config.Network.SyncInterval), exchange.DefaultSyncInterval),
 	})
 	a.complain(ctx, "read the programs that were asked about", err)
 	return programs
 }
 
-// usedPrograms returns the patterns that the node wants beside network.subscribe: the programs that it was asked about,
-// and in a member that keeps only what it uses, those that it publishes.
+// wantedPrograms returns the patterns that the node wants beside network.subscribe. A member that keeps only what it
+// uses wants every program that it stores, however long ago it was asked about, since it would miss retractions otherwise.
+func (a *App) wantedPrograms() []exchange.Pattern {
+	patterns := a.usedPrograms()
+	if !a.config.Network.KeepsUsedOnly() {
+		return patterns
+	}
+	for _, t := range a.storedTopics() {
+		if t != commons.ControlTopic() && !a.exchange.Subscribes(exchange.Pattern(t)) {
+			patterns = append(patterns, exchange.ProgramOf(t))
+		}
+	}
+	return patterns
+}
+
+// storedTopics returns the topics in which the node has any record, even if that is only a retraction.
+func (a *App) storedTopics() (topics []model.Topic) {
+	for _, part := range a.commons.Index().Topics(0) {
+		topics = append(topics, part.Range.Topic)
+	}
+	return topics
+}
+
+// unstoredTopics is [advisor.Options.Unstored].
+func (a *App) unstoredTopics() (records map[model.Topic]int, isHubDown bool) {
+	if !a.config.Network.KeepsUsedOnly() {
+		return nil, false
+	}
+	records = programSource{a}.Published()
+	// A list is newer than an announcement, whose author may have retracted everything since. Older hubs list no numbers.
+	listed := a.exchange.Listed()
+	if slices.ContainsFunc(slices.Collect(maps.Values(listed)), func(n int) bool { return n > 0 }) {
+		maps.Copy(records, listed)
+	}
+	for _, t := range a.storedTopics() {
+		delete(records, t)
+	}
+	maps.DeleteFunc(records, func(_ model.Topic, n int) bool { return n == 0 })
+	return records, len(a.network.MissingHubs()) > 0
+}
+
+// usedPrograms returns the patterns of the programs that the node was last asked about, and in a member that keeps only
+// what it uses, of those that it publishes.
 func (a *App) usedPrograms() (patterns []exchange.Pattern) {
 	if a.config.Network.KeepsUsedOnly() {
 		for _, t := range a.commons.UsageOf(a.signer.Writer().Organisation).Topics {
@@ -42,8 +88,8 @@ func (a *App) usedPrograms() (patterns []exchange.Pattern) {
 	return append(patterns, a.programs.Patterns()...)
 }
 
-// discardUnused deletes the received records that a member no longer wants. It would miss their retractions. Some may
-// be from files, which no hub can return, so only the user's own setting deletes any.
+// discardUnused deletes the received records of the programs that a member no longer uses. Some may be from files,
+// which no hub can return, so only the user's own setting deletes any.
 func (a *App) discardUnused(ctx context.Context) {
 	if !a.config.Network.KeepsUsedOnly() {
 		return
@@ -60,8 +106,11 @@ func (a *App) discardUnused(ctx context.Context) {
 	if a.config.Network.KeepIsDefault {
 		return
 	}
-	wants := a.exchange.Wants()
-	n, err := a.commons.DiscardTopics(func(t model.Topic) bool { return !wants(exchange.Pattern(t)) })
+	used := a.usedPrograms()
+	n, err := a.commons.DiscardTopics(func(t model.Topic) bool {
+		isUsed := slices.ContainsFunc(used, func(p exchange.Pattern) bool { return p.Match(t) })
+		return t != commons.ControlTopic() && !isUsed && !a.exchange.Subscribes(exchange.Pattern(t))
+	})
 	a.complain(ctx, "delete the records of unused programs", err)
 	if n > 0 {
 		a.logger.InfoContext(ctx, "deleted the records of programs that this home does not use; see network.keep", "records", n)
@@ -105,7 +154,11 @@ type programSource struct{ a *App }
 
 func (s programSource) FetchFirst(ctx context.Context, patterns []exchange.Pattern) bool {
 	s.a.awaitFirstPeer(ctx)
-	return s.a.exchange.FetchFirst(ctx, s.a.hubsWithEverything(), patterns)
+	hubs := s.a.hubsWithEverything()
+	if s.a.config.Network.KeepsUsedOnly() {
+		hubs = append(hubs, s.a.network.MissingHubs()...)
+	}
+	return s.a.exchange.FetchFirst(ctx, hubs, patterns)
 }
 
 func (s programSource) Published() map[model.Topic]int {

@@ -91,7 +91,12 @@ type Options struct {
 	Use func(model.Topic)
 	// WasLate, if set, reports that Join has returned before all records of a topic's program arrived.
 	WasLate func(model.Topic) bool
-	Now     func() time.Time
+	// Fetch, if set, is like Join for a program whose infrastructure is not known yet. The topic names none.
+	Fetch func(ctx context.Context, t model.Topic)
+	// Unstored, if set, returns the topics that peers have and the node does not, with their numbers of records. It also
+	// reports whether the hub from which the node would fetch them is unreachable. It must not block.
+	Unstored func() (records map[model.Topic]int, isHubDown bool)
+	Now      func() time.Time
 	// Analyze, if set, replaces the analysis that is attached to a recommendation.
 	Analyze func(context.Context, *karasuv1.AnalyzeJobRequest) (*karasuv1.JobAnalysis, error)
 	// Methods are search methods besides those of [search.Names].

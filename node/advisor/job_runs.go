@@ -80,6 +80,10 @@ func (a *Advisor) similarAlgorithms(ctx context.Context, w model.Workload) ([]st
 	if err != nil || len(ownPrograms[program]) > 0 {
 		return nil, err
 	}
+	elsewhere := a.unstored()
+	if len(elsewhere.spellingsOf(program)) > 0 {
+		return nil, nil
+	}
 	own, err := a.workloads(ctx, private.Filter{Framework: w.Framework})
 	if err != nil {
 		return nil, err
@@ -88,7 +92,7 @@ func (a *Advisor) similarAlgorithms(ctx context.Context, w model.Workload) ([]st
 	for i := range own {
 		names = append(names, own[i].Workload.Algorithm)
 	}
-	for _, l := range a.peers.Labels() {
+	for _, l := range slices.Concat(a.peers.Labels(), elsewhere.labels) {
 		if l.Framework == w.Framework {
 			names = append(names, l.Algorithm)
 		}

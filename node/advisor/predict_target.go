@@ -28,7 +28,7 @@ func (a *Advisor) predictionTarget(ctx context.Context, m *karasuv1.PredictionTa
 	case w.Job != "":
 		w, err = a.completed(ctx, w)
 	case w.Infrastructure == "" && w.Framework != "" && w.Algorithm != "":
-		w.Infrastructure, err = a.infrastructureOf(ctx, w.Framework, w.Algorithm)
+		w.Infrastructure, err = a.infrastructureOf(ctx, w.Framework, w.Algorithm, m.GetSolo())
 		err = a.suggestAlgorithm(ctx, w, err)
 	}
 	if err != nil {
@@ -39,7 +39,7 @@ func (a *Advisor) predictionTarget(ctx context.Context, m *karasuv1.PredictionTa
 
 // infrastructureOf returns the only infrastructure on which the organisation ran an
 // algorithm or, if it never did, peers.
-func (a *Advisor) infrastructureOf(ctx context.Context, framework, name string) (string, error) {
+func (a *Advisor) infrastructureOf(ctx context.Context, framework, name string, solo bool) (string, error) {
 	target := model.Workload{Framework: framework, Algorithm: name}
 	workloads, err := a.workloadsOfProgram(ctx, target)
 	if err == nil {
@@ -52,7 +52,15 @@ func (a *Advisor) infrastructureOf(ctx context.Context, framework, name string) 
 	for _, w := range workloads {
 		own = append(own, w.Workload.Infrastructure)
 	}
-	match := a.matcher(target)
+	if len(own) == 0 && !solo && a.Fetch != nil {
+		a.Fetch(ctx, target.Topic())
+	}
+	match, elsewhere := a.matcher(target), a.unstored()
+	for t := range elsewhere.topics {
+		if match(t).Framework && match(t).Algorithm {
+			peers = append(peers, t.Infrastructure)
+		}
+	}
 	for _, e := range a.Commons.Usable(func(t model.Topic) bool { return match(t).Framework && match(t).Algorithm }) {
 		peers = append(peers, e.Topic.Infrastructure)
 	}
@@ -66,7 +74,11 @@ func (a *Advisor) infrastructureOf(ctx context.Context, framework, name string) 
 			return "", badInput("infrastructure", "is missing, and several are known: "+strings.Join(found, ", "))
 		}
 	}
-	return "", badInput("infrastructure", fmt.Sprintf("is missing (such as aws-ec2) and cannot be inferred: no runs of %s/%s are known", framework, name))
+	problem := fmt.Sprintf("is missing (such as aws-ec2) and cannot be inferred: no runs of %s/%s are known", framework, name)
+	if elsewhere.isHubDown {
+		problem += "; " + hubDownNote
+	}
+	return "", badInput("infrastructure", problem)
 }
 
 // argumentsOf refuses an argument that is given twice, also with one value.

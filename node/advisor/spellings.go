@@ -124,6 +124,7 @@ func (a *Advisor) otherOwnLabels(ctx context.Context, target model.Workload) (us
 }
 
 // labelNotes name the other labels that count as a target's program, and peers' similar labels that do not.
+// They also say which of peers' jobs the node lacks.
 func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bool) (notes []string, err error) {
 	own, err := a.otherOwnLabels(ctx, target)
 	if err != nil {
@@ -131,19 +132,25 @@ func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bo
 	}
 	ours, program := labels.Of(target.Topic()), a.programOf(target)
 	var peers []*peerindex.Program
+	var elsewhere unstored
 	if !solo {
+		elsewhere = a.unstored()
 		peers, err = a.peers.Matching(func(p labels.Program) bool { return p == program || p.Resembles(program) })
 		if err != nil {
 			return nil, err
 		}
 	}
 	var published, same, similar []labels.Label
+	resembling := elsewhere.resembling(program)
 	for _, p := range peers {
 		if p.Name == program {
 			published = p.Spellings
 		} else if len(p.Jobs) > 0 {
-			similar = append(similar, p.Spellings[0])
+			resembling[p.Name] = p.Spellings[0]
 		}
+	}
+	for _, p := range slices.SortedFunc(maps.Keys(resembling), labels.Program.Compare) {
+		similar = append(similar, resembling[p])
 	}
 	named := map[labels.Label]bool{ours: true}
 	for _, l := range slices.Concat(published, own) {
@@ -158,5 +165,5 @@ func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bo
 		notes = append(notes, fmt.Sprintf("peers' jobs labelled %s do not count as %s, because they may run another program, and can inform it only as other programs do; to accept a label, add it to labels.aliases in config.toml",
 			labels.List(similar), ours))
 	}
-	return notes, nil
+	return append(notes, elsewhere.notes(program, len(published) > 0)...), nil
 }

@@ -21,7 +21,7 @@ func wantsEverything(patterns []Pattern) bool {
 }
 
 // interests returns the patterns of all topics that this node wants. If there are too many for a session, the last
-// ones are left out, so the order is:
+// ones need further sessions, which only this node can start, so the order is:
 //
 //   - The configured patterns.
 //   - The topics of the organisation's records. A node that has lost its latest revision or retraction must get it back.

@@ -122,8 +122,9 @@ type Options struct {
 	AnnounceOwnOnly bool
 	// AnnounceInterval overrides [DefaultAnnounceInterval].
 	AnnounceInterval time.Duration
-	// TopicScore, if set, holds the GossipSub peer score parameters for every joined topic. They cost time
-	// in proportion to peers x topics^2 in every heartbeat, and so suit only a node with few topics.
+	// TopicScore, if set, holds the GossipSub peer score parameters for every joined topic.
+	//
+	// Deprecated: They cost time in proportion to peers x topics^2 in every heartbeat. The greylist replaces them.
 	TopicScore *pubsub.TopicScoreParams
 	// Reconciler is the sync protocol to use. The default is the one that [NewRanges] returns.
 	Reconciler Reconciler

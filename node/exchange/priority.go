@@ -35,8 +35,8 @@ type scope struct {
 }
 
 // FetchFirst fetches the records of some patterns ahead of all others, and reports whether it got all that a peer has.
-// One of the given hubs is enough if it stores them. Otherwise it asks every peer. It also updates [Exchange.Listed],
-// which is all that it does without patterns.
+// One of the given hubs is enough if it stores them. Otherwise it asks every peer. A hub that is not connected counts
+// as one that did not answer. It also updates [Exchange.Listed], which is all that it does without patterns.
 func (e *Exchange) FetchFirst(ctx context.Context, hubs []peer.ID, patterns []Pattern) (isComplete bool) {
 	if e.checkRunning() != nil {
 		return false
@@ -50,19 +50,26 @@ func (e *Exchange) FetchFirst(ctx context.Context, hubs []peer.ID, patterns []Pa
 	e.renewPriority()
 
 	partial := scope{isPartial: true, patterns: patterns}
-	fromHub, suffices := e.fetchFromAny(ctx, hubs, partial)
+	connected := e.connected()
+	connectedHubs := slices.DeleteFunc(slices.Clone(hubs), func(id peer.ID) bool { return !slices.Contains(connected, id) })
+	fromHub, suffices := e.fetchFromAny(ctx, connectedHubs, partial, patterns)
 	if suffices {
 		return true
 	}
 	others := slices.DeleteFunc(e.syncPeers(), func(id peer.ID) bool { return slices.Contains(hubs, id) })
-	fromOther, suffices := e.fetchFromAny(ctx, others, partial)
-	// Peers that store only some programs are no substitute for a hub that did not answer.
+	// Peers that store only some programs are no substitute for a hub that did not answer. Even one that wants this
+	// program may lack its other spellings, or be waiting for the same hub.
+	required := patterns
+	if len(hubs) > 0 {
+		required = []Pattern{{Wildcard, Wildcard, Wildcard}}
+	}
+	fromOther, suffices := e.fetchFromAny(ctx, others, partial, required)
 	return suffices || fromHub || fromOther && len(hubs) == 0
 }
 
-// fetchFromAny runs partial sessions with peers in parallel, until one is complete with a peer that stores the patterns,
-// which suffices. It also reports whether any was complete.
-func (e *Exchange) fetchFromAny(ctx context.Context, peers []peer.ID, partial scope) (anyComplete, suffices bool) {
+// fetchFromAny runs partial sessions with peers in parallel, until one is complete with a peer that stores the required
+// patterns, which suffices. It also reports whether any was complete.
+func (e *Exchange) fetchFromAny(ctx context.Context, peers []peer.ID, partial scope, required []Pattern) (anyComplete, suffices bool) {
 	type outcome struct{ isComplete, suffices bool }
 	outcomes := make(chan outcome, len(peers))
 	ctx, cancel := context.WithCancel(ctx)
@@ -71,7 +78,7 @@ func (e *Exchange) fetchFromAny(ctx context.Context, peers []peer.ID, partial sc
 		go func() {
 			res, err := e.syncScope(ctx, id, 0, partial, false)
 			isComplete := err == nil && res.Busy == 0
-			stores := (&peerState{wants: res.Wants}).mayStore(partial.patterns)
+			stores := (&peerState{wants: res.Wants}).mayStore(required)
 			outcomes <- outcome{isComplete, isComplete && stores}
 		}()
 	}

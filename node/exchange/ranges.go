@@ -42,7 +42,7 @@ const (
 // ranges of records, until a range is small enough to list its ids. Two nodes that are in sync send one
 // small message each. For nodes that differ, the traffic grows with the number of differing records.
 //
-// See docs/design/community.md for the method and sync.proto for the message sequence.
+// See [commons.Index] for the fingerprints and sync.proto for the message sequence.
 type ranges struct{ timeout time.Duration }
 
 var _ Reconciler = ranges{}

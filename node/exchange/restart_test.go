@@ -7,7 +7,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/p2p"
 )
 
 // meshLinks counts the mesh peers of n over all topics.
@@ -18,11 +17,10 @@ func meshLinks(n *node) (links int) {
 	return links
 }
 
-// meshedPair returns two scoring nodes that are in each other's meshes of many topics.
+// meshedPair returns two nodes that are in each other's meshes of many topics.
 func meshedPair(t *testing.T, topics int) (a, b *node) {
 	t.Helper()
-	scored := func(o *Options) { o.TopicScore = p2p.TopicScore() }
-	a, b = startNode(t, scored), startNode(t, scored)
+	a, b = startNode(t, nil), startNode(t, nil)
 	a.connect(b)
 	for i := range topics {
 		b.publish(model.Topic{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: fmt.Sprint("program", i)}, i)

@@ -43,6 +43,9 @@ const (
 	maxFull = 2
 	// fullWait is the average delay before retrying a full comparison that maxFull has prevented.
 	fullWait = 5 * time.Second
+	// anyPeerEvery is the number of sync intervals between a served node's sessions with a random peer. They find
+	// the records that its hub has refused or holds back.
+	anyPeerEvery = 4
 )
 
 // eventLoop schedules a session with every newly connected peer that supports
@@ -182,15 +185,33 @@ func (e *Exchange) awaitInbound(id peer.ID) bool {
 	return e.ctx.Err() == nil
 }
 
-// periodicLoop reconciles with a random peer about once per sync interval.
+// periodicLoop reconciles about once per sync interval: with a hub that stores all of this node's topics, or else with
+// a random peer. Neighbours may store none of those topics, so choosing among all would delay a retraction by minutes.
 func (e *Exchange) periodicLoop() {
-	for sleep(e.ctx, jitter(e.opts.SyncInterval)) {
+	for round := 1; sleep(e.ctx, jitter(e.opts.SyncInterval)); round++ {
 		e.prune()
-		peers := e.syncPeers()
-		if len(peers) > 0 {
-			id := peers[rand.IntN(len(peers))]
-			e.schedule(id, 0, time.Time{}, e.scope(id))
+		peers, hubs := e.syncPeers(), e.servingHubs()
+		e.scheduleWithOne(hubs)
+		if len(hubs) == 0 || round%anyPeerEvery == 0 {
+			e.scheduleWithOne(slices.DeleteFunc(peers, func(id peer.ID) bool { return slices.Contains(hubs, id) }))
 		}
+	}
+}
+
+// servingHubs lists the connected hubs that store every topic that this node wants.
+func (e *Exchange) servingHubs() []peer.ID {
+	if e.opts.Hubs == nil {
+		return nil
+	}
+	hubs := e.opts.Hubs()
+	return slices.DeleteFunc(e.syncPeers(), func(id peer.ID) bool { return !slices.Contains(hubs, id) || !e.StoresAll(id) })
+}
+
+// scheduleWithOne starts a routine session with a random one of some peers, if there are any.
+func (e *Exchange) scheduleWithOne(peers []peer.ID) {
+	if len(peers) > 0 {
+		id := peers[rand.IntN(len(peers))]
+		e.schedule(id, 0, time.Time{}, e.scope(id))
 	}
 }
 

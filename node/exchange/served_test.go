@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
+
 	"github.com/karasu-project/karasu/model"
 )
 
@@ -52,6 +54,36 @@ func TestServedNodeGossipsInFewTopics(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "a record of such a topic still arrives", func() bool { return member.holds(late) })
+}
+
+// A retraction waits for the next session with the hub, so neighbours must not take the hub's turns.
+func TestMemberAmongTenReconcilesWithItsHub(t *testing.T) {
+	t.Parallel()
+	hub := startNode(t, nil)
+	member := startNode(t, func(o *Options) {
+		o.Hubs, o.SyncInterval = func() []peer.ID { return []peer.ID{hub.net.ID()} }, 100*time.Millisecond
+	})
+	member.connect(hub)
+	var neighbours []*node
+	for range 9 {
+		neighbours = append(neighbours, startNode(t, func(o *Options) { o.Patterns = []string{"*/flink/*"} }))
+		member.connect(neighbours[len(neighbours)-1])
+	}
+	withNeighbours := func() (sessions int) {
+		for _, n := range neighbours {
+			sessions += int(n.ex.Stats().Syncs)
+		}
+		return sessions
+	}
+	// The first sessions include one with each neighbour, and some that compare all records.
+	eventually(t, "the neighbours have been greeted", func() bool {
+		return !slices.ContainsFunc(neighbours, func(n *node) bool { return n.ex.Stats().Syncs == 0 })
+	})
+	hubBefore, neighboursBefore := hub.ex.Stats().Syncs, withNeighbours()
+	eventually(t, "the hub has had 20 sessions", func() bool { return hub.ex.Stats().Syncs >= hubBefore+20 })
+	if sessions := withNeighbours() - neighboursBefore; sessions == 0 || sessions > 60 {
+		t.Errorf("the neighbours had %d sessions meanwhile, want about 5; a random choice gives them 180", sessions)
+	}
 }
 
 func TestNodeThatSeldomReconcilesGossipsInAllTopics(t *testing.T) {

@@ -243,10 +243,21 @@ func (e *Exchange) isBestSource(st *peerState, wanted []Pattern) bool {
 // another session was fetching. If queueRetry is true, it hands that second kind of retry to spreadLoop
 // and returns without waiting.
 func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Day, queueRetry bool) (Result, error) {
-	return e.syncScope(ctx, id, firstDay, scope{}, queueRetry)
+	res, err := e.syncScope(ctx, id, firstDay, scope{}, queueRetry)
+	if err != nil {
+		return res, err
+	}
+	// The patterns that did not fit into that session follow in partial ones.
+	wanted := e.interests()
+	for patterns := range slices.Chunk(wanted[min(len(wanted), maxHelloPatterns):], maxHelloPatterns) {
+		if _, err := e.syncScope(ctx, id, 0, scope{isPartial: true, patterns: patterns}, false); err != nil {
+			return res, err
+		}
+	}
+	return res, nil
 }
 
-// syncScope is syncWith for any scope.
+// syncScope is syncWith for the patterns of one session, in any scope.
 func (e *Exchange) syncScope(ctx context.Context, id peer.ID, firstDay commons.Day, of scope, queueRetry bool) (res Result, err error) {
 	e.mu.Lock()
 	st := e.state(id)

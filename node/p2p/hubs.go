@@ -28,6 +28,15 @@ func (n *Network) Hubs() []peer.ID {
 	return slices.DeleteFunc(slices.Compact(ids), func(id peer.ID) bool { return !n.inside(id) || !n.isHub(id) })
 }
 
+// MissingHubs lists the unconnected peers on which this node relies, unless one of its hubs is connected. Any of them
+// may be a hub, since only a connection shows that.
+func (n *Network) MissingHubs() []peer.ID {
+	if len(n.Hubs()) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(peer.AddrInfosToIDs(n.anchors()), func(id peer.ID) bool { return id == n.ID() || n.inside(id) })
+}
+
 // isHub reports whether a peer is a hub by its own configuration or by the circle's membership list.
 func (n *Network) isHub(id peer.ID) bool {
 	listed := n.listedHubs.Load()

@@ -64,7 +64,7 @@ const (
 // TopicScore returns the score parameters of a topic, for
 // [pubsub.Topic.SetScoreParams]. Their main term is P4 (invalid messages).
 //
-// A daemon does not set them. GossipSub scores every peer of every topic in each heartbeat, and each score visits
+// Deprecated: No daemon sets them. GossipSub scores every peer of every topic in each heartbeat, and each score visits
 // all of that peer's scored topics, so the cost is peers x topics^2.
 func TopicScore() *pubsub.TopicScoreParams {
 	fade := pubsub.ScoreParameterDecayWithBase(scoreMemory, scoreInterval, zeroScore)

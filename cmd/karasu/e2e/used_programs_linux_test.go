@@ -93,7 +93,7 @@ func TestJoiningALargeCommunity(t *testing.T) {
 	author.start()
 
 	member := startHome(t, "member")
-	member.joins(hub, "20,004 records", "the hubs see which programs you ask about")
+	member.joins(hub, "20,004 records", "Any member can then see which programs you ask about or analyze, including earlier ones")
 	member.eventually("it has restarted", func() bool {
 		out, _, _ := member.run("status", "--json")
 		return strings.Contains(out, `"keeps_used_programs": true`)
@@ -163,7 +163,8 @@ func TestAProgramThatCannotBeFetchedIsNoLackOfEvidence(t *testing.T) {
 	member.start()
 	member.eventually("the first exchange ends", func() bool { return !strings.Contains(member.line("status"), "unfinished") })
 	hub.stop()
-	member.types(askAbout("aws-ec2", "wrf"), "", 0, "have not arrived yet")
+	member.types(askAbout("aws-ec2", "wrf"), "", 0, "have not arrived yet", "no hub is reachable")
+	member.types("catalog show m4.2xlarge --infrastructure aws-emr", "", 0, "among the programs that this home stores")
 }
 
 func TestASnapshotGetsItsRetractionWhateverItSubscribesTo(t *testing.T) {

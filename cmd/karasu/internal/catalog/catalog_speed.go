@@ -33,8 +33,14 @@ func familySpeed(a *cmdutil.App, machineType string) *karasuv1.FamilySpeed {
 		return unknown("the daemon, which learns it from runs, is not running")
 	case err != nil:
 		return unknown(err.Error())
-	case len(res.Msg.GetFamilies()) == 0:
-		return unknown("no job of yours or of a peer has run on both this family and another")
 	}
-	return res.Msg.GetFamilies()[0]
+	speed := unknown("no job of yours or of a peer has run on both this family and another")
+	if families := res.Msg.GetFamilies(); len(families) > 0 {
+		speed = families[0]
+	}
+	// The speed is worth printing even if the status fails.
+	if status, _ := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{}); status.GetKeepsUsedPrograms() {
+		speed.Summary += " (among the programs that this home stores; see network.keep)"
+	}
+	return speed
 }

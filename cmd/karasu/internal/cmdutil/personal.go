@@ -165,8 +165,12 @@ func (a *App) NoteArriving() {
 		return
 	}
 	status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}) // the answer itself has been given
-	if len(status.GetArrivingPrograms()) > 0 && status.GetPeers() > 0 {
+	switch {
+	case len(status.GetArrivingPrograms()) == 0:
+	case status.GetPeers() > 0:
 		a.Note("%s", stillArriving(status))
+	case status.GetKeepsUsedPrograms():
+		a.Note("no hub is reachable, so this answer lacks the programs that this home has not fetched yet; see karasu peers")
 	}
 }
 

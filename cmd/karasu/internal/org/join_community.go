@@ -186,7 +186,8 @@ func (j *communityJoin) describe(w *bytes.Buffer, own *karasuv1.PreviewShareResp
 		fmt.Fprintf(w, "The community has %s records. ", humanize.Comma(int64(min(j.community.Records(), math.MaxInt64))))
 	}
 	if j.keepsUsed() {
-		w.WriteString("This home will fetch only the programs that you publish or ask about, so the hubs see which programs you ask about. " +
+		w.WriteString("This home will fetch only the programs that you publish or ask about. " +
+			"Any member can then see which programs you ask about or analyze, including earlier ones. " +
 			"To fetch everything instead, set keep = \"all\" under [network] in config.toml.\n")
 	}
 	if j.settings.HasJoined() {

@@ -16,6 +16,6 @@ func (c *checks) keep(network config.NetworkConfig, stored []commons.TopicCount,
 	}
 	if hasHub && network.KeepsEverythingByDefault() && received > config.LargeCommunity {
 		c.ok("records", `this home stores all %s records of its peers; to store only the programs that it publishes or asks about, `+
-			`which the hubs then see, set keep = "used" under [network] in config.toml`, humanize.Comma(int64(received)))
+			`which any member can then see, set keep = "used" under [network] in config.toml`, humanize.Comma(int64(received)))
 	}
 }

@@ -23,6 +23,12 @@ const (
 	lateFor = 10 * time.Second
 	// maxSettled bounds the programs that are remembered as fetched since the start.
 	maxSettled = 4096
+	// MaxSpellings limits the labels of one program that are fetched beside those that the user named. Module names
+	// make dozens normal, but peers can invent any number, and one program must leave others some of [MaxKept].
+	MaxSpellings = MaxKept / 2
+	// refreshWait is how long a question waits for a program that it has fetched before. It allows two round trips
+	// between continents, so that a silent hub delays no answer for long.
+	refreshWait = 750 * time.Millisecond
 )
 
 // Network is what fetches records.
@@ -48,7 +54,10 @@ type Options struct {
 	File          string
 	// HasJoined reports that the home has peers to wait for, even while none is connected.
 	HasJoined bool
-	Logger    *slog.Logger
+	// RefreshAfter, if positive, is how long after a fetch the use of a program fetches it again. Only a fetch returns
+	// the hub's list of topics, which may have gained a spelling or lost a program.
+	RefreshAfter time.Duration
+	Logger       *slog.Logger
 }
 
 // Programs is safe for concurrent use. The caller must close it.
@@ -63,8 +72,8 @@ type Programs struct {
 	// pending has the programs that wait for the next fetch or are in the running one.
 	pending    map[labels.Program]*request
 	isFetching bool
-	// settled has the programs that have been fetched since the start.
-	settled map[labels.Program]bool
+	// settled has the programs that have been fetched since the start, with the time of the latest attempt.
+	settled map[labels.Program]time.Time
 	// late has the programs whose latest question did not get all of their records.
 	late map[labels.Program]lateAnswer
 }
@@ -84,7 +93,7 @@ type lateAnswer struct {
 
 // New returns programs that can be used even with an error, which means that the saved ones are lost.
 func New(o Options) (p *Programs, err error) {
-	p = &Programs{Options: o, pending: map[labels.Program]*request{}, settled: map[labels.Program]bool{}, late: map[labels.Program]lateAnswer{}}
+	p = &Programs{Options: o, pending: map[labels.Program]*request{}, settled: map[labels.Program]time.Time{}, late: map[labels.Program]lateAnswer{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if o.KeepsUsedOnly {
 		p.kept, err = readKept(o.File)
@@ -124,10 +133,17 @@ func (p *Programs) Ask(ctx context.Context, l labels.Label, mayReveal bool) {
 	program := p.Labels.Program(l)
 	isSubscribed := p.Network.Subscribes(patternOf(l))
 	mayFetch := mayReveal || p.KeepsUsedOnly
-	if mayFetch && p.needsFetch(l, mayReveal) {
+	switch {
+	case mayFetch && p.needsFetch(l, mayReveal):
 		select {
 		case <-p.enqueue(l, mayReveal):
 		case <-ctx.Done():
+		}
+	case p.needsRefresh(program):
+		select {
+		case <-p.enqueue(l, mayReveal):
+		case <-ctx.Done():
+		case <-time.After(refreshWait):
 		}
 	}
 	awaitsRecords := p.HasJoined && mayFetch
@@ -143,7 +159,7 @@ func (p *Programs) Ask(ctx context.Context, l labels.Label, mayReveal bool) {
 // it uses starts to fetch it.
 func (p *Programs) Use(l labels.Label) {
 	program := p.Labels.Program(l)
-	if !p.KeepsUsedOnly || p.isSettled(program) {
+	if !p.KeepsUsedOnly || p.isSettled(program) && !p.needsRefresh(program) {
 		return
 	}
 	p.enqueue(l, false)
@@ -155,7 +171,15 @@ func (p *Programs) Use(l labels.Label) {
 func (p *Programs) isSettled(program labels.Program) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.settled[program]
+	return !p.settled[program].IsZero()
+}
+
+// needsRefresh reports that a member that keeps only what it uses last fetched a program over RefreshAfter ago, and is
+// not fetching it now.
+func (p *Programs) needsRefresh(program labels.Program) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.KeepsUsedOnly && p.RefreshAfter > 0 && p.pending[program] == nil && time.Since(p.settled[program]) > p.RefreshAfter
 }
 
 // needsFetch reports whether ordinary reconciliation might not deliver a label's program in time. That is the case while
@@ -192,7 +216,7 @@ func (p *Programs) isFetched(l labels.Label) bool {
 // noteAnswer records whether a question is answered before its program has arrived. The caller holds p.mu.
 func (p *Programs) noteAnswer(program labels.Program, l labels.Label, awaitsRecords bool) {
 	maps.DeleteFunc(p.late, func(other labels.Program, a lateAnswer) bool { return other == program || !p.isStillLate(other, a) })
-	if awaitsRecords && !p.settled[program] && !p.hasEverFetched(program) {
+	if awaitsRecords && p.settled[program].IsZero() && !p.hasEverFetched(program) {
 		p.late[program] = lateAnswer{l, time.Now()}
 	}
 }
@@ -266,7 +290,12 @@ func (p *Programs) fetchPending() {
 			clear(p.settled)
 		}
 		for program := range batch {
-			p.settled[program] = isComplete
+			onlyRefreshFailed := !p.settled[program].IsZero() && p.hasEverFetched(program)
+			if isComplete || onlyRefreshFailed {
+				p.settled[program] = time.Now()
+			} else {
+				delete(p.settled, program)
+			}
 			close(p.pending[program].done)
 			delete(p.pending, program)
 		}
@@ -297,7 +326,11 @@ func (p *Programs) fetch(programs map[labels.Program][]labels.Label) bool {
 	return len(further) == 0 || p.fetchLabels(further)
 }
 
+// fetchLabels runs as many sessions as some labels need. Without labels it runs one, for the list of topics.
 func (p *Programs) fetchLabels(wanted []labels.Label) bool {
+	if len(wanted) > MaxKept {
+		return p.fetchLabels(wanted[:MaxKept]) && p.fetchLabels(wanted[MaxKept:])
+	}
 	var patterns []exchange.Pattern
 	for _, l := range wanted {
 		patterns = append(patterns, patternOf(l))
@@ -324,9 +357,8 @@ func (p *Programs) keep(wanted []labels.Label, isFetched bool) {
 	}
 }
 
-// labelsOf returns the labels under which to ask for some programs, at most [MaxKept]: the named ones, and for each
-// program up to [labels.MaxFollowed] others that peers use. Peers can invent any number of spellings, so those that the
-// node keeps already come first, and then those with the most records.
+// labelsOf returns the labels under which to ask for some programs: the named ones, and for each program up to
+// [MaxSpellings] others that peers use. Those that the node keeps already come first, and then those with the most records.
 func (p *Programs) labelsOf(programs map[labels.Program][]labels.Label) (all []labels.Label) {
 	records := labels.Votes{}
 	for topic, n := range p.Network.Published() {
@@ -347,10 +379,10 @@ func (p *Programs) labelsOf(programs map[labels.Program][]labels.Label) (all []l
 	others := map[labels.Program]int{}
 	for _, l := range slices.Concat(candidates, records.Ranked()) {
 		program := p.Labels.Program(l)
-		if own, isAsked := programs[program]; isAsked && !slices.Contains(own, l) && others[program] < labels.MaxFollowed {
+		if own, isAsked := programs[program]; isAsked && !slices.Contains(own, l) && others[program] < MaxSpellings {
 			all = append(all, l)
 			others[program]++
 		}
 	}
-	return all[:min(len(all), MaxKept)]
+	return all
 }

@@ -120,14 +120,14 @@ func TestALateAnswerIsNamedUntilTheNextQuestion(t *testing.T) {
 
 func TestPeersAndQuestionsCannotGrowThePatternsWithoutBound(t *testing.T) {
 	h := &hub{topics: map[model.Topic]int{}}
-	for i := range 100 {
+	for i := range 2 * MaxSpellings {
 		h.topics[model.Topic{Infrastructure: "gcp", Framework: "mpi", Algorithm: fmt.Sprint("gromacs-v", i)}] = i
 	}
 	p := open(t, h, newFile(t))
 	for range 3 {
 		p.Ask(t.Context(), gromacs, true)
 	}
-	if got := len(p.Patterns()); got != 1+labels.MaxFollowed {
+	if got := len(p.Patterns()); got != 1+MaxSpellings {
 		t.Errorf("one program has %d patterns", got)
 	}
 	var kept keptLabels
@@ -136,6 +136,18 @@ func TestPeersAndQuestionsCannotGrowThePatternsWithoutBound(t *testing.T) {
 	}
 	if len(kept) != MaxKept || kept[MaxKept-1] != (keptLabel{"mpi", "gromacs", true}) {
 		t.Errorf("%d labels are kept, the last of which is %v", len(kept), kept[len(kept)-1])
+	}
+}
+
+func TestMoreProgramsThanAreKeptAreAllFetched(t *testing.T) {
+	h, programs := &hub{topics: map[model.Topic]int{}}, map[labels.Program][]labels.Label{}
+	p := open(t, h, newFile(t))
+	for i := range MaxKept + 50 {
+		l := labels.Label{Framework: "mpi", Algorithm: fmt.Sprint("code", i)}
+		h.topics[l.On("gcp")], programs[p.Labels.Program(l)] = 1, nil
+	}
+	if !p.fetch(programs) || len(slices.Concat(h.sessions...)) != len(programs) {
+		t.Errorf("%d of %d programs were fetched", len(slices.Concat(h.sessions...)), len(programs))
 	}
 }
 
