@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -126,11 +127,13 @@ func (s shortage) test(t *testing.T, u *slurmUser, node string) {
 		t.Errorf("recommend prints %s", options)
 	}
 	if s.isKnown {
-		u.slurm.must(append(u.inside, strings.Fields("sbatch --wait "+options+" md.sh")...)...)
+		u.slurm.must(slices.Concat(u.inside, strings.Fields("sbatch --wait "+options+" md.sh"))...)
 		lastGot("v100")
 	}
 	if s.name == "forbidden" { // Slurm chooses from a list
-		u.begin("run --job md -- sbatch --partition="+a100+",p-t4 md.sh").ends(0, "run succeeded")
+		if out := u.begin("run --job md -- sbatch --partition="+a100+",p-t4 md.sh").ends(0, "run succeeded"); strings.Contains(out, "second choice") {
+			t.Errorf("the list was not kept:\n%s", out)
+		}
 		lastGot("t4")
 	}
 
