@@ -11,7 +11,7 @@ func (a *Advisor) renderMeasured(q question, ev *evaluation) *karasuv1.Recommend
 	latest, asked := ev.job.Current(), q.tuned.GetStatus().GetBaseline()
 	out := &karasuv1.RecommendResponse{
 		Objective: ev.goal.ObjectiveNames(), Confidence: ev.requiredConfidence(), Goal: advice.Goal(ev.goalOf(q)),
-		CostUnit: string(ev.unit()),
+		CostUnit:      string(ev.unit()),
 		TargetSeconds: ev.goal.Deadline, BudgetUsd: ev.goal.BudgetUSD, CostBasis: ev.prices.basis(latest.MachineType),
 		JobModel: ev.jobModel(), LevelKnown: ev.levelKnown(), NeverCompleted: ev.neverCompleted(), Basis: "the job's own runs",
 		Caveats: []string{ev.job.Obstacle().Reason}, Best: a.bestSoFar(ev),

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/base/users"
+	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/node/internal/runs/statedwork"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

@@ -130,7 +130,9 @@ func (a *newJobAnswer) WeightTable() weightTable {
 }
 
 // Ranked returns the objective in the answer's unit.
-func (a *newJobAnswer) Ranked() string { return report.CostUnit(a.GetCostUnit()).Rename(a.GetObjective()) }
+func (a *newJobAnswer) Ranked() string {
+	return report.CostUnit(a.GetCostUnit()).Rename(a.GetObjective())
+}
 
 // RankedNoun returns the heading of its column.
 func (a *newJobAnswer) RankedNoun() string { return capital(report.ObjectiveNoun(a.Ranked())) }

@@ -142,7 +142,7 @@ func (t *Table) guessGPUCount(named *plan, columns []guess.Column, models guess.
 		return false, nil
 	}
 	if len(sure) == 0 && slices.ContainsFunc(models.Cells, hasCount) {
-		t.setDefault("nodes", "1") // for the cells without a count
+		t.defaultToOneNode() // for the cells without a count
 		return true, nil
 	}
 	name, err := countColumnOf(sure, columns, "gpus", "one GPU")
@@ -150,7 +150,7 @@ func (t *Table) guessGPUCount(named *plan, columns []guess.Column, models guess.
 	case err != nil:
 		return false, err
 	case name == "":
-		t.setDefault("nodes", "1")
+		t.defaultToOneNode()
 		t.account.AssumesOneGPU = true
 	default:
 		t.opts.Reading.Size, t.opts.Reading.SizeUnit = name, "gpus"

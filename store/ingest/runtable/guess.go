@@ -293,16 +293,16 @@ func (t *Table) assumeOneNode(columns []guess.Column) error {
 	if _, err := countColumnOf(nil, columns, "nodes", "one machine"); err != nil {
 		return err
 	}
-	t.setDefault("nodes", "1")
+	t.defaultToOneNode()
 	t.account.Unconfirmed, t.account.AssumesOneNode = true, true
 	return nil
 }
 
-// setDefault leaves the caller's map unchanged.
-func (t *Table) setDefault(column, value string) {
+// defaultToOneNode leaves the caller's map unchanged.
+func (t *Table) defaultToOneNode() {
 	defaults := map[string]string{}
 	maps.Copy(defaults, t.opts.Defaults)
-	defaults[column], t.opts.Defaults = value, defaults
+	defaults["nodes"], t.opts.Defaults = "1", defaults
 }
 
 func (r Reading) withSize(size guess.Size) Reading {

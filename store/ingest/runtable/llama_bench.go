@@ -130,7 +130,7 @@ func (t *Table) useLlamaBench(header []string, s *sample) {
 	}
 	usesGPU := func(record []string) bool { return b.gpusIn(record).count > 0 }
 	if slices.ContainsFunc(records, usesGPU) || lacks("n_threads") {
-		t.setDefault("nodes", "1")
+		t.defaultToOneNode()
 		t.opts.gpuColumn, t.opts.cellsCountGPUs, t.account.SizeInGPUModel = lower(header[b["gpu_info"]]), true, true
 	} else {
 		r.Size, r.SizeUnit = "n_threads", "threads"
