@@ -13,13 +13,25 @@ import (
 func (c *slurmCommand) followOwnOptions() {
 	searched := c.site.sizing
 	c.followOwnMachines()
-	if c.departsFromSearch() || c.inSearch || c.hasNodes() || !c.hasOtherRanksThan(searched) {
+	if c.departsFromSearch() || c.inSearch || c.hasNodes() {
 		return
 	}
-	if now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)}); err == nil {
-		now.departed, now.hasOtherRanks, now.Inferred = true, true, searched.Inferred
+	if now := c.sizingOfOtherRanks(searched); now != nil {
 		c.site.sizing = now
 	}
+}
+
+// sizingOfOtherRanks returns the command's own sizing, or nil if the command has the ranks of a search.
+func (c *slurmCommand) sizingOfOtherRanks(searched *sizing) *sizing {
+	if !c.hasOtherRanksThan(searched) {
+		return nil
+	}
+	now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)})
+	if err != nil {
+		return nil
+	}
+	now.departed, now.hasOtherRanks, now.Inferred = true, true, searched.Inferred
+	return now
 }
 
 // ranksIn returns the command's ranks in each unit of a sizing. They are zero if the machine types choose them.
@@ -41,10 +53,17 @@ func (c *slurmCommand) hasOtherRanksThan(searched *sizing) bool {
 	return now != unknown && now != searched.Ranks
 }
 
-// HasOtherRanksThan reports whether a Slurm job has other ranks or threads on each node or GPU than a search has measured.
-func (l *Launcher) HasOtherRanksThan(searched Searched) bool {
+// WithOtherRanksThan returns a Slurm job as production sees it, if it has other ranks or threads on each node or GPU than
+// its search has measured. Otherwise, it returns nil.
+func (l *Launcher) WithOtherRanksThan(searched Searched) *Searched {
 	c, onSlurm := l.command.(*slurmCommand)
-	return onSlurm && c.hasOtherRanksThan(searched.sizing)
+	if !onSlurm || c.hasNodes() {
+		return nil
+	}
+	if now := c.sizingOfOtherRanks(searched.sizing); now != nil {
+		return &Searched{sizing: now}
+	}
+	return nil
 }
 
 // followOwnMachines replaces the sizing if the command now asks for another partition, or for other resources in each

@@ -59,6 +59,8 @@ type searchRunCmd struct {
 	short shortTrials
 	// logbook has what the daemon keeps of the job's trials.
 	logbook *wrapper.Logbook
+	// otherLayout is the job as it is now, if the search's earlier trials had other ranks or threads.
+	otherLayout *wrapper.Searched
 }
 
 // Help implements kong's interface for examples.
@@ -118,6 +120,9 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		return err
 	}
 	if launcher, err = c.locate(a, launcher); err != nil {
+		return err
+	}
+	if c.otherLayout, err = c.warnOfOtherRanks(a, launcher); err != nil {
 		return err
 	}
 	if launcher, err = c.count(a, launcher); err != nil {

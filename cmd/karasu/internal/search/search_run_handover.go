@@ -55,8 +55,8 @@ func addProduction(a *cmdutil.App, state *karasuv1.SearchState) {
 }
 
 // handOver adds what production gets of the best size.
-func (out *conclusion) handOver(launcher *wrapper.Launcher, best *karasuv1.Configuration, state *karasuv1.SearchState, tuning *karasuv1.TuningStatus) {
-	out.handed = launcher.Searched().After(tuning).HandOver(best, state, state.GetDoubts())
+func (out *conclusion) handOver(launcher *wrapper.Launcher, searched wrapper.Searched, best *karasuv1.Configuration, state *karasuv1.SearchState) {
+	out.handed = searched.HandOver(best, state, state.GetDoubts())
 	out.Applied = report.Configuration(out.handed.Size)
 	if out.handed.Objection != "" {
 		return

@@ -25,9 +25,6 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 		}
 		return launcher, nil
 	}
-	if err := c.checkRanks(a, launcher); err != nil {
-		return nil, err
-	}
 	machineTypes, sizes := dimensions(c.asked)
 	want := wrapper.Counting{Unit: c.unit(), MachineTypes: machineTypes, ListsTypes: len(machineTypes) > 0, ListsNodes: len(sizes) > 0}
 	resumes, err := c.listsSearchedTypes(a, machineTypes)
@@ -68,20 +65,22 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 	return newjob.WithNodeType(a, launcher)
 }
 
-// checkRanks keeps the trials of two layouts out of one search.
-func (c searchRunCmd) checkRanks(a *cmdutil.App, launcher *wrapper.Launcher) error {
-	if c.Restart {
-		return nil
+// warnOfOtherRanks returns the job as production sees it, if earlier trials of its search had another layout. Otherwise, it returns nil.
+func (c searchRunCmd) warnOfOtherRanks(a *cmdutil.App, launcher *wrapper.Launcher) (*wrapper.Searched, error) {
+	if c.Restart || !launcher.Slurm {
+		return nil, nil
 	}
 	searched, _ := c.logbook.Searched() // an error recurs if the sizing is needed
-	if !launcher.HasOtherRanksThan(searched) {
-		return nil
+	edited := launcher.WithOtherRanksThan(searched)
+	if edited == nil {
+		return nil, nil
 	}
 	existing, err := c.existingSearch(a)
-	if usesNoEarlierTrial := existing != nil && (isUntried(existing) || report.IsRemeasuring(existing)); err != nil || usesNoEarlierTrial {
-		return err
+	if usesEarlierTrials := existing != nil && !isUntried(existing) && !report.IsRemeasuring(existing); err != nil || !usesEarlierTrials {
+		return nil, err
 	}
-	return cmdutil.Usagef("the job has other ranks or threads than its search has measured; add --restart to measure it as it is now, or give each layout its own --job")
+	a.Note("warning: the job has other ranks or threads than its search has measured, so production keeps the script's size; add --restart to measure it as it is now, or give each layout its own --job")
+	return edited, nil
 }
 
 func hasOwnType(machineTypes []string, launcher *wrapper.Launcher) bool {
