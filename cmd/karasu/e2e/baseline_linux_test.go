@@ -31,7 +31,9 @@ func TestProductionKeepsAnUncomparedBaseline(t *testing.T) {
 			} else {
 				user.types(search, "", 0, "Result: 1xnew", "keep the job's baseline, 1xold", "firm only with --stoppable")
 			}
-			user.types("recommend --job etl", "", 0, "Use 1xold, because")
+			if out := user.types("recommend --job etl", "", 0, "Use 1xold, because"); strings.Contains(out, "result comes first") {
+				t.Errorf("the baseline comes first, but the answer says otherwise:\n%s", out)
+			}
 			user.types("recommend --job etl --format env", "", 0, "KARASU_MACHINE_TYPE=old")
 			out := user.types("run --job etl"+command, "", 0, "etl on 1xold")
 			if namesMove := strings.Contains(out, "karasu run --job etl --baseline 1xnew -- sh "); namesMove != c.isResultBetter {
@@ -43,4 +45,20 @@ func TestProductionKeepsAnUncomparedBaseline(t *testing.T) {
 			user.types("run --job etl --baseline 1xnew"+command, "", 0, "etl on 1xnew")
 		})
 	}
+}
+
+// The search prints the command with which a run of the baseline under other labels counts.
+func TestASearchNamesTheRunsThatItIgnores(t *testing.T) {
+	t.Parallel()
+	o := newLocalHome(t, "lab", "[catalog]\nfile = 'machines.csv'\n")
+	writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,usd_per_hour\nlab,new,4,16,1\nlab,old,4,16,1.02\n")
+	o.start()
+	script := writeFile(t, t.TempDir(), "job.sh", `case $1 in new) sleep 1 ;; old) sleep 2 ;; esac`)
+	user, command := person{organisation: o}, " --no-detached -- sh "+script+" {machine_type} {nodes}"
+	const labels = " --infrastructure lab --framework mpi --algorithm flow"
+	search := "search run --job etl" + labels + " --nodes 1 --baseline 1xold --max-runs 1" + command
+	user.types("run --job etl --infrastructure lab --baseline 1xold"+command, "", 0, "etl on 1xold")
+	user.types(search, "", 0, "does not use them", "karasu jobs set etl"+labels)
+	user.types("jobs set etl"+labels, "", 0)
+	user.types(search, "", 0, "Against 1xold", "measured once")
 }

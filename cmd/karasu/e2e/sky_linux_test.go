@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -105,11 +104,12 @@ func TestLauncherGivesItsMachinesBack(t *testing.T) {
 }
 
 func TestSkyHandsItsJobToAService(t *testing.T) {
-	o := startLocal(t)
-	for flags, want := range map[string]string{"--stoppable -- sky launch": "the job continues when sky is ended", "-- sky launch -d": "make it wait"} {
-		_, message, code := o.run(slices.Concat(strings.Fields("search run --job bert "+flags), []string{"--instance-type", "{machine_type}"})...)
-		if code != 2 || !strings.Contains(message, want) {
-			t.Errorf("%s: exit code %d, want 2 and %q: %s", flags, code, want, message)
-		}
+	user := person{organisation: startLocal(t)}
+	sky := writeFile(t, t.TempDir(), "sky", "#!/bin/sh\necho 600 >\"$KARASU_RUNTIME_FILE\"\n")
+	if err := os.Chmod(sky, 0o700); err != nil {
+		t.Fatal(err)
 	}
+	const search = "search run --job bert --infrastructure aws-ec2 --framework pytorch --algorithm bert --nodes 1 --machine-types g5.xlarge "
+	user.types(search+"-- "+sky+" launch -d --instance-type {machine_type}", "", 2, "make it wait")
+	user.types(search+"--stoppable -- "+sky+" launch --instance-type {machine_type}", "", 0, "--stoppable has no effect", "Result: 1xg5.xlarge")
 }

@@ -27,7 +27,7 @@ const (
 type Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	// flat, superlinear, one-size, unfinished, or usage or stated if the source of a run gave it in Run.doubt.
+	// flat, superlinear, inverted, one-size, unfinished, or usage or stated if the source of a run gave it in Run.doubt.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What the runs show.
 	Finding string `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"`

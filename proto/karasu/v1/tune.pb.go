@@ -995,7 +995,7 @@ type FinishRunResponse struct {
 	Duplicate bool `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	// The run as recorded.
 	Run *TunedRun `protobuf:"bytes,3,opt,name=run,proto3" json:"run,omitempty"`
-	// The result of the job's search, if this run on the search's baseline shows that to be better. The job does not move by itself.
+	// The result of the job's search, if this run on the search's baseline shows that to be better. That alone does not move the job.
 	BetterSize    *Configuration `protobuf:"bytes,150,opt,name=better_size,json=betterSize,proto3" json:"better_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

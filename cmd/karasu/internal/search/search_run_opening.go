@@ -2,6 +2,7 @@ package search
 
 import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
@@ -62,6 +63,9 @@ func (c searchRunCmd) warnOfCost(a *cmdutil.App, launcher *wrapper.Launcher, run
 		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is in doubt, " +
 			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
 	}
+	if launcher.IgnoresStoppable {
+		a.Note("warning: --stoppable has no effect, because the job continues when sky is ended; use a script that cancels the job on SIGTERM")
+	}
 	switch limitsCost := runner.Spent().Priced || c.MaxCoreHours != nil; {
 	case launcher.Stoppable:
 	case limitsCost:
@@ -69,4 +73,18 @@ func (c searchRunCmd) warnOfCost(a *cmdutil.App, launcher *wrapper.Launcher, run
 	case !launcher.Slurm && !c.isBrief(a):
 		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")
 	}
+}
+
+// warnOfOtherLabels says that a new search ignores the job's earlier runs, of which latest may be nil. Another
+// infrastructure alone is a move, whose search is not expected to use them.
+func (c searchRunCmd) warnOfOtherLabels(a *cmdutil.App, latest *karasuv1.Run, searched *karasuv1.Workload) {
+	earlier := latest.GetWorkload()
+	hasSameProgram := earlier.GetFramework() == searched.GetFramework() && earlier.GetAlgorithm() == searched.GetAlgorithm()
+	if latest == nil || newjob.IsOnStandIn(latest) || hasSameProgram {
+		return
+	}
+	relabel := []string{"karasu", "jobs", "set", c.Job,
+		"--infrastructure", searched.GetInfrastructure(), "--framework", searched.GetFramework(), "--algorithm", searched.GetAlgorithm()}
+	a.Note("warning: the job's earlier runs are labelled %s, so this search does not use them; if they are of the same program and machines, run: %s",
+		report.Title(earlier), shellLine(relabel))
 }

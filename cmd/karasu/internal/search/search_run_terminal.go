@@ -54,11 +54,13 @@ func (c searchRunCmd) printBriefly(w *bytes.Buffer, out conclusion, r trials.Res
 // printOneTable prints the table that suits the search's goal.
 func printOneTable(w *bytes.Buffer, r trials.Result) {
 	settings, curve := r.State.GetSettings(), r.State.GetScaling()
+	measured := len(report.MeasuredPoints(curve))
+	curveHasEveryTrial := r.Unit == report.InCoreHours && measured == len(r.State.GetSteps())
 	switch {
-	case isStudy(settings) && len(report.MeasuredPoints(curve)) > 1:
-		printMeasuredScaling(w, curve)
 	case report.Several(settings.GetObjective()) && len(r.State.GetFront()) > 0:
 		chart.PrintFront(w, r.State)
+	case measured > 1 && (isStudy(settings) || curveHasEveryTrial):
+		printMeasuredScaling(w, curve)
 	default:
 		fmt.Fprintln(w)
 		printSteps(w, r.State, false)

@@ -123,6 +123,9 @@ func (r *Runner) announce(t *trial, stopAfter float64) {
 	case seconds >= longWaitSeconds:
 		text += ", about " + report.Seconds(seconds)
 	}
+	if spent := r.Spent(); r.IsBrief && isCharged && spent.Trials > 0 { // no line has reported those trials
+		text += "; " + spent.Describe() + " spent so far"
+	}
 	launcher := r.Launch.Launcher
 	if limit := launcher.TimeLimitOn(t.Configuration); r.Short == nil && limit > launcher.TimeLimitSeconds() {
 		text += "; on this size, its time limit is raised to " + report.Seconds(limit)

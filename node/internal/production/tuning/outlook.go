@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -231,6 +232,7 @@ func (l *ledger) leadWith(ctx context.Context, size *karasuv1.Configuration, ask
 	}
 	// These described the former first prediction.
 	answer.SearchResult, answer.FirstOutgrown = false, ""
+	answer.Basis = strings.TrimSuffix(answer.GetBasis(), advice.ResultComesFirst)
 	answer.Analysis, answer.Backtest, answer.Safe, answer.Peers = nil, nil, nil, nil
 	answer.CloseCall, answer.UnmeasuredNeighbours = nil, nil
 }
