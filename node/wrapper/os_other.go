@@ -27,3 +27,6 @@ func ownSession() *syscall.SysProcAttr { return nil }
 func ownGroup() *syscall.SysProcAttr { return nil }
 
 func kill(int, syscall.Signal) error { return errors.ErrUnsupported }
+
+// stateOfPipe takes every pipe to have data, since it cannot be polled.
+func stateOfPipe(*os.File) pipeState { return pipeState{hasData: true} }

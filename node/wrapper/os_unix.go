@@ -51,3 +51,19 @@ func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true
 
 // kill signals a process, or the process group -pid.
 func kill(pid int, s syscall.Signal) error { return unix.Kill(pid, s) }
+
+// stateOfPipe takes a pipe that cannot be polled to have data.
+func stateOfPipe(f *os.File) pipeState {
+	conn, err := f.SyscallConn() // Fd would make the file blocking
+	if err != nil {
+		return pipeState{hasData: true}
+	}
+	polled := []unix.PollFd{{Events: unix.POLLIN}}
+	if uncontrolled := conn.Control(func(fd uintptr) {
+		polled[0].Fd = int32(fd)
+		_, err = unix.Poll(polled, 0)
+	}); uncontrolled != nil || err != nil {
+		return pipeState{hasData: true}
+	}
+	return pipeState{hasData: polled[0].Revents&unix.POLLIN != 0, hasEnded: polled[0].Revents&unix.POLLHUP != 0}
+}

@@ -65,8 +65,8 @@ func (j *Job) hasSecondChoice(ctx context.Context, a *attempt) bool {
 }
 
 // repeatIfNeeded runs a job again if it did not get the machines of a size that Karasu chose or, with [Job.Rerun], has
-// failed there. It returns the last ending.
-func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signals signalQueue) ending {
+// failed there. It returns the last ending. restoreInput is the result of [markInput].
+func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signals signalQueue, restoreInput func() bool) ending {
 	mayRerun, back := j.Rerun, noRetreat
 	var missed []*karasuv1.Configuration
 	wasMissed := func(size *karasuv1.Configuration) bool {
@@ -82,11 +82,16 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 		failed := a.report.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || endedOnSlurm
 		canTakeBaseline := a.retreat() == toBaseline && back < toBaseline && !wasMissed(a.answer.GetBaseline())
 		canTakeOwnSize := a.retreat() == toOwnSize && back < toOwnSize && !wasMissed(a.report.GetRun().GetBaseline())
+		mayRunAgain := lackedMachines || mayRerun && failed
+		hasLostInput := mayRunAgain && !restoreInput()
 		switch {
 		// A quota concerns the size, so the baseline comes before another machine type.
 		case end.wasRefused() && canTakeBaseline:
 			back = toBaseline
 			j.Note("the job cannot start on that size; running it again")
+		case lackedMachines && hasLostInput && !end.wasRefused():
+			j.Note("the job gets no other size, because its standard input is a pipe that it may have read; redirect that from a file")
+			return end
 		case lackedMachines && j.hasSecondChoice(ctx, a):
 			back, j.unavailable = noRetreat, append(j.unavailable, size.GetMachineType())
 		case lackedMachines && canTakeBaseline && a.isTuned(), end.wasRefused() && canTakeOwnSize:

@@ -122,8 +122,9 @@ func (j *Job) Run(ctx context.Context) (int, error) {
 	}
 	signals := catchSignals(ctx)
 	ctx = context.WithoutCancel(ctx) // an interrupted job is reported too
+	restoreInput := markInput(j.Stdin)
 	end := j.execute(ctx, a, signals)
-	return j.repeatIfNeeded(ctx, a, end, signals).code, nil
+	return j.repeatIfNeeded(ctx, a, end, signals, restoreInput).code, nil
 }
 
 // detaches is as in [command], unless the user has stated it.

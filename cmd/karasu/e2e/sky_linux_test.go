@@ -77,6 +77,12 @@ func TestLauncherGivesItsMachinesBack(t *testing.T) {
 		u := newSkyUser(t, map[string]string{"endless": "*"})
 		u.hasRented(0, u.search("").awaits(started).signal(syscall.SIGINT).ends(130))
 	})
+	t.Run("interrupt before the machine exists", func(t *testing.T) {
+		u := newSkyUser(t, map[string]string{"slow": "*"})
+		output := u.search("").awaits("the launch has begun").signal(syscall.SIGINT).ends(130)
+		time.Sleep(3 * time.Second) // a launch that has survived would rent it by now
+		u.hasRented(0, output)
+	})
 	t.Run("stopped trial", func(t *testing.T) {
 		u := newSkyUser(t, map[string]string{"endless": "*"})
 		search := u.search("--objective runtime --target 5s --max-runs 1")
