@@ -65,7 +65,7 @@ func (ev *evaluation) firstRunCaveats(q question, ranked ranking) []string {
 		caveats = append(caveats, "the candidates have GPUs, because most known jobs of this algorithm ran on them; for other machines, pass --machine-types")
 	}
 	if others := otherPrograms(p); ev.lacksEvidence() && len(others) > 0 {
-		caveats = append(caveats, fmt.Sprintf("only jobs with the same framework and algorithm are used, and peers' known jobs are labelled %s; see karasu topics", strings.Join(others, ", ")))
+		caveats = append(caveats, fmt.Sprintf("only jobs with the same framework and algorithm are used, and peers' known jobs are labelled %s; see karasu topics --all", strings.Join(others, ", ")))
 	}
 	return slices.Concat(caveats, ev.frameworkCaveats(q), ev.sizeCaveats(q))
 }

@@ -165,5 +165,6 @@ func (a *Advisor) labelNotes(ctx context.Context, target model.Workload, solo bo
 		notes = append(notes, fmt.Sprintf("peers' jobs labelled %s do not count as %s, because they may run another program, and can inform it only as other programs do; to accept a label, add it to labels.aliases in config.toml",
 			labels.List(similar), ours))
 	}
-	return append(notes, elsewhere.notes(program, len(published) > 0)...), nil
+	mayHavePeersJobs := len(published) > 0 || a.WasLate != nil && a.WasLate(target.Topic())
+	return append(notes, elsewhere.notes(program, mayHavePeersJobs)...), nil
 }

@@ -51,9 +51,9 @@ func (u unstored) resembling(p labels.Program) map[labels.Program]labels.Label {
 }
 
 // notes say what an answer about a program lacks, which a member that stores everything would have.
-func (u unstored) notes(p labels.Program, hasPeersJobs bool) (notes []string) {
+func (u unstored) notes(p labels.Program, mayHavePeersJobs bool) (notes []string) {
 	switch missing := u.spellingsOf(p); {
-	case len(missing) == 0 && !hasPeersJobs && len(u.labels) > 0 && !u.isHubDown:
+	case len(missing) == 0 && !mayHavePeersJobs && len(u.labels) > 0 && !u.isHubDown:
 		notes = append(notes, "no peer has published this program, and of other programs this answer uses only those that this home stores; see network.keep")
 	case len(missing) > 0:
 		notes = append(notes, fmt.Sprintf(`this answer lacks peers' jobs labelled %s, which this home has not fetched; if that lasts, set network.keep = "all" in config.toml`, labels.List(missing)))

@@ -52,7 +52,7 @@ func printStory(w *bytes.Buffer, s *demo.Story) {
 }
 
 func printGain(w *bytes.Buffer, s *demo.Story) {
-	fmt.Fprintf(w, "\nOn average, a first size costs %s too much alone, and %s with peers.\n", report.Percent(s.ExcessAlone), report.Percent(s.ExcessWithPeers))
+	fmt.Fprintf(w, "\nCounting a penalty for late runs, a first size costs %s too much alone, and %s with peers.\n", report.Percent(s.ExcessAlone), report.Percent(s.ExcessWithPeers))
 	fmt.Fprintf(w, "Peers do not always help: of %s, %d started better and %d worse.\n\n", report.Counted(s.Jobs, "new job"), s.Better, s.Worse)
 }
 
