@@ -247,12 +247,16 @@ func (c *Catalog) FrameworkCostBasis(infrastructure, framework string, m Machine
 }
 
 func (c *Catalog) priceBasis(b bill, m MachineType, billed string) string {
+	node := m
+	node.Name = NodeOf(m.Name) // a part has a share of its node's price
 	switch {
-	case c.origins[keyOf(m)].ownPrice:
+	case c.origins[keyOf(node)].ownPrice:
 		return billed + " at the prices in " + m.Source
 	case m.Executor():
 		return fmt.Sprintf("executors at $%g per vCPU-hour + $%g per GiB-hour%s", b.vcpuHour, b.gibHour,
 			assumed(b.set.USDPerVCPUHour == nil || b.set.USDPerGiBHour == nil))
+	case DefaultRegion(m.Cloud) == "":
+		return billed + " at the catalog's prices"
 	}
 	return billed + " at " + DefaultRegion(m.Cloud) + " on-demand prices"
 }
