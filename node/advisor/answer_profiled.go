@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 )
 
@@ -45,8 +46,10 @@ func (ev *evaluation) sizeToKeep(ranked ranking) int {
 		return !adequate || ev.expectedObjectives(i) == nil || ev.saving(first, i) > scaling.MinSaving
 	})
 	present := candidateIndex(ev.problem, cmp.Or(ev.compared, ev.job.Current()))
+	// The rows of a table without dates are a comparison, in which no size is the present one.
+	hasPresent := ev.compared != model.Configuration{} || !ev.job.CurrentIsAssumed() || ev.job.Tuned()
 	switch {
-	case slices.Contains(keepable, present):
+	case hasPresent && slices.Contains(keepable, present):
 		return present
 	case len(keepable) > 0:
 		return keepable[0]
