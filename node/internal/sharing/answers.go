@@ -48,12 +48,12 @@ func (s *Service) warnRun(ctx context.Context, job string, begun *karasuv1.Begin
 	}
 }
 
-// hasKnownUnit reports whether all of a workload's sizes count cores, ranks or GPUs of a named model, so that its hours need no machine type.
+// hasKnownUnit reports whether all of a workload's sizes count cores, ranks or GPUs, so that its hours need no machine type.
 func (s *Service) hasKnownUnit(ctx context.Context, w model.Workload) bool {
 	_, runs, err := s.runsOf(ctx, w)
 	countsOther := func(r model.Run) bool {
 		name := r.Configuration.MachineType
-		return name != "core" && name != "rank" && catalog.IsUnit(name)
+		return name != "core" && name != "rank" && name != "gpu" && catalog.IsUnit(name)
 	}
 	return err == nil && !slices.ContainsFunc(runs, countsOther)
 }

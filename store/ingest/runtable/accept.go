@@ -15,6 +15,9 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 	if err := t.cutValue(record, place); err != nil {
 		return model.Run{}, err
 	}
+	if p.mixesModels(record) {
+		return model.Run{}, &skipError{reason: reasonSeveralModels}
+	}
 	r, err := t.readRow(p, record)
 	if err == nil && t.opts.Relabel != nil {
 		r.Workload.Infrastructure = t.opts.Relabel(r.Workload.Infrastructure, r.Configuration.MachineType)
@@ -47,6 +50,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		}
 		t.holdMixedGPUs(p, record, r)
 		t.holdUncountedGPUs(p, record, r)
+		t.accountForTRES(p, record)
 		t.hasFailures = t.hasFailures || r.Outcome == model.Failed
 		t.noteWeakSeries(p, record, r.Workload.Job)
 		t.markTiming(p, record, place, &r)

@@ -80,6 +80,36 @@ func parseGPUs(cell string) runGPUs {
 	return runGPUs{name: cell}
 }
 
+const reasonSeveralModels = "a run on several models of GPU at once, which no size describes"
+
+var (
+	modelSeparator = lazyregexp.New(`(?i)[,/+;&]| and `)
+	// namesBrand recognises a card that has no specification.
+	namesBrand = lazyregexp.New(`(?i)rtx|gtx|geforce|quadro|tesla|radeon`)
+	// sharedDeviceName is that of one card, because AMD's driver does not tell the two apart.
+	sharedDeviceName = lazyregexp.New(`(?i)MI250X ?/ ?MI250`)
+)
+
+// mixesModels reports whether the machine of a row is a set of different cards, such as "RTX 3090 + RTX 4090".
+// The catalog may have a machine type of that name.
+func (p *plan) mixesModels(record []string) bool {
+	c := p.gpus
+	if c == nil || !c.isMachineType || c.isOwnType(p.infrastructureOf(record), record) {
+		return false
+	}
+	gpus := c.gpusIn(record)
+	if c.llamaBench != nil {
+		return gpus.count > 1 && strings.Contains(gpus.name, "+")
+	}
+	models := 0
+	for _, part := range modelSeparator.Split(gpus.name, -1) {
+		if isKnownModel(parseGPUs(part).name) || namesBrand.MatchString(part) && digits.MatchString(part) {
+			models++
+		}
+	}
+	return models > 1 && !sharedDeviceName.MatchString(gpus.name)
+}
+
 func isKnownModel(spelling string) bool {
 	_, isKnown := gpu.Lookup(gpu.Parse(spelling))
 	return isKnown

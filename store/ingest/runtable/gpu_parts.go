@@ -184,6 +184,17 @@ func (t *Table) leavesSizeToTRES(named *plan, records [][]string) bool {
 	return t.opts.cellsCountGPUs
 }
 
+// accountForTRES records that AllocTRES has given the size of a row, if so.
+func (t *Table) accountForTRES(p *plan, record []string) {
+	if p.gpus == nil || !p.gpus.isTRES || t.account.SizeInTRES {
+		return
+	}
+	if _, isInParts := p.sizeInGPUs(record); isInParts || p.gpus.countsRuns {
+		t.account.SizeInTRES = true
+		t.useColumnOfGPUs(p)
+	}
+}
+
 // holdUncountedGPUs holds a job whose rows have several numbers of GPUs on one size, as when the catalog lacks the GPUs of a node.
 func (t *Table) holdUncountedGPUs(p *plan, record []string, r model.Run) {
 	if p.gpus == nil || p.gpus.isMachineType || t.opts.OnContradiction == nil {

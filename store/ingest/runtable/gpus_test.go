@@ -112,6 +112,13 @@ func TestTablesOfGPUs(t *testing.T) {
 		{rows: "instance_type,time|g4dn.xlarge,1900|g5.xlarge,800", want: "1xg5.xlarge 1xg4dn.xlarge"},
 		{rows: "instance_type,count,time|g4dn.xlarge,4,1900|g5.xlarge,1,800", want: `add --size "count=nodes"`},
 
+		{rows: "gpu,time|RTX 3090 + RTX 4090,60|2x RTX 3090 & GTX 1070,50|RTX 4090,70|A100 / 80GB,65", want: "1xa100-80 1xrtx4090"},
+		{rows: "gpu,time|RTX 4090 + i9-13900K,60|MI250X/MI250,70", want: "1xother-rtx-4090-i9-13900k 1xother-mi250x-mi250"},
+		{rows: "gpu,Speed|T4,35 t/s|L4,OOM", want: `leave only the numbers there, and import it with --time "Speed=tokens/s"`},
+		{rows: "gpu,Speed|T4,35 tok/s|L4,50 tok/s", want: "leave only the numbers there", options: runtable.Options{Reading: runtable.Reading{Time: "Speed", TimeUnit: "tok/s"}}},
+		{rows: "gpu,8B Q4_K_M" + speeds, want: `"8B Q4_K_M=tokens/s" if higher is faster, or --time "8B Q4_K_M=s"`, options: runtable.Options{Reading: runtable.Reading{Time: "8B Q4_K_M"}}},
+		{rows: "gpu,8B IQ3_S" + speeds, want: `"8B IQ3_S=tokens/s" if higher is faster`, options: runtable.Options{Reading: runtable.Reading{Time: "8B IQ3_S"}}},
+
 		// Without GPUs, the times decide.
 		{rows: "nodes,t/s|1,80|2,41|4,22", want: "4xnode 2xnode 1xnode"},
 		{rows: "nodes,t/s|1,22|2,41|4,80", want: "may hold speeds or times"},
@@ -121,6 +128,19 @@ func TestTablesOfGPUs(t *testing.T) {
 		g := readGPUs(t, strings.ReplaceAll(c.rows, "|", "\n"), c.options)
 		if got := ranking(g); got != c.want && (g.err == nil || !strings.Contains(got, c.want)) {
 			t.Errorf("%s:\n got %s\nwant %s", c.rows, got, c.want)
+		}
+	}
+}
+
+func TestAPropertyOfTheGPUsIsNoWork(t *testing.T) {
+	for text, isWork := range map[string]bool{
+		"GPU,VRAM (GB),tok/s\nRTX 3090,24,95\n2x RTX 3090,48,150\nRTX 4090,24,140":         false,
+		"GPU,Shaders,tok/s\nRTX 3090,10496,95\n2x RTX 3090,20992,150\nRTX 4090,16384,140":  false,
+		"GPU,gpus,VRAM (GB),tok/s\nRTX 3090,1,24,95\nRTX 3090,2,48,150\nRTX 4090,1,24,140": false,
+		"GPU,atoms,ns/day\nRTX 3090,24000,95\n2x RTX 3090,48000,150\nRTX 4090,24000,140":   true,
+	} {
+		if g := readGPUs(t, text, runtable.Options{}); g.err != nil || strings.Contains(g.notes, "work that grows") != isWork {
+			t.Errorf("%q gives the error %v and the notes %s", text, g.err, g.notes)
 		}
 	}
 }
@@ -198,6 +218,7 @@ func TestLlamaBench(t *testing.T) {
 			{"gpu_info": rtx + ", " + t4, "avg_ts": 42.5, "devices": "CUDA1"}, {"gpu_info": two, "avg_ts": 41.5, "tensor_split": "0.00/1.00", "cpu_info": "other"},
 			{"gpu_info": t4 + "/" + t4, "avg_ts": 40.5}, {"gpu_info": t4, "avg_ts": 4.5, "n_gpu_layers": 0},
 		}},
+		{"different cards", "1xt4", []test{{"gpu_info": t4, "avg_ts": 41.5}, {"gpu_info": rtx + ", " + t4, "avg_ts": 60.5}}},
 		{"a swept setting", "j-small-tg128-n_gpu_layers-20" + unit + " 1xt4 j-small-tg128-n_gpu_layers-99" + unit + " 1xt4", []test{
 			{"gpu_info": t4, "avg_ts": 41.5}, {"gpu_info": t4, "avg_ts": 11.5, "n_gpu_layers": 20},
 		}},

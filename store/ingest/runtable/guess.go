@@ -23,7 +23,7 @@ const guessedRows = 50_000
 // assumedRate is the unit of a throughput that has none. It does not affect the curve.
 const assumedRate = "units/s"
 
-// Account says how a table was read. Only File, Doubt and Checksum are set for one that was read by the names of its columns.
+// Account says how a table was read. Only SizeInTRES, File, Doubt and Checksum are set for one that was read by the names of its columns.
 type Account struct {
 	// Reading is what the user stated, completed by what was guessed.
 	Reading
@@ -45,6 +45,8 @@ type Account struct {
 	AssumesOneNode bool `json:"assumes_one_node,omitempty"`
 	// SizeInGPUModel is true if the cells of the models count their GPUs, as in "2x RTX 4090".
 	SizeInGPUModel bool `json:"size_in_gpu_model,omitempty"`
+	// SizeInTRES is true if runs are sized by the GPUs in the column AllocTRES of sacct.
+	SizeInTRES bool `json:"size_in_tres,omitempty"`
 	// Tool is the program whose output was recognised, such as llama-bench. It decides the reading, which needs no flags.
 	Tool string `json:"tool,omitempty"`
 	// Job is the name that the file gave to its rows, or "" if they had one.
@@ -187,6 +189,11 @@ func (p *plan) hasOpenTime() bool { return !p.isStated("runtime_s") && p.endAt =
 const timeUnits = "ms, s, min, h or a rate such as images/s"
 
 func (t *Table) guessTime(named *plan, header []string, columns []guess.Column, records [][]string) error {
+	if at, inFile := named.at["runtime_s"]; inFile {
+		if err := checkRateInCells(columnOf(header, records, at)); err != nil {
+			return err
+		}
+	}
 	if !named.hasOpenTime() {
 		return nil
 	}
@@ -195,6 +202,11 @@ func (t *Table) guessTime(named *plan, header []string, columns []guess.Column, 
 		if len(undecided.Candidates) == 0 {
 			if named.provides("runtime_s") {
 				return nil // each row says what is wrong with its value
+			}
+			for _, c := range columns {
+				if err := checkRateInCells(c); err != nil {
+					return err
+				}
 			}
 			if err := named.inferRate(header, t.excluded); err != nil {
 				return err

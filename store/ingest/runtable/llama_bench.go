@@ -47,7 +47,7 @@ func (b llamaBench) gpusIn(record []string) runGPUs {
 		return runGPUs{name: "cpu"}
 	}
 	used := strings.Split(info, ", ")
-	if len(used) == 1 && isKnownModel(strings.Split(info, "/")[0]) { // as in versions before 2025
+	if len(used) == 1 && isKnownModel(strings.Split(info, "/")[0]) && !sharedDeviceName.MatchString(info) { // as in versions before 2025
 		used = strings.Split(info, "/")
 	}
 	if devices != "" && devices != "auto" {
@@ -70,8 +70,8 @@ func (b llamaBench) gpusIn(record []string) runGPUs {
 		}
 		used = selectDevices(used, indexes)
 	}
-	if len(slices.Compact(slices.Clone(used))) > 1 { // a mixture is a machine of its own
-		return runGPUs{1, strings.Join(used, "+")}
+	if len(slices.Compact(slices.Clone(used))) > 1 {
+		return runGPUs{len(used), strings.Join(used, "+")}
 	}
 	return runGPUs{len(used), used[0]}
 }

@@ -157,6 +157,9 @@ func (p *plan) applyReading(r Reading, names []string) {
 
 // timeUnitOf returns the unit in the name of a column of times, or "".
 func timeUnitOf(name string) string {
+	if heading.EndsInQuantisation(name) {
+		name = name[:strings.LastIndex(name, "_")]
+	}
 	for _, spelling := range []string{lower(name), heading.Spaced(name)} {
 		unit := unitInName(spelling, "runtime_s")
 		if _, known := units.DurationUnit(unit); known {

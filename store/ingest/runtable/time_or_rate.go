@@ -1,11 +1,14 @@
 package runtable
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/store/ingest/internal/guess"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
@@ -46,6 +49,37 @@ func askTimeOrRate(name string) error {
 	}
 	return fmt.Errorf("%w: the column %q may hold speeds or times; add --time %s if higher is faster, or --time %s if lower is faster",
 		ErrHeader, model.Clip(name), shellQuoted(name+"="+asRate), shellQuoted(name+"="+asTime))
+}
+
+// numberWithUnit matches a cell such as "140 tok/s".
+var numberWithUnit = lazyregexp.New(`^\d[\d.,]* ?(\pL[\pL/]*)$`)
+
+// checkRateInCells refuses a column in which most cells spell out a rate. No flag alone makes those readable.
+func checkRateInCells(c guess.Column) error {
+	var example, rate string
+	var filled, rates int
+	for _, cell := range c.Cells {
+		if units.IsNull(cell) || guess.IsOutOfMemory(cell) {
+			continue
+		}
+		filled++
+		m := numberWithUnit.FindStringSubmatch(cell)
+		if m == nil {
+			continue
+		}
+		unit := m[1]
+		if _, asRate, mayBeRate := heading.MayBeRate(unit); mayBeRate {
+			unit = asRate
+		}
+		if (Reading{TimeUnit: unit}).statesRate() && heading.MeasuresProgress("("+unit+")") {
+			example, rate, rates = cmp.Or(example, cell), cmp.Or(rate, unit), rates+1
+		}
+	}
+	if 2*rates <= filled {
+		return nil
+	}
+	return fmt.Errorf("%w: the column %q has a unit in its cells, as in %q; leave only the numbers there, and import it with --time %s",
+		ErrHeader, model.Clip(c.Name), model.Clip(example), shellQuoted(c.Name+"="+rate))
 }
 
 func (t *Table) hasGPUMachines(p *plan, records [][]string) bool {

@@ -24,6 +24,10 @@ func (t *Table) checkEqualWork() error {
 	var described, others, doubts []string
 	for _, c := range t.unused.columns {
 		findings := equalwork.Check(c.kind, c.timing, c.series)
+		// A table that lists machines such as "2x RTX 3090" has their properties beside them, and those grow with the cards.
+		if mayDescribeMachines := t.account.SizeInGPUModel && heading.KindOf(c.name) == heading.Unknown; mayDescribeMachines {
+			findings = slices.DeleteFunc(findings, func(f equalwork.Finding) bool { return f.Reason == equalwork.WorkGrows })
+		}
 		if len(findings) == 0 {
 			continue
 		}

@@ -226,6 +226,9 @@ func (r *tableReading) print(w *bytes.Buffer, publishes bool) {
 	if r.SizeInGPUModel {
 		fmt.Fprintln(w, "  Size:   the number of GPUs that each model's cell states, or else one")
 	}
+	if r.SizeInTRES {
+		fmt.Fprintln(w, `  Size:   the number of GPUs in "AllocTRES"`)
+	}
 	if r.GPUModel != "" {
 		fmt.Fprintf(w, "  GPU:    %q\n", model.Clip(r.GPUModel))
 	}

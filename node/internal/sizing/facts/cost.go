@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/sizing/goal"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
@@ -73,12 +74,13 @@ func (j *Job) BillingFactor(c model.Configuration) (factor float64) {
 func (j *Job) UnitOn(c model.Configuration) goal.Unit {
 	m := j.Machine(c)
 	countsGPUs := m.Accelerators > 0 && (j.asked().IsStudy() || m.VCPUs == float64(m.Accelerators))
+	isStandInForGPU := c.MachineType == "gpu" && m.VCPUs == 1
 	switch {
 	case m.Rate.Known():
 		return goal.USD
 	case j.IsBilled():
 		return goal.BillingHours
-	case countsGPUs && !j.asksForCoreHours():
+	case (countsGPUs || isStandInForGPU) && !j.asksForCoreHours():
 		return goal.GPUHours
 	}
 	return goal.CoreHours
@@ -96,11 +98,17 @@ func (j *Job) MeterOn(c model.Configuration) Meter {
 	if rate, isKnown := j.bill.Rate(c); isKnown {
 		return Meter{unit, rate}
 	}
-	if unit == goal.GPUHours {
-		return Meter{unit, float64(j.Machine(c).Accelerators) * float64(c.ScaleOut)}
+	if unit == goal.GPUHours && !IsStandInForCPU(c.MachineType) {
+		return Meter{unit, float64(max(j.Machine(c).Accelerators, 1)) * float64(c.ScaleOut)}
 	}
 	return Meter{}
 }
+
+var standInForCPU = lazyregexp.New(`^other-(none$|.*(cpu|xeon|epyc))`)
+
+// IsStandInForCPU reports whether a machine type is that of the row for a CPU in a table of GPUs. It is compared as one
+// device, but has no GPU hours, and a job cannot be given several of it.
+func IsStandInForCPU(machineType string) bool { return standInForCPU.MatchString(machineType) }
 
 // Hours returns the cost of a run in the size's unit. Both results are nil if that is dollars or core hours.
 func (m Meter) Hours(seconds float64) (billingHours, gpuHours *float64) {

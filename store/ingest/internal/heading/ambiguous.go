@@ -74,12 +74,21 @@ func impliedRate(name string) (Rate, bool) {
 	return rate, isPlain && (containsAny([]string{e.item}, ratedItems) || e.item == "ns" && e.unit == "day")
 }
 
+// quantisation matches the end of "8B Q4_K_M", whose last letter stands for a small or medium model, and not for a unit of time.
+var quantisation = lazyregexp.New(`(?i)q\d(_k)?_[sm]$`)
+
+// EndsInQuantisation reports whether a name ends in the format of a language model's weights, and so in no unit.
+func EndsInQuantisation(name string) bool { return quantisation.MatchString(strings.TrimSpace(name)) }
+
 // MayBeRate reports whether a name can be that of a time as well as a rate, as "t/s" and "steps_s" can.
 // It returns the unit of each reading, such as "s" and "tokens/s".
 func MayBeRate(name string) (asTime, asRate string, mayBe bool) {
 	e, ok := endingOf(name)
 	if _, isRate := RateOf(name); isRate || !ok || containsAny(words(name), priceWords) {
 		return "", "", false
+	}
+	if EndsInQuantisation(name) {
+		return "s", "tokens/s", true
 	}
 	isItem := isWorkUnit(e.item) && !isDurationUnit(e.item) || containsAny([]string{e.item}, "token image sample frame request")
 	isTimePerItem := slices.Contains(e.qualifiers, "per")

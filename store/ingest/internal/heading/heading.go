@@ -53,7 +53,7 @@ const (
 		speedup speed efficiency eff scaling ideal ratio percent pct % score accuracy acc loss error errors residual
 		energy power watts joules kwh wh
 		time runtime walltime elapsed duration wait date timestamp day week month year start end submit
-		memory mem rss heap disk io network net bandwidth shuffle spill spilled gc util utilisation utilization usage load
+		memory mem vram hbm tdp rss heap disk io network net bandwidth shuffle spill spilled gc util utilisation utilization usage load
 		output written sent received halo ghost file files log path url comment note notes list nodelist hostname
 		retries retry restarts failures failed exit status state result std stddev stdev variance mean avg median peak`
 	resourceWords = `gpu gpus ngpus core cores ncores cpu cpus ncpus vcpus thread threads nthreads omp rank ranks nranks
