@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/internal/sizing/goal"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
@@ -70,10 +71,12 @@ func (j *Job) BillingFactor(c model.Configuration) (factor float64) {
 }
 
 // UnitOn returns the unit in which the cost of a size is stated. GPU hours apply to a study of GPUs, and to the
-// machine types of a table of GPUs, whose CPUs are unknown and count as one for each GPU.
+// machine types of a table of GPUs, whose CPUs are unknown and count as one for each GPU. A job on whole nodes of a
+// partition need not have asked for their GPUs, so it has core hours.
 func (j *Job) UnitOn(c model.Configuration) goal.Unit {
 	m := j.Machine(c)
-	countsGPUs := m.Accelerators > 0 && (j.asked().IsStudy() || m.VCPUs == float64(m.Accelerators))
+	isWholeNode := m.MaxNodes > 0 && !catalog.IsPart(c.MachineType)
+	countsGPUs := m.Accelerators > 0 && !isWholeNode && (j.asked().IsStudy() || m.VCPUs == float64(m.Accelerators))
 	isStandInForGPU := c.MachineType == "gpu" && m.VCPUs == 1
 	switch {
 	case m.Rate.Known():

@@ -57,6 +57,23 @@ func TestTheBillAppliesUnlessSomethingTakesItsPlace(t *testing.T) {
 	}
 }
 
+func TestAJobOnWholeNodesMayLeaveTheirGPUsAlone(t *testing.T) {
+	ofPartition := func(name string) cluster.Machine {
+		m := gpuMachine(name)
+		m.MinNodes, m.MaxNodes = 1, 8
+		if name == "small" {
+			m.Accelerators = int(m.VCPUs)
+		}
+		return m
+	}
+	j := facts.New(history.History{}, facts.Goal{Goal: goal.Goal{MinEfficiency: 0.7}}, ofPartition, facts.ArgumentEffect{})
+	for machineType, want := range map[string]goal.Unit{"plain": goal.CoreHours, "small": goal.CoreHours, "plain-4cpu-1gpu": goal.GPUHours} {
+		if got := j.UnitOn(sizeOf(2, machineType)); got != want {
+			t.Errorf("a study on %s is stated in %s, want %s", machineType, got, want)
+		}
+	}
+}
+
 func TestDifferencesBetweenGPUsAreNoNoise(t *testing.T) {
 	var h history.History
 	add := func(on model.Configuration, seconds float64, isTrial bool) {
