@@ -19,6 +19,7 @@ NodeName=h1 NodeHostname=localhost NodeAddr=127.0.0.1 Port=17103 CPUs=16 RealMem
 PartitionName=vary Nodes=v1,a1,h1 TRESBillingWeights=GRES/gpu:v100=15,GRES/gpu:a100=60,GRES/gpu:h100=300
 PartitionName=flat Nodes=v1,a1,h1
 PartitionName=mem Nodes=n4 TRESBillingWeights=CPU=1,Mem=0.25G
+PartitionName=cores Nodes=n4 TRESBillingWeights=CPU=1,Mem=0.25G SelectTypeParameters=CR_Core
 PartitionName=old Nodes=n[1-3] TRESBillingWeights=CPU=1
 PartitionName=new Nodes=n[1-3] TRESBillingWeights=CPU=4`
 
@@ -171,6 +172,19 @@ func TestSlurmBillRanksEveryCommand(t *testing.T) {
 		}
 		if run := u.lastBilled(); run.workers >= 16 {
 			t.Errorf("with little memory, the job still has %+v", run)
+		}
+	})
+	c.user("unallocated-memory", func(t *testing.T, u *slurmUser) {
+		u.script(strings.Replace(muchInUse, "-p mem", "-p cores", 1), "solve")
+		u.search("--unit core --nodes 1,4,16 --min-runs 3"+submitMD).ends(0, "Result: 1xcores-1cpu, 1h20m0s and 1.33 core hours")
+		if run := u.lastBilled(); run.hours > 1.001*float64(run.workers*run.seconds)/3600 {
+			t.Errorf("Slurm has billed more than the cores: %+v", run)
+		}
+	})
+	c.user("idle-gpus", func(t *testing.T, u *slurmUser) {
+		u.script("#SBATCH -p flat --nodes=1 --ntasks-per-node=16 --time=120", "solve")
+		if output := u.search("--efficiency 30% --unit node --nodes 1,2"+submitMD).ends(0, "CORE HOURS"); strings.Contains(output, "GPU hours") {
+			t.Errorf("a job without GPUs is stated in GPU hours:\n%s", output)
 		}
 	})
 	c.user("tuning", func(t *testing.T, u *slurmUser) {

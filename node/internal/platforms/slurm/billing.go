@@ -86,7 +86,7 @@ func readBilling(command *Command, partition, cluster []string) Billing {
 			return Billing{}
 		case name == "cpu":
 			b.CPU = weight
-		case name == "mem":
+		case name == "mem" && allocatesMemory(partition, cluster):
 			b.MiB = weight
 		case name == "node":
 			b.Node = weight
@@ -106,6 +106,18 @@ func readBilling(command *Command, partition, cluster []string) Billing {
 		}
 	}
 	return b
+}
+
+// allocatesMemory reports whether memory is a consumable resource, as with CR_Core_Memory. Slurm bills only what it has
+// allocated. A partition may replace the cluster's choice if that is by cores or sockets.
+func allocatesMemory(partition, cluster []string) bool {
+	chosen := strings.ToUpper(setting(cluster, "SelectTypeParameters"))
+	ofPartition := strings.ToUpper(attribute(partition, "SelectTypeParameters"))
+	isReplaceable := strings.Contains(chosen, "CR_CORE") || strings.Contains(chosen, "CR_SOCKET")
+	if isReplaceable && strings.HasPrefix(ofPartition, "CR_") {
+		chosen = ofPartition
+	}
+	return chosen == "" || strings.Contains(chosen, "_MEMORY")
 }
 
 // priorityFlags reads slurm.conf under priority/basic, where scontrol omits the flags although they still affect the bill.
