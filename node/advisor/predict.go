@@ -54,7 +54,9 @@ func (a *Advisor) Predict(ctx context.Context, req *karasuv1.PredictRequest) (*k
 		return nil, err
 	}
 	f.basis.Notes = append(f.basis.Notes, q.changeCaveats()...)
-	return &karasuv1.PredictResponse{Target: f.target, Prediction: f.predictions[0], Basis: f.basis, DeadlineSeconds: q.goal.Deadline}, nil
+	return &karasuv1.PredictResponse{
+		Target: f.target, Prediction: f.predictions[0], Basis: f.basis, DeadlineSeconds: q.goal.Deadline, CostUnit: string(f.unit()),
+	}, nil
 }
 
 // predictions holds predictions for machine types by scale-outs, machine types outermost.

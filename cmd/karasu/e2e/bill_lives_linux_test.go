@@ -189,7 +189,7 @@ func (j *billedJob) statesOneUnit(source, text string) {
 // every size in every answer.
 func (j *billedJob) answers() (sizes []string) {
 	j.t.Helper()
-	for _, command := range []string{"recommend", "recommend --target 12m", "recommend --target 2h", "predict sweep", "search status", "analyze"} {
+	for _, command := range []string{"recommend", "recommend --target 12m", "recommend --target 2h", "predict", "predict sweep", "search status", "analyze"} {
 		isRecommendation := strings.HasPrefix(command, "recommend")
 		if j.isPriced && !isRecommendation {
 			continue

@@ -571,8 +571,10 @@ type PredictResponse struct {
 	Doubts []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
 	// The target of the job's search or tuning, to which the prediction's probability refers; 0 is none.
 	DeadlineSeconds float64 `protobuf:"fixed64,80,opt,name=deadline_seconds,json=deadlineSeconds,proto3" json:"deadline_seconds,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As in SweepResponse.
+	CostUnit      string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PredictResponse) Reset() {
@@ -638,6 +640,13 @@ func (x *PredictResponse) GetDeadlineSeconds() float64 {
 		return x.DeadlineSeconds
 	}
 	return 0
+}
+
+func (x *PredictResponse) GetCostUnit() string {
+	if x != nil {
+		return x.CostUnit
+	}
+	return ""
 }
 
 type SweepRequest struct {
@@ -988,7 +997,7 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"\x0ePredictRequest\x123\n" +
 	"\x06target\x18\x01 \x01(\v2\x1b.karasu.v1.PredictionTargetR\x06target\x12!\n" +
 	"\fmachine_type\x18\x02 \x01(\tR\vmachineType\x12\x14\n" +
-	"\x05nodes\x18\x03 \x01(\rR\x05nodes\"\x8b\x02\n" +
+	"\x05nodes\x18\x03 \x01(\rR\x05nodes\"\xa9\x02\n" +
 	"\x0fPredictResponse\x123\n" +
 	"\x06target\x18\x01 \x01(\v2\x1b.karasu.v1.PredictionTargetR\x06target\x12<\n" +
 	"\n" +
@@ -996,7 +1005,8 @@ const file_karasu_v1_predict_proto_rawDesc = "" +
 	"prediction\x120\n" +
 	"\x05basis\x18\x03 \x01(\v2\x1a.karasu.v1.PredictionBasisR\x05basis\x12(\n" +
 	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12)\n" +
-	"\x10deadline_seconds\x18P \x01(\x01R\x0fdeadlineSeconds\"\xc9\x01\n" +
+	"\x10deadline_seconds\x18P \x01(\x01R\x0fdeadlineSeconds\x12\x1c\n" +
+	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\"\xc9\x01\n" +
 	"\fSweepRequest\x123\n" +
 	"\x06target\x18\x01 \x01(\v2\x1b.karasu.v1.PredictionTargetR\x06target\x12#\n" +
 	"\rmachine_types\x18\x02 \x03(\tR\fmachineTypes\x12\x14\n" +

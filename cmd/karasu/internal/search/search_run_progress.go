@@ -38,6 +38,7 @@ func (p progress) recorded(state *karasuv1.SearchState, index int) {
 	if p.isBrief && run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
 		return
 	}
+	state = report.InCostUnit(state)
 	measured := describeStep(state, state.GetSteps()[index])
 	if hasSuspectRuns := trials.IsChecking(state) && !report.IsRemeasuring(state); hasSuspectRuns { // they are no basis for a verdict
 		measured = fmt.Sprintf("%s, %s after %s", report.Configuration(run.GetConfiguration()), report.Outcome(run.GetOutcome()), report.Seconds(run.GetRuntimeSeconds()))
