@@ -3,6 +3,7 @@ package search
 import (
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
@@ -27,6 +28,13 @@ func noisySearch(random *rand.Rand, sizes uint32, saving float64) trials.Result 
 		}
 	}
 	return r
+}
+
+func TestAPredictedBaselineMayHaveHadAStoppedTrial(t *testing.T) {
+	out := conclusion{Best: "1xdear", BestCost: 2, Baseline: &baseline{Configuration: "1xcheap", Cost: 1}}
+	if got := describePayoff(out, func(float64) string { return "" }); !strings.Contains(got, "No trial has completed") {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestAStatedSavingIsSupportedByTheRuns(t *testing.T) {
