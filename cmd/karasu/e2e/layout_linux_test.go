@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -26,6 +27,44 @@ func TestAResultBelongsToItsLayout(t *testing.T) {
 			if got := w.submitted(); len(got) != 1 || !strings.Contains(got[0], c.own) {
 				t.Errorf("production got %q, want %s", got, c.own)
 			}
+		})
+	}
+}
+
+func TestARunWithAnotherLayoutDoesNotDetachAJobFromItsSearch(t *testing.T) {
+	t.Parallel()
+	const searched, edited, night = "--ntasks-per-node=8", "--ntasks-per-node=2 --cpus-per-task=4", "run --job md --framework mpi --algorithm gromacs" + submitMD
+	const study = studyOfMD + "--nodes 1,2,4 "
+	for name, c := range map[string]struct {
+		before   []string
+		restarts bool
+		want     int
+	}{
+		"undone":                         {[]string{study + submitMD}, false, 4},
+		"undone after a run":             {[]string{study + submitMD, night}, false, 4},
+		"undone, on its earlier size":    {[]string{night, study + submitMD}, false, 2},
+		"restarted":                      {[]string{study + submitMD}, true, 4},
+		"restarted, on its earlier size": {[]string{night, study + submitMD}, true, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --nodes=2 "+searched+"\necho $((300 + 8000 / SLURM_NNODES)) >$ELAPSED")
+			for _, command := range c.before {
+				w.types(command, "", 0)
+			}
+			w.editScript(searched, edited)
+			for range 2 {
+				w.types(night, "", 0, "md on 2xmain", "other resources than in its search")
+			}
+			if c.restarts {
+				out, moves := w.types(study+"--restart"+submitMD, "", 0, "Result: 4x"), c.want == 4
+				if strings.Contains(out, "keeps the job's own size") == moves || moves && w.agreedSize() != c.want {
+					t.Errorf("the next run gets %d nodes, but the search says:\n%s", c.want, out)
+				}
+			} else {
+				w.editScript(edited, searched)
+			}
+			w.types(night, "", 0, fmt.Sprintf("md on %dxmain", c.want))
 		})
 	}
 }

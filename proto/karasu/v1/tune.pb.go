@@ -269,9 +269,12 @@ type BeginRunRequest struct {
 	// the best other one that has met the job's goal. If there is none, or the size is pinned or stated, the answer keeps its type.
 	UnavailableMachineTypes []string `protobuf:"bytes,170,rep,name=unavailable_machine_types,json=unavailableMachineTypes,proto3" json:"unavailable_machine_types,omitempty"`
 	// Absent unless Slurm has just shown its weights. The job then keeps the rates that it has.
-	Billing       *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Billing *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
+	// The baseline counts as stated only because the job's script asks for other resources than in its search. A job that has
+	// followed its search does so again once that is no longer so.
+	ScriptHasDeparted bool `protobuf:"varint,161,opt,name=script_has_departed,json=scriptHasDeparted,proto3" json:"script_has_departed,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *BeginRunRequest) Reset() {
@@ -526,6 +529,13 @@ func (x *BeginRunRequest) GetBilling() *BillingRates {
 		return x.Billing
 	}
 	return nil
+}
+
+func (x *BeginRunRequest) GetScriptHasDeparted() bool {
+	if x != nil {
+		return x.ScriptHasDeparted
+	}
+	return false
 }
 
 // PossibleSizes are the only sizes of a machine type that a job's command can request.
@@ -2391,7 +2401,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\x98\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xc9\n" +
 	"\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
@@ -2431,7 +2441,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x12accepts_allocation\x18\x82\x01 \x01(\bR\x11acceptsAllocation\x12\x1c\n" +
 	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodes\x12;\n" +
 	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\x122\n" +
-	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abillingB\x0e\n" +
+	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\x12/\n" +
+	"\x13script_has_departed\x18\xa1\x01 \x01(\bR\x11scriptHasDepartedB\x0e\n" +
 	"\f_tune_memory\"Q\n" +
 	"\rPossibleSizes\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +

@@ -164,7 +164,18 @@ func (l *ledger) statesSize() bool {
 
 // followsStudy reports whether Karasu, and not the user, has chosen the baseline.
 func (l *ledger) followsStudy() bool {
-	return l.state.GetBaselineFromSearch() || l.state.GetAwaitsSearch() || l.failedProbation() != nil
+	return l.state.GetBaselineFromSearch() || l.state.GetAwaitsSearch() || l.state.GetAwaitsScript() || l.failedProbation() != nil
+}
+
+// followDeparture sets the job's search aside while its script asks for other resources. A job that would have followed
+// its search does so again when the edit is undone or measured, unless its user has stated a size by then.
+func (l *ledger) followDeparture(r *karasuv1.BeginRunRequest) {
+	s := l.state
+	if r.GetScriptHasDeparted() {
+		s.AwaitsScript = s.GetAwaitsScript() || s.GetBaselineFromSearch() || s.GetAwaitsSearch() || len(l.status.GetHistory()) == 0
+		return
+	}
+	s.AwaitsSearch, s.AwaitsScript = s.GetAwaitsSearch() || s.GetAwaitsScript() && r.GetSizeUnstated(), false
 }
 
 // hasNewTrial reports whether the job's search has gone on since its latest run in production, which must exist.

@@ -25,16 +25,25 @@ import (
 func (l *ledger) expectedRequest() *karasuv1.BeginRunRequest {
 	r := proto.CloneOf(l.state.GetSettings())
 	searchIsLater := len(l.status.GetHistory()) == 0 || l.hasNewTrial()
+	if l.hasSearchedDeparture() {
+		r.PossibleSizes = nil
+	}
 	if size := l.terms.GetProductionScaleOut(); size > 0 && searchIsLater {
 		r.PossibleSizes = &karasuv1.PossibleSizes{MachineType: l.terms.GetScript().GetMachineType(), ScaleOuts: []uint32{size}}
 	}
 	return r
 }
 
+// hasSearchedDeparture reports whether a script that had left its search has been searched since its latest run.
+func (l *ledger) hasSearchedDeparture() bool {
+	return l.state.GetAwaitsScript() && len(l.status.GetHistory()) > 0 && l.hasNewTrial()
+}
+
 // expect returns the decision for the job's next run. Unless withReasons is true, it lacks an objection that changes no size.
 func (l *ledger) expect(ctx context.Context, withReasons bool) (_ handover.Decision, hasSearch bool, err error) {
 	r := l.expectedRequest()
 	f := l.facts(r, change{})
+	f.Present.AwaitsSearch = f.Present.AwaitsSearch || l.hasSearchedDeparture()
 	if withReasons || f.NeedsSearch() {
 		err = l.addSearch(ctx, r, &f)
 	}

@@ -41,7 +41,11 @@ func (l *ledger) followVersion() {
 		l.state.Generation++
 	}
 	// The search of that work may be older than the job's next run, as after a rollback, or may end only later.
-	if hasNewWork && l.status.GetBaseline() != nil && !l.statesSize() {
+	switch {
+	case !hasNewWork || l.status.GetBaseline() == nil:
+	case l.state.GetSettings().GetScriptHasDeparted():
+		l.state.AwaitsScript = true
+	case !l.statesSize():
 		l.state.AwaitsSearch = true
 	}
 }
