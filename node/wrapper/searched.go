@@ -25,8 +25,9 @@ type Searched struct {
 	// present is the request of the job's script as it is now, or nil. lacksScript is true if that was not found.
 	present     *resourceRequest
 	lacksScript bool
-	// partitionList is that of the present script, if [slurmCommand.hasNewPartitionList] is true.
-	partitionList []string
+	// partitionList is that of the present script, if [slurmCommand.hasNewPartitionList] is true. It has commas
+	// between its names, because programs may compare values of this type.
+	partitionList string
 	// machines and infrastructure are those of [Searched.InCatalog].
 	machines       *catalog.Catalog
 	infrastructure string
@@ -172,7 +173,7 @@ func (s Searched) SlurmOptions(c model.Configuration) ([]string, error) {
 		return nil, fmt.Errorf("the job cannot run on %s, because %s; list other sizes with --nodes", c, misfit)
 	}
 	options := stored.Layout.Options(c.ScaleOut)
-	if stored.Partition != "" && !slices.Contains(s.partitionList, stored.Partition) {
+	if stored.Partition != "" && !slices.Contains(strings.Split(s.partitionList, ","), stored.Partition) {
 		options = append(options, "--partition="+stored.Partition)
 	}
 	return append(options, s.resourcesOn(c.MachineType).options(c.ScaleOut)...), nil

@@ -3,6 +3,7 @@ package wrapper
 import (
 	"context"
 	"path/filepath"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -33,7 +34,7 @@ func (s Spool) WithPresentScript(ctx context.Context, searched Searched, job str
 	}
 	c, isMissing := s.presentCommand(searched, job, getenv)
 	if c != nil && c.hasNewPartitionList() {
-		searched.partitionList = c.own.Partitions()
+		searched.partitionList = strings.Join(c.own.Partitions(), ",")
 	}
 	if searched.sizing.Timing == nil {
 		return searched
