@@ -9,7 +9,9 @@ const ShortageHint = "if the machines were unavailable, make the command exit wi
 // such an attempt is not priced, published or held against its size. setsType is true if the command has a placeholder
 // for the machine type. Any other command may mean something else by its exit code.
 func (e Ending) lackedMachines(setsType bool) bool {
-	return e.Kind == Unavailable && setsType || e.wasRefused() || e.Closed || e.MissedStart
+	byExitCode := e.Kind == Unavailable && setsType
+	bySlurm := e.wasRefused() || e.Closed || e.MissedStart
+	return byExitCode || bySlurm
 }
 
 // wasRefused reports whether Slurm rejected the job's resources, or the job was cancelled because it

@@ -167,7 +167,9 @@ func isTRESColumn(name string) bool { return delimited.Key(name) == "alloctres" 
 // differ in their GPUs per node, a dump without machine types counts GPUs.
 func (t *Table) leavesSizeToTRES(named *plan, records [][]string) bool {
 	at := slices.IndexFunc(named.names, isTRESColumn)
-	if at == absent || t.isDismissed(named.names[at]) || !named.provides("nodes") || t.opts.NodeSize == nil || t.opts.WithGPUs == nil {
+	hasTRES := at != absent && !t.isDismissed(named.names[at])
+	hasCatalog := t.opts.NodeSize != nil && t.opts.WithGPUs != nil
+	if !hasTRES || !hasCatalog || !named.provides("nodes") {
 		return false
 	}
 	perNode := map[float64]bool{}

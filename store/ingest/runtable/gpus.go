@@ -145,7 +145,9 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 	}
 	countsOtherUnit := func(name string) bool {
 		count, isCount := heading.SizeOf(name)
-		return isCount && !count.Qualified && count.Unit != heading.GPUs && !heading.CountsParallelism(name) && !t.isDismissed(name)
+		mayCountGPUs := count.Unit == heading.GPUs || heading.CountsParallelism(name)
+		isPlainCount := isCount && !count.Qualified
+		return isPlainCount && !mayCountGPUs && !t.isDismissed(name)
 	}
 	var found, ofComparison []string
 	for at, name := range header {

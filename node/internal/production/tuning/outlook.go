@@ -209,10 +209,15 @@ func (s *Service) annotateRecommendation(ctx context.Context, question *karasuv1
 	return o.ledger.omitGoneTypes(ctx, question, answer)
 }
 
+// listsCandidates reports whether a question restricts its answer to some machine types or sizes.
+func listsCandidates(asked *karasuv1.SearchSettings) bool {
+	return len(asked.GetMachineTypes())+len(asked.GetScaleOuts())+len(asked.GetConfigurations()) > 0
+}
+
 // overrides reports whether an objection to the job's search also concerns an answer. Other advice for a tuned job stays visible.
 func (o outlook) overrides(asked *karasuv1.SearchSettings, answer *karasuv1.RecommendResponse) bool {
 	first := cmp.Or(answer.GetPredictions()...).GetConfiguration()
-	listsSizes := len(asked.GetMachineTypes())+len(asked.GetScaleOuts())+len(asked.GetConfigurations()) > 0
+	listsSizes := listsCandidates(asked)
 	isOfSearch := answer.GetSearchResult() || answer.GetScaling() != nil || o.ledger.terms.GetScript() != nil
 	lost := o.ledger.failedProbation()
 	switch {

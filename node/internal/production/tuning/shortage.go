@@ -201,7 +201,7 @@ func (l *ledger) omitGoneTypes(ctx context.Context, question *karasuv1.Recommend
 		return nil
 	}
 	size := cmp.Or(others...).GetConfiguration()
-	if listsSizes := len(asked.GetMachineTypes())+len(asked.GetScaleOuts())+len(asked.GetConfigurations()) > 0; !listsSizes {
+	if !listsCandidates(asked) {
 		second, _, err := l.secondChoice(ctx, l.state.GetSettings(), gone)
 		if err != nil {
 			return err

@@ -86,8 +86,9 @@ func MayCountMachines(name string) bool {
 	if count, isCount := SizeOf(name); isCount {
 		return count.Unit != Cores && count.Unit != Threads && !containsAny(w, settings)
 	}
-	isBareCount := len(w) > 0 && len(without(w, fillerWords+" nr")) == 0 && !NumbersRuns(name) && w[0] != "no"
-	return isBareCount || KindOf(name) == Unknown && TimerOf(name) == NoTime && !NumbersRuns(name) && !containsAny(w, settings)
+	isBareCount := len(w) > 0 && len(without(w, fillerWords+" nr")) == 0 && w[0] != "no"
+	isUnrecognised := KindOf(name) == Unknown && TimerOf(name) == NoTime && !containsAny(w, settings)
+	return (isBareCount || isUnrecognised) && !NumbersRuns(name)
 }
 
 // IsTotalOfThreads reports whether a column counts the threads of all ranks together.
