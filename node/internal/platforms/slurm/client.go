@@ -47,13 +47,14 @@ func (e *commandError) Error() string {
 
 func (e *commandError) Unwrap() error { return e.cause }
 
-// noAnswer matches Slurm's messages for a controller or a database that is busy or restarting.
-var noAnswer = lazyregexp.New(`(?i)timed out|unable to contact slurm controller|zero bytes were transmitted`)
+// timedOut also matches the messages of a database or a connection that does not answer.
+var timedOut = lazyregexp.New(`(?i)timed out`)
 
 // IsUnanswered reports whether a command has failed for the moment, and not because the site hides what it asked for.
 func IsUnanswered(err error) bool {
 	failure, isOfCommand := errors.AsType[*commandError](err)
-	return errors.Is(err, context.DeadlineExceeded) || isOfCommand && noAnswer.MatchString(failure.printed)
+	gotNoAnswer := isOfCommand && (LostController(failure.printed) || timedOut.MatchString(failure.printed))
+	return gotNoAnswer || errors.Is(err, context.DeadlineExceeded)
 }
 
 // ask is [Client.run] for a question about the cluster, which it repeats once if it gets no answer.

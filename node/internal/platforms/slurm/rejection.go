@@ -29,7 +29,7 @@ func ClosedPartition(printed string) bool { return closedPartition.MatchString(p
 var lostController = lazyregexp.New(`Unable to contact slurm controller|Socket timed out on send/recv|Zero Bytes were transmitted|` +
 	`Communication connection failure|controller in standby mode|Controller is in standby mode|Rate limit exceeded`)
 
-// LostController reports whether the error output of a submission says that the controller did not answer.
+// LostController reports whether the error output of a command says that the controller did not answer.
 func LostController(printed string) bool { return lostController.MatchString(printed) }
 
 // HasJobs reports whether the user has any job in the queue. It is also true if Slurm does not answer.

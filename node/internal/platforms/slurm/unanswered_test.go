@@ -15,6 +15,9 @@ func TestABusyControllerIsNotTakenForASiteThatHidesItsNodes(t *testing.T) {
 	}{
 		{"one timeout", `mkdir "$0.asked" 2>/dev/null && ` + timesOut + "; echo 'main*|8|8|32000|(null)|1-infinite'", 1, false},
 		{"only timeouts", timesOut, 0, true},
+		{"a controller in standby", "echo 'slurm_load_partitions: Slurm backup controller in standby mode' >&2; exit 1", 0, true},
+		{"a rate limit", "echo 'slurm_load_partitions: Rate limit exceeded. Please retry momentarily' >&2; exit 1", 0, true},
+		{"a lost connection", "echo 'slurm_load_partitions: Communication connection failure' >&2; exit 1", 0, true},
 		{"hidden nodes", "echo 'Access/permission denied' >&2; exit 1", 0, false},
 	} {
 		dir := t.TempDir()
