@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
 	"github.com/karasu-project/karasu/node/internal/production/handover"
+	"github.com/karasu-project/karasu/node/internal/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -47,7 +48,7 @@ func (l *Launcher) Bill(ctx context.Context, listed []model.Configuration) Bill 
 func (l *Launcher) BillingRates(ctx context.Context, sizes []*karasuv1.Configuration) map[string]float64 {
 	var listed []model.Configuration
 	for _, size := range sizes {
-		listed = append(listed, model.Configuration{MachineType: size.GetMachineType(), ScaleOut: int(size.GetScaleOut())})
+		listed = append(listed, jobs.Configuration(size))
 	}
 	if !l.job.Site.sizing.comparesGPUs() {
 		return nil
@@ -63,7 +64,7 @@ func (l *Launcher) BillingRates(ctx context.Context, sizes []*karasuv1.Configura
 func (c *slurmCommand) billOfRun(ctx context.Context, r *karasuv1.BeginRunRequest) *karasuv1.BillingRates {
 	sizes := []model.Configuration{c.ownSize()}
 	if stated := r.GetBaseline(); stated != nil {
-		sizes[0] = model.Configuration{MachineType: stated.GetMachineType(), ScaleOut: int(stated.GetScaleOut())}
+		sizes[0] = jobs.Configuration(stated)
 	}
 	if s := c.site.sizing; s != nil {
 		for _, name := range s.Listed {

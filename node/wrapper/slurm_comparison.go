@@ -25,7 +25,7 @@ type Comparison struct {
 	hidesBilling bool
 	// billingFactor is as in [handover.Request.BillingFactor].
 	billingFactor float64
-	// statedBest is the result's cost in the unit of its study, or 0 if the other fields have that.
+	// statedBest is the result's cost in the unit of its study, which the text uses.
 	statedBest float64
 	statedUnit report.CostUnit
 }
@@ -54,7 +54,7 @@ func (l *Launcher) CompareWithOwnSize(study *karasuv1.Scaling) *Comparison {
 	out.Cost = out.BestCost / sizeRatio / out.TimeRatio
 	request := c.resourcesOn(own.MachineType)
 	out.BilledRatio, out.hidesBilling = request.BilledRatio(int(best.GetNodes())), !request.Memory.Allowance.Billing.IsKnown
-	if unit, hours := report.CostOf(best); hours != nil && (unit == report.InBillingHours || unit == report.InGPUHours) {
+	if unit, hours := report.CostOf(best); hours != nil {
 		out.statedUnit, out.statedBest = unit, *hours
 	}
 	out.billingFactor = request.BillingFactor(int(best.GetNodes()))

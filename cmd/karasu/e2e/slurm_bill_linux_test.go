@@ -187,6 +187,13 @@ func TestSlurmBillRanksEveryCommand(t *testing.T) {
 			t.Errorf("a job without GPUs is stated in GPU hours:\n%s", output)
 		}
 	})
+	c.user("whole-gpu-nodes", func(t *testing.T, u *slurmUser) {
+		u.script("#SBATCH -p flat --nodes=1 --ntasks-per-node=16 --gres=gpu:4 --time=120", "solve")
+		output := u.search("--efficiency 30% --unit node --nodes 1,2"+submitMD).ends(0, "Against the script's own size")
+		if strings.Contains(output, "GPU hours") == strings.Contains(output, "core hours") {
+			t.Errorf("the study does not have one unit:\n%s", output)
+		}
+	})
 	c.user("tuning", func(t *testing.T, u *slurmUser) {
 		u.script(oneGPU, "torchrun")
 		u.search(models + "--input 4800MB" + submitMD).ends(0)

@@ -29,8 +29,8 @@ type baseline struct {
 	// search's first guess, and no saving is printed.
 	FromUser bool `json:"from_user"`
 
-	// seconds is the runtime behind Cost.
-	seconds float64
+	// inUnit is Cost in the search's cost_unit.
+	inUnit float64
 	// logSD is the standard error of ln(Cost).
 	logSD float64
 	// untriedType is true if no run has completed on its machine type. The prediction then cannot show a saving.
@@ -49,10 +49,9 @@ func (c searchRunCmd) baseline(a *cmdutil.App, launcher *wrapper.Launcher, r tri
 			return step.GetValid() && proto.Equal(step.GetRun().GetConfiguration(), compared)
 		})
 		isFirstTrial := runs == 1 && proto.Equal(r.State.GetSteps()[0].GetRun().GetConfiguration(), compared)
-		seconds, _ := medianOn(r, compared, adjustedSeconds)
 		return &baseline{
 			Configuration: report.Configuration(compared), Cost: cost, Measured: true, Runs: runs, MissedLimits: !metLimits, FromUser: fromUser,
-			seconds: seconds, logSD: measurementSD(r, runs), isUnchecked: isFirstTrial && r.End != trials.Concluded,
+			inUnit: measuredInUnit(r, compared), logSD: measurementSD(r, runs), isUnchecked: isFirstTrial && r.End != trials.Concluded,
 			isDoubtful: c.statedBaseline(launcher) == nil && r.State.GetFirstTrialDisagrees(),
 		}
 	}
@@ -75,7 +74,7 @@ func (c searchRunCmd) baseline(a *cmdutil.App, launcher *wrapper.Launcher, r tri
 	})
 	return &baseline{
 		Configuration: report.Configuration(compared), Cost: cost, FromUser: fromUser,
-		seconds: res.GetCurrent().GetRuntimeSeconds(), logSD: predictionSD(res.GetCurrent()), untriedType: !triedType,
+		inUnit: r.InUnit(compared, res.GetCurrent().GetRuntimeSeconds(), cost), logSD: predictionSD(res.GetCurrent()), untriedType: !triedType,
 	}
 }
 
@@ -109,14 +108,14 @@ func describePayoff(out conclusion, amount func(float64) string) string {
 	if b.Configuration == out.Best {
 		return fmt.Sprintf("No trial was better than %s, so there is no saving to pay for it. To compare with another size, pass --baseline.", out.Best)
 	}
-	against := fmt.Sprintf("Against %s at %s", b.Configuration, amount(b.Cost))
+	against := fmt.Sprintf("Against %s at %s", b.Configuration, amount(b.inUnit))
 	switch b.Runs {
 	case 0:
 		against += " (predicted)"
 	case 1:
 		against += " (measured once)"
 	}
-	saving := b.Cost - out.BestCost
+	saving := b.inUnit - out.bestInUnit
 	switch {
 	case b.isDoubtful:
 		return fmt.Sprintf("No saving is stated, because the first run, on %s, disagrees with the other sizes and was not repeated. To compare with a size, pass --baseline.", b.Configuration)
@@ -138,5 +137,5 @@ func describePayoff(out conclusion, amount func(float64) string) string {
 		certainty = "The search ended before it could check that first trial for a cold start, so this saving may be too high or absent."
 	}
 	return fmt.Sprintf("%s, each run saves %s (%s), so the search pays off after %s.\n%s",
-		against, amount(saving), report.Percent(saving/b.Cost), report.Counted(*out.PayoffRuns, "production run"), certainty)
+		against, amount(saving), report.Percent(saving/b.inUnit), report.Counted(*out.PayoffRuns, "production run"), certainty)
 }

@@ -55,7 +55,8 @@ func addProduction(a *cmdutil.App, state *karasuv1.SearchState) {
 }
 
 // handOver adds what production gets of the best size.
-func (out *conclusion) handOver(launcher *wrapper.Launcher, searched wrapper.Searched, best *karasuv1.Configuration, state *karasuv1.SearchState) {
+func (out *conclusion) handOver(launcher *wrapper.Launcher, searched wrapper.Searched, best *karasuv1.Configuration, r trials.Result) {
+	state := r.State
 	out.handed = searched.HandOver(best, state, state.GetDoubts())
 	out.Applied = report.Configuration(out.handed.Size)
 	if out.handed.Objection != "" {
@@ -66,6 +67,8 @@ func (out *conclusion) handOver(launcher *wrapper.Launcher, searched wrapper.Sea
 	if isStudy(state.GetSettings()) || compared.BillDiffers() {
 		out.OwnSize = compared
 	}
+	out.omitsBilledMemory = compared.BillDiffers() && r.Unit != report.InBillingHours
+	out.printsOwnSize = out.OwnSize != nil && (isStudy(state.GetSettings()) || out.omitsBilledMemory)
 }
 
 // printCommand follows the sentence that names the best size.
@@ -75,7 +78,7 @@ func (out *conclusion) printCommand(w *bytes.Buffer) {
 		size = out.Applied + ", which suits its request"
 	}
 	fmt.Fprintf(w, " To run the job on %s:\n  %s\n", size, shellLine(out.Command))
-	if out.OwnSize != nil {
+	if out.printsOwnSize {
 		fmt.Fprintln(w, out.OwnSize)
 	}
 	for _, note := range out.handed.Notes {

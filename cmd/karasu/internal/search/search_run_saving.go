@@ -30,10 +30,11 @@ func minSaving(r trials.Result, b *baseline) float64 {
 			rivals[size] = true
 		}
 	}
-	cost, runs := measuredCost(r, r.Best.GetRun().GetConfiguration())
+	best := r.Best.GetRun().GetConfiguration()
+	_, runs := measuredCost(r, best)
 	z := distuv.UnitNormal.Quantile(1 - overstatementRisk/float64(max(len(rivals), 1)))
 	margin := z * math.Hypot(measurementSD(r, runs), b.logSD)
-	return 1 - cost/b.Cost*math.Exp(margin)
+	return 1 - measuredInUnit(r, best)/b.inUnit*math.Exp(margin)
 }
 
 // measurementSD returns the standard error of the log of a typical cost over some runs.
@@ -53,6 +54,13 @@ func measuredCost(r trials.Result, c *karasuv1.Configuration) (median float64, r
 		adjustment := cmp.Or(step.GetAdjustedRuntimeSeconds()/step.GetRun().GetRuntimeSeconds(), 1)
 		return adjustment * trials.CostOf(step, r.Spent.Priced)
 	})
+}
+
+// measuredInUnit is [measuredCost] in the search's cost_unit.
+func measuredInUnit(r trials.Result, c *karasuv1.Configuration) float64 {
+	cost, _ := measuredCost(r, c)
+	seconds, _ := medianOn(r, c, adjustedSeconds)
+	return r.InUnit(c, seconds, cost)
 }
 
 // adjustedSeconds returns a run's time at the search's input size.

@@ -31,7 +31,7 @@ func noisySearch(random *rand.Rand, sizes uint32, saving float64) trials.Result 
 }
 
 func TestAPredictedBaselineMayHaveHadAStoppedTrial(t *testing.T) {
-	out := conclusion{Best: "1xdear", BestCost: 2, Baseline: &baseline{Configuration: "1xcheap", Cost: 1}}
+	out := conclusion{Best: "1xdear", bestInUnit: 2, Baseline: &baseline{Configuration: "1xcheap", inUnit: 1}}
 	if got := describePayoff(out, func(float64) string { return "" }); !strings.Contains(got, "No trial has completed") {
 		t.Errorf("got %q", got)
 	}

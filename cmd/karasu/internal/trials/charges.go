@@ -45,8 +45,27 @@ func SpentBy(state *karasuv1.SearchState) Spending {
 // Spent returns what the trials that have ended have used.
 func (r *Runner) Spent() Spending { return SpentBy(r.state) }
 
+// InUnit returns the cost of some time on a size in the search's unit, given that in the unit of [Spending].
+func (r Result) InUnit(size *karasuv1.Configuration, seconds, cost float64) float64 {
+	if r.Rates == nil {
+		return cost
+	}
+	return r.Rates[report.Configuration(size)] * seconds / secondsPerHour
+}
+
+// SpentInUnit returns the cost of the trials in the search's unit. A daemon of release 0.14.0 states no billing hours.
+func (r Result) SpentInUnit() (total float64) {
+	if r.Spent.Unit == r.Unit {
+		return r.Spent.InUnit
+	}
+	for _, step := range r.State.GetSteps() {
+		total += r.InUnit(step.GetRun().GetConfiguration(), step.GetRun().GetRuntimeSeconds(), step.GetCoreHours())
+	}
+	return total
+}
+
 // Priced reports whether the costs of a search's runs are known.
-func Priced(state *karasuv1.SearchState) bool { return state.GetCostBasis() != "" }
+func Priced(state *karasuv1.SearchState) bool { return report.UnitOfSearch(state) == report.InDollars }
 
 // describeEstimate prints the expected cost of a trial in the search's unit.
 func (r *Runner) describeEstimate(t *trial) string {

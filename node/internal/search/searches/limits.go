@@ -39,7 +39,7 @@ type limits struct {
 
 func (l limits) terms() *karasuv1.TrialTerms { return l.logbook.GetTerms() }
 
-func (l limits) isPriced() bool { return l.state.GetCostBasis() != "" }
+func (l limits) isPriced() bool { return report.UnitOfSearch(l.state) == report.InDollars }
 
 // end returns why the search's suggestion must not become a trial, if there is a reason. The other
 // arguments are as in [karasuv1.ClaimTrialRequest].
