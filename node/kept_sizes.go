@@ -47,5 +47,5 @@ func (a *App) keptSize(ctx context.Context, job string) (*doctor.KeptSize, error
 	if !decided.GetOverrides() || decided.GetScaleOut() == result.GetScaleOut() {
 		return nil, err
 	}
-	return &doctor.KeptSize{Job: job, Own: report.ProductionConfiguration(decided), Result: result, Objection: handover.Objection(decided.GetObjection())}, err
+	return &doctor.KeptSize{Job: job, Own: report.ProductionConfiguration(decided), Result: result, Objection: handover.ObjectionIn(decided)}, err
 }

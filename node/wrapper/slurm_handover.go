@@ -56,7 +56,7 @@ func (l *Launcher) TimeLimitOn(size model.Configuration) float64 {
 func (j *Job) noteLimit(kind command, size *karasuv1.Configuration) {
 	c, onSlurm := kind.(*slurmCommand)
 	if onSlurm && (c.departsFromSearch() || c.hasOtherRanksThan(c.site.sizing)) {
-		j.Note("warning: %s%s", handover.Departed, DepartedHint)
+		j.Note("warning: %s%s", handover.Departed.Clause(), DepartedHint)
 	}
 	if !onSlurm || c.site.sizing.timingOn(size.GetMachineType()) == nil {
 		return
@@ -189,19 +189,26 @@ type Handover struct {
 	IsBaseline bool
 	// Notes say how the job's time limit and memory affect the answer.
 	Notes []string
+
+	kind handover.Objection
+}
+
+// is also recognises the objection of a value that was not made here, and so has only the clause.
+func (h Handover) is(o handover.Objection) bool {
+	return handover.ObjectionIn(&karasuv1.ProductionSize{Objection: h.Objection, ObjectionKind: string(h.kind)}) == o
 }
 
 // WasLost reports whether the objection is a production run that was lost on the answer.
-func (h Handover) WasLost() bool { return h.Objection == string(handover.Lost) }
+func (h Handover) WasLost() bool { return h.is(handover.Lost) }
 
 // IsUncompared reports whether the objection is a baseline that the search has not measured.
-func (h Handover) IsUncompared() bool { return h.Objection == string(handover.Uncompared) }
+func (h Handover) IsUncompared() bool { return h.is(handover.Uncompared) }
 
 // IsResized reports whether the objection is an edit of the size in the job's script.
-func (h Handover) IsResized() bool { return h.Objection == string(handover.Resized) }
+func (h Handover) IsResized() bool { return h.is(handover.Resized) }
 
 // HasDeparted reports whether the objection is an edit of the partition or the threads in the job's script.
-func (h Handover) HasDeparted() bool { return h.Objection == string(handover.Departed) }
+func (h Handover) HasDeparted() bool { return h.is(handover.Departed) }
 
 // DepartedHint ends a warning of such an edit.
 const DepartedHint = "; to measure the script as it is now, repeat karasu search run with --restart"
@@ -210,7 +217,7 @@ const DepartedHint = "; to measure the script as it is now, repeat karasu search
 // job's present script. search is nil if the job's has been deleted.
 func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.SearchState, doubts []*karasuv1.Doubt) Handover {
 	if own := s.departure(answer); own != nil {
-		return Handover{Size: own, Objection: string(handover.Departed)}
+		return Handover{Size: own, Objection: handover.Departed.Clause(), kind: handover.Departed}
 	}
 	own := s.sizeOfScript(answer)
 	decided := search.GetProduction()
@@ -220,7 +227,7 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	mayLackOwnSize := hasNotRun || decided.GetObjection() != ""
 	needsScript := own != nil && followsSearch && mayLackOwnSize
 	// Nor does it know of an edit before the job's next run.
-	objection := handover.Objection(decided.GetObjection())
+	objection := handover.ObjectionIn(decided)
 	isResized, isKnown := s.isResized(answer)
 	missesNewSize, missesReversal := isResized && objection == handover.None, !isResized && objection == handover.Resized
 	missesEdit := isKnown && own != nil && (missesNewSize || missesReversal)
@@ -270,7 +277,7 @@ func (s Searched) decide(answer, own *karasuv1.Configuration, search *karasuv1.S
 
 // overridden prefers the size in the present script, which may be nil, to the one that the daemon last saw there.
 func (s Searched) overridden(decided *karasuv1.ProductionSize, own *karasuv1.Configuration) Handover {
-	h := Handover{Size: report.ProductionConfiguration(decided), Objection: decided.GetObjection(), IsBaseline: true}
+	h := Handover{Size: report.ProductionConfiguration(decided), Objection: decided.GetObjection(), IsBaseline: true, kind: handover.ObjectionIn(decided)}
 	if own != nil && handover.Origin(decided.GetOrigin()) == handover.Own {
 		h.Size, h.IsBaseline = own, false
 	}

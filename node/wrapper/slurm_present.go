@@ -98,7 +98,7 @@ func (s Searched) Present(decided *karasuv1.ProductionSize) *karasuv1.Production
 	followsResult := s.tuning == nil || s.tuning.GetFollowsStudy()
 	if isResized, isKnown := s.isResized(report.ProductionConfiguration(decided)); isKnown && followsResult {
 		own := &karasuv1.Configuration{MachineType: decided.GetMachineType(), ScaleOut: uint32(max(s.present.Size, 1))}
-		switch objection := handover.Objection(decided.GetObjection()); {
+		switch objection := handover.ObjectionIn(decided); {
 		case isResized && (objection == handover.None || objection == handover.Resized):
 			return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: handover.Own, Objection: handover.Resized}.Message()
 		case objection == handover.Resized:

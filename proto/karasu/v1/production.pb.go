@@ -94,7 +94,9 @@ type ProductionSize struct {
 	// Settings that are applied unattended must have this size in place of the answer.
 	Overrides bool `protobuf:"varint,5,opt,name=overrides,proto3" json:"overrides,omitempty"`
 	// The size is the job's fallback after a lost run.
-	AfterLostRun  bool `protobuf:"varint,6,opt,name=after_lost_run,json=afterLostRun,proto3" json:"after_lost_run,omitempty"`
+	AfterLostRun bool `protobuf:"varint,6,opt,name=after_lost_run,json=afterLostRun,proto3" json:"after_lost_run,omitempty"`
+	// The objection as a value: no-trial, doubtful, unfinished, lost, uncompared, resized or departed.
+	ObjectionKind string `protobuf:"bytes,160,opt,name=objection_kind,json=objectionKind,proto3" json:"objection_kind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -169,6 +171,13 @@ func (x *ProductionSize) GetAfterLostRun() bool {
 		return x.AfterLostRun
 	}
 	return false
+}
+
+func (x *ProductionSize) GetObjectionKind() string {
+	if x != nil {
+		return x.ObjectionKind
+	}
+	return ""
 }
 
 // ResourceUsage is what one Slurm job asked for, got and used. Memory is for one node, and 0 is unknown.
@@ -422,14 +431,15 @@ var File_karasu_v1_production_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_production_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/production.proto\x12\tkarasu.v1\"\xca\x01\n" +
+	"\x1akarasu/v1/production.proto\x12\tkarasu.v1\"\xf2\x01\n" +
 	"\x0eProductionSize\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12\x16\n" +
 	"\x06origin\x18\x03 \x01(\tR\x06origin\x12\x1c\n" +
 	"\tobjection\x18\x04 \x01(\tR\tobjection\x12\x1c\n" +
 	"\toverrides\x18\x05 \x01(\bR\toverrides\x12$\n" +
-	"\x0eafter_lost_run\x18\x06 \x01(\bR\fafterLostRun\"\xca\x04\n" +
+	"\x0eafter_lost_run\x18\x06 \x01(\bR\fafterLostRun\x12&\n" +
+	"\x0eobjection_kind\x18\xa0\x01 \x01(\tR\robjectionKind\"\xca\x04\n" +
 	"\rResourceUsage\x12.\n" +
 	"\x06ending\x18\x01 \x01(\x0e2\x16.karasu.v1.UsageEndingR\x06ending\x12\x19\n" +
 	"\bpeak_mib\x18\x02 \x01(\rR\apeakMib\x12\x1f\n" +

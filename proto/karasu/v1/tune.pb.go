@@ -540,11 +540,14 @@ func (x *BeginRunRequest) GetScriptHasDeparted() bool {
 
 // PossibleSizes are the only sizes of a machine type that a job's command can request.
 type PossibleSizes struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	MachineType   string                 `protobuf:"bytes,1,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
-	ScaleOuts     []uint32               `protobuf:"varint,2,rep,packed,name=scale_outs,json=scaleOuts,proto3" json:"scale_outs,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	MachineType string                 `protobuf:"bytes,1,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	ScaleOuts   []uint32               `protobuf:"varint,2,rep,packed,name=scale_outs,json=scaleOuts,proto3" json:"scale_outs,omitempty"`
+	// Further sizes for a job that is ranked by Slurm's bill. Their memory is billed, so their prices and
+	// core hours would promise a false saving.
+	ScaleOutsIfBilled []uint32 `protobuf:"varint,160,rep,packed,name=scale_outs_if_billed,json=scaleOutsIfBilled,proto3" json:"scale_outs_if_billed,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *PossibleSizes) Reset() {
@@ -587,6 +590,13 @@ func (x *PossibleSizes) GetMachineType() string {
 func (x *PossibleSizes) GetScaleOuts() []uint32 {
 	if x != nil {
 		return x.ScaleOuts
+	}
+	return nil
+}
+
+func (x *PossibleSizes) GetScaleOutsIfBilled() []uint32 {
+	if x != nil {
+		return x.ScaleOutsIfBilled
 	}
 	return nil
 }
@@ -2443,11 +2453,12 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\x122\n" +
 	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\x12/\n" +
 	"\x13script_has_departed\x18\xa1\x01 \x01(\bR\x11scriptHasDepartedB\x0e\n" +
-	"\f_tune_memory\"Q\n" +
+	"\f_tune_memory\"\x83\x01\n" +
 	"\rPossibleSizes\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +
 	"\n" +
-	"scale_outs\x18\x02 \x03(\rR\tscaleOuts\"\xa7\x05\n" +
+	"scale_outs\x18\x02 \x03(\rR\tscaleOuts\x120\n" +
+	"\x14scale_outs_if_billed\x18\xa0\x01 \x03(\rR\x11scaleOutsIfBilled\"\xa7\x05\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +

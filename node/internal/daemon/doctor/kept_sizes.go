@@ -37,7 +37,7 @@ func KeptSizes(all []KeptSize, err error) []*karasuv1.Check {
 		if objection == handover.Lost {
 			advice = "if the size was not the cause: karasu tune resume --job NAME"
 		}
-		c.warn("studies", advice, "recommend --format prints the size in the script, because %s: %s", objection, some(jobs[objection]))
+		c.warn("studies", advice, "recommend --format prints the size in the script, because %s: %s", objection.Clause(), some(jobs[objection]))
 	}
 	return c
 }

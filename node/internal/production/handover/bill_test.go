@@ -110,6 +110,11 @@ func TestNoSizeThatProductionCanGetIsBilledMore(t *testing.T) {
 			if r.Allows(size, result) && bill(size) > bill(16) {
 				t.Fatalf("%+v: the size %d is allowed", r, size)
 			}
+			start := r.Size(result)
+			coreHoursMislead := size < start && bill(size)/bill(start) > 1.001*float64(size)*r.Curve.SecondsOn(size)/(float64(start)*r.Curve.SecondsOn(start))
+			if coreHoursMislead && !r.NeedsBill(size, result) {
+				t.Fatalf("%+v: the size %d is left to its core hours", r, size)
+			}
 		}
 		if r.Size(result) != result {
 			r.Memory.Request.MiB = 16 * (1 + random.IntN(r.PayingMiB(result)/16))

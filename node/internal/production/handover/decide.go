@@ -160,7 +160,7 @@ func (f Facts) isWaiting() bool {
 
 // hasNews reports whether the reasons for a baseline from the job's search may have changed.
 func (f Facts) hasNews() bool {
-	return f.present().FromSearch && (f.HasNewTrial || !proto.Equal(f.Possible, f.PossibleBefore))
+	return f.present().FromSearch && (f.HasNewTrial || !offerSameBaselines(f.Possible, f.PossibleBefore))
 }
 
 // followsSearch reports whether a job in production starts again from its search's result.
@@ -206,6 +206,7 @@ func (d Decision) Message() *karasuv1.ProductionSize {
 	}
 	return &karasuv1.ProductionSize{
 		MachineType: d.Size.GetMachineType(), ScaleOut: d.Size.GetScaleOut(), Origin: string(d.Origin),
-		Objection: string(d.Objection), Overrides: d.Objection != None && !d.Origin.FollowsSearch(), AfterLostRun: d.Objection == Lost,
+		Objection: d.Objection.Clause(), ObjectionKind: string(d.Objection),
+		Overrides: d.Objection != None && !d.Origin.FollowsSearch(), AfterLostRun: d.Objection == Lost,
 	}
 }

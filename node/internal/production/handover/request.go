@@ -45,9 +45,15 @@ func (r Request) Allows(size, result int) bool {
 	case size > start:
 		return r.suits(size)
 	}
-	// With prices, or in an older daemon, tuning ignores billed memory, and would mistake a size with dearer units for a saving.
-	hasDearerUnits := r.BillingFactor(size) > r.BillingFactor(start)+tolerance
-	return start == result && r.suits(size) && !hasDearerUnits
+	return start == result && r.suits(size)
+}
+
+// NeedsBill reports whether only a ranking by Slurm's bill can compare a size with the one on which tuning starts.
+// With --mem=200G, four cores are billed far more than half as much as eight, which their core hours do not show.
+func (r Request) NeedsBill(size, result int) bool {
+	start := r.Size(result)
+	isSmaller := size < start && size != r.OwnSize
+	return isSmaller && r.BillingFactor(size) > r.BillingFactor(start)+tolerance
 }
 
 func (r Request) suits(size int) bool { return !r.IsTooSlow(size) && !r.IsDearer(size) }

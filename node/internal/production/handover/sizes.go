@@ -26,6 +26,11 @@ func nearestPossible(size *karasuv1.Configuration, possible *karasuv1.PossibleSi
 	return &karasuv1.Configuration{MachineType: size.GetMachineType(), ScaleOut: ascending[min(at, len(ascending)-1)]}
 }
 
+// offerSameBaselines reports whether [nearestPossible] has the same choice in two lists, which may be nil.
+func offerSameBaselines(a, b *karasuv1.PossibleSizes) bool {
+	return a.GetMachineType() == b.GetMachineType() && slices.Equal(a.GetScaleOuts(), b.GetScaleOuts())
+}
+
 // inTime returns a size, unless its trials missed the target. It then returns the cheapest one
 // that met the target, or else the fastest.
 func (s *Search) inTime(size *karasuv1.Configuration) *karasuv1.Configuration {

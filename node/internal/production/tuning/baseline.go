@@ -65,7 +65,7 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 	}
 	switch {
 	case d.Origin == handover.Own && (d.AwaitsSearch && d.Objection != handover.None || d.Objection == handover.Uncompared):
-		l.remark = string(d.Objection) + ", so it keeps its own size"
+		l.remark = d.Objection.Clause() + ", so it keeps its own size"
 	case d.Origin == handover.LargestTrial:
 		l.remark = "no search has sized the job as it is now, so it gets its largest tried size; --baseline sets another"
 	}

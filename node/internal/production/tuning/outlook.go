@@ -223,7 +223,7 @@ func (o outlook) overrides(asked *karasuv1.SearchSettings, answer *karasuv1.Reco
 	switch {
 	case listsSizes && first.GetMachineType() != o.size.GetMachineType():
 		return false
-	case isOfSearch, o.size.GetObjection() == string(handover.Uncompared) && !listsSizes:
+	case isOfSearch, handover.ObjectionIn(o.size) == handover.Uncompared && !listsSizes:
 		return true
 	case lost == nil, answer.GetAnalysis().GetAdvice().GetAction() == report.ActionAddMemory:
 		return false

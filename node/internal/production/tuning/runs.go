@@ -354,10 +354,12 @@ func (l *ledger) onlySubmitted(e *karasuv1.TunedRun, report *karasuv1.FinishRunR
 }
 
 func checkPossibleSizes(s *karasuv1.PossibleSizes) error {
-	if count := len(s.GetScaleOuts()); s != nil && (count == 0 || count > model.MaxScaleOut) {
-		return invalid("possible sizes", "must have 1 to %d scale-outs: %d", model.MaxScaleOut, count)
+	for _, count := range []int{len(s.GetScaleOuts()), len(s.GetScaleOuts()) + len(s.GetScaleOutsIfBilled())} {
+		if s != nil && (count == 0 || count > model.MaxScaleOut) {
+			return invalid("possible sizes", "must have 1 to %d scale-outs: %d", model.MaxScaleOut, count)
+		}
 	}
-	for _, n := range s.GetScaleOuts() {
+	for _, n := range slices.Concat(s.GetScaleOuts(), s.GetScaleOutsIfBilled()) {
 		if err := (model.Configuration{MachineType: s.GetMachineType(), ScaleOut: int(n)}).Validate(); err != nil {
 			return invalid("possible sizes", "must be valid: %v", err)
 		}

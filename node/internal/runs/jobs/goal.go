@@ -99,13 +99,16 @@ func goalOfSearch(s *karasuv1.Search) (goal.Goal, error) {
 	return g, err
 }
 
-func possibleSizes(m *karasuv1.PossibleSizes) (sizes goal.Sizes) {
+func possibleSizes(m *karasuv1.PossibleSizes) (sizes goal.Sizes, ifBilled []int) {
 	if m == nil {
-		return sizes
+		return sizes, nil
 	}
 	sizes.MachineTypes = []string{m.GetMachineType()}
 	for _, n := range m.GetScaleOuts() {
 		sizes.Nodes = append(sizes.Nodes, int(n))
 	}
-	return sizes
+	for _, n := range m.GetScaleOutsIfBilled() {
+		ifBilled = append(ifBilled, int(n))
+	}
+	return sizes, ifBilled
 }

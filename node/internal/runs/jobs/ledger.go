@@ -61,7 +61,7 @@ func TuningOf(e *karasuv1.TunedRun) history.Tuning {
 func Assemble(runs []*history.Run, state *karasuv1.StoredTuning, requested bool) history.History {
 	h := history.History{Deadline: state.GetSettings().GetTargetSeconds(), Timeout: state.GetSettings().GetLimitSeconds()}
 	h.HasLedger = state != nil
-	h.Possible = possibleSizes(state.GetSettings().GetPossibleSizes())
+	h.Possible, h.PossibleIfBilled = possibleSizes(state.GetSettings().GetPossibleSizes())
 	bounds := state.GetStatus().GetBounds()
 	h.MinNodes, h.MaxNodes = int(bounds.GetMinNodes()), int(bounds.GetMaxNodes())
 	h.Refused = refusedSizes(state.GetStatus().GetHistory())

@@ -93,3 +93,14 @@ func TestDifferencesBetweenGPUsAreNoNoise(t *testing.T) {
 		t.Errorf("a run that agrees with its trial raises the noise from %.3f to %.3f", before, after)
 	}
 }
+
+func TestOnlyTheBillAdmitsSizesWhoseMemoryIsBilled(t *testing.T) {
+	h := history.History{Possible: goal.Sizes{MachineTypes: []string{"v100"}, Nodes: []int{4, 8}}, PossibleIfBilled: []int{2}}
+	for _, bill := range []goal.Bill{nil, {sizeOf(1, "v100"): 16}} {
+		h.Goal.Bill = bill
+		j := facts.New(h, facts.Goal{}, gpuMachine, facts.ArgumentEffect{})
+		if j.IsUnsuited(sizeOf(2, "v100")) == j.IsBilled() || !j.IsUnsuited(sizeOf(1, "v100")) {
+			t.Errorf("with the bill %v, the size 2 is refused because %q, and 1 because %q", bill, j.WhyImpossible(sizeOf(2, "v100")), j.WhyImpossible(sizeOf(1, "v100")))
+		}
+	}
+}

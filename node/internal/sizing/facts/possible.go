@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
+	"github.com/karasu-project/karasu/node/internal/sizing/goal"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/calc"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
@@ -38,9 +39,18 @@ func (j *Job) isOnlyAllocated(machineType string) bool {
 	return len(runs) > 0 && !slices.ContainsFunc(runs, func(r *history.Run) bool { return !job.IsAllocation(r.Origin) })
 }
 
+// possible returns the sizes that the job's command can request, as far as the job's costs can judge them.
+func (j *Job) possible() goal.Sizes {
+	sizes := j.History.Possible
+	if j.IsBilled() && len(j.History.PossibleIfBilled) > 0 {
+		sizes.Nodes = slices.Concat(j.History.PossibleIfBilled, sizes.Nodes)
+	}
+	return sizes
+}
+
 // IsUnsuited reports whether the job's command has excluded a size. That may be for its bill, so no saving must be claimed for it.
 func (j *Job) IsUnsuited(c model.Configuration) bool {
-	possible := j.History.Possible
+	possible := j.possible()
 	isExcluded := possible.NamesType(c.MachineType) && !possible.Admits(c)
 	return isExcluded && (len(possible.Nodes) > 1 || !j.isInFirstSearch())
 }
@@ -69,7 +79,7 @@ func (j *Job) NearestPossible(c model.Configuration) model.Configuration {
 		return c
 	}
 	distance := func(nodes int) float64 { return calc.LogDistance(float64(nodes), float64(c.ScaleOut)) }
-	return cluster.Resized(c, seq.MinBy(j.History.Possible.Nodes, distance))
+	return cluster.Resized(c, seq.MinBy(j.possible().Nodes, distance))
 }
 
 func (j *Job) withinPartition(c model.Configuration) model.Configuration {

@@ -35,6 +35,8 @@ type History struct {
 	Timeout float64
 	// Possible, if it names a machine type, has the only sizes of it that the job's command can request.
 	Possible goal.Sizes
+	// PossibleIfBilled are further numbers of nodes of that type, for a job that is ranked by Slurm's bill.
+	PossibleIfBilled []int
 	// MinNodes and MaxNodes are the bounds that the user has set for tuning; 0 is none.
 	MinNodes, MaxNodes int
 	// Refused are the sizes on which the scheduler would not start a tuned run.

@@ -1,0 +1,52 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// installMemoryJob returns a job that counts cores, and whose memory is billed like a quarter of one.
+// A run is billed 3.85 hours on its own eight cores, 3.02 on four, and 2.75 on two.
+func installMemoryJob(t *testing.T) *billedJob {
+	j := &billedJob{unit: "core", gib: 1, inputMB: 4000, partitions: []billedPartition{{name: "main", speed: 200, cpu: 4, gib: 1}}}
+	j.install(t, newLocalHome(t, "uni", ""))
+	return j
+}
+
+// lastHours returns what Slurm has billed for the latest run.
+func (j *billedJob) lastHours() float64 {
+	var partition string
+	var billing, seconds float64
+	all := j.billed()
+	if _, err := fmt.Sscan(all[len(all)-1], &partition, &billing, &seconds); err != nil {
+		j.t.Fatal(err)
+	}
+	return billing * seconds / 3600
+}
+
+func TestALaterTargetLeadsToTheLowestBillDespiteBilledMemory(t *testing.T) {
+	t.Parallel()
+	j := installMemoryJob(t)
+	if got := resultIn(j.search("--target 8m --unit core --nodes 2,4,8")); got != "8xmain-1cpu" {
+		t.Fatalf("the search has found %q", got)
+	}
+	for range 6 {
+		j.decide("run --job md --target 40m")
+	}
+	if hours := j.lastHours(); hours > 3.1 {
+		t.Errorf("production is still billed %.2f hours:\n%s", hours, j.billed())
+	}
+	if answer := j.line("recommend --job md"); strings.Contains(strings.SplitN(answer, "\n", 2)[0], "8xmain") {
+		t.Errorf("recommend keeps the dearer size:\n%s", answer)
+	}
+}
+
+func TestASearchStatesItsPayoffInBillingHoursDespiteBilledMemory(t *testing.T) {
+	t.Parallel()
+	j := installMemoryJob(t)
+	const want = "Against 8xmain-1cpu at 3.85 billing hours"
+	if output := j.search("--unit core --nodes 2,8 --repeats 2"); !strings.Contains(output, want) || !strings.Contains(output, "each run saves 1.1 billing hours (29%)") {
+		t.Errorf("the search does not say %q, with the saving:\n%s", want, output)
+	}
+}
