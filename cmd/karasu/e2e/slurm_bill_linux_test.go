@@ -10,14 +10,16 @@ import (
 	"testing"
 )
 
-// billedCluster adds a node for each of three models of GPU, and partitions that bill the same CPU nodes in different ways.
+// billedCluster adds nodes for each of three models of GPU, and partitions that bill the same CPU nodes in different ways.
 const billedCluster = `MinJobAge=600
 AccountingStorageTRES=gres/gpu,gres/gpu:v100,gres/gpu:a100,gres/gpu:h100
 NodeName=v1 NodeHostname=localhost NodeAddr=127.0.0.1 Port=17101 CPUs=16 RealMemory=64000 Gres=gpu:v100:4
+NodeName=v2 NodeHostname=localhost NodeAddr=127.0.0.1 Port=17104 CPUs=16 RealMemory=64000 Gres=gpu:v100:4
 NodeName=a1 NodeHostname=localhost NodeAddr=127.0.0.1 Port=17102 CPUs=16 RealMemory=64000 Gres=gpu:a100:4
 NodeName=h1 NodeHostname=localhost NodeAddr=127.0.0.1 Port=17103 CPUs=16 RealMemory=64000 Gres=gpu:h100:4
 PartitionName=vary Nodes=v1,a1,h1 TRESBillingWeights=GRES/gpu:v100=15,GRES/gpu:a100=60,GRES/gpu:h100=300
 PartitionName=flat Nodes=v1,a1,h1
+PartitionName=pair Nodes=v1,v2
 PartitionName=mem Nodes=n4 TRESBillingWeights=CPU=1,Mem=0.25G
 PartitionName=cores Nodes=n4 TRESBillingWeights=CPU=1,Mem=0.25G SelectTypeParameters=CR_Core
 PartitionName=old Nodes=n[1-3] TRESBillingWeights=CPU=1
@@ -41,19 +43,20 @@ func startBilledCluster(t *testing.T) *slurmCluster {
 	c := startSlurm(t, "billed", 4, billedCluster, true)
 	c.unprivileged = true
 	var devices string
-	for _, gpuType := range []string{"v100", "a100", "h100"} {
+	nodes := []string{"v1", "v2", "a1", "h1"}
+	for _, node := range nodes {
 		for _, file := range []string{"null", "zero", "full", "urandom"} {
-			devices += fmt.Sprintf("NodeName=%c1 Name=gpu Type=%s File=/dev/%s\n", gpuType[0], gpuType, file)
+			devices += fmt.Sprintf("NodeName=%s Name=gpu Type=%c100 File=/dev/%s\n", node, node[0], file)
 		}
 	}
 	writeFile(t, c.dir, "gres.conf", devices)
 	c.must("mkdir", "-m", "777", "elapsed")
 	c.must("chmod", "a+rx", writeFile(t, c.dir, "bin/torchrun", billedProgram), writeFile(t, c.dir, "bin/squeue", billedSqueue))
 	c.must("ln", "bin/torchrun", "bin/solve")
-	for _, node := range []string{"v1", "a1", "h1"} {
+	for _, node := range nodes {
 		c.serve("slurmd", "-D", "-N", node)
 	}
-	c.await("sh", "-c", `test "$(sinfo -h -p vary -o '%D %t')" = '3 idle'`)
+	c.await("sh", "-c", `test "$(sinfo -h -p vary,pair -o '%D %t')" = '4 idle'`)
 	return c
 }
 
@@ -188,7 +191,7 @@ func TestSlurmBillRanksEveryCommand(t *testing.T) {
 		}
 	})
 	c.user("whole-gpu-nodes", func(t *testing.T, u *slurmUser) {
-		u.script("#SBATCH -p flat --nodes=1 --ntasks-per-node=16 --gres=gpu:4 --time=120", "solve")
+		u.script("#SBATCH -p pair --nodes=1 --ntasks-per-node=16 --gres=gpu:4 --time=120", "solve")
 		output := u.search("--efficiency 30% --unit node --nodes 1,2"+submitMD).ends(0, "Against the script's own size")
 		if strings.Contains(output, "GPU hours") == strings.Contains(output, "core hours") {
 			t.Errorf("the study does not have one unit:\n%s", output)
