@@ -3,6 +3,7 @@ package runtable
 import (
 	"cmp"
 	"fmt"
+	"html"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,9 +50,27 @@ var (
 	listSeparator = lazyregexp.New(` *[,/+;] *`)
 )
 
+var (
+	markdownLink = lazyregexp.New(`\[([^\]]*)\]\([^ )]*\)`)
+	// separatingMarkup matches line breaks, and footnotes with their numbers.
+	separatingMarkup = lazyregexp.New(`(?i)<br ?/?>|<sup>.*?</sup>|\[\^\w+\]`)
+	inlineMarkup     = lazyregexp.New("</?[a-zA-Z][^<>]*>|\\*\\*|`")
+)
+
+// withoutMarkup returns the text of a cell that was copied from Markdown or HTML. An asterisk inside it is a times sign.
+func withoutMarkup(cell string) string {
+	if !strings.ContainsAny(cell, "*_`[<&") {
+		return cell
+	}
+	cell = markdownLink.ReplaceAllString(cell, "$1")
+	cell = separatingMarkup.ReplaceAllString(cell, " ")
+	cell = html.UnescapeString(inlineMarkup.ReplaceAllString(cell, ""))
+	return strings.Trim(strings.Join(strings.Fields(cell), " "), "*_ ")
+}
+
 // parseGPUs reads cells such as "RTX 4090", "2x RTX 4090", "A100:4", "H100 (x8)" and "Tesla T4, Tesla T4".
 func parseGPUs(cell string) runGPUs {
-	cell = strings.TrimSpace(driversMemory.ReplaceAllString(cell, ""))
+	cell = strings.TrimSpace(driversMemory.ReplaceAllString(withoutMarkup(cell), ""))
 	if list := listSeparator.Split(cell, -1); len(list) > 1 && isKnownModel(list[0]) && !slices.ContainsFunc(list, func(name string) bool { return name != list[0] }) {
 		return runGPUs{len(list), list[0]}
 	}

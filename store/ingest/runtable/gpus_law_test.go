@@ -74,11 +74,16 @@ func generateComparison(seed int) comparison {
 	default:
 		spelling = oneOf(rng, "%dx %s", "%d x %s", "%d×%s", "%dx%s", "%d*%s", "%[2]s x%[1]d", "%[2]s x %[1]d", "%[2]s:%[1]d", "%[2]s (x%[1]d)", "%[2]s (%[1]dx)", "%[2]s * %[1]d", "%d x %s (24576 MiB)")
 	}
+	markup := "%s"
+	if rng.IntN(4) == 0 {
+		markup = oneOf(rng, "**%s**", "*%s*", "__%s__", "`%s`", "[%s](https://example.org/cards/7)", "<b>%s</b>", `<a href="/cards?id=7">%s</a>`, "%s<sup>2</sup>", "%s[^2]")
+	}
 	add(oneOf(rng, "gpu", "GPU", "GPU model", "gpu_name", "device", "accelerator", "hardware"), func(r comparedRun) any {
+		cell := fmt.Sprintf(spelling, r.count, r.spelling)
 		if r.count == 1 && omitsOne {
-			return r.spelling
+			cell = r.spelling
 		}
-		return fmt.Sprintf(spelling, r.count, r.spelling)
+		return fmt.Sprintf(markup, cell)
 	})
 	c.result = oneOf(rng, "time", "seconds", "runtime_s", "Time/s", "time (min)", "latency_ms", "train_s", "s/it", "t/s", "steps_s", "solve/s")
 	if c.isSpeed = rng.IntN(3) > 0; c.isSpeed {

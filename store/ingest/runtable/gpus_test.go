@@ -101,6 +101,7 @@ func TestTablesOfGPUs(t *testing.T) {
 		{rows: "gpu,gpus,time|4x T4,2,100|L4,1,190", want: `is 2, but "4x T4" counts 4 GPUs`},
 		{rows: "gpu,gpu_clock,time|T4,1590,100|L4,2040,90", want: "1xl4 1xt4"},
 		{rows: "gpu,time|Radeon RX 7900 XTX,5|Acme X2,6|2x Acme X2,4|RTX 3090 PCIe x16,7", want: "2xother-acme-x2 1xother-radeon-rx-7900-xtx 1xother-acme-x2 1xother-rtx-3090-pcie-x16"},
+		{rows: "gpu,time|**RTX 4090**,5|2x **RTX&nbsp;3090**,6|[T4](https://example.org/t4),9|<b>L4</b><br>x2,7", want: "1xrtx4090 2xrtx3090 2xl4 1xt4"},
 		{rows: "gpu,time|A100,100|2x A100,60|T4 x2,300", want: "2xa100-16cpu-1gpu 1xa100-16cpu-1gpu 2xt4-8cpu-1gpu", options: mapped},
 		{rows: "gpu,time|8xa100,100|t4,900", want: "1x8xa100 1xt4", options: mapped},
 		{rows: "gpu,time|1x A100,100|2x A100,60|8x A100,20", want: "8xa100-16cpu-1gpu 2xa100-16cpu-1gpu 1xa100-16cpu-1gpu", options: inLab("machine_type", "a100")},

@@ -211,6 +211,10 @@ func (t *Table) guessTime(named *plan, header []string, columns []guess.Column, 
 			if err := named.inferRate(header, t.excluded); err != nil {
 				return err
 			}
+		}
+		// A column such as tp more likely counts GPUs, so one that may hold speeds comes first.
+		mayBeTime := func(name string) bool { return !heading.CountsParallelism(name) }
+		if !slices.ContainsFunc(undecided.Candidates, mayBeTime) {
 			for _, c := range columns {
 				if err := askTimeOrRate(c.Name); err != nil && c.Times() != nil {
 					return err
