@@ -79,6 +79,9 @@ type Run struct {
 	Timing Timing
 	// LackedMemory is true if the run's source states that as the cause of its failure. It is private, and no part of the ID.
 	LackedMemory bool
+	// GPUModel is the model of GPU that the run's source names beside its machine type, or "". Several models at once
+	// are joined by "+", as in a100+v100. It is private, and no part of the ID.
+	GPUModel string
 }
 
 // MeanScaleOut is the average number of nodes or executors held: what the run is billed for.
@@ -117,7 +120,7 @@ func (r Run) Validate() error {
 	if !r.Start.IsZero() && (r.Start.Year() < 1990 || r.Start.Year() > 2200) {
 		return invalid("start", "is not between the years 1990 and 2200: %s", r.Start)
 	}
-	if err := cmp.Or(validateName("origin", r.Origin), validateName("doubt", r.Doubt)); err != nil {
+	if err := cmp.Or(validateName("origin", r.Origin), validateName("doubt", r.Doubt), validateName("GPU model", r.GPUModel)); err != nil {
 		return err
 	}
 	if !(r.HeldShare >= 0 && r.HeldShare <= 1) {

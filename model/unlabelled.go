@@ -14,6 +14,9 @@ func (t Topic) IsLabelled() bool {
 	return t.Infrastructure != Unlabelled && t.Framework != Unlabelled && t.Algorithm != Unlabelled
 }
 
+// MixedGPUsClaim ends the [Run.Doubt] of a table's runs that have several models of GPU on one machine type. It is stored.
+const MixedGPUsClaim = "has several models of GPU for one machine type"
+
 // guessedReading begins the doubt about a guessed reading. It is stored.
 const guessedReading = "they come from an unconfirmed reading of "
 

@@ -1,11 +1,11 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/terminal"
@@ -39,13 +39,37 @@ func describeEachJob(doubts []*karasuv1.Doubt, describe func([]*karasuv1.Doubt) 
 	return paragraphs
 }
 
+// valuesOf returns the reason of a doubt, and whether its job's core hours are assumed.
+func valuesOf(d *karasuv1.Doubt) (_ doubt.Reason, assumesCores bool) {
+	if d.GetReason() == "" {
+		return doubt.OfOldFinding(d.GetFinding())
+	}
+	return doubt.Reason(d.GetReason()), d.GetAssumesCores()
+}
+
+func reasonOf(d *karasuv1.Doubt) doubt.Reason {
+	reason, _ := valuesOf(d)
+	return reason
+}
+
+// IsGuessedReading reports whether a doubt is about a table whose reading the user has not confirmed.
+func IsGuessedReading(d *karasuv1.Doubt) bool { return reasonOf(d) == doubt.ReasonGuessedReading }
+
+func mixesGPUs(doubts []*karasuv1.Doubt) bool {
+	return slices.ContainsFunc(doubts, func(d *karasuv1.Doubt) bool { return reasonOf(d) == doubt.ReasonMixedGPUs })
+}
+
+// mixedGPUsHeadline replaces the advice for a job whose runs mix models of GPU. The other doubts leave the advice
+// in place, because their runs may well be right.
+const mixedGPUsHeadline = "No size is recommended, because the job's runs mix several models of GPU. The figures below average them."
+
 func describeDoubtfulJob(doubts []*karasuv1.Doubt) string {
 	first := doubts[0]
-	if model.IsGuessedReading(first.GetFinding()) {
+	if IsGuessedReading(first) && !mixesGPUs(doubts) {
 		return fmt.Sprintf("The imported runs of %s are private, because %s. Importing the table again shows the reading and how to confirm it.",
 			first.GetJob(), listFindings(doubts))
 	}
-	if len(doubts) == 1 && first.GetFinding() == doubt.OnlyMeasured {
+	if len(doubts) == 1 && reasonOf(first) == doubt.ReasonOnlyMeasured {
 		return fmt.Sprintf("The runs of %s are private, because %s. To publish them", first.GetJob(), listFindings(doubts)) + howToApprove(first)
 	}
 	text := stateDoubts(doubts)
@@ -54,24 +78,34 @@ func describeDoubtfulJob(doubts []*karasuv1.Doubt) string {
 	} else {
 		text += " They are held from publication."
 	}
-	return text + ifRunsAreRight + howToApprove(first)
+	return text + whatToDo(doubts)
 }
 
 func describeOwnDoubts(doubts []*karasuv1.Doubt) string {
 	var sentences []string
-	onlyKeepsPrivate := func(d *karasuv1.Doubt) bool { return doubt.AwaitsConfirmation(d.GetFinding()) }
+	onlyKeepsPrivate := func(d *karasuv1.Doubt) bool { return reasonOf(d).AwaitsConfirmation() }
 	if aboutRuns := slices.DeleteFunc(slices.Clone(doubts), onlyKeepsPrivate); len(aboutRuns) > 0 {
-		sentences = append(sentences, stateDoubts(aboutRuns)+ifRunsAreRight+howToApprove(aboutRuns[0]))
+		sentences = append(sentences, stateDoubts(aboutRuns)+whatToDo(aboutRuns))
 	}
-	assumesCores := func(d *karasuv1.Doubt) bool { return strings.HasSuffix(d.GetFinding(), doubt.AssumedCores) }
+	assumesCores := func(d *karasuv1.Doubt) bool {
+		_, isAssumed := valuesOf(d)
+		return isAssumed
+	}
 	if slices.ContainsFunc(doubts, assumesCores) {
 		sentences = slices.Insert(sentences, 0, fmt.Sprintf("For %s, %s.", doubts[0].GetJob(), doubt.AssumedCores))
 	}
 	return strings.Join(sentences, " ")
 }
 
-// ifRunsAreRight follows [stateDoubts], and leads to the command that confirms the runs.
-const ifRunsAreRight = " If they are wrong, replace or delete them. If they are right"
+// whatToDo follows [stateDoubts]. It says how to correct the runs, or else how to confirm them.
+func whatToDo(doubts []*karasuv1.Doubt) string {
+	for _, d := range doubts {
+		if remedy := reasonOf(d).Remedy(); remedy != "" {
+			return " " + remedy
+		}
+	}
+	return " If they are wrong, replace or delete them. If they are right" + howToApprove(doubts[0])
+}
 
 // stateDoubts names a job's findings and their likely causes.
 func stateDoubts(doubts []*karasuv1.Doubt) string {
@@ -86,7 +120,7 @@ func listFindings(doubts []*karasuv1.Doubt) string {
 	const maxFindings = 3
 	var findings []string
 	for _, d := range doubts[:min(len(doubts), maxFindings)] {
-		findings = append(findings, doubt.Worded(d.GetFinding()))
+		findings = append(findings, cmp.Or(reasonOf(d).Wording(), d.GetFinding()))
 	}
 	return strings.Join(findings, "; and ")
 }

@@ -30,6 +30,7 @@ const (
 	doubtColumn     = "run_doubt"
 	timingColumn    = "run_timing"
 	memoryColumn    = "run_lacked_memory"
+	gpuColumn       = "run_gpu_model"
 	versionsColumn  = "job_later_versions"
 	retractedColumn = "job_retracted"
 )
@@ -51,7 +52,7 @@ func ExportJSON(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
 func (s Studies) Columns(runs []*karasuv1.Run) []string {
 	optional := map[string]bool{
 		heldShareColumn: false, autoNamedColumn: false, trialColumn: false, studyColumn: false,
-		doubtColumn: false, timingColumn: false, memoryColumn: false, versionsColumn: false, retractedColumn: false,
+		doubtColumn: false, timingColumn: false, memoryColumn: false, gpuColumn: false, versionsColumn: false, retractedColumn: false,
 	}
 	var names []string
 	for _, c := range runtable.Columns() {
@@ -67,6 +68,7 @@ func (s Studies) Columns(runs []*karasuv1.Run) []string {
 		optional[doubtColumn] = optional[doubtColumn] || exportedDoubt(r) != ""
 		optional[timingColumn] = optional[timingColumn] || r.GetTiming() != karasuv1.Timing_TIMING_UNSPECIFIED
 		optional[memoryColumn] = optional[memoryColumn] || r.GetLackedMemory()
+		optional[gpuColumn] = optional[gpuColumn] || r.GetGpuModel() != ""
 		optional[versionsColumn] = optional[versionsColumn] || r.GetLaterVersions() != ""
 		optional[retractedColumn] = optional[retractedColumn] || r.GetRetracted()
 		for _, a := range r.GetWorkload().GetArguments() {
@@ -99,7 +101,10 @@ func (s Studies) row(r *karasuv1.Run) map[string]any {
 			row[name] = v
 		}
 	}
-	for name, v := range map[string]string{"dataset": w.GetDataset(), "execution_origin": r.GetOrigin(), doubtColumn: exportedDoubt(r), studyColumn: s.of(r), versionsColumn: r.GetLaterVersions()} {
+	for name, v := range map[string]string{
+		"dataset": w.GetDataset(), "execution_origin": r.GetOrigin(), doubtColumn: exportedDoubt(r), studyColumn: s.of(r),
+		versionsColumn: r.GetLaterVersions(), gpuColumn: r.GetGpuModel(),
+	} {
 		if v != "" {
 			row[name] = v
 		}

@@ -7,6 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -26,6 +28,18 @@ func printMeasuredFirst(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *k
 		}
 	}
 	printRankedBy(w, settings, r, r.GetPredictions(), append(rows, forecasts...), SizeInUse(r))
+}
+
+// notesOnCPU explains why the row for a CPU leads a ranking by GPU hours. Its lack of them does not put it first.
+func notesOnCPU(r *karasuv1.RecommendResponse) []string {
+	first := r.GetPredictions()[0]
+	name := first.GetConfiguration().GetMachineType()
+	isDeviceOfTable := catalog.IsStandIn(model.Unlabelled, name) && !catalog.IsUnit(name)
+	hasGPUHours := func(p *karasuv1.Prediction) bool { return p.GpuHours != nil }
+	if !isDeviceOfTable || hasGPUHours(first) || !slices.ContainsFunc(r.GetPredictions(), hasGPUHours) {
+		return nil
+	}
+	return []string{name + " is the table's row for a CPU, and an hour on it is taken to cost as much as an hour on one GPU"}
 }
 
 // rankAmong returns the place of a prediction's size in a ranking, or "" if it has none.

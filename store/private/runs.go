@@ -66,9 +66,9 @@ func validate(runs []model.Run) ([]model.Run, error) {
 }
 
 // mayAmend reports whether a run may state more than a stored one with its ID: a second source may know that
-// the runtime is partial, why it failed, what was billed, or that the job has changed since.
+// the runtime is partial, why it failed, its GPU, what was billed, or that the job has changed since.
 func mayAmend(r model.Run) bool {
-	return r.Timing.Partial() || r.LackedMemory || statesBill(r) || statesEarlierVersion(r)
+	return r.Timing.Partial() || r.LackedMemory || r.GPUModel != "" || statesBill(r) || statesEarlierVersion(r)
 }
 
 func statesEarlierVersion(r model.Run) bool { return r.Doubt == job.EarlierVersionDoubt }
@@ -83,6 +83,7 @@ func amendFrom(stored *model.Run, r model.Run) {
 		stored.Timing = r.Timing
 	}
 	stored.LackedMemory = stored.LackedMemory || r.LackedMemory
+	stored.GPUModel = cmp.Or(r.GPUModel, stored.GPUModel)
 	if statesEarlierVersion(r) {
 		stored.Doubt = cmp.Or(stored.Doubt, r.Doubt)
 	}

@@ -18,7 +18,7 @@ import (
 
 // FromRun returns the message of a run, with its ID.
 func FromRun(r model.Run) *karasuv1.Run {
-	return &karasuv1.Run{
+	m := &karasuv1.Run{
 		Id:              r.ID(),
 		Workload:        FromWorkload(r.Workload),
 		Configuration:   FromConfiguration(r.Configuration),
@@ -35,6 +35,10 @@ func FromRun(r model.Run) *karasuv1.Run {
 		Timing:          karasuv1.Timing(r.Timing),
 		LackedMemory:    r.LackedMemory,
 	}
+	if r.GPUModel != "" {
+		m.GpuModel = new(r.GPUModel)
+	}
+	return m
 }
 
 func fromBilling(b model.Billing) *karasuv1.RunBilling {
@@ -76,6 +80,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
 		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
+		GPUModel: m.GetGpuModel(),
 	}
 	if err := r.Validate(); err != nil {
 		return model.Run{}, err

@@ -42,7 +42,7 @@ func (s *Service) warnRun(ctx context.Context, job string, begun *karasuv1.Begin
 	if begun.GetState() != string(search.TuningBaseline) {
 		return
 	}
-	isAboutRuns := func(d *karasuv1.Doubt) bool { return !doubt.AwaitsConfirmation(d.GetFinding()) }
+	isAboutRuns := func(d *karasuv1.Doubt) bool { return !doubt.Reason(d.GetReason()).AwaitsConfirmation() }
 	if doubts, err := s.Doubts(ctx, job); err == nil && slices.ContainsFunc(doubts, isAboutRuns) {
 		begun.Reason += "; the job's runs are in doubt, and karasu recommend says why"
 	}

@@ -129,22 +129,28 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 		if err != nil {
 			return nil, err
 		}
-		text := f.Finding
+		m := doubtMessage(f.workload, f.Doubt)
+		m.Published = len(curve.sizes) > 0 && !f.replaced
+		m.AssumesCores = f.workload.Infrastructure == model.Unlabelled && f.Reason() == doubt.ReasonGuessedReading && !s.hasKnownUnit(ctx, f.workload)
 		if f.workload.Dataset != "" && !f.workload.IsPerUnit() {
-			text += fmt.Sprintf(" (dataset %q)", model.Clip(f.workload.Dataset))
+			m.Finding += fmt.Sprintf(" (dataset %q)", model.Clip(f.workload.Dataset))
 		}
-		if f.workload.Infrastructure == model.Unlabelled && model.IsGuessedReading(f.Stated) && !s.hasKnownUnit(ctx, f.workload) {
-			text += "; " + doubt.AssumedCores
+		if m.GetAssumesCores() {
+			m.Finding += "; " + doubt.AssumedCores
 		}
 		if f.inherited && !f.ConcernsOnlyPeers() {
-			text += "; an earlier release found this, and further runs do not change it"
+			m.Finding += "; an earlier release found this, and further runs do not change it"
 		}
-		out = append(out, &karasuv1.Doubt{
-			Job: f.workload.Job, Kind: string(f.Kind), Finding: text, Causes: f.Kind.Causes(), Published: len(curve.sizes) > 0 && !f.replaced, Provisional: f.Provisional,
-			ConcernsOnlyPeers: f.ConcernsOnlyPeers(), Unlabelled: !f.workload.Topic().IsLabelled(),
-		})
+		out = append(out, m)
 	}
 	return out, nil
+}
+
+func doubtMessage(w model.Workload, d doubt.Doubt) *karasuv1.Doubt {
+	return &karasuv1.Doubt{
+		Job: w.Job, Kind: string(d.Kind), Reason: string(d.Reason()), Finding: d.Finding, Causes: d.Kind.Causes(), Remedy: d.Reason().Remedy(),
+		Provisional: d.Provisional, ConcernsOnlyPeers: d.ConcernsOnlyPeers(), Unlabelled: !w.Topic().IsLabelled(),
+	}
 }
 
 // maxNamedJobs bounds the jobs of one request for doubts.

@@ -126,7 +126,9 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 		return nil, err
 	}
 	kept := slices.DeleteFunc(share.GroupRuns(runs)[0].Runs, func(r model.Run) bool {
-		isDoubted := r.Doubt != "" && slices.ContainsFunc(open, func(f finding) bool { return f.Stated == r.Doubt })
+		isDoubted := slices.ContainsFunc(open, func(f finding) bool {
+			return r.Doubt != "" && f.Stated == r.Doubt || r.GPUModel != "" && f.Kind == doubt.MixedGPUs
+		})
 		return isDoubted || !slices.Contains(curve.sizes, r.Configuration.ScaleOut)
 	})
 	hadAgreed := false

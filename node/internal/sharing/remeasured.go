@@ -26,10 +26,7 @@ func (s *Service) doubtsFor(ctx context.Context, job string, response any) (out 
 		}
 	}
 	for _, d := range s.check(ctx, trials) {
-		out = append(out, &karasuv1.Doubt{
-			Job: job, Kind: string(d.Kind), Finding: d.Finding, Causes: d.Kind.Causes(), Provisional: d.Provisional, ConcernsOnlyPeers: d.ConcernsOnlyPeers(),
-			Unlabelled: !trials[0].Workload.Topic().IsLabelled(),
-		})
+		out = append(out, doubtMessage(trials[0].Workload, d))
 	}
 	return out, nil
 }

@@ -134,7 +134,7 @@ func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
 // checkWithCurve also returns the curve that it has judged, if that is one of all the runs.
 func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt.Doubt, *share.Curve) {
 	main := statedwork.OneCurve(runs)
-	doubts := slices.Concat(doubt.OfSources(runs), doubt.OfInputs(main))
+	doubts := slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
 	if !hasSeveralScaleOuts(main) && !s.hasSeveralGPUModels(main) {
 		return doubts, nil
 	}

@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/node/terminal"
@@ -30,7 +30,7 @@ func reasonUnlabelled(job string) string {
 }
 
 func reasonDoubtful(f finding) string {
-	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve --job %s", doubt.Worded(f.Finding), terminal.ShellWord(f.workload.Job))
+	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve --job %s", cmp.Or(f.Reason().Wording(), f.Finding), terminal.ShellWord(f.workload.Job))
 }
 
 // errRunsChanged ends an update whose runs are no longer those that were checked.

@@ -387,7 +387,9 @@ type Run struct {
 	// The versions of its workload that began after the run, as the JSON that an export writes. The daemon sets it in lists of runs.
 	LaterVersions *string `protobuf:"bytes,80,opt,name=later_versions,json=laterVersions,proto3,oneof" json:"later_versions,omitempty"`
 	// The run's job or topic is retracted. The daemon sets it in lists of runs.
-	Retracted     *bool `protobuf:"varint,81,opt,name=retracted,proto3,oneof" json:"retracted,omitempty"`
+	Retracted *bool `protobuf:"varint,81,opt,name=retracted,proto3,oneof" json:"retracted,omitempty"`
+	// The model of GPU that the run's source names beside its machine type. Several are joined by "+". This is never published.
+	GpuModel      *string `protobuf:"bytes,180,opt,name=gpu_model,json=gpuModel,proto3,oneof" json:"gpu_model,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -546,6 +548,13 @@ func (x *Run) GetRetracted() bool {
 		return *x.Retracted
 	}
 	return false
+}
+
+func (x *Run) GetGpuModel() string {
+	if x != nil && x.GpuModel != nil {
+		return *x.GpuModel
+	}
+	return ""
 }
 
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
@@ -6012,7 +6021,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xcc\x05\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xfd\x05\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6034,10 +6043,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\aignored\x18\x0e \x01(\tR\aignored\x12#\n" +
 	"\rlacked_memory\x18\x0f \x01(\bR\flackedMemory\x12*\n" +
 	"\x0elater_versions\x18P \x01(\tH\x00R\rlaterVersions\x88\x01\x01\x12!\n" +
-	"\tretracted\x18Q \x01(\bH\x01R\tretracted\x88\x01\x01B\x11\n" +
+	"\tretracted\x18Q \x01(\bH\x01R\tretracted\x88\x01\x01\x12!\n" +
+	"\tgpu_model\x18\xb4\x01 \x01(\tH\x02R\bgpuModel\x88\x01\x01B\x11\n" +
 	"\x0f_later_versionsB\f\n" +
 	"\n" +
-	"_retracted\"\x96\x03\n" +
+	"_retractedB\f\n" +
+	"\n" +
+	"_gpu_model\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +

@@ -27,7 +27,7 @@ const (
 type Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	// flat, superlinear, inverted, one-size, unfinished, or usage or stated if the source of a run gave it in Run.doubt.
+	// flat, superlinear, inverted, mixed-gpus, one-size, unfinished, or usage or stated if the source of a run gave it in Run.doubt.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What the runs show.
 	Finding string `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"`
@@ -42,7 +42,13 @@ type Doubt struct {
 	// The runtimes hold for the job as it is written, so its own answers stand.
 	ConcernsOnlyPeers bool `protobuf:"varint,8,opt,name=concerns_only_peers,json=concernsOnlyPeers,proto3" json:"concerns_only_peers,omitempty"`
 	// The runs lack labels or a machine type, and cannot be approved until they have them.
-	Unlabelled    bool `protobuf:"varint,9,opt,name=unlabelled,proto3" json:"unlabelled,omitempty"`
+	Unlabelled bool `protobuf:"varint,9,opt,name=unlabelled,proto3" json:"unlabelled,omitempty"`
+	// guessed-reading, adopted-labels, only-measured, mixed-gpus or other. More may be added. A daemon up to 0.14.0 leaves it empty.
+	Reason string `protobuf:"bytes,180,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The job's core hours count each node, worker or GPU as one core, because its runs have no machine type.
+	AssumesCores bool `protobuf:"varint,181,opt,name=assumes_cores,json=assumesCores,proto3" json:"assumes_cores,omitempty"`
+	// How to correct the runs; may be empty.
+	Remedy        string `protobuf:"bytes,182,opt,name=remedy,proto3" json:"remedy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -138,6 +144,27 @@ func (x *Doubt) GetUnlabelled() bool {
 		return x.Unlabelled
 	}
 	return false
+}
+
+func (x *Doubt) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Doubt) GetAssumesCores() bool {
+	if x != nil {
+		return x.AssumesCores
+	}
+	return false
+}
+
+func (x *Doubt) GetRemedy() string {
+	if x != nil {
+		return x.Remedy
+	}
+	return ""
 }
 
 type ListDoubtsRequest struct {
@@ -339,7 +366,7 @@ var File_karasu_v1_doubt_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\n" +
-	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\x92\x02\n" +
+	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xea\x02\n" +
 	"\x05Doubt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -351,7 +378,10 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\x13concerns_only_peers\x18\b \x01(\bR\x11concernsOnlyPeers\x12\x1e\n" +
 	"\n" +
 	"unlabelled\x18\t \x01(\bR\n" +
-	"unlabelled\"'\n" +
+	"unlabelled\x12\x17\n" +
+	"\x06reason\x18\xb4\x01 \x01(\tR\x06reason\x12$\n" +
+	"\rassumes_cores\x18\xb5\x01 \x01(\bR\fassumesCores\x12\x17\n" +
+	"\x06remedy\x18\xb6\x01 \x01(\tR\x06remedy\"'\n" +
 	"\x11ListDoubtsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\">\n" +
 	"\x12ListDoubtsResponse\x12(\n" +

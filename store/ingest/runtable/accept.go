@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/karasu-project/karasu/model"
@@ -48,7 +49,8 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		if t.ambiguity != "" {
 			t.opts.OnContradiction(r.Workload.Job, t.ambiguity)
 		}
-		t.holdMixedGPUs(p, record, r)
+		r.GPUModel = cmp.Or(r.GPUModel, t.modelBesideMachineType(p, record))
+		t.holdMixedGPUs(p, record, &r)
 		t.holdUncountedGPUs(p, record, r)
 		t.accountForTRES(p, record)
 		t.hasFailures = t.hasFailures || r.Outcome == model.Failed

@@ -191,7 +191,7 @@ func (t *Table) accountForTRES(p *plan, record []string) {
 	if p.gpus == nil || !p.gpus.isTRES || t.account.SizeInTRES {
 		return
 	}
-	if _, isInParts := p.sizeInGPUs(record); isInParts || p.gpus.countsRuns {
+	if _, isInParts := p.sizeInGPUs(record); isInParts || p.gpus.countsRuns || p.isOfComparedJob(record) {
 		t.account.SizeInTRES = true
 		t.useColumnOfGPUs(p)
 	}

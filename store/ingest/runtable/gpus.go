@@ -28,7 +28,9 @@ type gpuColumn struct {
 	// can show a run on a part of a node, and parts has the jobs that are sized in such parts.
 	countsRuns, mayCountParts bool
 	parts                     map[string]catalog.Part
-	llamaBench                llamaBench
+	// comparedJobs has the jobs of a dump that are on a stand-in for each model, without their series.
+	comparedJobs map[string]bool
+	llamaBench   llamaBench
 
 	nodeSize func(infrastructure, machineType string) NodeSize
 	withGPUs func(infrastructure, partition, gpuType string) string
@@ -252,6 +254,9 @@ func (t *Table) completeGPUs(named *plan, records [][]string, column string) boo
 		return false
 	}
 	if !isMachineType && !t.comparesGPUs(records, at) {
+		if t.opts.Reading.countsGPUs() {
+			t.studiedGPU = modelIn(value(records[0], at))
+		}
 		return false
 	}
 	lacksInfrastructure := slices.Contains(t.account.Missing, "infrastructure")
@@ -291,8 +296,7 @@ func (t *Table) comparesGPUs(records [][]string, at int) bool {
 		return t.opts.Defaults["nodes"] != ""
 	}
 	hasOtherModel := func(record []string) bool { return modelIn(value(record, at)) != modelIn(value(records[0], at)) }
-	stored := t.storedOnOfTable()
-	continuesModels := catalog.IsStandIn(model.Unlabelled, stored) && !catalog.IsUnit(stored)
+	continuesModels := isStandInForGPU(t.storedOnOfTable())
 	return t.opts.Reading.countsGPUs() && (slices.ContainsFunc(records, hasOtherModel) || continuesModels)
 }
 
@@ -300,57 +304,3 @@ func (t *Table) comparesGPUs(records [][]string, at int) bool {
 func (t *Table) useColumnOfGPUs(p *plan) {
 	t.ignored = slices.DeleteFunc(slices.Clone(t.ignored), func(name string) bool { return name == p.names[p.gpus.at] })
 }
-
-// holdMixedGPUs holds a job whose rows have several models on one machine type, because the catalog has no type for each.
-func (t *Table) holdMixedGPUs(p *plan, record []string, r model.Run) {
-	if p.gpus == nil || p.gpus.isMachineType {
-		return
-	}
-	gpuType := p.gpus.gpusIn(record).name
-	if gpuType == "" {
-		return
-	}
-	t.useColumnOfGPUs(p)
-	if t.gpuModels == nil {
-		t.gpuModels = map[jobOnMachine]string{}
-	}
-	key, name := jobOnMachine{r.Workload.Job, r.Configuration.MachineType}, gpu.Parse(gpuType)
-	first, isSeen := t.gpuModels[key]
-	if !isSeen && !strings.Contains(gpuType, "+") {
-		t.gpuModels[key], first = name, name
-	}
-	if first == name && !strings.Contains(gpuType, "+") || t.opts.OnContradiction == nil {
-		return
-	}
-	t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "has several models of GPU for one machine type"))
-	switch {
-	case strings.Contains(gpuType, "+"): // no machine type can describe such a run
-		t.notes = appendNew(t.notes, []string{"a run had several models of GPU at once, so its job is held"})
-	case !t.hasMixedGPUs:
-		t.hasMixedGPUs = true
-		partition, flags := t.partitionAndFlags(p, record, key.machineType)
-		t.note("the job %q had several models of GPU on %s, so its runs are held; to keep them apart, run karasu catalog slurm, "+
-			"or give the catalog a machine type such as %s for each, and import again with %s",
-			model.Clip(key.job), model.Clip(partition), model.Clip(catalog.GPUNodeName(catalog.NodeOf(partition), gpuType)), flags)
-	}
-}
-
-// partitionAndFlags returns the partition of a row, and the flags with which an import looks it up in the catalog.
-// A table on stand-ins lacks the infrastructure, the machine type or both.
-func (t *Table) partitionAndFlags(p *plan, record []string, machineType string) (partition, flags string) {
-	if !p.isOnStandIns() {
-		return machineType, "--replace"
-	}
-	partition, flags = machineType, "--replace"
-	at, hasPartition := p.raw["partition"]
-	switch {
-	case !slices.Contains(t.account.Missing, "machine_type"):
-	case hasPartition:
-		partition, flags = value(record, at), flags+" --map Partition=machine_type"
-	default:
-		partition, flags = "gpu", flags+" --machine-type gpu"
-	}
-	return partition, flags + " --infrastructure NAME, where NAME is the cloud of those types in the catalog"
-}
-
-type jobOnMachine struct{ job, machineType string }

@@ -61,6 +61,7 @@ func Columns() []Column {
 		Column{"job_retracted", false, "true if the job must not be published"},
 		Column{"run_timing", false, "restarted, ambiguous or clock-gap if the runtime may not cover the whole run; stated or unstated for a trial of search run"},
 		Column{"run_lacked_memory", false, "true if a failed run is known to have run out of memory"},
+		Column{"run_gpu_model", false, "the run's model of GPU, which shows whether a job mixes several on one machine type"},
 		Column{"run_doubt", false, "why the run may not be comparable with the job's others, so that it needs approval before publishing"})
 	return append(cols, Column{argumentPrefix + "<name>", false, "a job argument or input property, such as arg.iterations; empty is unknown"})
 }
@@ -119,7 +120,7 @@ type plan struct {
 func (p *plan) continueFrom(earlier *plan) {
 	p.states = earlier.states
 	if p.gpus != nil && earlier.gpus != nil {
-		p.gpus.parts = earlier.gpus.parts
+		p.gpus.parts, p.gpus.comparedJobs = earlier.gpus.parts, earlier.gpus.comparedJobs
 	}
 	if p.counted != nil && earlier.counted != nil {
 		p.counted.inParts, p.counted.halfNodes = earlier.counted.inParts, earlier.counted.halfNodes

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
@@ -31,7 +32,7 @@ func value(record []string, i int) string {
 
 // get returns a value of a row, or the constant of a column that the file lacks.
 func (p *plan) get(record []string, column string) string {
-	if len(p.sizeFactors) > 1 && column == "nodes" {
+	if len(p.sizeFactors) > 1 && column == "nodes" && !p.isOfComparedJob(record) {
 		return p.sizeProduct(record)
 	}
 	text := p.resolve(record, column, maxExpansion)
@@ -41,6 +42,10 @@ func (p *plan) get(record []string, column string) string {
 	switch {
 	case column == "runtime_s" && guess.IsOutOfMemory(text):
 		return "" // it is the row's outcome
+	case column == "machine_type" && p.isOfComparedJob(record):
+		return p.gpus.gpusIn(record).standIn()
+	case column == "nodes" && p.isOfComparedJob(record):
+		return strconv.Itoa(p.gpus.gpusIn(record).count)
 	case p.gpus != nil && column == "machine_type":
 		return p.gpus.machineType(p.infrastructureOf(record), plainName(text), record)
 	case p.gpus != nil && column == "nodes":
@@ -150,6 +155,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 // provenance reads the columns that an export adds for runs made from logs and searches.
 func (p *plan) provenance(record []string, r *model.Run) (err error) {
 	r.Doubt = cmp.Or(plainName(p.get(record, "run_doubt")), p.doubtedSuccess(record, r.Outcome))
+	r.GPUModel = plainName(p.get(record, "run_gpu_model"))
 	if s := p.get(record, "held_share"); !units.IsNull(s) {
 		if r.HeldShare, err = p.share(s, "held_share"); err != nil {
 			return err

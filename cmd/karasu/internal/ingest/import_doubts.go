@@ -7,7 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -31,8 +31,7 @@ func noteDoubts(a *cmdutil.App, jobs map[string]bool) (doubts []cmdutil.Message)
 		return nil
 	}
 	found := slices.DeleteFunc(res.Msg.GetDoubts(), func(d *karasuv1.Doubt) bool { return !jobs[d.GetJob()] })
-	isShownAsReading := func(d *karasuv1.Doubt) bool { return model.IsGuessedReading(d.GetFinding()) }
-	a.NoteDoubts(slices.DeleteFunc(slices.Clone(found), isShownAsReading))
+	a.NoteDoubts(slices.DeleteFunc(slices.Clone(found), report.IsGuessedReading)) // the import shows its reading anyway
 	for _, d := range found {
 		doubts = append(doubts, cmdutil.Message{Message: d})
 	}

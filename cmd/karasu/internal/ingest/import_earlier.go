@@ -138,8 +138,9 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	undoesAdoption := hasAdoptedLabels && hasSameResult
 	dropsLabels := wasLabelled && !isLabelled || undoesAdoption
 	repeatsGuess := isSame && isGuessed && (wasLabelled || stored.Doubt == row.Doubt)
+	addsGPUModel := repeatsGuess && row.GPUModel != "" && stored.GPUModel == ""
 	switch {
-	case isSame && !wasGuessed && !isGuessed:
+	case isSame && !wasGuessed && !isGuessed, addsGPUModel:
 		return false
 	case dropsLabels, repeatsGuess:
 		e.standing = append(e.standing, pair) // the row adds nothing

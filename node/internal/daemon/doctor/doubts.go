@@ -3,7 +3,6 @@ package doctor
 import (
 	"slices"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,11 +12,11 @@ import (
 func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
 	var held, published, unlabelled, unconfirmed []string
 	for _, d := range all {
-		switch {
+		switch reason := doubt.Reason(d.GetReason()); {
 		case d.GetPublished():
 			published = append(published, d.GetJob())
-		case model.IsGuessedReading(d.GetFinding()): // a table may stay private for good
-		case !homePublishes && doubt.AwaitsConfirmation(d.GetFinding()):
+		case reason == doubt.ReasonGuessedReading: // a table may stay private for good
+		case !homePublishes && reason.AwaitsConfirmation():
 		case d.GetUnlabelled():
 			unlabelled = append(unlabelled, d.GetJob())
 		case !homePublishes:

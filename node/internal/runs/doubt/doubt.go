@@ -30,6 +30,8 @@ const (
 	WeakScaling Kind = "weak-scaling"
 	// Inverted comparisons have GPUs that are far faster than much stronger models.
 	Inverted Kind = "inverted"
+	// MixedGPUs runs have several models of GPU on one machine type.
+	MixedGPUs Kind = "mixed-gpus"
 	// Stated doubts come from the source of a run: see [model.Run].
 	Stated Kind = "stated"
 	// Usage doubts also come from the source: the runtimes are right, but the job may not have used what its sizes say.

@@ -1,9 +1,6 @@
 package doubt
 
-import (
-	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
-)
+import "github.com/karasu-project/karasu/model/job"
 
 // These values of [model.Run.Doubt] give a doubt of the kind [Usage]. They are stored.
 const (
@@ -49,19 +46,5 @@ const AdoptedLabels = "some were stored without labels, and have taken those of 
 // so an approval of future jobs must not publish it. It is stored.
 const OnlyMeasured = "Karasu has only measured a Slurm job that states no number of nodes"
 
-// AwaitsConfirmation reports whether a run's doubt only keeps it private, and is no sign that its runtime is wrong.
-func AwaitsConfirmation(stated string) bool {
-	return model.IsGuessedReading(stated) || stated == AdoptedLabels || stated == OnlyMeasured
-}
-
-// Worded returns a finding as users read it. The stored text of [OnlyMeasured] cannot change, and becomes untrue
-// once the job states its nodes.
-func Worded(finding string) string {
-	if finding == OnlyMeasured {
-		return "they were measured while the Slurm job stated no number of nodes"
-	}
-	return finding
-}
-
-// AssumedCores ends the finding of a guessed table whose sizes do not count cores. It concerns the user's own answers.
-const AssumedCores = "without a machine type, core hours count each node, worker or GPU as one core"
+// AwaitsConfirmation is [Reason.AwaitsConfirmation] for a value of [model.Run.Doubt].
+func AwaitsConfirmation(stated string) bool { return reasonOf(stated).AwaitsConfirmation() }

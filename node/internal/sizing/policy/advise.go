@@ -8,11 +8,13 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
 	"github.com/karasu-project/karasu/node/internal/sizing/finding"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/internal/seq"
 	"github.com/karasu-project/karasu/node/internal/sizing/memory"
 	"github.com/karasu-project/karasu/node/internal/sizing/params"
@@ -103,6 +105,8 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, finding.New(finding.NoSuccess))
 	case j.Obstacle().Exists():
 		return advise(None, now, j.Obstacle().Finding())
+	case doubt.FindMixedGPUs(history.Plain(j.Counted)) != "":
+		return advise(None, now, finding.New(finding.Kind(doubt.MixedGPUs)).With("The job's runs mix several models of GPU. "+doubt.ReasonMixedGPUs.Remedy()))
 	}
 	if r, found := p.replaceOutgrown(candidates); found {
 		return p.adviseReplacement(r)

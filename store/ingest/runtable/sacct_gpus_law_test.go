@@ -1,0 +1,93 @@
+package runtable_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
+)
+
+// accountedRun is a row of a generated dump of sacct. A run without GPUs has no model.
+type accountedRun struct {
+	job, spelling, model string
+	gpus, cpus           int
+}
+
+// generateDump returns a dump of jobs on one to three models of GPU or on CPUs, and its runs by their seconds.
+func generateDump(seed int) (string, map[float64]accountedRun) {
+	rng := rand.New(rand.NewPCG(uint64(seed), 3))
+	types := [][2]string{{"a100", "a100"}, {"tesla_v100", "v100"}, {"nvidia_l40s", "l40s"}, {"a100_3g.20gb", "other-a100-3g-20gb"}}
+	var runs []accountedRun
+	for _, job := range []string{"train", "tune", "embed"}[:1+rng.IntN(3)] {
+		for _, at := range rng.Perm(len(types))[:1+rng.IntN(3)] {
+			for _, gpus := range oneOf(rng, []int{1}, []int{2}, []int{1, 2}, []int{1, 4, 8}) {
+				runs = append(runs, accountedRun{job, types[at][0], types[at][1], gpus, 8 * gpus})
+			}
+		}
+	}
+	if rng.IntN(3) == 0 {
+		runs = append(runs, accountedRun{job: "prepare", cpus: 8}, accountedRun{job: "prepare", cpus: 16})
+	}
+	rng.Shuffle(len(runs), func(i, j int) { runs[i], runs[j] = runs[j], runs[i] })
+	text, bySeconds := "JobID|JobName|Partition|State|Start|Elapsed|NNodes|NCPUS|AllocTRES\n", map[float64]accountedRun{}
+	for i, r := range runs {
+		minutes, nodes, gres := 1600/r.cpus+i, max((r.gpus+3)/4, 1), ""
+		for bySeconds[float64(60*minutes)].job != "" {
+			minutes++
+		}
+		if r.gpus > 0 {
+			gres = fmt.Sprintf("gres/gpu:%s=%d,gres/gpu=%[2]d,", r.spelling, r.gpus)
+		}
+		bySeconds[float64(60*minutes)] = r
+		text += fmt.Sprintf("%d|%s|accel|COMPLETED|2026-03-%02dT10:00:00|%02d:%02d:00|%d|%d|cpu=%[7]d,%snode=%[6]d\n",
+			i+1, r.job, i%28+1, minutes/60, minutes%60, nodes, r.cpus, gres)
+	}
+	return text, bySeconds
+}
+
+// TestADumpNeverMergesModelsOfGPUSilently reads dumps on stand-ins, which keep the models apart, and on a machine
+// type that cannot.
+func TestADumpNeverMergesModelsOfGPUSilently(t *testing.T) {
+	for seed := *firstTableSeed; seed < *firstTableSeed+*generatedTables; seed++ {
+		dump, truth := generateDump(seed)
+		hasSeveralModels := func(job string) bool {
+			var models []string
+			for _, r := range truth {
+				if r.job == job {
+					models = append(models, r.model)
+				}
+			}
+			return len(slices.Compact(models)) > 1
+		}
+		onStandIns := readGPUs(t, dump, runtable.Options{Defaults: map[string]string{}})
+		if onStandIns.err != nil || len(onStandIns.runs) != len(truth) {
+			t.Fatalf("seed %d: got %d runs and the error %v:\n%s", seed, len(onStandIns.runs), onStandIns.err, dump)
+		}
+		for _, run := range onStandIns.runs {
+			r := truth[run.RuntimeSeconds]
+			isOnItsModel := run.Workload.Job == r.job && run.Configuration == model.Configuration{MachineType: r.model, ScaleOut: r.gpus}
+			if isOnItsModel != hasSeveralModels(r.job) {
+				t.Fatalf("seed %d: %+v is stored as %s on %s:\n%s", seed, r, run.Workload.Job, run.Configuration, dump)
+			}
+		}
+		labelled := inLab("machine_type", "a100")
+		delete(labelled.Defaults, "job")
+		onOneType := readGPUs(t, dump, labelled)
+		if onOneType.err != nil {
+			t.Fatalf("seed %d: %v:\n%s", seed, onOneType.err, dump)
+		}
+		for _, run := range onOneType.runs {
+			r := truth[run.RuntimeSeconds]
+			if hasSeveralModels(r.job) && !onOneType.held[run.Workload.Job] {
+				t.Fatalf("seed %d: the job %s is not held:\n%s", seed, run.Workload.Job, dump)
+			}
+			if want := strings.TrimPrefix(r.model, "other-"); run.GPUModel != want {
+				t.Fatalf("seed %d: a run on %q has the model %q:\n%s", seed, want, run.GPUModel, dump)
+			}
+		}
+	}
+}
