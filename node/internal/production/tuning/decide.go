@@ -92,7 +92,7 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 	whyGPUsVary, isRerun := l.whyGPUsVary(), g.Rerun
 	g.Rerun = isRerun || whyGPUsVary != ""
 	d := j.Tune(g)
-	if whyGPUsVary != "" && !isRerun && d.Reason == policy.NoTrialInRerun {
+	if whyGPUsVary != "" && !isRerun && d.HeldByRerun {
 		d.State, d.Reason = search.TuningSettled, whyGPUsVary
 	}
 	resume := "karasu tune resume --job " + terminal.ShellWord(l.status.GetJob())

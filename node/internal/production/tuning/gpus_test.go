@@ -46,6 +46,9 @@ func TestARunCountsForItsGPUsAndAJobThatGetsSeveralKeepsItsSize(t *testing.T) {
 			}
 		}
 		d.wantStored(len(got))
+		if s := d.get(); len(slices.Compact(got)) > 1 && strings.Contains(s.GetReason(), "rerun") {
+			t.Errorf("the job's GPUs vary, but its reason is %q", s.GetReason())
+		}
 	}
 }
 

@@ -70,6 +70,8 @@ type Decision struct {
 	PeerWeight float64
 	// BlockedByLoss is true if the reason names a lost run that keeps the job from a better size.
 	BlockedByLoss bool
+	// HeldByRerun is true if only [Guard.Rerun] has kept the job from a trial.
+	HeldByRerun bool
 }
 
 // tuner makes one decision.
@@ -203,7 +205,8 @@ func (t tuner) decide(obstacle string) {
 	case t.holdsBaseline() && d.Incumbent == baseline:
 		t.run(baseline, search.TuningSettled, t.whyHeld())
 	case g.Rerun:
-		t.run(d.Incumbent, search.TuningFallback, NoTrialInRerun)
+		t.run(d.Incumbent, search.TuningFallback, "a rerun makes no trial")
+		d.HeldByRerun = true
 	case g.TrialPending:
 		t.run(d.Incumbent, search.TuningWaiting, "another run of this job is already a trial")
 	case t.unseenInput() && !t.rules.Inadequate(baseline):
@@ -294,6 +297,3 @@ func (t tuner) confirmedSaving() float64 {
 	saving, _ := savings.Measured(t.job, t.forecasts, t.decision.Incumbent)
 	return saving
 }
-
-// NoTrialInRerun is the reason of a decision that only [Guard.Rerun] has kept from a trial.
-const NoTrialInRerun = "a rerun makes no trial"
