@@ -34,3 +34,20 @@ func TestANewVersionKeepsTheSavingsAndMeasuresItsOwnBaseline(t *testing.T) {
 		}
 	}
 }
+
+func TestANewVersionOfADepartedScriptAwaitsItsSearch(t *testing.T) {
+	for _, hasDeparted := range []bool{false, true} {
+		d := newDaily(t)
+		d.days(2)
+		d.request.ScriptHasDeparted = hasDeparted
+		if d.days(1).GetFollowsStudy() {
+			t.Fatal("the job awaits a search before it has a new version")
+		}
+		version := jobs.NewVersion{Workload: must(d.jobs.Open(t.Context(), "orders")).LatestRun().Workload, Start: d.now.Add(time.Hour)}
+		must(0, d.ChangeJob(t.Context(), "orders", "orders", func() error { return d.jobs.BeginVersion(t.Context(), version) }))
+		// A size counts as the user's choice unless it is stated only because of the script.
+		if got := d.days(1).GetFollowsStudy(); got != hasDeparted {
+			t.Errorf("with a departed script %t, the job follows its search: %t", hasDeparted, got)
+		}
+	}
+}
