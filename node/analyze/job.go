@@ -55,6 +55,7 @@ type analysis struct {
 	advice policy.Advice
 
 	runs     []model.Run
+	ledger   []*karasuv1.TunedRun
 	reports  reports
 	activity activity
 }
@@ -83,7 +84,7 @@ func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJ
 	}
 	timeline := reported.timeline(runs)
 	reported.addTo(a.JobAnalysis, timeline)
-	a.runs, a.reports, a.activity = runs, reported, activityOf(a.JobAnalysis, timeline)
+	a.runs, a.ledger, a.reports, a.activity = runs, ledger, reported, activityOf(a.JobAnalysis, timeline)
 	others.jobless.warn(a)
 	return a, nil
 }
@@ -174,13 +175,17 @@ func (s *Service) addDetails(ctx context.Context, a *analysis) error {
 	if b := a.GetAdvice().GetBacktest(); b != nil {
 		b.Sample = advice.Sample(a.job, a.advice.Size)
 	}
+	hours := make(map[string]*karasuv1.RunCost, len(a.ledger))
+	for _, e := range a.ledger {
+		hours[e.GetStoredRunId()] = e.GetHours()
+	}
 	for i, r := range runs {
 		c := r.Configuration
-		a.History = append(a.History, &karasuv1.AnalyzedRun{
+		a.History = append(a.History, withHours(hours[r.ID()], &karasuv1.AnalyzedRun{
 			Id: r.ID(), Start: advice.Timestamp(r.Start), Outcome: r.Outcome.String(), MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut),
 			RuntimeSeconds: r.RuntimeSeconds, InputBytes: r.Workload.InputBytes,
 			CostUsd: s.prices.spent(&r), Ignored: string(verdicts[i]),
-		})
+		}))
 	}
 	a.reports.addHistory(a.JobAnalysis)
 	return nil

@@ -187,13 +187,28 @@ func (all reports) addHistory(a *karasuv1.JobAnalysis) {
 		return
 	}
 	for _, e := range all {
-		a.History = append(a.History, &karasuv1.AnalyzedRun{
+		a.History = append(a.History, withHours(e.GetHours(), &karasuv1.AnalyzedRun{
 			Start: advice.Timestamp(jobs.Start(e)), Outcome: outcomeOf(e), RuntimeSeconds: e.GetRuntimeSeconds(), InputBytes: e.GetInputBytes(),
 			MachineType: e.GetConfiguration().GetMachineType(), ScaleOut: e.GetConfiguration().GetScaleOut(), CostUsd: e.CostUsd,
-		})
+		}))
 	}
 	slices.SortStableFunc(a.GetHistory(), func(x, y *karasuv1.AnalyzedRun) int { return cmp.Compare(x.GetStart(), y.GetStart()) })
 	a.History = a.GetHistory()[max(0, len(a.GetHistory())-job.MaxRuns):]
+}
+
+// withHours gives a run without a price the cost that the ledger has for it, which may be nil. The job's present rates
+// may not be those that the run was billed at.
+func withHours(hours *karasuv1.RunCost, r *karasuv1.AnalyzedRun) *karasuv1.AnalyzedRun {
+	switch unit := report.CostUnit(hours.GetCostUnit()); {
+	case r.CostUsd != nil:
+	case unit == report.InBillingHours:
+		r.BillingHours = hours.Cost
+	case unit == report.InGPUHours:
+		r.GpuHours = hours.Cost
+	case unit == report.InCoreHours:
+		r.CoreHours = hours.Cost
+	}
+	return r
 }
 
 func (all reports) charges() []charge {

@@ -145,7 +145,7 @@ func PrintJobAnalysis(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	runs := NewTable("START (UTC)", "OUTCOME", "SIZE", ">INPUT", ">RUNTIME", ">COST")
 	for _, r := range j.GetHistory()[max(0, len(j.GetHistory())-shownRuns):] {
 		runs.Add(Dash(strings.Replace(strings.TrimSuffix(r.GetStart(), "Z"), "T", " ", 1)), r.GetOutcome(),
-			ClusterSize(r.GetMachineType(), r.GetScaleOut(), false), Size(r.GetInputBytes()), Seconds(r.GetRuntimeSeconds()), Optional(r.CostUsd, Dollars))
+			ClusterSize(r.GetMachineType(), r.GetScaleOut(), false), Size(r.GetInputBytes()), Seconds(r.GetRuntimeSeconds()), DescribeCost(r))
 	}
 	fmt.Fprintln(w, "\nLatest runs:")
 	runs.HideUnknown("START (UTC)", "INPUT", "COST").write(w)
@@ -185,7 +185,7 @@ func PrintRuledOut(w *bytes.Buffer, all []*karasuv1.RuledOut) {
 	}
 	t := NewTable(">SIZE", ">COST", "CONSTRAINT", "REASON")
 	for _, r := range all {
-		t.Add(ClusterSize(r.GetMachineType(), r.GetScaleOut(), false), Optional(r.CostUsd, Dollars), r.GetConstraint(), Clean(r.GetReason()))
+		t.Add(ClusterSize(r.GetMachineType(), r.GetScaleOut(), false), DescribeCost(r), r.GetConstraint(), Clean(r.GetReason()))
 	}
 	fmt.Fprintln(w, "\nCheaper candidates:")
 	t.HideUnknown("COST").write(w)

@@ -2,9 +2,7 @@ package report
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
-	"math"
 	"strings"
 
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
@@ -15,68 +13,6 @@ import (
 
 // shownTunedRuns is the number of runs in a job's table; JSON has all.
 const shownTunedRuns = 20
-
-// AddSavings returns a + b and modifies neither. It is nil if both are.
-func AddSavings(a, b *karasuv1.RealisedSavings) *karasuv1.RealisedSavings {
-	if b == nil {
-		return a
-	}
-	return &karasuv1.RealisedSavings{
-		Runs: a.GetRuns() + b.GetRuns(), Trials: a.GetTrials() + b.GetTrials(), Failures: a.GetFailures() + b.GetFailures(),
-		DeadlineMisses: a.GetDeadlineMisses() + b.GetDeadlineMisses(), UnpricedRuns: a.GetUnpricedRuns() + b.GetUnpricedRuns(),
-		CostUsd: a.GetCostUsd() + b.GetCostUsd(), BaselineCostUsd: a.GetBaselineCostUsd() + b.GetBaselineCostUsd(), SavedUsd: a.GetSavedUsd() + b.GetSavedUsd(),
-		MarginUsd: a.GetMarginUsd() + b.GetMarginUsd(), WithheldReason: cmp.Or(b.GetWithheldReason(), a.GetWithheldReason()),
-		WallTimeRuns: a.GetWallTimeRuns() + b.GetWallTimeRuns(),
-	}
-}
-
-// SavingsHeadline states realised savings and what they assume, in one line.
-func SavingsHeadline(s *karasuv1.RealisedSavings) string {
-	amount := "saved nothing"
-	if usd := s.GetSavedUsd(); usd > 0 {
-		amount = fmt.Sprintf("saved %s of %s (%s)", Dollars(usd), Dollars(s.GetBaselineCostUsd()), Percent(usd/s.GetBaselineCostUsd()))
-	} else if usd < 0 {
-		amount = fmt.Sprintf("cost %s extra", Dollars(-usd))
-	} else if noneIsPriced(s) {
-		amount = "had an unknown effect on cost"
-	}
-	text := fmt.Sprintf("Tuning has %s in %s: %s, %s, %s", amount, Counted(s.GetRuns(), "run"),
-		Counted(s.GetTrials(), "trial"), Counted(s.GetFailures(), "failure"), Counted(s.GetDeadlineMisses(), "missed deadline"))
-	if n := s.GetUnpricedRuns(); n > 0 {
-		text += fmt.Sprintf(", %s of unknown cost", Number(n))
-		if reason := s.GetWithheldReason(); reason != "" {
-			text += " (" + Clean(reason) + ")"
-		}
-	}
-	if mayHideSaving(s) {
-		text += ". The amount leaves out those runs, which may have saved more"
-	}
-	// The range is that of the stated amount, whether that is a saving or an extra cost.
-	if usd, margin := math.Abs(s.GetSavedUsd()), s.GetMarginUsd(); margin > 0 {
-		if text += fmt.Sprintf(". The 90%% range is %s to %s", savedDollars(usd-margin), savedDollars(usd+margin)); usd < margin {
-			text += ", so this is within noise"
-		}
-	}
-	if n := s.GetWallTimeRuns(); n > 0 && s.GetSavedUsd() != 0 {
-		text += fmt.Sprintf(". Wall time was priced for %s, which may include a wait in a queue", Counted(n, "run"))
-	}
-	return text + "."
-}
-
-// mayHideSaving reports whether an extra cost is that of only a few runs. It is stated at once, whereas a saving must be confirmed.
-func mayHideSaving(s *karasuv1.RealisedSavings) bool {
-	return s.GetSavedUsd() < 0 && 2*s.GetUnpricedRuns() > s.GetRuns()
-}
-
-func noneIsPriced(s *karasuv1.RealisedSavings) bool {
-	return s.GetRuns() > 0 && s.GetUnpricedRuns() == s.GetRuns()
-}
-
-func printRealised(w *bytes.Buffer, s *karasuv1.RealisedSavings) {
-	if s != nil {
-		fmt.Fprintln(w, SavingsHeadline(s))
-	}
-}
 
 // TunedConfiguration names a configuration of a tuned job, which is nil until its size is known.
 func TunedConfiguration(c *karasuv1.Configuration) string {
@@ -110,17 +46,6 @@ func RunResult(r *karasuv1.TunedRun) string {
 	return text
 }
 
-func savedDollars(usd float64) string {
-	const roundingError = 1e-9
-	if math.Abs(usd) < roundingError {
-		usd = 0
-	}
-	if usd < 0 {
-		return "-" + Dollars(-usd)
-	}
-	return Dollars(usd)
-}
-
 // PrintTunings prints the total savings and one row per tuned job.
 func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 	if len(list.GetTunings()) == 0 {
@@ -130,12 +55,8 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 	table := NewTable("JOB", "STATE", "BASELINE", "NEXT RUN", ">RUNS", ">TRIALS", ">FAILED", ">LATE", ">SAVED")
 	for _, t := range list.GetTunings() {
 		s := t.GetSavings()
-		saved := savedDollars(s.GetSavedUsd())
-		if noneIsPriced(s) {
-			saved = Unknown
-		}
 		table.Add(t.GetJob(), t.GetState(), TunedConfiguration(t.GetBaseline()), TunedConfiguration(t.GetNext()),
-			Number(s.GetRuns()), Number(s.GetTrials()), Number(s.GetFailures()), Number(s.GetDeadlineMisses()), saved)
+			Number(s.GetRuns()), Number(s.GetTrials()), Number(s.GetFailures()), Number(s.GetDeadlineMisses()), SavedAmounts(s))
 	}
 	fmt.Fprintf(w, "%s\n\n", SavingsHeadline(list.GetTotal()))
 	table.write(w)
@@ -144,7 +65,7 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 			fmt.Fprintf(w, "\n%s: %s.\n", Clean(t.GetJob()), Clean(t.GetReason()))
 		}
 		if s := t.GetSavings(); mayHideSaving(s) {
-			fmt.Fprintf(w, "\n%s: the extra cost leaves out %s of unknown cost, which may have saved more.\n", Clean(t.GetJob()), Counted(s.GetUnpricedRuns(), "run"))
+			fmt.Fprintf(w, "\n%s: the extra cost leaves out %s of unknown cost, which may have saved more.\n", Clean(t.GetJob()), Counted(uncomparedRuns(s), "run"))
 		}
 	}
 }
@@ -187,7 +108,7 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 			overhead = max(overhead, r.GetOverheadSeconds())
 		}
 		table.Add(LocalTime(int64(r.GetStartUnixMillis())), r.GetState(), TunedConfiguration(r.GetConfiguration()), RunResult(r),
-			Size(r.GetInputBytes()), Dash(runtime), Optional(r.CostUsd, Dollars), Optional(r.BaselineCostUsd, Dollars), Dash(Clean(r.GetNote())))
+			Size(r.GetInputBytes()), Dash(runtime), RunCost(r), baselineCost(r), Dash(Clean(r.GetNote())))
 	}
 	fmt.Fprintln(w)
 	table.HideUnknown("INPUT", "NOTE").write(w)

@@ -28,7 +28,7 @@ func formats() template.FuncMap {
 		"headline": report.AdviceHeadline, "proposes": report.ProposesChange, "basis": report.ScalingBasis, "conf": report.ConfFlags,
 		"alternative": report.AlternativeHeadline, "backtest": report.BacktestText, "sentences": report.FindingSentences,
 		"outcomes": report.PeerOutcomesText, "savings": report.SavingsHeadline, "verdict": report.CheckpointVerdict, "steps": report.CheckpointSteps, "plan": report.ElasticPlan,
-		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "costOf": costOf, "size": size, "when": when,
+		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "costOf": costOf, "saved": saved, "margins": margins, "size": size, "when": when,
 		"evidence": printed(report.PrintEvidence), "body": printed(report.PrintRecordBody), "planCost": report.ElasticCost,
 		"names": report.FirstNames, "pool": report.PoolText, "gpuNote": report.GPUComparisonNote, "gpuCost": report.GPUCost, "times": report.Times, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
 		"title": report.Title, "reservations": report.Reservations, "spent": report.Spent, "spendRuns": report.SpendRuns,
@@ -89,6 +89,26 @@ func costOf(figures proto.Message) string {
 		return cost(amount)
 	}
 	return report.DescribeCost(figures)
+}
+
+// saved formats what tuning has saved in each unit.
+func saved(s *karasuv1.RealisedSavings) string {
+	amounts := report.SavedAmounts(s)
+	if amounts == report.Unknown {
+		return amounts
+	}
+	return strings.ReplaceAll(amounts, "-", "−")
+}
+
+// margins formats the uncertainty of [saved]; it is "" if there is none.
+func margins(s *karasuv1.RealisedSavings) string {
+	var amounts []string
+	for _, saving := range report.SavingsByUnit(s) {
+		if saving.Margin > 0 {
+			amounts = append(amounts, saving.Unit.Amount(saving.Margin))
+		}
+	}
+	return strings.Join(amounts, ", ")
 }
 
 // sized is a message with a configuration.

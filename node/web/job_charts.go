@@ -20,7 +20,18 @@ func (v *jobView) Charts() []*chart.Chart {
 			c.Add("Deadline", chart.Level, chart.Bad, chart.Point{Y: v.Deadline})
 		}
 	}
-	return withData(runtime, v.historyChart("Cost per run", chart.Dollars, runRow.GetCostUsd), scaling, v.frontChart(), backtest)
+	return withData(runtime, v.costChart(), scaling, v.frontChart(), backtest)
+}
+
+// costChart leaves out the runs whose cost is not in the job's unit.
+func (v *jobView) costChart() *chart.Chart {
+	unit := report.CostUnit(v.GetCostUnit())
+	if unit == "" || unit == report.InDollars || slices.ContainsFunc(v.runs(), func(r runRow) bool { return r.CostUsd != nil }) {
+		return v.historyChart("Cost per run", chart.Dollars, runRow.GetCostUsd)
+	}
+	return v.historyChart(capital(report.ObjectiveNoun(string(unit)))+" per run", chart.Number, func(r runRow) float64 {
+		return *cmp.Or(unit.Of(r.AnalyzedRun), new(float64))
+	})
 }
 
 // backtestChart shows the stored runs beside their replays on a proposed size.
@@ -91,8 +102,8 @@ func (v *jobView) historyChart(title string, unit chart.Unit, value func(runRow)
 
 func (r runRow) tip() string {
 	text := report.Seconds(r.GetRuntimeSeconds())
-	if r.CostUsd != nil {
-		text += ", " + cost(r.CostUsd)
+	if amount := costOf(r.AnalyzedRun); amount != report.Unknown {
+		text += ", " + amount
 	}
 	if r.GetOutcome() != model.OK.String() {
 		text += ", " + r.GetOutcome()

@@ -133,18 +133,22 @@ func summary(res *karasuv1.FinishRunResponse) string {
 	if note := run.GetNote(); note != "" {
 		text += " (" + note + ")"
 	}
+	if cost := report.RunCost(run); run.GetHours() != nil && cost != report.Unknown {
+		text += ". It cost " + cost
+	}
 	return text + ". " + briefSavings(res.GetTuning().GetSavings())
 }
 
 // briefSavings states an amount only if it exceeds the noise. karasu tune status has its range and its caveats.
 func briefSavings(s *karasuv1.RealisedSavings) string {
-	const details = "See: karasu tune status"
-	usd, runs := s.GetSavedUsd(), report.Counted(s.GetRuns()-s.GetUnpricedRuns(), "run")
-	switch {
-	case usd > s.GetMarginUsd():
-		return fmt.Sprintf("Tuning has saved about %s in %s. %s", report.Dollars(usd), runs, details)
-	case -usd > s.GetMarginUsd():
-		return fmt.Sprintf("Tuning has cost about %s extra in %s. %s", report.Dollars(-usd), runs, details)
+	var text string
+	for _, saving := range report.SavingsByUnit(s) {
+		switch runs := report.Counted(saving.Runs, "run"); {
+		case saving.Saved > saving.Margin:
+			text += fmt.Sprintf("Tuning has saved about %s in %s. ", saving.Unit.Amount(saving.Saved), runs)
+		case -saving.Saved > saving.Margin:
+			text += fmt.Sprintf("Tuning has cost about %s extra in %s. ", saving.Unit.Amount(-saving.Saved), runs)
+		}
 	}
-	return details
+	return text + "See: karasu tune status"
 }

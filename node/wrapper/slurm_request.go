@@ -86,6 +86,9 @@ func (j *Job) addUsage(ctx context.Context, a *attempt, end ending) {
 	r := a.report
 	r.GpuNode = c.gpuNodeOfRun(*end.onSlurm, r.GetConfiguration().GetMachineType())
 	c.addAllocation(r, *end.onSlurm)
+	if record := end.onSlurm.Slurm; record != nil {
+		r.BillingRate = new(record.Billing)
+	}
 	r.Usage = c.usageOf(*end.onSlurm, r.GetConfiguration().GetMachineType(), c.limitsOfRun(ctx, *end.onSlurm))
 	if r.GetUsage().GetEnding() == karasuv1.UsageEnding_USAGE_ENDING_COMPLETED && r.GetCrashDigest() != "" {
 		r.Usage.Ending = karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED

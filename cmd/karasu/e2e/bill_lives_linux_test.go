@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"html"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -13,6 +14,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/karasu-project/karasu/node/report"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 var (
@@ -40,10 +46,18 @@ type billedJob struct {
 	hasAnyUnit bool
 	// decisions has each size that the job was given or recommended.
 	decisions []string
+	// nights has the billing hours of each production run, and nightsBeforeEdit counts those before the latest edit.
+	nights           []float64
+	nightsBeforeEdit int
 }
 
+// hoursPerDollar is the proportion between a job's rates and its twin's prices.
+const hoursPerDollar = 1024
+
+var billedUnits = []string{"gpu", "node", "core"}
+
 func drawBilledJob(seed uint64, random *rand.Rand) billedJob {
-	j := billedJob{unit: []string{"gpu", "node", "core"}[seed%3], gib: 4 << random.IntN(3), inputMB: 4000}
+	j := billedJob{unit: billedUnits[seed%3], gib: 4 << random.IntN(3), inputMB: 4000}
 	draw := func(name, model string, speed int) billedPartition {
 		p := billedPartition{name: name, model: model, speed: speed + random.IntN(speed/4), cpu: 1 + random.IntN(4), gib: random.IntN(3)}
 		if model != "" {
@@ -99,6 +113,9 @@ if [[ -e ${0%/*}/busy && "${0##*/} $*" =~ $(<"${0%/*}/busy") ]]; then echo 'Sock
 			gres = "gpu:" + p.model + ":4"
 		}
 		weights += fmt.Sprintln(p.name, p.cpu, p.gib, p.gpu)
+		if j.isPriced && j.unit == "core" { // its fixed price already has the memory, which would otherwise count twice
+			p.gib = 0
+		}
 		sinfo += fmt.Sprintf("[[ $* == *--partition=* && $* != *--partition=%[1]s* ]] || echo '%[1]s|8|16|256000|%[2]s|1-infinite|1|NO'\n", p.name, gres)
 		scontrol += fmt.Sprintf("[[ $* != *'partition %[1]s' ]] || echo 'PartitionName=%[1]s TRESBillingWeights=CPU=%d,Mem=%dG,GRES/gpu=%d'\n", p.name, p.cpu, p.gib, p.gpu)
 	}
@@ -118,10 +135,10 @@ func (j *billedJob) writeScript() {
 	case "node":
 		request, workers = fmt.Sprintf("--nodes=2 --ntasks-per-node=16 --mem=%dM", 1024*j.gib), "SLURM_NNODES"
 	}
-	speeds, prices := "", "cloud,machine_type,usd_per_hour\n"
+	speeds, prices, fixedRate := "", "cloud,machine_type,usd_per_hour\n", j.rate(j.partitions[0].name, 0)
 	for _, p := range j.partitions {
 		speeds += fmt.Sprintf("%s) speed=%d ;; ", p.name, p.speed)
-		prices += fmt.Sprintf("uni,%s,%g\n", p.name, j.rate(p.name, map[string]int{"gpu": 4, "node": 1}[j.unit])/1024)
+		prices += fmt.Sprintf("uni,%s,%g\n", p.name, (j.rate(p.name, map[string]int{"gpu": 4, "node": 1, "core": 16}[j.unit])-fixedRate)/hoursPerDollar)
 	}
 	writeFile(j.t, j.folder, "md.sh", fmt.Sprintf("#!/bin/bash\n#SBATCH --partition=%s --time=600 %s\ncase $SLURM_JOB_PARTITION in %s esac\necho $(($(<../input) * (10 + 90 / %s) / speed)) >$ELAPSED\n",
 		j.partitions[0].name, request, speeds, workers))
@@ -129,7 +146,7 @@ func (j *billedJob) writeScript() {
 	if j.isPriced {
 		j.stop()
 		writeFile(j.t, j.home, "prices.csv", prices)
-		j.configure("uni", "[catalog]\nfile = 'prices.csv'\n")
+		j.configure("uni", fmt.Sprintf("[catalog]\nfile = 'prices.csv'\n[cost.uni]\ncluster_usd_per_hour = %.10f\n", fixedRate/hoursPerDollar))
 		j.start()
 	}
 }
@@ -153,7 +170,22 @@ func (j *billedJob) night() {
 	if len(j.partitions) > 1 {
 		flags = " --vary-machine-type"
 	}
-	j.decide(fmt.Sprintf("run --job md --input %dMB%s", j.inputMB, flags))
+	before := len(j.billed())
+	output := j.decide(fmt.Sprintf("run --job md --input %dMB%s", j.inputMB, flags))
+	for _, line := range j.billed()[before:] {
+		j.nights = append(j.nights, billingHours(line))
+		if want := "It cost " + report.InBillingHours.Amount(billingHours(line)); !j.isPriced && !j.hasAnyUnit && !strings.Contains(output, want) {
+			j.t.Errorf("karasu run does not say %q:\n%s", want, output)
+		}
+	}
+}
+
+// billingHours returns those of a line of [billedJob.billed].
+func billingHours(line string) float64 {
+	var partition string
+	var billing, seconds float64
+	_, _ = fmt.Sscan(line, &partition, &billing, &seconds)
+	return billing * (seconds / 3600)
 }
 
 // decide runs a command that submits jobs, and notes their sizes.
@@ -222,7 +254,8 @@ func (j *billedJob) checkCosts(command string, value any) (checked int) {
 		}
 	case map[string]any:
 		for key, item := range v {
-			if key != "scaling" && key != "spending" { // their figures name no machine type
+			// The first two name no machine type, the third has no runtime, and past runs keep the rates of their time.
+			if !slices.Contains([]string{"scaling", "spending", "ruled_out", "history"}, key) {
 				checked += j.checkCosts(command, item)
 			}
 		}
@@ -262,9 +295,100 @@ func (j *billedJob) texts() {
 			j.t.Errorf("%s states no billing hours:\n%s", source, text)
 		}
 	}
-	status, _, _ := j.run("tune", "status", "--job", "md") // it fails until the job is tuned
-	j.statesOneUnit("tune status", status)
+	if len(j.nights) == 0 {
+		return
+	}
+	texts["tune status --job md"] = j.line("tune status --job md")
+	for _, source := range []string{"tune status --job md", "analyze --job md", "the job's page"} {
+		for _, hours := range j.nights[max(0, len(j.nights)-2):] {
+			if want := report.InBillingHours.Amount(hours); !strings.Contains(texts[source], want) {
+				j.t.Errorf("%s lacks a run of %s:\n%s", source, want, texts[source])
+			}
+		}
+	}
+	texts["tune status"], texts["the page of jobs"] = j.line("tune status"), j.page("jobs")
+	savings := j.tuning().GetSavings()
+	for _, source := range []string{"tune status", "tune status --job md", "analyze --job md", "the job's page"} {
+		text := html.UnescapeString(texts[source])
+		if !strings.Contains(text, report.SavingsHeadline(savings)) || strings.Contains(text, "no price for") {
+			j.t.Errorf("%s has another saving than %v:\n%s", source, savings, text)
+		}
+	}
+	for source, text := range texts {
+		j.statesOneUnit(source, text)
+	}
 }
+
+func (j *billedJob) tuning() *karasuv1.TuningStatus {
+	j.t.Helper()
+	var answer karasuv1.GetTuningResponse
+	if err := protojson.Unmarshal([]byte(j.line("tune status --job md --json")), &answer); err != nil {
+		j.t.Fatal(err)
+	}
+	return answer.GetTuning()
+}
+
+// savings checks that each production run has cost what Slurm billed. It returns the amounts that the twin must share,
+// in billing hours. The twin applies new prices to earlier runs, so these are left out after an edit.
+func (j *billedJob) savings() string {
+	j.t.Helper()
+	if len(j.nights) == 0 {
+		return ""
+	}
+	status, scale := j.tuning(), 1.0
+	s, total := status.GetSavings(), &karasuv1.SavedHours{}
+	var runs []*karasuv1.RunCost
+	for _, e := range status.GetHistory() {
+		if j.isPriced {
+			e.Hours = &karasuv1.RunCost{Cost: e.CostUsd, BaselineCost: e.BaselineCostUsd, Margin: e.GetMarginUsd()}
+		}
+		runs = append(runs, e.GetHours())
+	}
+	switch {
+	case len(runs) != len(j.nights):
+		j.t.Fatalf("%d nights have left %v", len(j.nights), status)
+	case j.isPriced:
+		scale = hoursPerDollar
+		total = &karasuv1.SavedHours{ComparedRuns: s.GetRuns() - s.GetUnpricedRuns(), BaselineCost: s.GetBaselineCostUsd(), Saved: s.GetSavedUsd(), Margin: s.GetMarginUsd()}
+	case len(s.GetHours()) != 1 || s.GetHours()[0].GetCostUnit() != "billing-hours" || s.GetCostUsd() != 0:
+		j.t.Errorf("the savings are not in billing hours alone: %v", s)
+	default:
+		total = s.GetHours()[0]
+	}
+	text := "savings:"
+	for i, run := range runs {
+		if !j.isPriced && math.Abs(run.GetCost()-j.nights[i]) > 1e-9 {
+			j.t.Errorf("night %d was billed %g hours, and has %v", i, j.nights[i], run)
+		}
+		if i >= j.nightsBeforeEdit {
+			text += fmt.Sprintf(" %.5f for %.5f ± %.5f,", scale*run.GetCost(), scale*run.GetBaselineCost(), scale*run.GetMargin())
+		}
+	}
+	if j.nightsBeforeEdit == 0 {
+		text += fmt.Sprintf(" %.5f of %.5f ± %.5f in %d runs", scale*total.GetSaved(), scale*total.GetBaselineCost(), scale*total.GetMargin(), total.GetComparedRuns())
+	}
+	j.t.Log(text)
+	return text
+}
+
+// leaveBaseline measures the baseline, and then runs on another size, so that a saving or a loss must be stated.
+func (j *billedJob) leaveBaseline() {
+	j.t.Helper()
+	baseline := j.tuning().GetBaseline()
+	other := baseline.GetScaleOut() / 2
+	if other < 2 {
+		other = 2 * baseline.GetScaleOut()
+	}
+	for _, size := range []uint32{baseline.GetScaleOut(), baseline.GetScaleOut(), baseline.GetScaleOut(), other} {
+		j.line(fmt.Sprintf("tune pin --job md --machine-type %s --nodes %d", baseline.GetMachineType(), size))
+		j.night()
+	}
+	if status := j.line("tune status --job md"); !j.isPriced && !statedEffect.MatchString(status) {
+		j.t.Errorf("another size has no effect:\n%s", status)
+	}
+}
+
+var statedEffect = regexp.MustCompile(`Tuning has (saved \S+ of|cost) \S+ billing hours`)
 
 // whileBusy lets some of Slurm's commands time out.
 func (j *billedJob) whileBusy(pattern string, do func()) {
@@ -279,10 +403,7 @@ func (j *billedJob) live(random *rand.Rand) {
 	var total float64
 	output := j.search("")
 	for _, line := range j.billed() {
-		var partition string
-		var billing, seconds float64
-		_, _ = fmt.Sscan(line, &partition, &billing, &seconds)
-		total += billing * seconds / 3600
+		total += billingHours(line)
 	}
 	if want := fmt.Sprintf("The search cost %.3g billing hours", total); !j.isPriced && total < 999 && !strings.Contains(output, want) {
 		j.t.Errorf("the search does not say %q", want)
@@ -299,7 +420,7 @@ func (j *billedJob) live(random *rand.Rand) {
 			j.night()
 		},
 		func() {
-			j.gib *= 4
+			j.gib, j.nightsBeforeEdit = 4*j.gib, len(j.nights)
 			j.writeScript()
 			j.night()
 		},
@@ -321,21 +442,26 @@ func (j *billedJob) live(random *rand.Rand) {
 			j.writeScript()
 		},
 	}
-	for _, i := range random.Perm(len(events)) {
-		j.decisions = append(j.decisions, j.answers()...)
+	check := func() {
+		j.decisions = append(append(j.decisions, j.answers()...), j.savings())
 		j.texts()
+	}
+	for _, i := range random.Perm(len(events)) {
+		check()
 		events[i]()
 	}
-	j.decisions = append(j.decisions, j.answers()...)
-	j.texts()
+	check()
+	j.leaveBaseline()
+	check()
 }
 
 // TestLivesOfABilledJob checks these laws through searches, restarts, growing inputs, edits and failing questions:
 //
 //  1. All commands and pages state billing hours, and those of each size are Slurm's.
 //  2. A question that Slurm does not answer changes no answer.
-//  3. The job gets the same sizes as a twin with prices in proportion to its rates. No price can stand for the memory of
-//     a job that counts cores, so that has no twin.
+//  3. The job gets the same sizes as a twin with prices in proportion to its rates, and savings in that proportion. A fixed
+//     price for each cluster stands for the memory of a job that counts cores.
+//  4. Each production run keeps the cost that Slurm has billed for it.
 func TestLivesOfABilledJob(t *testing.T) {
 	t.Parallel()
 	for i := range *billedLives {
@@ -346,18 +472,22 @@ func TestLivesOfABilledJob(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 7))
 				j := drawBilledJob(seed, random)
 				j.isPriced = isPriced
-				if isPriced && j.unit == "core" {
-					return nil
-				}
 				t.Logf("%+v", j)
 				j.install(t, newLocalHome(t, "uni", ""))
 				j.live(random)
 				j.stop()
 				return j.decisions
 			}
-			billed := decisions(false)
+			billed, hasOtherTrials := decisions(false), false
 			for step, priced := range decisions(true) {
-				if billed[step] != priced {
+				switch {
+				case billed[step] == priced:
+				// Production excludes the small sizes that their memory makes dearer than the script's own, and so does a
+				// restart after it. The twin's Slurm does not show that weight, so it tries them, and gets another range.
+				case billedUnits[seed%3] == "core" && strings.Contains(priced, "--restart"):
+					hasOtherTrials = true
+				case hasOtherTrials && strings.HasPrefix(priced, "savings:"):
+				default:
 					t.Fatalf("at step %d, the weights lead to\n%s\nand the prices to\n%s", step, billed[step], priced)
 				}
 			}

@@ -2152,7 +2152,11 @@ type AnalyzedRun struct {
 	InputBytes     float64  `protobuf:"fixed64,7,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
 	CostUsd        *float64 `protobuf:"fixed64,8,opt,name=cost_usd,json=costUsd,proto3,oneof" json:"cost_usd,omitempty"`
 	// As in Run.
-	Ignored       string `protobuf:"bytes,9,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	Ignored string `protobuf:"bytes,9,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	// For a run of karasu run without a price, at most one of these is the cost in TunedRun.hours.
+	BillingHours  *float64 `protobuf:"fixed64,190,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours      *float64 `protobuf:"fixed64,191,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	CoreHours     *float64 `protobuf:"fixed64,192,opt,name=core_hours,json=coreHours,proto3,oneof" json:"core_hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2248,6 +2252,27 @@ func (x *AnalyzedRun) GetIgnored() string {
 		return x.Ignored
 	}
 	return ""
+}
+
+func (x *AnalyzedRun) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *AnalyzedRun) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
+	}
+	return 0
+}
+
+func (x *AnalyzedRun) GetCoreHours() float64 {
+	if x != nil && x.CoreHours != nil {
+		return *x.CoreHours
+	}
+	return 0
 }
 
 var File_karasu_v1_analyze_proto protoreflect.FileDescriptor
@@ -2482,7 +2507,7 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\rRuntimeChange\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x16\n" +
 	"\x06factor\x18\x02 \x01(\x01R\x06factor\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"\x9e\x02\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"\xc0\x03\n" +
 	"\vAnalyzedRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\tR\x05start\x12\x18\n" +
@@ -2493,8 +2518,16 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\vinput_bytes\x18\a \x01(\x01R\n" +
 	"inputBytes\x12\x1e\n" +
 	"\bcost_usd\x18\b \x01(\x01H\x00R\acostUsd\x88\x01\x01\x12\x18\n" +
-	"\aignored\x18\t \x01(\tR\aignoredB\v\n" +
-	"\t_cost_usd2\xac\x01\n" +
+	"\aignored\x18\t \x01(\tR\aignored\x12)\n" +
+	"\rbilling_hours\x18\xbe\x01 \x01(\x01H\x01R\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xbf\x01 \x01(\x01H\x02R\bgpuHours\x88\x01\x01\x12#\n" +
+	"\n" +
+	"core_hours\x18\xc0\x01 \x01(\x01H\x03R\tcoreHours\x88\x01\x01B\v\n" +
+	"\t_cost_usdB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hoursB\r\n" +
+	"\v_core_hours2\xac\x01\n" +
 	"\x0eAnalyzeService\x12O\n" +
 	"\fAnalyzeFleet\x12\x1e.karasu.v1.AnalyzeFleetRequest\x1a\x1f.karasu.v1.AnalyzeFleetResponse\x12I\n" +
 	"\n" +

@@ -194,9 +194,13 @@ type RealisedSavings struct {
 	// Why the latest of unpriced_runs is left out.
 	WithheldReason string `protobuf:"bytes,10,opt,name=withheld_reason,json=withheldReason,proto3" json:"withheld_reason,omitempty"`
 	// Runs without a log, a billed time or a scheduler's time. Their cost is that of their wall time, including any wait in a queue.
-	WallTimeRuns  uint32 `protobuf:"varint,11,opt,name=wall_time_runs,json=wallTimeRuns,proto3" json:"wall_time_runs,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	WallTimeRuns uint32 `protobuf:"varint,11,opt,name=wall_time_runs,json=wallTimeRuns,proto3" json:"wall_time_runs,omitempty"`
+	// The amounts of the runs without a price, one for each unit. Those runs count among unpriced_runs too.
+	Hours []*SavedHours `protobuf:"bytes,190,rep,name=hours,proto3" json:"hours,omitempty"`
+	// Why the latest run that has a saving neither in dollars nor in hours is left out.
+	UncomparedReason string `protobuf:"bytes,191,opt,name=uncompared_reason,json=uncomparedReason,proto3" json:"uncompared_reason,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RealisedSavings) Reset() {
@@ -306,6 +310,115 @@ func (x *RealisedSavings) GetWallTimeRuns() uint32 {
 	return 0
 }
 
+func (x *RealisedSavings) GetHours() []*SavedHours {
+	if x != nil {
+		return x.Hours
+	}
+	return nil
+}
+
+func (x *RealisedSavings) GetUncomparedReason() string {
+	if x != nil {
+		return x.UncomparedReason
+	}
+	return ""
+}
+
+// SavedHours has the amounts of RealisedSavings in a unit other than dollars.
+type SavedHours struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// billing-hours, gpu-hours or core-hours.
+	CostUnit string `protobuf:"bytes,1,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
+	// Runs whose cost on the baseline is known. Any other run of known cost adds that to both costs.
+	ComparedRuns  uint32  `protobuf:"varint,2,opt,name=compared_runs,json=comparedRuns,proto3" json:"compared_runs,omitempty"`
+	Cost          float64 `protobuf:"fixed64,3,opt,name=cost,proto3" json:"cost,omitempty"`
+	BaselineCost  float64 `protobuf:"fixed64,4,opt,name=baseline_cost,json=baselineCost,proto3" json:"baseline_cost,omitempty"`
+	Saved         float64 `protobuf:"fixed64,5,opt,name=saved,proto3" json:"saved,omitempty"`
+	Margin        float64 `protobuf:"fixed64,6,opt,name=margin,proto3" json:"margin,omitempty"`
+	WallTimeRuns  uint32  `protobuf:"varint,7,opt,name=wall_time_runs,json=wallTimeRuns,proto3" json:"wall_time_runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SavedHours) Reset() {
+	*x = SavedHours{}
+	mi := &file_karasu_v1_job_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SavedHours) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SavedHours) ProtoMessage() {}
+
+func (x *SavedHours) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_job_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SavedHours.ProtoReflect.Descriptor instead.
+func (*SavedHours) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_job_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SavedHours) GetCostUnit() string {
+	if x != nil {
+		return x.CostUnit
+	}
+	return ""
+}
+
+func (x *SavedHours) GetComparedRuns() uint32 {
+	if x != nil {
+		return x.ComparedRuns
+	}
+	return 0
+}
+
+func (x *SavedHours) GetCost() float64 {
+	if x != nil {
+		return x.Cost
+	}
+	return 0
+}
+
+func (x *SavedHours) GetBaselineCost() float64 {
+	if x != nil {
+		return x.BaselineCost
+	}
+	return 0
+}
+
+func (x *SavedHours) GetSaved() float64 {
+	if x != nil {
+		return x.Saved
+	}
+	return 0
+}
+
+func (x *SavedHours) GetMargin() float64 {
+	if x != nil {
+		return x.Margin
+	}
+	return 0
+}
+
+func (x *SavedHours) GetWallTimeRuns() uint32 {
+	if x != nil {
+		return x.WallTimeRuns
+	}
+	return 0
+}
+
 // Backtest replays a job's stored runs of up to 100 days on another configuration.
 type Backtest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -332,7 +445,7 @@ type Backtest struct {
 
 func (x *Backtest) Reset() {
 	*x = Backtest{}
-	mi := &file_karasu_v1_job_proto_msgTypes[3]
+	mi := &file_karasu_v1_job_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +457,7 @@ func (x *Backtest) String() string {
 func (*Backtest) ProtoMessage() {}
 
 func (x *Backtest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_proto_msgTypes[3]
+	mi := &file_karasu_v1_job_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +470,7 @@ func (x *Backtest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backtest.ProtoReflect.Descriptor instead.
 func (*Backtest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_job_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Backtest) GetText() string {
@@ -450,7 +563,7 @@ type BacktestRun struct {
 
 func (x *BacktestRun) Reset() {
 	*x = BacktestRun{}
-	mi := &file_karasu_v1_job_proto_msgTypes[4]
+	mi := &file_karasu_v1_job_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -462,7 +575,7 @@ func (x *BacktestRun) String() string {
 func (*BacktestRun) ProtoMessage() {}
 
 func (x *BacktestRun) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_proto_msgTypes[4]
+	mi := &file_karasu_v1_job_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -475,7 +588,7 @@ func (x *BacktestRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BacktestRun.ProtoReflect.Descriptor instead.
 func (*BacktestRun) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_job_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *BacktestRun) GetStart() string {
@@ -513,15 +626,18 @@ type RuledOut struct {
 	ScaleOut    uint32                 `protobuf:"varint,2,opt,name=scale_out,json=scaleOut,proto3" json:"scale_out,omitempty"`
 	CostUsd     *float64               `protobuf:"fixed64,3,opt,name=cost_usd,json=costUsd,proto3,oneof" json:"cost_usd,omitempty"`
 	// Such as failures, memory, step, platform, backtest or deadline.
-	Constraint    string `protobuf:"bytes,4,opt,name=constraint,proto3" json:"constraint,omitempty"`
-	Reason        string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	Constraint string `protobuf:"bytes,4,opt,name=constraint,proto3" json:"constraint,omitempty"`
+	Reason     string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Without a price, at most one of these is the cost.
+	BillingHours  *float64 `protobuf:"fixed64,190,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours      *float64 `protobuf:"fixed64,191,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RuledOut) Reset() {
 	*x = RuledOut{}
-	mi := &file_karasu_v1_job_proto_msgTypes[5]
+	mi := &file_karasu_v1_job_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -533,7 +649,7 @@ func (x *RuledOut) String() string {
 func (*RuledOut) ProtoMessage() {}
 
 func (x *RuledOut) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_proto_msgTypes[5]
+	mi := &file_karasu_v1_job_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -546,7 +662,7 @@ func (x *RuledOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuledOut.ProtoReflect.Descriptor instead.
 func (*RuledOut) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_job_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RuledOut) GetMachineType() string {
@@ -584,6 +700,20 @@ func (x *RuledOut) GetReason() string {
 	return ""
 }
 
+func (x *RuledOut) GetBillingHours() float64 {
+	if x != nil && x.BillingHours != nil {
+		return *x.BillingHours
+	}
+	return 0
+}
+
+func (x *RuledOut) GetGpuHours() float64 {
+	if x != nil && x.GpuHours != nil {
+		return *x.GpuHours
+	}
+	return 0
+}
+
 // PeerEffect is how other organisations' records changed a proposal or a tuned run.
 type PeerEffect struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -601,7 +731,7 @@ type PeerEffect struct {
 
 func (x *PeerEffect) Reset() {
 	*x = PeerEffect{}
-	mi := &file_karasu_v1_job_proto_msgTypes[6]
+	mi := &file_karasu_v1_job_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -613,7 +743,7 @@ func (x *PeerEffect) String() string {
 func (*PeerEffect) ProtoMessage() {}
 
 func (x *PeerEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_proto_msgTypes[6]
+	mi := &file_karasu_v1_job_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -626,7 +756,7 @@ func (x *PeerEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerEffect.ProtoReflect.Descriptor instead.
 func (*PeerEffect) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_job_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PeerEffect) GetAlone() string {
@@ -679,7 +809,7 @@ type PeerOutcomes struct {
 
 func (x *PeerOutcomes) Reset() {
 	*x = PeerOutcomes{}
-	mi := &file_karasu_v1_job_proto_msgTypes[7]
+	mi := &file_karasu_v1_job_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -691,7 +821,7 @@ func (x *PeerOutcomes) String() string {
 func (*PeerOutcomes) ProtoMessage() {}
 
 func (x *PeerOutcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_proto_msgTypes[7]
+	mi := &file_karasu_v1_job_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -704,7 +834,7 @@ func (x *PeerOutcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerOutcomes.ProtoReflect.Descriptor instead.
 func (*PeerOutcomes) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_job_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PeerOutcomes) GetDecisions() uint32 {
@@ -758,7 +888,7 @@ type JobGoal struct {
 
 func (x *JobGoal) Reset() {
 	*x = JobGoal{}
-	mi := &file_karasu_v1_job_proto_msgTypes[8]
+	mi := &file_karasu_v1_job_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +900,7 @@ func (x *JobGoal) String() string {
 func (*JobGoal) ProtoMessage() {}
 
 func (x *JobGoal) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_proto_msgTypes[8]
+	mi := &file_karasu_v1_job_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +913,7 @@ func (x *JobGoal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobGoal.ProtoReflect.Descriptor instead.
 func (*JobGoal) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_proto_rawDescGZIP(), []int{8}
+	return file_karasu_v1_job_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *JobGoal) GetObjective() string {
@@ -872,7 +1002,7 @@ const file_karasu_v1_job_proto_rawDesc = "" +
 	"\tJobChange\x12*\n" +
 	"\x11start_unix_millis\x18\x01 \x01(\x01R\x0fstartUnixMillis\x12\x16\n" +
 	"\x06factor\x18\x02 \x01(\x01R\x06factor\x12\x12\n" +
-	"\x04runs\x18\x03 \x01(\rR\x04runs\"\xf9\x02\n" +
+	"\x04runs\x18\x03 \x01(\rR\x04runs\"\xd5\x03\n" +
 	"\x0fRealisedSavings\x12\x12\n" +
 	"\x04runs\x18\x01 \x01(\rR\x04runs\x12\x16\n" +
 	"\x06trials\x18\x02 \x01(\rR\x06trials\x12\x1a\n" +
@@ -886,7 +1016,18 @@ const file_karasu_v1_job_proto_rawDesc = "" +
 	"margin_usd\x18\t \x01(\x01R\tmarginUsd\x12'\n" +
 	"\x0fwithheld_reason\x18\n" +
 	" \x01(\tR\x0ewithheldReason\x12$\n" +
-	"\x0ewall_time_runs\x18\v \x01(\rR\fwallTimeRuns\"\xa7\x03\n" +
+	"\x0ewall_time_runs\x18\v \x01(\rR\fwallTimeRuns\x12,\n" +
+	"\x05hours\x18\xbe\x01 \x03(\v2\x15.karasu.v1.SavedHoursR\x05hours\x12,\n" +
+	"\x11uncompared_reason\x18\xbf\x01 \x01(\tR\x10uncomparedReason\"\xdb\x01\n" +
+	"\n" +
+	"SavedHours\x12\x1b\n" +
+	"\tcost_unit\x18\x01 \x01(\tR\bcostUnit\x12#\n" +
+	"\rcompared_runs\x18\x02 \x01(\rR\fcomparedRuns\x12\x12\n" +
+	"\x04cost\x18\x03 \x01(\x01R\x04cost\x12#\n" +
+	"\rbaseline_cost\x18\x04 \x01(\x01R\fbaselineCost\x12\x14\n" +
+	"\x05saved\x18\x05 \x01(\x01R\x05saved\x12\x16\n" +
+	"\x06margin\x18\x06 \x01(\x01R\x06margin\x12$\n" +
+	"\x0ewall_time_runs\x18\a \x01(\rR\fwallTimeRuns\"\xa7\x03\n" +
 	"\bBacktest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\rR\x04days\x12\x12\n" +
@@ -908,7 +1049,7 @@ const file_karasu_v1_job_proto_rawDesc = "" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12'\n" +
 	"\x0fruntime_seconds\x18\x02 \x01(\x01R\x0eruntimeSeconds\x12)\n" +
 	"\x10replayed_seconds\x18\x03 \x01(\x01R\x0freplayedSeconds\x12\x12\n" +
-	"\x04late\x18\x04 \x01(\bR\x04late\"\xaf\x01\n" +
+	"\x04late\x18\x04 \x01(\bR\x04late\"\x9d\x02\n" +
 	"\bRuledOut\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12\x1e\n" +
@@ -916,8 +1057,13 @@ const file_karasu_v1_job_proto_rawDesc = "" +
 	"\n" +
 	"constraint\x18\x04 \x01(\tR\n" +
 	"constraint\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reasonB\v\n" +
-	"\t_cost_usd\"\x8c\x01\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12)\n" +
+	"\rbilling_hours\x18\xbe\x01 \x01(\x01H\x01R\fbillingHours\x88\x01\x01\x12!\n" +
+	"\tgpu_hours\x18\xbf\x01 \x01(\x01H\x02R\bgpuHours\x88\x01\x01B\v\n" +
+	"\t_cost_usdB\x10\n" +
+	"\x0e_billing_hoursB\f\n" +
+	"\n" +
+	"_gpu_hours\"\x8c\x01\n" +
 	"\n" +
 	"PeerEffect\x12\x14\n" +
 	"\x05alone\x18\x01 \x01(\tR\x05alone\x12\x16\n" +
@@ -959,27 +1105,29 @@ func file_karasu_v1_job_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_job_proto_rawDescData
 }
 
-var file_karasu_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_karasu_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_karasu_v1_job_proto_goTypes = []any{
 	(*JobModel)(nil),        // 0: karasu.v1.JobModel
 	(*JobChange)(nil),       // 1: karasu.v1.JobChange
 	(*RealisedSavings)(nil), // 2: karasu.v1.RealisedSavings
-	(*Backtest)(nil),        // 3: karasu.v1.Backtest
-	(*BacktestRun)(nil),     // 4: karasu.v1.BacktestRun
-	(*RuledOut)(nil),        // 5: karasu.v1.RuledOut
-	(*PeerEffect)(nil),      // 6: karasu.v1.PeerEffect
-	(*PeerOutcomes)(nil),    // 7: karasu.v1.PeerOutcomes
-	(*JobGoal)(nil),         // 8: karasu.v1.JobGoal
+	(*SavedHours)(nil),      // 3: karasu.v1.SavedHours
+	(*Backtest)(nil),        // 4: karasu.v1.Backtest
+	(*BacktestRun)(nil),     // 5: karasu.v1.BacktestRun
+	(*RuledOut)(nil),        // 6: karasu.v1.RuledOut
+	(*PeerEffect)(nil),      // 7: karasu.v1.PeerEffect
+	(*PeerOutcomes)(nil),    // 8: karasu.v1.PeerOutcomes
+	(*JobGoal)(nil),         // 9: karasu.v1.JobGoal
 }
 var file_karasu_v1_job_proto_depIdxs = []int32{
 	1, // 0: karasu.v1.JobModel.changes:type_name -> karasu.v1.JobChange
-	4, // 1: karasu.v1.Backtest.slowest:type_name -> karasu.v1.BacktestRun
-	4, // 2: karasu.v1.Backtest.sample:type_name -> karasu.v1.BacktestRun
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	3, // 1: karasu.v1.RealisedSavings.hours:type_name -> karasu.v1.SavedHours
+	5, // 2: karasu.v1.Backtest.slowest:type_name -> karasu.v1.BacktestRun
+	5, // 3: karasu.v1.Backtest.sample:type_name -> karasu.v1.BacktestRun
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_job_proto_init() }
@@ -987,15 +1135,15 @@ func file_karasu_v1_job_proto_init() {
 	if File_karasu_v1_job_proto != nil {
 		return
 	}
-	file_karasu_v1_job_proto_msgTypes[3].OneofWrappers = []any{}
-	file_karasu_v1_job_proto_msgTypes[5].OneofWrappers = []any{}
+	file_karasu_v1_job_proto_msgTypes[4].OneofWrappers = []any{}
+	file_karasu_v1_job_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_job_proto_rawDesc), len(file_karasu_v1_job_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

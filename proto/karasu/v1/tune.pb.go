@@ -804,7 +804,9 @@ type FinishRunRequest struct {
 	GpuNode string `protobuf:"bytes,140,opt,name=gpu_node,json=gpuNode,proto3" json:"gpu_node,omitempty"`
 	// With RUN_RESULT_EXCUSED: the run did not get its machines. It is neither priced nor stored, and it stays in the
 	// history only with not_started.
-	Shortage      Shortage `protobuf:"varint,170,opt,name=shortage,proto3,enum=karasu.v1.Shortage" json:"shortage,omitempty"`
+	Shortage Shortage `protobuf:"varint,170,opt,name=shortage,proto3,enum=karasu.v1.Shortage" json:"shortage,omitempty"`
+	// The billing that Slurm has recorded for the job, or 0 if it has none. Absent unless the run was a Slurm job.
+	BillingRate   *float64 `protobuf:"fixed64,190,opt,name=billing_rate,json=billingRate,proto3,oneof" json:"billing_rate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1005,6 +1007,13 @@ func (x *FinishRunRequest) GetShortage() Shortage {
 		return x.Shortage
 	}
 	return Shortage_SHORTAGE_UNSPECIFIED
+}
+
+func (x *FinishRunRequest) GetBillingRate() float64 {
+	if x != nil && x.BillingRate != nil {
+		return *x.BillingRate
+	}
+	return 0
 }
 
 type FinishRunResponse struct {
@@ -1828,9 +1837,14 @@ type TunedRun struct {
 	// As in BeginRunResponse.
 	Peers *PeerEffect `protobuf:"bytes,90,opt,name=peers,proto3" json:"peers,omitempty"`
 	// Absent unless the run was a Slurm job.
-	Usage         *ResourceUsage `protobuf:"bytes,110,opt,name=usage,proto3" json:"usage,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Usage *ResourceUsage `protobuf:"bytes,110,opt,name=usage,proto3" json:"usage,omitempty"`
+	// The amounts of a run without a price. Absent if the catalog has a price, or does not know the run's cores.
+	Hours *RunCost `protobuf:"bytes,190,opt,name=hours,proto3" json:"hours,omitempty"`
+	// Slurm's billing for the run, and what it would then have been on the baseline. Absent is unknown. They are never revised.
+	BillingRate         *float64 `protobuf:"fixed64,191,opt,name=billing_rate,json=billingRate,proto3,oneof" json:"billing_rate,omitempty"`
+	BaselineBillingRate *float64 `protobuf:"fixed64,192,opt,name=baseline_billing_rate,json=baselineBillingRate,proto3,oneof" json:"baseline_billing_rate,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *TunedRun) Reset() {
@@ -2220,6 +2234,108 @@ func (x *TunedRun) GetUsage() *ResourceUsage {
 	return nil
 }
 
+func (x *TunedRun) GetHours() *RunCost {
+	if x != nil {
+		return x.Hours
+	}
+	return nil
+}
+
+func (x *TunedRun) GetBillingRate() float64 {
+	if x != nil && x.BillingRate != nil {
+		return *x.BillingRate
+	}
+	return 0
+}
+
+func (x *TunedRun) GetBaselineBillingRate() float64 {
+	if x != nil && x.BaselineBillingRate != nil {
+		return *x.BaselineBillingRate
+	}
+	return 0
+}
+
+// RunCost compares one run with the baseline.
+type RunCost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// billing-hours, gpu-hours or core-hours.
+	CostUnit string `protobuf:"bytes,1,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
+	// Absent is unknown.
+	Cost         *float64 `protobuf:"fixed64,2,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
+	BaselineCost *float64 `protobuf:"fixed64,3,opt,name=baseline_cost,json=baselineCost,proto3,oneof" json:"baseline_cost,omitempty"`
+	// Half the width of the 90% interval of baseline_cost.
+	Margin float64 `protobuf:"fixed64,4,opt,name=margin,proto3" json:"margin,omitempty"`
+	// Why one of the costs is unknown; it may be empty.
+	WithheldReason string `protobuf:"bytes,5,opt,name=withheld_reason,json=withheldReason,proto3" json:"withheld_reason,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RunCost) Reset() {
+	*x = RunCost{}
+	mi := &file_karasu_v1_tune_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunCost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunCost) ProtoMessage() {}
+
+func (x *RunCost) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_tune_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunCost.ProtoReflect.Descriptor instead.
+func (*RunCost) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *RunCost) GetCostUnit() string {
+	if x != nil {
+		return x.CostUnit
+	}
+	return ""
+}
+
+func (x *RunCost) GetCost() float64 {
+	if x != nil && x.Cost != nil {
+		return *x.Cost
+	}
+	return 0
+}
+
+func (x *RunCost) GetBaselineCost() float64 {
+	if x != nil && x.BaselineCost != nil {
+		return *x.BaselineCost
+	}
+	return 0
+}
+
+func (x *RunCost) GetMargin() float64 {
+	if x != nil {
+		return x.Margin
+	}
+	return 0
+}
+
+func (x *RunCost) GetWithheldReason() string {
+	if x != nil {
+		return x.WithheldReason
+	}
+	return ""
+}
+
 // RunExpectation is what was forecast for a run before it began. It is never revised.
 type RunExpectation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2238,7 +2354,7 @@ type RunExpectation struct {
 
 func (x *RunExpectation) Reset() {
 	*x = RunExpectation{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[14]
+	mi := &file_karasu_v1_tune_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2250,7 +2366,7 @@ func (x *RunExpectation) String() string {
 func (*RunExpectation) ProtoMessage() {}
 
 func (x *RunExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[14]
+	mi := &file_karasu_v1_tune_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2263,7 +2379,7 @@ func (x *RunExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunExpectation.ProtoReflect.Descriptor instead.
 func (*RunExpectation) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{14}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RunExpectation) GetRuntimeSeconds() float64 {
@@ -2314,7 +2430,7 @@ type GetConventionsRequest struct {
 
 func (x *GetConventionsRequest) Reset() {
 	*x = GetConventionsRequest{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[15]
+	mi := &file_karasu_v1_tune_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2442,7 @@ func (x *GetConventionsRequest) String() string {
 func (*GetConventionsRequest) ProtoMessage() {}
 
 func (x *GetConventionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[15]
+	mi := &file_karasu_v1_tune_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2455,7 @@ func (x *GetConventionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConventionsRequest.ProtoReflect.Descriptor instead.
 func (*GetConventionsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{15}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetConventionsRequest) GetJob() string {
@@ -2372,7 +2488,7 @@ type GetConventionsResponse struct {
 
 func (x *GetConventionsResponse) Reset() {
 	*x = GetConventionsResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[16]
+	mi := &file_karasu_v1_tune_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2500,7 @@ func (x *GetConventionsResponse) String() string {
 func (*GetConventionsResponse) ProtoMessage() {}
 
 func (x *GetConventionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[16]
+	mi := &file_karasu_v1_tune_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2513,7 @@ func (x *GetConventionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConventionsResponse.ProtoReflect.Descriptor instead.
 func (*GetConventionsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{16}
+	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetConventionsResponse) GetConventions() Conventions {
@@ -2477,7 +2593,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd1\a\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8b\b\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2507,7 +2623,9 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\fcrash_digest\x18= \x01(\tR\vcrashDigest\x12.\n" +
 	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x12\x1a\n" +
 	"\bgpu_node\x18\x8c\x01 \x01(\tR\agpuNode\x120\n" +
-	"\bshortage\x18\xaa\x01 \x01(\x0e2\x13.karasu.v1.ShortageR\bshortage\"\xc5\x01\n" +
+	"\bshortage\x18\xaa\x01 \x01(\x0e2\x13.karasu.v1.ShortageR\bshortage\x12'\n" +
+	"\fbilling_rate\x18\xbe\x01 \x01(\x01H\x00R\vbillingRate\x88\x01\x01B\x0f\n" +
+	"\r_billing_rate\"\xc5\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12%\n" +
@@ -2570,7 +2688,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rfollows_study\x18< \x01(\bR\ffollowsStudy\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
 	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\x122\n" +
-	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\"\xe1\x0f\n" +
+	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\"\x9a\x11\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -2632,13 +2750,26 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\fcrash_digest\x18= \x01(\tR\vcrashDigest\x12)\n" +
 	"\x10failed_probation\x18> \x01(\bR\x0ffailedProbation\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12.\n" +
-	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x1a9\n" +
+	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x12)\n" +
+	"\x05hours\x18\xbe\x01 \x01(\v2\x12.karasu.v1.RunCostR\x05hours\x12'\n" +
+	"\fbilling_rate\x18\xbf\x01 \x01(\x01H\x03R\vbillingRate\x88\x01\x01\x128\n" +
+	"\x15baseline_billing_rate\x18\xc0\x01 \x01(\x01H\x04R\x13baselineBillingRate\x88\x01\x01\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\v\n" +
 	"\t_cost_usdB\x14\n" +
 	"\x12_baseline_cost_usdB\x13\n" +
-	"\x11_billed_scale_out\"\xc2\x01\n" +
+	"\x11_billed_scale_outB\x0f\n" +
+	"\r_billing_rateB\x18\n" +
+	"\x16_baseline_billing_rate\"\xc5\x01\n" +
+	"\aRunCost\x12\x1b\n" +
+	"\tcost_unit\x18\x01 \x01(\tR\bcostUnit\x12\x17\n" +
+	"\x04cost\x18\x02 \x01(\x01H\x00R\x04cost\x88\x01\x01\x12(\n" +
+	"\rbaseline_cost\x18\x03 \x01(\x01H\x01R\fbaselineCost\x88\x01\x01\x12\x16\n" +
+	"\x06margin\x18\x04 \x01(\x01R\x06margin\x12'\n" +
+	"\x0fwithheld_reason\x18\x05 \x01(\tR\x0ewithheldReasonB\a\n" +
+	"\x05_costB\x10\n" +
+	"\x0e_baseline_cost\"\xc2\x01\n" +
 	"\x0eRunExpectation\x12'\n" +
 	"\x0fruntime_seconds\x18\x01 \x01(\x01R\x0eruntimeSeconds\x12)\n" +
 	"\x10baseline_seconds\x18\x02 \x01(\x01R\x0fbaselineSeconds\x12\x1f\n" +
@@ -2691,7 +2822,7 @@ func file_karasu_v1_tune_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_tune_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_karasu_v1_tune_proto_goTypes = []any{
 	(RunResult)(0),                 // 0: karasu.v1.RunResult
 	(Shortage)(0),                  // 1: karasu.v1.Shortage
@@ -2710,94 +2841,96 @@ var file_karasu_v1_tune_proto_goTypes = []any{
 	(*TuningBounds)(nil),           // 14: karasu.v1.TuningBounds
 	(*TuningStatus)(nil),           // 15: karasu.v1.TuningStatus
 	(*TunedRun)(nil),               // 16: karasu.v1.TunedRun
-	(*RunExpectation)(nil),         // 17: karasu.v1.RunExpectation
-	(*GetConventionsRequest)(nil),  // 18: karasu.v1.GetConventionsRequest
-	(*GetConventionsResponse)(nil), // 19: karasu.v1.GetConventionsResponse
-	nil,                            // 20: karasu.v1.BeginRunResponse.MemoryEntry
-	nil,                            // 21: karasu.v1.TunedRun.MemoryEntry
-	(*Configuration)(nil),          // 22: karasu.v1.Configuration
-	(*Pricing)(nil),                // 23: karasu.v1.Pricing
-	(*BillingRates)(nil),           // 24: karasu.v1.BillingRates
-	(*Backtest)(nil),               // 25: karasu.v1.Backtest
-	(*PeerEffect)(nil),             // 26: karasu.v1.PeerEffect
-	(*Execution)(nil),              // 27: karasu.v1.Execution
-	(Timing)(0),                    // 28: karasu.v1.Timing
-	(*ResourceUsage)(nil),          // 29: karasu.v1.ResourceUsage
-	(*RealisedSavings)(nil),        // 30: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),               // 31: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),           // 32: karasu.v1.PeerOutcomes
-	(*RequestAdvice)(nil),          // 33: karasu.v1.RequestAdvice
+	(*RunCost)(nil),                // 17: karasu.v1.RunCost
+	(*RunExpectation)(nil),         // 18: karasu.v1.RunExpectation
+	(*GetConventionsRequest)(nil),  // 19: karasu.v1.GetConventionsRequest
+	(*GetConventionsResponse)(nil), // 20: karasu.v1.GetConventionsResponse
+	nil,                            // 21: karasu.v1.BeginRunResponse.MemoryEntry
+	nil,                            // 22: karasu.v1.TunedRun.MemoryEntry
+	(*Configuration)(nil),          // 23: karasu.v1.Configuration
+	(*Pricing)(nil),                // 24: karasu.v1.Pricing
+	(*BillingRates)(nil),           // 25: karasu.v1.BillingRates
+	(*Backtest)(nil),               // 26: karasu.v1.Backtest
+	(*PeerEffect)(nil),             // 27: karasu.v1.PeerEffect
+	(*Execution)(nil),              // 28: karasu.v1.Execution
+	(Timing)(0),                    // 29: karasu.v1.Timing
+	(*ResourceUsage)(nil),          // 30: karasu.v1.ResourceUsage
+	(*RealisedSavings)(nil),        // 31: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),               // 32: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),           // 33: karasu.v1.PeerOutcomes
+	(*RequestAdvice)(nil),          // 34: karasu.v1.RequestAdvice
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
-	22, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
-	23, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
-	22, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
+	23, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
+	24, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
+	23, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
 	4,  // 3: karasu.v1.BeginRunRequest.possible_sizes:type_name -> karasu.v1.PossibleSizes
 	2,  // 4: karasu.v1.BeginRunRequest.conventions:type_name -> karasu.v1.Conventions
-	24, // 5: karasu.v1.BeginRunRequest.billing:type_name -> karasu.v1.BillingRates
-	22, // 6: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	22, // 7: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	22, // 8: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	25, // 9: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	20, // 10: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	26, // 11: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
-	22, // 12: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
+	25, // 5: karasu.v1.BeginRunRequest.billing:type_name -> karasu.v1.BillingRates
+	23, // 6: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	23, // 7: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	23, // 8: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	26, // 9: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	21, // 10: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	27, // 11: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	23, // 12: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
 	3,  // 13: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	22, // 14: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	23, // 14: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
 	0,  // 15: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	27, // 16: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	27, // 17: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	28, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
-	29, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
+	28, // 16: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	28, // 17: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	29, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
+	30, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
 	1,  // 20: karasu.v1.FinishRunRequest.shortage:type_name -> karasu.v1.Shortage
 	15, // 21: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
 	16, // 22: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	22, // 23: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
+	23, // 23: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
 	15, // 24: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	30, // 25: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	31, // 25: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
 	15, // 26: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	22, // 27: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	23, // 27: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
 	14, // 28: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
 	15, // 29: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	22, // 30: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	22, // 31: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	22, // 32: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	22, // 33: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	23, // 30: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	23, // 31: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	23, // 32: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	23, // 33: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
 	14, // 34: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	30, // 35: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	31, // 35: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
 	16, // 36: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	22, // 37: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	25, // 38: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	31, // 39: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	26, // 40: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	32, // 41: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	33, // 42: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
-	22, // 43: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	23, // 37: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	26, // 38: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	32, // 39: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	27, // 40: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	33, // 41: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	34, // 42: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
+	23, // 43: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
 	0,  // 44: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	21, // 45: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	23, // 46: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	17, // 47: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	28, // 48: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
-	26, // 49: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	29, // 50: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
-	2,  // 51: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
-	3,  // 52: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	6,  // 53: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	8,  // 54: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	10, // 55: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	12, // 56: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	18, // 57: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
-	5,  // 58: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	7,  // 59: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	9,  // 60: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	11, // 61: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	13, // 62: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	19, // 63: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
-	58, // [58:64] is the sub-list for method output_type
-	52, // [52:58] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	22, // 45: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	24, // 46: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	18, // 47: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	29, // 48: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
+	27, // 49: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	30, // 50: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
+	17, // 51: karasu.v1.TunedRun.hours:type_name -> karasu.v1.RunCost
+	2,  // 52: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
+	3,  // 53: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	6,  // 54: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	8,  // 55: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	10, // 56: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	12, // 57: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	19, // 58: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
+	5,  // 59: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	7,  // 60: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	9,  // 61: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	11, // 62: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	13, // 63: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	20, // 64: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
+	59, // [59:65] is the sub-list for method output_type
+	53, // [53:59] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }
@@ -2811,15 +2944,17 @@ func file_karasu_v1_tune_proto_init() {
 	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_production_proto_init()
 	file_karasu_v1_tune_proto_msgTypes[0].OneofWrappers = []any{}
+	file_karasu_v1_tune_proto_msgTypes[3].OneofWrappers = []any{}
 	file_karasu_v1_tune_proto_msgTypes[9].OneofWrappers = []any{}
 	file_karasu_v1_tune_proto_msgTypes[13].OneofWrappers = []any{}
+	file_karasu_v1_tune_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_tune_proto_rawDesc), len(file_karasu_v1_tune_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -117,7 +117,12 @@ func Sample(j *sizing.Assessment, size model.Configuration) (out []*karasuv1.Bac
 func RuledOut(j *sizing.Assessment, rejections []policy.Rejection) (out []*karasuv1.RuledOut) {
 	for _, v := range rejections {
 		c := v.Configuration
-		out = append(out, &karasuv1.RuledOut{MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), CostUsd: j.Option(c).CostUSD, Constraint: string(v.Rule), Reason: v.Reason})
+		option := j.Option(c)
+		billingHours, gpuHours := j.MeterOn(c).Hours(option.Seconds)
+		out = append(out, &karasuv1.RuledOut{
+			MachineType: c.MachineType, ScaleOut: uint32(c.ScaleOut), Constraint: string(v.Rule), Reason: v.Reason,
+			CostUsd: option.CostUSD, BillingHours: billingHours, GpuHours: gpuHours,
+		})
 	}
 	return out
 }

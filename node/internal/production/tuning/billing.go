@@ -67,59 +67,68 @@ func baselineBilled(recent []*karasuv1.TunedRun) bool {
 	return 2*billed >= len(recent)
 }
 
-// price sets an entry's cost and what it would have cost on the baseline, or leaves them unknown.
+// tariff has the costs of holding a mean number of workers for a time, on an entry's size and on the baseline. Both
+// are in one unit, and nil is unknown.
+type tariff struct {
+	own, baseline func(workers, seconds float64) *float64
+}
+
+// inDollars returns an entry's tariff at the catalog's prices.
+func (b biller) inDollars(e *karasuv1.TunedRun) tariff {
+	machines := pricing.Apply(e.GetPricing(), b.machines)
+	return tariff{
+		own:      machines(e.GetConfiguration().GetMachineType()).Billed(b.job.Billing()).Cost,
+		baseline: machines(b.job.History.Baseline.MachineType).Billed(b.job.Billing()).Cost,
+	}
+}
+
+// price returns an entry's cost and what it would have cost on the baseline, or leaves them unknown.
 // m is the entry's comparison with the job's present baseline, or the zero value.
-func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison) {
+func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison, t tariff) *karasuv1.RunCost {
 	stated, verdict := e.GetPricing(), harm.Verdict(e.GetVerdict())
-	e.CostUsd, e.BaselineCostUsd, e.MarginUsd = nil, nil, 0
-	e.UnpricedReason = pricing.Unknown(stated, b.machines)
+	out := &karasuv1.RunCost{WithheldReason: pricing.Unknown(stated, b.machines)}
 	mayIncludeQueue := stated.GetUnbilledQueue() && !jobs.ExcludesOverhead(e)
 	// A lost run is charged for all of its time, since leaving it out would overstate the saving.
 	if mayIncludeQueue && verdict != harm.Lost {
-		e.UnpricedReason = cmp.Or(e.GetUnpricedReason(), unbilledReason)
+		out.WithheldReason = cmp.Or(out.GetWithheldReason(), unbilledReason)
 	}
-	if e.GetUnpricedReason() != "" {
-		return
+	if out.GetWithheldReason() != "" {
+		return out
 	}
 
-	machines := pricing.Apply(stated, b.machines)
-	cost := func(machineType string, workers, seconds float64) *float64 {
-		return machines(machineType).Billed(b.job.Billing()).Cost(workers, seconds)
-	}
-	c := jobs.Configuration(e.GetConfiguration())
-	workers := cmp.Or(e.GetMeanScaleOut(), float64(c.ScaleOut))
+	workers := cmp.Or(e.GetMeanScaleOut(), float64(e.GetConfiguration().GetScaleOut()))
 	if e.BilledScaleOut != nil {
 		workers = e.GetBilledScaleOut()
 	}
-	e.CostUsd = cost(c.MachineType, workers, e.GetRuntimeSeconds())
+	out.Cost = t.own(workers, e.GetRuntimeSeconds())
 	switch {
 	case verdict == harm.Excused && b.wasEnlarged(e): // the excuse does not cover the further workers
-		own := b.job.History.Baseline
-		e.BaselineCostUsd = e.CostUsd
-		if usual := cost(own.MachineType, b.baselineWorkers(e, float64(own.ScaleOut)), b.excusingSeconds(e)); usual != nil && *usual < e.GetCostUsd() {
-			e.BaselineCostUsd = usual
+		out.BaselineCost = out.Cost
+		if usual := t.baseline(b.baselineWorkers(e, float64(b.job.History.Baseline.ScaleOut)), b.excusingSeconds(e)); usual != nil && *usual < out.GetCost() {
+			out.BaselineCost = usual
 		}
 	case e.GetOnBaseline() || verdict == harm.Excused || verdict == harm.Idle: // it would have happened without tuning
-		e.BaselineCostUsd = e.CostUsd
+		out.BaselineCost = out.Cost
 	case verdict == harm.Lost: // it has to be repeated, so it replaced nothing
-		e.BaselineCostUsd = new(float64)
+		out.BaselineCost = new(float64)
 	case model.Timing(e.GetTiming()).Partial():
-		e.UnpricedReason = partialReason
+		out.WithheldReason = partialReason
 	case (stated.GetUnbilledQueue() || e.GetBilled()) && !b.baselineBilled:
-		e.UnpricedReason = unbilledBaselineReason
+		out.WithheldReason = unbilledBaselineReason
 	case m.Seconds > 0:
-		baseline := cost(b.job.History.Baseline.MachineType, b.baselineWorkers(e, m.Workers), m.Seconds)
+		baseline := t.baseline(b.baselineWorkers(e, m.Workers), m.Seconds)
 		// A saving has to be confirmed, whereas extra cost is shown at once.
 		confirmed := m.BaselineRuns >= params.MinBaselineRuns && verdict != harm.Unverified && !m.Unchecked
-		switch costsMore := baseline != nil && *baseline < e.GetCostUsd(); {
+		switch costsMore := baseline != nil && *baseline < out.GetCost(); {
 		case b.baselineEnlarged && !costsMore:
-			e.UnpricedReason = enlargedReason
+			out.WithheldReason = enlargedReason
 		case costsMore, baseline != nil && confirmed:
-			e.BaselineCostUsd, e.MarginUsd = baseline, m.Margin**baseline
+			out.BaselineCost, out.Margin = baseline, m.Margin**baseline
 		case m.Unchecked:
-			e.UnpricedReason = uncheckedReason
+			out.WithheldReason = uncheckedReason
 		}
 	}
+	return out
 }
 
 // excusingSeconds returns what the baseline would have taken in place of an excused run: its forecast or, if both
@@ -136,11 +145,11 @@ func (b biller) excusingSeconds(e *karasuv1.TunedRun) float64 {
 
 // keepsAmounts reports whether a priced entry stays as it is, because a change of the job has left it without
 // a comparison. Such a change may explain a saving, but does not undo the cost of a larger size.
-func (b biller) keepsAmounts(e *karasuv1.TunedRun, m savings.Comparison) bool {
-	hadExtraCost := e.GetBaselineCostUsd() > 0 && e.GetBaselineCostUsd() < e.GetCostUsd()
+func (b biller) keepsAmounts(e *karasuv1.TunedRun, had *karasuv1.RunCost, m savings.Comparison) bool {
+	hadExtraCost := had.GetBaselineCost() > 0 && had.GetBaselineCost() < had.GetCost()
 	lostComparison := m.Seconds == 0 && harm.Verdict(e.GetVerdict()) == harm.Good
 	keepsExtraCost := lostComparison && hadExtraCost && b.wasEnlarged(e)
-	return e.CostUsd != nil && (m.Final || keepsExtraCost)
+	return had.Cost != nil && (m.Final || keepsExtraCost)
 }
 
 // wasEnlarged reports whether an entry had more vCPUs than a baseline whose runtime was known.

@@ -188,7 +188,8 @@ func checkFinish(r *karasuv1.FinishRunRequest) (job string, start time.Time, err
 		run.Outcome = model.OK
 	}
 	run.Timing = model.Timing(r.GetTiming())
-	return w.Job, start, cmp.Or(err, run.Validate(), checkSeconds("billed time", r.GetBilledSeconds()), checkDPUSeconds(r.GetDpuSeconds()), checkLimit(r.GetLimitSeconds()))
+	return w.Job, start, cmp.Or(err, run.Validate(), checkSeconds("billed time", r.GetBilledSeconds()), checkDPUSeconds(r.GetDpuSeconds()),
+		checkBillingRate(r.GetBillingRate()), checkLimit(r.GetLimitSeconds()))
 }
 
 // FinishRun implements the TuneService.
@@ -224,6 +225,9 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 	duplicate := !overrules && (!unresolved(e) || repeatsResult)
 	if !duplicate {
 		if err := l.record(e, r); err != nil {
+			return nil, err
+		}
+		if err := l.recordRates(ctx, e, r); err != nil {
 			return nil, err
 		}
 		l.recordShortage(e, r)

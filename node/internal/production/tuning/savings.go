@@ -25,29 +25,51 @@ func (l *ledger) account(v *view) {
 	entries, bill, comparisons := l.status.GetHistory(), l.biller(v.class(history.Ordinary)), v.comparisons()
 	total := report.AddSavings(&karasuv1.RealisedSavings{}, l.state.GetArchived())
 	for i, e := range entries {
-		current := e.GetGeneration() == l.state.GetGeneration() && !(e.GetForgiven() && e.GetMissedDeadline() && e.BaselineCostUsd != nil)
-		if e.CostUsd == nil || current && (e.BaselineCostUsd == nil || i >= len(entries)-repricedRuns) {
-			var comparison savings.Comparison
-			if current {
-				comparison = comparisons[v.stored[e.GetStoredRunId()]]
+		// revise returns the entry's amounts in one unit, given those that it had in that unit.
+		revise := func(amounts *karasuv1.RunCost, tariffOf func(*karasuv1.TunedRun) tariff) *karasuv1.RunCost {
+			current := e.GetGeneration() == l.state.GetGeneration() && !(e.GetForgiven() && e.GetMissedDeadline() && amounts.BaselineCost != nil)
+			if amounts.Cost == nil || current && (amounts.BaselineCost == nil || i >= len(entries)-repricedRuns) {
+				var comparison savings.Comparison
+				if current {
+					comparison = comparisons[v.stored[e.GetStoredRunId()]]
+				}
+				if current && e.GetPricing() == nil { // older clients did not send it
+					e.Pricing = l.state.GetSettings().GetPricing()
+				}
+				if !bill.keepsAmounts(e, amounts, comparison) {
+					amounts = bill.price(e, comparison, tariffOf(e))
+				}
 			}
-			if current && e.GetPricing() == nil { // older clients did not send it
-				e.Pricing = l.state.GetSettings().GetPricing()
+			if e.GetState() == jobs.SecondChoice { // its size is not tuning's doing, so it neither saves nor loses
+				amounts.BaselineCost, amounts.Margin = amounts.Cost, 0
 			}
-			if !bill.keepsAmounts(e, comparison) {
-				bill.price(e, comparison)
+			if sizeUnknown(e) != "" {
+				amounts.Cost, amounts.BaselineCost = nil, nil
 			}
+			return amounts
 		}
-		if e.GetState() == jobs.SecondChoice { // its size is not tuning's doing, so it neither saves nor loses
-			e.BaselineCostUsd, e.MarginUsd = e.CostUsd, 0
-		}
-		if sizeUnknown(e) != "" {
-			e.CostUsd, e.BaselineCostUsd = nil, nil
+		usd := revise(dollarsOf(e), bill.inDollars)
+		e.CostUsd, e.BaselineCostUsd, e.MarginUsd, e.UnpricedReason = usd.Cost, usd.BaselineCost, usd.GetMargin(), usd.GetWithheldReason()
+		switch unit, had := bill.unitOfHours(e), e.GetHours(); {
+		case unit == "":
+			e.Hours = nil
+		case had.GetCostUnit() == string(unit):
+			e.Hours = bill.label(e, revise(had, bill.inHours))
+		case !hasEffect(had): // a saving or a loss stays in its unit, since it may have no counterpart in the new one
+			e.Hours = bill.label(e, revise(&karasuv1.RunCost{}, bill.inHours))
 		}
 		total = report.AddSavings(total, savingsOf(e))
 	}
 	l.status.Savings, l.status.PeerOutcomes = total, advice.PeerOutcomes(entries)
 }
+
+func dollarsOf(e *karasuv1.TunedRun) *karasuv1.RunCost {
+	return &karasuv1.RunCost{Cost: e.CostUsd, BaselineCost: e.BaselineCostUsd, Margin: e.GetMarginUsd(), WithheldReason: e.GetUnpricedReason()}
+}
+
+func isCompared(c *karasuv1.RunCost) bool { return c != nil && c.Cost != nil && c.BaselineCost != nil }
+
+func hasEffect(c *karasuv1.RunCost) bool { return isCompared(c) && c.GetCost() != c.GetBaselineCost() }
 
 // sizeUnknown says why the size that a run was billed for is unknown, or is "".
 func sizeUnknown(e *karasuv1.TunedRun) string {
@@ -67,27 +89,43 @@ func savingsOf(e *karasuv1.TunedRun) *karasuv1.RealisedSavings {
 	if e.GetResult() == running || e.GetNotStarted() {
 		return nil
 	}
-	one := func(when bool) uint32 {
-		if when {
-			return 1
-		}
-		return 0
-	}
 	lostOnTunedSize := e.GetVerdict() == string(harm.Lost) && !e.GetOnBaseline()
 	lost := e.GetResult() == failed || e.GetResult() == excused || e.GetTimedOut() || lostOnTunedSize
 	out := &karasuv1.RealisedSavings{Runs: 1, Trials: one(e.GetState() == stateTrial), Failures: one(lost), DeadlineMisses: one(e.GetMissedDeadline())}
+	usd, reason := contribution(e, dollarsOf(e))
+	out.CostUsd, out.BaselineCostUsd, out.SavedUsd, out.MarginUsd = usd.GetCost(), usd.GetBaselineCost(), usd.GetSaved(), usd.GetMargin()
+	out.UnpricedRuns, out.WallTimeRuns, out.WithheldReason, out.UncomparedReason = one(reason != ""), usd.GetWallTimeRuns(), reason, reason
+	if e.GetHours() == nil {
+		return out
+	}
+	var hours *karasuv1.SavedHours
+	if hours, out.UncomparedReason = contribution(e, e.GetHours()); hours != nil {
+		out.Hours = append(out.Hours, hours)
+	}
+	return out
+}
+
+// contribution returns what an entry's amounts add to the totals of their unit, which is nil if its cost is unknown.
+// The reason is "" if it has been compared with the baseline.
+func contribution(e *karasuv1.TunedRun, c *karasuv1.RunCost) (_ *karasuv1.SavedHours, reason string) {
 	switch {
 	case e.GetRuntimeSeconds() == 0:
-		out.WithheldReason = "the runtime is unknown"
-	case e.CostUsd == nil:
-		out.WithheldReason = cmp.Or(sizeUnknown(e), e.GetUnpricedReason(), "the catalog has no price for the machine type")
-	case e.BaselineCostUsd == nil: // leaving out its cost, often a peak's, would overstate the percentage saved
-		out.CostUsd, out.BaselineCostUsd = e.GetCostUsd(), e.GetCostUsd()
-		out.WithheldReason = cmp.Or(e.GetUnpricedReason(), fmt.Sprintf("a saving needs %d baseline runs with similar input", params.MinBaselineRuns))
-	default:
-		out.CostUsd, out.BaselineCostUsd, out.SavedUsd, out.MarginUsd = e.GetCostUsd(), e.GetBaselineCostUsd(), e.GetBaselineCostUsd()-e.GetCostUsd(), e.GetMarginUsd()
+		return nil, "the runtime is unknown"
+	case c.Cost == nil:
+		return nil, cmp.Or(sizeUnknown(e), c.GetWithheldReason(), "the catalog has no price for the machine type")
 	}
-	out.UnpricedRuns = one(out.GetWithheldReason() != "")
-	out.WallTimeRuns = one(out.GetCostUsd() > 0 && !jobs.ExcludesOverhead(e) && !e.GetExcludesQueue())
-	return out
+	hasOnlyWallTime := c.GetCost() > 0 && !jobs.ExcludesOverhead(e) && !e.GetExcludesQueue()
+	out := &karasuv1.SavedHours{CostUnit: c.GetCostUnit(), Cost: c.GetCost(), BaselineCost: c.GetCost(), WallTimeRuns: one(hasOnlyWallTime)}
+	if c.BaselineCost == nil { // leaving out its cost, often a peak's, would overstate the percentage saved
+		return out, cmp.Or(c.GetWithheldReason(), fmt.Sprintf("a saving needs %d baseline runs with similar input", params.MinBaselineRuns))
+	}
+	out.ComparedRuns, out.BaselineCost, out.Saved, out.Margin = 1, c.GetBaselineCost(), c.GetBaselineCost()-c.GetCost(), c.GetMargin()
+	return out, ""
+}
+
+func one(when bool) uint32 {
+	if when {
+		return 1
+	}
+	return 0
 }
