@@ -133,8 +133,8 @@ func summary(res *karasuv1.FinishRunResponse) string {
 	if note := run.GetNote(); note != "" {
 		text += " (" + note + ")"
 	}
-	if cost := report.RunCost(run); run.GetHours() != nil && cost != report.Unknown {
-		text += ". It cost " + cost
+	if run.GetHours().GetCost() > 0 {
+		text += ". It cost " + report.RunCost(run)
 	}
 	return text + ". " + briefSavings(res.GetTuning().GetSavings())
 }
