@@ -125,6 +125,7 @@ func TestSlurmBillRanksEveryCommand(t *testing.T) {
 		if run := u.night("--vary-machine-type"); run.partition != "old" || run.hours > 10 {
 			t.Errorf("production got %+v", run)
 		}
+		u.begin("tune status --job md").ends(0, fmt.Sprintf("%.3g billing hours", u.lastBilled().hours))
 	})
 	c.user("edited-layout", func(t *testing.T, u *slurmUser) {
 		u.script("#SBATCH -p old --nodes=1 --ntasks-per-node=2 --cpus-per-task=4 --time=120", "solve")
