@@ -29,7 +29,7 @@ func (p *Plan) sbatch() (string, error) {
 	advice := "the job must state its tasks per node, because a fixed --ntasks does not grow with --nodes"
 	m, err := p.machines.Lookup(p.Infrastructure, c.GetMachineType())
 	node := cmp.Or(m.Name, c.GetMachineType())
-	isStandIn := p.Infrastructure == "" && catalog.IsUnit(node)
+	isStandIn := p.Infrastructure == "" && catalog.IsStandIn(model.Unlabelled, node)
 	isThreaded := model.FrameworkOf(p.Framework).Threaded
 	if isStandIn && isThreaded && node == "core" {
 		p.Notes = append(p.Notes, threadsAdvice)

@@ -20,6 +20,9 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		return model.Run{}, &skipError{reason: reasonSeveralModels}
 	}
 	r, err := t.readRow(p, record)
+	if err == nil && p.gotNoResources(record, r) {
+		return model.Run{}, &skipError{reason: reasonNoResources}
+	}
 	if err == nil && t.opts.Relabel != nil {
 		r.Workload.Infrastructure = t.opts.Relabel(r.Workload.Infrastructure, r.Configuration.MachineType)
 	}
@@ -51,7 +54,9 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		}
 		r.GPUModel = cmp.Or(r.GPUModel, t.modelBesideMachineType(p, record))
 		t.holdMixedGPUs(p, record, &r)
+		t.doubtOtherGPU(p, record, &r)
 		t.holdUncountedGPUs(p, record, r)
+		t.holdUncountedCPUs(p, record, r)
 		t.accountForTRES(p, record)
 		t.hasFailures = t.hasFailures || r.Outcome == model.Failed
 		t.noteWeakSeries(p, record, r.Workload.Job)

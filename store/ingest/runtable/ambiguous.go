@@ -60,9 +60,10 @@ func (a Account) tableTag() string { return fmt.Sprintf("%s%08x)", tableTagStart
 
 const tableTagStart = " (table checksum "
 
-// HasOpenQuestion reports whether a run is in doubt until a flag says how to read its table.
+// HasOpenQuestion reports whether a run is in doubt until a flag or the catalog says how to read its table.
 func HasOpenQuestion(r model.Run) bool {
-	return HasAmbiguousCount(r) || strings.Contains(r.Doubt, tableTagStart)
+	lacksTypeOfGPU := strings.HasSuffix(r.Doubt, model.MixedGPUsClaim) || strings.HasSuffix(r.Doubt, otherGPUClaim)
+	return HasAmbiguousCount(r) || lacksTypeOfGPU || strings.Contains(r.Doubt, tableTagStart)
 }
 
 // WasInQuestion reports whether a stored run is a row of this table whose time or size was ambiguous.

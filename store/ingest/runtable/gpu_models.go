@@ -2,6 +2,7 @@ package runtable
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,35 +16,84 @@ import (
 // where that is possible. Otherwise the runs keep their models in [model.Run.GPUModel], so that the daemon doubts the
 // job even if the models arrive in separate tables.
 
-// chooseComparedJobs finds the jobs of a dump on stand-ins that have several models, or are already stored by model.
-// Their sizes count GPUs, so there are none if the user has stated the size. A job with one model keeps its
-// stand-in for a unit, which can later take any machine type.
-func (t *Table) chooseComparedJobs(p *plan, s *sample, stated Reading) {
+// gpuUse is what the rows of one job had, as far as they had GPUs.
+type gpuUse struct {
+	// standIns has those of the models, with the one for any GPU if a row names none.
+	standIns map[string]bool
+	// perNode, counts and cpus have the values of the GPUs per node, and of the totals.
+	perNode      map[float64]bool
+	counts, cpus map[int]bool
+	// job is the name with its series.
+	job string
+}
+
+// gpuUses returns that of each job in a dump, without its series.
+func (p *plan) gpuUses(s *sample) map[string]*gpuUse {
+	uses := map[string]*gpuUse{}
+	for _, record := range s.runRecords(p) {
+		a, job := parseTRES(value(record, p.gpus.at)), p.jobWithoutSeries(record)
+		if a.count == 0 {
+			continue
+		}
+		if uses[job] == nil {
+			uses[job] = &gpuUse{map[string]bool{}, map[float64]bool{}, map[int]bool{}, map[int]bool{}, p.jobOf(record)}
+		}
+		u := uses[job]
+		u.standIns[a.standIn()], u.perNode[float64(a.count)/float64(max(a.nodes, 1))], u.counts[a.count], u.cpus[a.cpus] = true, true, true, true
+	}
+	return uses
+}
+
+// variesOnlyCPUs reports whether a job is a study of the CPUs beside the same GPUs. The use may be nil.
+func (u *gpuUse) variesOnlyCPUs() bool {
+	return u != nil && len(u.standIns) == 1 && len(u.counts) == 1 && len(u.cpus) > 1
+}
+
+// chooseGPUJobs finds the jobs of a dump on stand-ins whose sizes count GPUs, unless the user has stated the size.
+// Those are the jobs whose nodes would hide a difference in their GPUs, and the ones that are stored in that way.
+func (t *Table) chooseGPUJobs(p *plan, s *sample, stated Reading) {
 	hasGuessedSize := stated.Size == "" && t.opts.Reading.Size != ""
 	statesSize := p.isStated("nodes") && !hasGuessedSize
 	if p.gpus == nil || !p.gpus.isTRES || !p.isOnStandIns() || statesSize {
 		return
 	}
-	compared, firstModel := map[string]bool{}, map[string]string{}
-	for _, record := range s.runRecords(p) {
-		standIn, job := p.gpus.gpusIn(record).standIn(), p.jobOf(record)
-		first, isSeen := firstModel[job]
-		switch {
-		case catalog.IsUnit(standIn):
-		case !isSeen:
-			firstModel[job] = standIn
-			if t.opts.StoredOn != nil && len(firstModel) <= maxPartJobs && isStandInForGPU(t.opts.StoredOn(p.storedJob(job))) {
-				compared[p.jobWithoutSeries(record)] = true
-			}
-		case standIn != first:
-			compared[p.jobWithoutSeries(record)] = true
+	anyGPU, uses, chosen := standIns[heading.GPUs], p.gpuUses(s), map[string]gpuUnit{}
+	for i, job := range slices.Sorted(maps.Keys(uses)) {
+		u, stored := uses[job], ""
+		if t.opts.StoredOn != nil && i < maxPartJobs {
+			stored = t.opts.StoredOn(p.storedJob(u.job))
+		}
+		models := len(u.standIns)
+		if u.standIns[anyGPU] {
+			models--
+		}
+		switch countsGPUs := p.gpus.countsRuns || len(u.perNode) > 1; {
+		case models > 1, isStandInForGPU(stored):
+			chosen[job] = ofEachModel
+		case stored == anyGPU, countsGPUs && u.standIns[anyGPU]:
+			chosen[job] = ofAnyModel
+		case countsGPUs: // a later dump may add another model
+			chosen[job] = ofEachModel
+		default:
+			continue
+		}
+		if leavesUnit := catalog.IsUnit(stored) && (stored != anyGPU || chosen[job] == ofEachModel); leavesUnit {
+			t.note("the job %q is stored in another unit, and now counts GPUs; if it has runs from other dumps, import those again", model.Clip(job))
 		}
 	}
-	if len(compared) > 0 && (t.opts.RejectsGPUModels == nil || !t.opts.RejectsGPUModels()) {
-		p.gpus.comparedJobs = compared
-		t.note("a job that ran on several models of GPU is sized in GPUs of each model, such as 2xa100")
+	if len(chosen) > 0 && (t.opts.RejectsGPUModels == nil || !t.opts.RejectsGPUModels()) {
+		p.gpus.gpuJobs = chosen
 	}
 }
+
+// gpuUnit is what the sizes of a job on stand-ins count. The zero value is no GPU.
+type gpuUnit int
+
+const (
+	// ofAnyModel gives 2xgpu, and ofEachModel 2xa100.
+	ofAnyModel gpuUnit = iota + 1
+	ofEachModel
+)
 
 func isStandInForGPU(name string) bool {
 	return catalog.IsStandIn(model.Unlabelled, name) && !catalog.IsUnit(name)
@@ -54,10 +104,20 @@ func (p *plan) jobWithoutSeries(record []string) string {
 	return model.NormalizeName(plainName(p.resolve(record, "job", maxExpansion)))
 }
 
-// isOfComparedJob reports whether a row has GPUs, and its job is one of [gpuColumn.comparedJobs].
-func (p *plan) isOfComparedJob(record []string) bool {
+// standInOf returns the machine type of a row with GPUs whose job is one of [gpuColumn.gpuJobs], and otherwise "".
+func (p *plan) standInOf(record []string) string {
 	c := p.gpus
-	return c != nil && len(c.comparedJobs) > 0 && c.comparedJobs[p.jobWithoutSeries(record)] && c.gpusIn(record).count > 0
+	if c == nil || len(c.gpuJobs) == 0 {
+		return ""
+	}
+	switch gpus, unit := c.gpusIn(record), c.gpuJobs[p.jobWithoutSeries(record)]; {
+	case gpus.count == 0:
+	case unit == ofEachModel:
+		return gpus.standIn()
+	case unit == ofAnyModel:
+		return standIns[heading.GPUs]
+	}
+	return ""
 }
 
 // models returns the name of the model, or those of several as in [model.Run.GPUModel].
@@ -86,8 +146,7 @@ func (t *Table) modelBesideMachineType(p *plan, record []string) string {
 		return model.Clip(t.studiedGPU)
 	}
 	gpus := p.gpus.gpusIn(record)
-	isOnItsStandIn := p.isOfComparedJob(record) && !catalog.IsUnit(gpus.standIn())
-	if isOnItsStandIn || lacksGPU.MatchString(gpus.name) {
+	if isStandInForGPU(p.standInOf(record)) || lacksGPU.MatchString(gpus.name) {
 		return ""
 	}
 	return model.Clip(gpus.models())
@@ -128,6 +187,33 @@ func (t *Table) holdMixedGPUs(p *plan, record []string, r *model.Run) {
 		t.note("the job %q had several models of GPU on %s, so its runs are held; to keep them apart, run karasu catalog slurm, "+
 			"or give the catalog a machine type such as %s for each, and import again with %s",
 			model.Clip(key.job), model.Clip(partition), model.Clip(catalog.GPUNodeName(catalog.NodeOf(partition), gpus.name)), flags)
+	}
+}
+
+// otherGPUClaim ends the doubt about a run whose GPU is not that of its machine type. It is stored.
+const otherGPUClaim = "names another model of GPU than the catalog"
+
+// doubtOtherGPU keeps a run from being published under the model that the catalog has for its machine type, if its row
+// names another chip or a slice. Any other unknown name may be the site's word for that model.
+func (t *Table) doubtOtherGPU(p *plan, record []string, r *model.Run) {
+	if p.gpus == nil || p.gpus.isMachineType || r.Doubt != "" {
+		return
+	}
+	spelling := p.gpus.gpusIn(record).name
+	if spelling == "" {
+		return
+	}
+	listed, isListed := gpu.Lookup(gpu.Parse(p.gpus.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUModel))
+	own, isKnown := gpu.Lookup(gpu.Parse(spelling))
+	if differs := isKnown && own.Chip != listed.Chip || namesSlice.MatchString(spelling); !isListed || !differs {
+		return
+	}
+	r.Doubt = doubtOf(p.names[p.gpus.at], otherGPUClaim)
+	if !t.hasOtherGPU {
+		t.hasOtherGPU = true
+		node := catalog.NodeOf(r.Configuration.MachineType)
+		t.note("a run had the GPU %q, but the catalog gives %s the model %s, so its job is held; correct that row or add the machine type %s, and import again with --replace",
+			model.Clip(spelling), model.Clip(node), listed.Name, model.Clip(catalog.GPUNodeName(node, spelling)))
 	}
 }
 

@@ -103,6 +103,10 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		}
 		parts[job], isPartial[job] = catalog.Part{CPUs: cpus, GPUs: 1}, isPartial[job] || !a.fills(node)
 	}
+	var uses map[string]*gpuUse
+	if p.gpus.besideCores {
+		uses = p.gpuUses(s)
+	}
 	lookups := 0
 	for _, record := range s.runRecords(p) {
 		job := p.jobOf(record)
@@ -115,7 +119,10 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		if lookups++; t.opts.StoredOn != nil && lookups <= maxPartJobs {
 			stored, _ = catalog.ParsePart(t.storedMachine(p.storedJob(job))) // a whole node gives the zero value
 		}
+		// A dump has one size for all of its jobs, so cores still apply to one that is a study of them, or is stored in them.
+		countsCores := uses[p.jobWithoutSeries(record)].variesOnlyCPUs() || stored.CPUs > 0 && stored.GPUs == 0
 		switch {
+		case p.gpus.besideCores && countsCores:
 		case stored.GPUs > 0:
 			p.gpus.parts[job] = stored
 		case isPartial[job]:
@@ -138,7 +145,7 @@ func (p *plan) sizeInGPUs(record []string) (model.Configuration, bool) {
 		return model.Configuration{}, false
 	}
 	part, isInParts := p.gpus.parts[p.jobOf(record)]
-	if !isInParts && a.fills(node) {
+	if !isInParts && (a.fills(node) || p.gpus.besideCores) {
 		return model.Configuration{}, false
 	}
 	if fits := isInParts && a.count%part.GPUs == 0 && part.PerNode(int(node.Cores), int(node.GPUs)) > 0; !fits {
@@ -191,7 +198,7 @@ func (t *Table) accountForTRES(p *plan, record []string) {
 	if p.gpus == nil || !p.gpus.isTRES || t.account.SizeInTRES {
 		return
 	}
-	if _, isInParts := p.sizeInGPUs(record); isInParts || p.gpus.countsRuns || p.isOfComparedJob(record) {
+	if _, isInParts := p.sizeInGPUs(record); isInParts || p.gpus.countsRuns || p.standInOf(record) != "" {
 		t.account.SizeInTRES = true
 		t.useColumnOfGPUs(p)
 	}
@@ -215,6 +222,37 @@ func (t *Table) holdUncountedGPUs(p *plan, record []string, r model.Run) {
 		t.notes = appendNew(t.notes, []string{"runs of one size had different numbers of GPUs, so their job is held; to keep them apart, " +
 			"give the catalog's machine types their GPUs, as karasu catalog slurm does, and import again with --replace and without --size"})
 	}
+}
+
+// holdUncountedCPUs holds a job that is sized in GPUs if one size had twice as many CPUs in another run, since
+// their effect would pass for noise.
+func (t *Table) holdUncountedCPUs(p *plan, record []string, r model.Run) {
+	_, isInGPUs := p.sizeInGPUs(record)
+	if !isInGPUs || !p.gpus.isTRES || r.Outcome != model.OK || t.opts.OnContradiction == nil {
+		return
+	}
+	if t.cpuCounts == nil {
+		t.cpuCounts = map[jobOnMachine]int{}
+	}
+	cpus, size := parseTRES(value(record, p.gpus.at)).cpus, jobOnMachine{r.Workload.Job, r.Configuration.String()}
+	first := cmp.Or(t.cpuCounts[size], cpus)
+	if t.cpuCounts[size] = first; cpus > 0 && max(first, cpus) >= 2*min(first, cpus) {
+		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "has several numbers of CPUs for one size"))
+		t.notes = appendNew(t.notes, []string{"runs on the same GPUs had different numbers of CPUs, so their job is held; " +
+			"if it varies only those, import again with --size NCPUS=cores --replace"})
+	}
+}
+
+const reasonNoResources = "a job that ended before it got its GPUs"
+
+// gotNoResources reports whether a row of a job that counts GPUs has neither an allocation nor a runtime, and so no size.
+func (p *plan) gotNoResources(record []string, r model.Run) bool {
+	c := p.gpus
+	if c == nil || !c.isTRES || r.RuntimeSeconds > 0 || value(record, c.at) != "" {
+		return false
+	}
+	_, isInParts := c.parts[p.jobOf(record)]
+	return isInParts || c.gpuJobs[p.jobWithoutSeries(record)] != 0
 }
 
 // countsNodes reports whether the user has left the size to the table, or has said that it counts nodes.

@@ -28,9 +28,11 @@ type gpuColumn struct {
 	// can show a run on a part of a node, and parts has the jobs that are sized in such parts.
 	countsRuns, mayCountParts bool
 	parts                     map[string]catalog.Part
-	// comparedJobs has the jobs of a dump that are on a stand-in for each model, without their series.
-	comparedJobs map[string]bool
-	llamaBench   llamaBench
+	// besideCores is true if a dump's size is said to count cores. Only the jobs in parts then count GPUs.
+	besideCores bool
+	// gpuJobs has the jobs of a dump on stand-ins that count GPUs, without their series.
+	gpuJobs    map[string]gpuUnit
+	llamaBench llamaBench
 
 	nodeSize func(infrastructure, machineType string) NodeSize
 	withGPUs func(infrastructure, partition, gpuType string) string
@@ -51,7 +53,8 @@ func (p *plan) planGPUs(opts Options) {
 	}
 	p.gpus = c
 	c.countsRuns = opts.cellsCountGPUs && (c.isMachineType || p.isOnStandIns())
-	c.mayCountParts = !c.isMachineType && !p.isOnStandIns() && opts.Reading.countsNodes()
+	c.besideCores = c.isTRES && opts.Reading.Size != "" && opts.Reading.unit() == heading.Cores
+	c.mayCountParts = !c.isMachineType && !p.isOnStandIns() && (opts.Reading.countsNodes() || c.besideCores)
 	if !c.isTRES {
 		p.ignored = slices.DeleteFunc(p.ignored, func(name string) bool { return name == opts.gpuColumn })
 	}

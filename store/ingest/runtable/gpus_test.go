@@ -27,7 +27,7 @@ func readGPUs(t testing.TB, text string, o runtable.Options) guessed {
 	o.WithGPUs = func(_, partition, _ string) string { return partition }
 	o.NodeSize = func(infrastructure, machineType string) runtable.NodeSize {
 		if infrastructure == "lab" {
-			return map[string]runtable.NodeSize{"a100": {Cores: 64, GPUs: 4}, "8xa100": {Cores: 64, GPUs: 8}, "t4": {Cores: 8, GPUs: 1}, "plain": {Cores: 64}}[machineType]
+			return map[string]runtable.NodeSize{"a100": {Cores: 64, GPUs: 4}, "volta": {Cores: 64, GPUs: 4, GPUModel: "v100-32"}, "8xa100": {Cores: 64, GPUs: 8}, "t4": {Cores: 8, GPUs: 1}, "plain": {Cores: 64}}[catalog.NodeOf(machineType)]
 		}
 		m, _ := catalog.Builtin().Lookup(infrastructure, machineType)
 		return runtable.NodeSize{Cores: m.VCPUs, GPUs: float64(m.GPUs)}
@@ -157,7 +157,12 @@ func TestADumpOfSacctCountsGPUs(t *testing.T) {
 	}
 	labelled := inLab()
 	labelled.Map = map[string]string{"Partition": "machine_type"}
-	continued := labelled
+	const studyOfCPUs = "11|j|a100|COMPLETED|00:50:00|1|2|cpu=2,gres/gpu=1,node=1\n12|j|a100|COMPLETED|00:28:00|1|4|cpu=4,gres/gpu=1,node=1\n" +
+		"13|j|a100|COMPLETED|00:17:00|1|8|cpu=8,gres/gpu=1,node=1\n"
+	otherStudy := strings.ReplaceAll(studyOfCPUs, "|j|", "|md|")
+	delete(labelled.Defaults, "job")
+	inCores, continued := labelled, labelled
+	inCores.Reading = runtable.Reading{Size: "NCPUS", SizeUnit: "cores"}
 	continued.StoredOn = func(string) string { return "a100-2cpu-1gpu" }
 	for _, c := range []struct {
 		name, dump, want string
@@ -168,9 +173,23 @@ func TestADumpOfSacctCountsGPUs(t *testing.T) {
 		{"whole nodes", dump("a100", 4, 64, 8, 128), "2xa100 1xa100", labelled},
 		{"a stored job", dump("a100", 4, 8), "4xa100-2cpu-1gpu", continued},
 		{"a catalog without GPUs", dump("plain", 1, 8, 2, 8), "1xplain 1xplain (held)", labelled},
-		{"no labels", dump("a100", 1, 4, 2, 8, 4, 16), "4xgpu 2xgpu 1xgpu", runtable.Options{}},
+		{"no labels", dump("a100", 1, 4, 2, 8, 4, 16), "4xa100 2xa100 1xa100", runtable.Options{}},
+		{"no types", strings.ReplaceAll(dump("a100", 1, 4, 2, 8), "gres/gpu:a100", "x"), "2xgpu 1xgpu", runtable.Options{}},
+		{"a job that never started", dump("a100", 1, 4, 2, 8) + "9|j|a100|FAILED|00:00:00|1|0|\n", "2xa100-4cpu-1gpu 1xa100-4cpu-1gpu", labelled},
+		{"another chip than in the catalog", dump("volta", 4, 64, 8, 128), "2xvolta 1xvolta (doubted)", labelled},
+		{"the same chip", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":tesla_v100"), "1xvolta", labelled},
+		{"the site's word for it", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":big"), "1xvolta", labelled},
+		{"a slice", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":1g.5gb"), "1xvolta (doubted)", labelled},
+		{"a study of CPUs", dump("a100") + studyOfCPUs, "8xa100-1cpu 4xa100-1cpu 2xa100-1cpu (doubted)", labelled},
+		{"such a study beside another job", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100-4cpu-1gpu 1xa100-4cpu-1gpu md: 1xa100-8cpu-1gpu 1xa100-8cpu-1gpu 1xa100-8cpu-1gpu (held)", labelled},
+		{"both in cores", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100-4cpu-1gpu 1xa100-4cpu-1gpu md: 8xa100-1cpu 4xa100-1cpu 2xa100-1cpu", inCores},
 	} {
-		if got := ranking(readGPUs(t, c.dump, c.options)); got != c.want {
+		g := readGPUs(t, c.dump, c.options)
+		got := ranking(g)
+		if isDoubted := func(r model.Run) bool { return r.Doubt != "" && r.Workload.Topic().IsLabelled() }; slices.ContainsFunc(g.runs, isDoubted) {
+			got += " (doubted)"
+		}
+		if got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

@@ -19,6 +19,8 @@ type NodeSize struct {
 	Cores, GPUs float64
 	// Threads is true if Cores counts hardware threads, two to a physical core.
 	Threads bool
+	// GPUModel is the catalog's, or "".
+	GPUModel string
 }
 
 // absent is the position of a column that the table lacks.

@@ -120,7 +120,7 @@ type plan struct {
 func (p *plan) continueFrom(earlier *plan) {
 	p.states = earlier.states
 	if p.gpus != nil && earlier.gpus != nil {
-		p.gpus.parts, p.gpus.comparedJobs = earlier.gpus.parts, earlier.gpus.comparedJobs
+		p.gpus.parts, p.gpus.gpuJobs = earlier.gpus.parts, earlier.gpus.gpuJobs
 	}
 	if p.counted != nil && earlier.counted != nil {
 		p.counted.inParts, p.counted.halfNodes = earlier.counted.inParts, earlier.counted.halfNodes

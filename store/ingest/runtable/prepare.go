@@ -51,7 +51,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	if err := t.checkTimeOrRate(p, s, in.header(), stated); err != nil {
 		return nil, nil, err
 	}
-	t.chooseComparedJobs(p, s, stated)
+	t.chooseGPUJobs(p, s, stated)
 	t.chooseGPUParts(p, s)
 	if t.mayGuess() {
 		t.identify(p, s)

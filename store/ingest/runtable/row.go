@@ -32,7 +32,7 @@ func value(record []string, i int) string {
 
 // get returns a value of a row, or the constant of a column that the file lacks.
 func (p *plan) get(record []string, column string) string {
-	if len(p.sizeFactors) > 1 && column == "nodes" && !p.isOfComparedJob(record) {
+	if len(p.sizeFactors) > 1 && column == "nodes" && p.standInOf(record) == "" {
 		return p.sizeProduct(record)
 	}
 	text := p.resolve(record, column, maxExpansion)
@@ -42,9 +42,9 @@ func (p *plan) get(record []string, column string) string {
 	switch {
 	case column == "runtime_s" && guess.IsOutOfMemory(text):
 		return "" // it is the row's outcome
-	case column == "machine_type" && p.isOfComparedJob(record):
-		return p.gpus.gpusIn(record).standIn()
-	case column == "nodes" && p.isOfComparedJob(record):
+	case column == "machine_type" && p.standInOf(record) != "":
+		return p.standInOf(record)
+	case column == "nodes" && p.standInOf(record) != "":
 		return strconv.Itoa(p.gpus.gpusIn(record).count)
 	case p.gpus != nil && column == "machine_type":
 		return p.gpus.machineType(p.infrastructureOf(record), plainName(text), record)

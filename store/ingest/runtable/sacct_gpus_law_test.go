@@ -49,7 +49,7 @@ func generateDump(seed int) (string, map[float64]accountedRun) {
 	return text, bySeconds
 }
 
-// TestADumpNeverMergesModelsOfGPUSilently reads dumps on stand-ins, which keep the models apart, and on a machine
+// TestADumpNeverMergesModelsOfGPUSilently reads dumps on stand-ins, which keep the models and their numbers apart, and on a machine
 // type that cannot.
 func TestADumpNeverMergesModelsOfGPUSilently(t *testing.T) {
 	for seed := *firstTableSeed; seed < *firstTableSeed+*generatedTables; seed++ {
@@ -63,6 +63,15 @@ func TestADumpNeverMergesModelsOfGPUSilently(t *testing.T) {
 			}
 			return len(slices.Compact(models)) > 1
 		}
+		// Nodes are enough for a job whose runs all have the same GPUs on each.
+		needsGPUs := func(r accountedRun) bool {
+			for _, other := range truth {
+				if other.job == r.job && (other.model != r.model || min(other.gpus, 4) != min(r.gpus, 4)) {
+					return true
+				}
+			}
+			return false
+		}
 		onStandIns := readGPUs(t, dump, runtable.Options{Defaults: map[string]string{}})
 		if onStandIns.err != nil || len(onStandIns.runs) != len(truth) {
 			t.Fatalf("seed %d: got %d runs and the error %v:\n%s", seed, len(onStandIns.runs), onStandIns.err, dump)
@@ -70,7 +79,7 @@ func TestADumpNeverMergesModelsOfGPUSilently(t *testing.T) {
 		for _, run := range onStandIns.runs {
 			r := truth[run.RuntimeSeconds]
 			isOnItsModel := run.Workload.Job == r.job && run.Configuration == model.Configuration{MachineType: r.model, ScaleOut: r.gpus}
-			if isOnItsModel != hasSeveralModels(r.job) {
+			if needsGPUs(r) && !isOnItsModel {
 				t.Fatalf("seed %d: %+v is stored as %s on %s:\n%s", seed, r, run.Workload.Job, run.Configuration, dump)
 			}
 		}
@@ -79,6 +88,13 @@ func TestADumpNeverMergesModelsOfGPUSilently(t *testing.T) {
 		onOneType := readGPUs(t, dump, labelled)
 		if onOneType.err != nil {
 			t.Fatalf("seed %d: %v:\n%s", seed, onOneType.err, dump)
+		}
+		// The command that confirms a dump may name its cores, for the sake of a job without GPUs.
+		labelled.Reading = runtable.Reading{Size: "NCPUS", SizeUnit: "cores"}
+		for _, run := range readGPUs(t, dump, labelled).runs {
+			if r := truth[run.RuntimeSeconds]; r.gpus%4 != 0 && run.Configuration != (model.Configuration{MachineType: "a100-8cpu-1gpu", ScaleOut: r.gpus}) {
+				t.Fatalf("seed %d: beside cores, %+v is stored on %s:\n%s", seed, r, run.Configuration, dump)
+			}
 		}
 		for _, run := range onOneType.runs {
 			r := truth[run.RuntimeSeconds]

@@ -70,7 +70,7 @@ func (m *machineCheck) nodeSize(infrastructure, machineType string) runtable.Nod
 	if err != nil {
 		return runtable.NodeSize{}
 	}
-	return runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs), Threads: countsThreads(infrastructure, machine)}
+	return runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs), Threads: countsThreads(infrastructure, machine), GPUModel: machine.GPUModel}
 }
 
 // withGPUs is [runtable.Options.WithGPUs]. The rows of a long table repeat a few questions.

@@ -46,7 +46,7 @@ func (s Service) changedLabels(from, wanted *karasuv1.JobLabels) (*karasuv1.JobL
 	leavesStandIn := catalog.IsStandIn(from.GetInfrastructure(), from.GetMachineType()) && w.Infrastructure != ""
 	if leavesStandIn {
 		if machineType = unlabelled.InUnit(from.GetMachineType(), machineType); machineType == "" {
-			return nil, api.Invalid("the job's sizes count %ss, so an infrastructure also needs a machine type in that unit", from.GetMachineType())
+			return nil, api.Invalid("the job's sizes count %ss, so an infrastructure also needs a machine type in that unit; or import its table again with its labels", from.GetMachineType())
 		}
 	}
 	if machineType != "" {

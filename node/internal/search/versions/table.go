@@ -55,8 +55,14 @@ func IsSameSetup(a, b *model.Run) bool {
 
 // Contradiction returns a clause on how a table that is a curve disagrees with a job's other runs, or "" if it does not.
 func Contradiction(table, others []model.Run) string {
-	// Runs with another input or other arguments state their difference, and stay beside the table.
-	differs := func(r model.Run) bool { return !statedwork.MayBeSame(r.Workload, table[0].Workload, params.SameInput) }
+	// Runs with another input, other arguments or another GPU on their machine type state their difference, and stay beside the table.
+	differs := func(r model.Run) bool {
+		hasOtherGPU := func(row model.Run) bool {
+			namesBoth := row.GPUModel != "" && r.GPUModel != ""
+			return namesBoth && row.GPUModel != r.GPUModel && row.Configuration.MachineType == r.Configuration.MachineType
+		}
+		return !statedwork.MayBeSame(r.Workload, table[0].Workload, params.SameInput) || slices.ContainsFunc(table, hasOtherGPU)
+	}
 	if !IsCurve(table) || slices.ContainsFunc(table, differs) {
 		return ""
 	}

@@ -38,7 +38,7 @@ func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Con
 		isUnchangedFile, isSameFile := source == table.Doubt, model.IsGuessedReadingOf(table.File, source)
 		mostlyMatches := 2*len(m.pairs) > possible && (len(m.pairs) > 1 || isIdentical)
 		if !isUnchangedFile && !mostlyMatches {
-			pairs = append(pairs, slices.DeleteFunc(m.pairs, func(pair Conflict) bool { return !onlyAddsGPUModel(pair) })...)
+			pairs = append(pairs, slices.DeleteFunc(m.pairs, func(pair Conflict) bool { return !onlyCountsGPUs(pair) })...)
 			continue
 		}
 		if isSameFile { // a runtime was edited, or comes from another column
@@ -52,15 +52,16 @@ func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Con
 	return pairs
 }
 
-// onlyAddsGPUModel reports whether a row is a stored run that has gone from a stand-in such as gpu to that of its
-// model. A dump does that to a job once it has a second model, however little it overlaps with the earlier dump.
-func onlyAddsGPUModel(pair Conflict) bool {
+// onlyCountsGPUs reports whether a row is a stored run that has gone from a stand-in such as node to one for its GPUs.
+// A dump does that to a job once its GPUs vary, however little it overlaps with the earlier dump.
+func onlyCountsGPUs(pair Conflict) bool {
 	stored, row := pair.Stored[0], pair.Rows[0]
 	before, after := stored.Configuration.MachineType, row.Configuration.MachineType
-	leavesUnit := catalog.IsUnit(before) && !catalog.IsUnit(after) && catalog.IsStandIn(row.Workload.Infrastructure, after)
+	countsGPUs := catalog.IsStandIn(row.Workload.Infrastructure, after) && (after == "gpu" || !catalog.IsUnit(after))
 	hadSameModel := stored.GPUModel != "" && catalog.StandInForGPU(stored.GPUModel) == after
-	isIdentified := hadSameModel || stored.GPUModel == "" && !stored.Start.IsZero()
-	return leavesUnit && isIdentified && stored.Workload.Job == row.Workload.Job
+	mayHaveSameModel := stored.GPUModel == "" || stored.GPUModel == row.GPUModel
+	isIdentified := hadSameModel || mayHaveSameModel && !stored.Start.IsZero()
+	return catalog.IsUnit(before) && before != after && countsGPUs && isIdentified && stored.Workload.Job == row.Workload.Job
 }
 
 // IsSameRun reports whether a row would be stored under a run's ID.
