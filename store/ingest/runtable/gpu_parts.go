@@ -129,7 +129,11 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 			p.gpus.parts[job] = part
 		}
 	}
-	if len(p.gpus.parts) > 0 {
+}
+
+// noteGPUParts takes the final plan, since a study of CPUs gets another.
+func (t *Table) noteGPUParts(p *plan) {
+	if p.gpus != nil && len(p.gpus.parts) > 0 {
 		t.note("a job that ran on some of a node's GPUs is sized in GPUs, and not in nodes")
 	}
 }

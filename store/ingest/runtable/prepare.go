@@ -67,6 +67,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	if c := p.counted; c != nil && c.dividesByThreads() {
 		t.ignored = slices.DeleteFunc(slices.Clone(t.ignored), func(name string) bool { return p.raw[name] == c.threadsAt })
 	}
+	t.noteGPUParts(p)
 	t.chooseParts(p, s)
 	t.reviewOutcomes(p, s)
 	t.others = findOtherRows(p, s)
