@@ -64,6 +64,17 @@ func DescribeCost(figures proto.Message) string {
 	return Optional(cost, unit.Amount)
 }
 
+// SpendingCaveat returns a sentence on why the runs of a search may not add up to its cost, or "". The spending may be nil.
+func SpendingCaveat(s *karasuv1.TrialSpending) string {
+	switch {
+	case s.GetAssumesRates():
+		return "Slurm's billing was not recorded for all trials, so that cost assumes the present rates."
+	case s.GetHadOtherRates():
+		return "The runs are listed at the present rate of production's request; some trials were billed at other rates."
+	}
+	return ""
+}
+
 // UnpricedCost is [UnknownCost] in the unit of a forecast's answer.
 func UnpricedCost(forecast proto.Message) string {
 	unit, hours := CostOf(forecast)

@@ -44,7 +44,7 @@ func spendHeadline(s *karasuv1.FleetSpend, allRuns uint32) string {
 	case total.GetRuns() == 0:
 		return "\nNo run from " + SpendPeriod(s) + "."
 	case total.GetRuns() == total.GetUnpricedRuns():
-		return "\nNo run from " + SpendPeriod(s) + " has a known cost."
+		return "\nNo run from " + SpendPeriod(s) + " has a known cost in dollars."
 	}
 	text := "\nSpent from " + SpendPeriod(s) + ": " + Dollars(total.GetUsd())
 	if covered := SpendCoverage(total, allRuns); covered != "" {

@@ -31,7 +31,7 @@ func formats() template.FuncMap {
 		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "costOf": costOf, "saved": saved, "margins": margins, "size": size, "when": when,
 		"evidence": printed(report.PrintEvidence), "body": printed(report.PrintRecordBody), "planCost": report.ElasticCost,
 		"names": report.FirstNames, "pool": report.PoolText, "gpuNote": report.GPUComparisonNote, "gpuCost": report.GPUCost, "times": report.Times, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
-		"title": report.Title, "reservations": report.Reservations, "spent": report.Spent, "spendRuns": report.SpendRuns,
+		"title": report.Title, "spendingCaveat": report.SpendingCaveat, "reservations": report.Reservations, "spent": report.Spent, "spendRuns": report.SpendRuns,
 		"shapeLegend": func() string { return report.ShapeLegend },
 		"advice":      func(j *karasuv1.JobAnalysis) string { return symbols(report.AdviceLabel(j)) },
 		"share":       func(v *float64) string { return report.Optional(v, report.Percent) },

@@ -46,6 +46,8 @@ type billedJob struct {
 	hasAnyUnit bool
 	// decisions has each size that the job was given or recommended.
 	decisions []string
+	// shrankAtALoss has the decisions with a job on fewer cores than the script's own that was billed more than those.
+	shrankAtALoss []int
 	// nights has the billing hours of each production run, and nightsBeforeEdit counts those before the latest edit.
 	nights           []float64
 	nightsBeforeEdit int
@@ -103,6 +105,14 @@ func (j *billedJob) install(t *testing.T, o *organisation) {
 	}
 	writeFile(t, j.slurm, "unbilled", string(unbilled))
 	writeFile(t, j.slurm, "sbatch", string(billed))
+	j.writeWeights()
+	j.line("catalog slurm --infrastructure uni")
+	j.writeScript()
+}
+
+// writeWeights makes Slurm show and bill those of the job's partitions.
+func (j *billedJob) writeWeights() {
+	t := j.t
 	const mayTimeOut = `#!/bin/bash
 if [[ -e ${0%/*}/busy && "${0##*/} $*" =~ $(<"${0%/*}/busy") ]]; then echo 'Socket timed out on send/recv operation' >&2; exit 1; fi
 `
@@ -122,8 +132,6 @@ if [[ -e ${0%/*}/busy && "${0##*/} $*" =~ $(<"${0%/*}/busy") ]]; then echo 'Sock
 	writeFile(t, j.slurm, "weights", weights)
 	writeFile(t, j.slurm, "sinfo", sinfo)
 	writeFile(t, j.slurm, "scontrol", scontrol)
-	j.line("catalog slurm --infrastructure uni")
-	j.writeScript()
 }
 
 // writeScript also gives a twin the prices that follow from it.
@@ -198,8 +206,21 @@ func (j *billedJob) decide(command string) (output string) {
 	}
 	j.t.Logf("karasu %s\n%s", command, output)
 	j.statesOneUnit(command, output)
+	if slices.ContainsFunc(j.billed()[before:], j.isDearerThanOwnCores) {
+		j.shrankAtALoss = append(j.shrankAtALoss, len(j.decisions))
+	}
 	j.decisions = append(j.decisions, fmt.Sprint(command, j.billed()[before:]))
 	return output
+}
+
+// isDearerThanOwnCores judges a line of [billedJob.billed]. It is false unless the job counts cores.
+func (j *billedJob) isDearerThanOwnCores(line string) bool {
+	const own = 8
+	p := j.partitions[0]
+	ownSeconds := float64(j.inputMB * (10 + 90/own) / p.speed)
+	var billing, seconds float64
+	_, _ = fmt.Sscanf(line, p.name+" %g %g", &billing, &seconds)
+	return j.unit == "core" && seconds > ownSeconds && billing*seconds > j.rate(p.name, own)*ownSeconds
 }
 
 // billed returns the partition, the billing and the seconds of each job so far.
@@ -468,7 +489,7 @@ func TestLivesOfABilledJob(t *testing.T) {
 		seed := *billedSeed + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			decisions := func(isPriced bool) []string {
+			live := func(isPriced bool) billedJob {
 				random := rand.New(rand.NewPCG(seed, 7))
 				j := drawBilledJob(seed, random)
 				j.isPriced = isPriced
@@ -476,17 +497,17 @@ func TestLivesOfABilledJob(t *testing.T) {
 				j.install(t, newLocalHome(t, "uni", ""))
 				j.live(random)
 				j.stop()
-				return j.decisions
+				return j
 			}
-			billed, hasOtherTrials := decisions(false), false
-			for step, priced := range decisions(true) {
+			billed, twin := live(false).decisions, live(true)
+			for step, priced := range twin.decisions {
 				switch {
 				case billed[step] == priced:
-				// Production excludes the small sizes that their memory makes dearer than the script's own, and so does a
-				// restart after it. The twin's Slurm does not show that weight, so it tries them, and gets another range.
-				case billedUnits[seed%3] == "core" && strings.Contains(priced, "--restart"):
-					hasOtherTrials = true
-				case hasOtherTrials && strings.HasPrefix(priced, "savings:"):
+				// Production never gets a smaller size that is billed more than the script's own. The twin's Slurm does
+				// not show the weight of its memory, so it lacks that guard, and has other runs from then on.
+				case slices.Contains(twin.shrankAtALoss, step):
+					t.Logf("the twin has left the job at step %d of %d", step, len(billed))
+					return
 				default:
 					t.Fatalf("at step %d, the weights lead to\n%s\nand the prices to\n%s", step, billed[step], priced)
 				}

@@ -50,3 +50,38 @@ func TestASearchStatesItsPayoffInBillingHoursDespiteBilledMemory(t *testing.T) {
 		t.Errorf("the search does not say %q, with the saving:\n%s", want, output)
 	}
 }
+
+func TestAJobKeepsItsUnitWhenItsMemoryIsNoLongerBilled(t *testing.T) {
+	t.Parallel()
+	j := &billedJob{unit: "core", gib: 16, inputMB: 4000, partitions: []billedPartition{{name: "main", speed: 200, cpu: 1, gib: 1}}}
+	j.install(t, newLocalHome(t, "uni", ""))
+	j.search("--unit core --nodes 4,8")
+	j.night()
+	j.partitions[0].gib, j.nightsBeforeEdit = 0, 1
+	j.writeWeights()
+	j.night()
+	j.savings()
+	j.texts()
+	if status := j.line("search status --job md"); !strings.Contains(status, "were billed at other rates") {
+		t.Errorf("nothing explains why the runs do not add up to the search's cost:\n%s", status)
+	}
+}
+
+func TestARunNamesAMeasuredTypeThatHasBecomeCheaper(t *testing.T) {
+	t.Parallel()
+	j := &billedJob{unit: "gpu", gib: 4, inputMB: 2000, partitions: []billedPartition{
+		{name: "volta", model: "v100", speed: 200, cpu: 1, gpu: 20}, {name: "ampere", model: "a100", speed: 400, cpu: 1, gpu: 70},
+	}}
+	j.install(t, newLocalHome(t, "uni", ""))
+	j.search("--min-runs 6")
+	j.decide("run --job md")
+	j.partitions[0].gpu = 80
+	j.writeWeights()
+	j.decide("run --job md")
+	if output := j.decide("run --job md"); !strings.Contains(output, "1xampere-4cpu-1gpu would be billed less") || !strings.Contains(output, "--vary-machine-type") {
+		t.Errorf("the run names no remedy:\n%s", output)
+	}
+	if j.decide("run --job md --vary-machine-type"); !strings.HasPrefix(j.billed()[len(j.billed())-1], "ampere") {
+		t.Errorf("the remedy has not moved the job:\n%s", j.billed())
+	}
+}

@@ -2829,8 +2829,12 @@ type TrialSpending struct {
 	// The further trials that the cost covers. They were made before the job or its command changed.
 	EarlierTrials uint32 `protobuf:"varint,5,opt,name=earlier_trials,json=earlierTrials,proto3" json:"earlier_trials,omitempty"`
 	// The cost in the search's cost_unit, if that is one of these.
-	BillingHours  *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
-	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	BillingHours *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours     *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	// Slurm has billed some trials at another rate than their steps state, which is the present one of production's request.
+	HadOtherRates bool `protobuf:"varint,162,opt,name=had_other_rates,json=hadOtherRates,proto3" json:"had_other_rates,omitempty"`
+	// Some trials have no record of their billing, as those of release 0.14.0 and earlier, so the present rates stand for it.
+	AssumesRates  bool `protobuf:"varint,163,opt,name=assumes_rates,json=assumesRates,proto3" json:"assumes_rates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2912,6 +2916,20 @@ func (x *TrialSpending) GetGpuHours() float64 {
 		return *x.GpuHours
 	}
 	return 0
+}
+
+func (x *TrialSpending) GetHadOtherRates() bool {
+	if x != nil {
+		return x.HadOtherRates
+	}
+	return false
+}
+
+func (x *TrialSpending) GetAssumesRates() bool {
+	if x != nil {
+		return x.AssumesRates
+	}
+	return false
 }
 
 // WorkCheck tests whether a job still does the work of its older runs, by measuring their sizes again.
@@ -6316,7 +6334,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"cost_ratio\x18\a \x01(\x01R\tcostRatio\x12\x1a\n" +
 	"\bmeasured\x18\b \x01(\bR\bmeasured\x12!\n" +
-	"\ffirst_failed\x18\t \x01(\bR\vfirstFailed\"\x82\x02\n" +
+	"\ffirst_failed\x18\t \x01(\bR\vfirstFailed\"\xd1\x02\n" +
 	"\rTrialSpending\x12\x16\n" +
 	"\x06trials\x18\x01 \x01(\rR\x06trials\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\rR\astopped\x12\x16\n" +
@@ -6324,7 +6342,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x04cost\x18\x04 \x01(\x01R\x04cost\x12%\n" +
 	"\x0eearlier_trials\x18\x05 \x01(\rR\rearlierTrials\x12)\n" +
 	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\x00R\fbillingHours\x88\x01\x01\x12!\n" +
-	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x01R\bgpuHours\x88\x01\x01B\x10\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x01R\bgpuHours\x88\x01\x01\x12'\n" +
+	"\x0fhad_other_rates\x18\xa2\x01 \x01(\bR\rhadOtherRates\x12$\n" +
+	"\rassumes_rates\x18\xa3\x01 \x01(\bR\fassumesRatesB\x10\n" +
 	"\x0e_billing_hoursB\f\n" +
 	"\n" +
 	"_gpu_hours\"\x90\x01\n" +

@@ -83,19 +83,20 @@ func TestSavingsInHoursFollowTheRulesForDollars(t *testing.T) {
 }
 
 func TestPastRunsKeepTheirRates(t *testing.T) {
-	for _, weight := range []float64{400, 16} { // the second ends the job's bill
-		d := newBilledDaily(t, 40)
+	for _, weights := range [][2]float64{{40, 400}, {40, 16}, {16, 40}} { // with 16, the bill follows the cores
+		d, weight := newBilledDaily(t, weights[0]), weights[1]
 		before := d.nights(20)
 		d.setWeight(weight)
 		after := d.nights(1)
 		for i, e := range before.GetHistory() {
 			had, has := e.GetHours(), after.GetHistory()[i].GetHours()
 			keepsAmounts := isNear(has.GetCost(), had.GetCost()) && isNear(has.GetBaselineCost(), had.GetBaselineCost())
-			if !keepsAmounts && (weight != 16 || hasEffect(had)) {
+			if !keepsAmounts || has.GetCostUnit() != had.GetCostUnit() {
 				t.Errorf("a weight of %g has changed %v to %v", weight, had, has)
 			}
 		}
-		if got, want := after.GetSavings().GetHours()[0].GetSaved(), before.GetSavings().GetHours()[0].GetSaved(); want <= 0 || got < want {
+		units := after.GetSavings().GetHours() // the earlier one is the last in the alphabet
+		if got, want := units[len(units)-1].GetSaved(), before.GetSavings().GetHours()[0].GetSaved(); want <= 0 || got < want {
 			t.Errorf("a weight of %g has reduced the saving from %g to %g", weight, want, got)
 		}
 	}
@@ -123,7 +124,7 @@ func TestBillingHoursAreSlurmsOrUnknown(t *testing.T) {
 		c.edit(r)
 		res := d.finish(r)
 		got, headline := res.GetRun().GetHours(), report.SavingsHeadline(res.GetTuning().GetSavings())
-		if !isNear(got.GetCost(), want) || isCompared(got) != (c.reason == "") || !strings.Contains(headline, c.reason) || strings.Contains(headline, "no price") {
+		if !isNear(got.GetCost(), want) || (got.Cost != nil && got.BaselineCost != nil) != (c.reason == "") || !strings.Contains(headline, c.reason) || strings.Contains(headline, "no price") {
 			t.Errorf("%s: want a cost of %g: %v\n%s", name, want, got, headline)
 		}
 	}

@@ -55,7 +55,7 @@ func (l *ledger) account(v *view) {
 			e.Hours = nil
 		case had.GetCostUnit() == string(unit):
 			e.Hours = bill.label(e, revise(had, bill.inHours))
-		case !hasEffect(had): // a saving or a loss stays in its unit, since it may have no counterpart in the new one
+		case had.GetCost() == 0: // other amounts stay in their unit, so that a saving keeps the total of which it is a share
 			e.Hours = bill.label(e, revise(&karasuv1.RunCost{}, bill.inHours))
 		}
 		total = report.AddSavings(total, savingsOf(e))
@@ -66,10 +66,6 @@ func (l *ledger) account(v *view) {
 func dollarsOf(e *karasuv1.TunedRun) *karasuv1.RunCost {
 	return &karasuv1.RunCost{Cost: e.CostUsd, BaselineCost: e.BaselineCostUsd, Margin: e.GetMarginUsd(), WithheldReason: e.GetUnpricedReason()}
 }
-
-func isCompared(c *karasuv1.RunCost) bool { return c != nil && c.Cost != nil && c.BaselineCost != nil }
-
-func hasEffect(c *karasuv1.RunCost) bool { return isCompared(c) && c.GetCost() != c.GetBaselineCost() }
 
 // sizeUnknown says why the size that a run was billed for is unknown, or is "".
 func sizeUnknown(e *karasuv1.TunedRun) string {

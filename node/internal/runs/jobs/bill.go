@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/internal/sizing/goal"
@@ -38,16 +39,17 @@ func BillOf(rates map[string]float64) goal.Bill {
 	return bill
 }
 
-// Rebilled returns a bill with the rates that a client has sent, which may be nil. Rates that follow the cores are
-// kept only beside those of other machine types, with which they must be compared.
+// Rebilled returns a bill with the rates that a client has sent, which may be nil. Rates that follow the cores begin
+// no bill, but continue one, so that a job keeps its unit. Only a job that has become free returns to core hours.
 func Rebilled(bill goal.Bill, sent *karasuv1.BillingRates) goal.Bill {
 	if len(sent.GetRates()) == 0 {
 		return bill
 	}
 	newer := BillOf(sent.GetRates())
 	merged := bill.With(newer)
+	isFree := slices.Max(slices.Collect(maps.Values(merged))) == 0
 	switch {
-	case sent.GetFollowCores() && len(merged) == len(newer):
+	case sent.GetFollowCores() && (len(bill) == 0 || isFree):
 		return nil
 	case len(merged) > search.MaxCandidates: // a client must not grow the table without bound
 		return newer

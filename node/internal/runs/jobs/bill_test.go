@@ -20,7 +20,8 @@ func TestWhatAClientsRatesReplace(t *testing.T) {
 		{"Slurm has not answered", both, nil, both},
 		{"one type has other weights", both, &karasuv1.BillingRates{Rates: rates{"1xold": 20}}, rates{"1xold": 20, "1xnew": 64}},
 		{"one type has none", both, &karasuv1.BillingRates{Rates: rates{"1xold": 8}, FollowCores: true}, rates{"1xold": 8, "1xnew": 64}},
-		{"the site has removed its weights", both, &karasuv1.BillingRates{Rates: rates{"1xold": 8, "1xnew": 8}, FollowCores: true}, nil},
+		{"the site has removed its weights", both, &karasuv1.BillingRates{Rates: rates{"1xold": 8, "1xnew": 8}, FollowCores: true}, rates{"1xold": 8, "1xnew": 8}},
+		{"it bills nothing", both, &karasuv1.BillingRates{Rates: rates{"1xold": 0, "1xnew": 0}, FollowCores: true}, nil},
 		{"it never had any", nil, &karasuv1.BillingRates{Rates: rates{"1xold": 8}, FollowCores: true}, nil},
 	} {
 		if got := Rebilled(BillOf(c.before), c.sent); !maps.Equal(got, BillOf(c.want)) {

@@ -155,12 +155,19 @@ func (t tuner) whyBaselineFails() string {
 	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, seq.MinBy(larger, j.Cores))
 }
 
-// whyNoSizeIsSafe names a measured size that would meet the target, if only the caller could apply it.
+// keepsMachineType says why a size is among [tuner.withheld].
+const keepsMachineType = "this command does not vary the machine type (--vary-machine-type)"
+
+// withheld returns the measured sizes that would meet the job's limits, if only the caller could apply them.
+func (t tuner) withheld() []model.Configuration {
+	return seq.Filter(t.job.TriedSizes, func(c model.Configuration) bool { return !t.applicable(c) && t.permits(c) && !t.rules.Inadequate(c) })
+}
+
+// whyNoSizeIsSafe names a withheld size, if there is one.
 func (t tuner) whyNoSizeIsSafe() string {
 	j := t.job
-	withheld := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return !t.applicable(c) && t.permits(c) && !t.rules.Inadequate(c) })
-	if len(withheld) > 0 {
-		return fmt.Sprintf("this size risks being late, and %s would be in time, but this command does not vary the machine type (--vary-machine-type)", seq.MinBy(withheld, t.forecasts.Cost))
+	if withheld := t.withheld(); len(withheld) > 0 {
+		return fmt.Sprintf("this size risks being late, and %s would be in time, but %s", seq.MinBy(withheld, t.forecasts.Cost), keepsMachineType)
 	}
 	reason := fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
 	if now := j.Current(); now != t.decision.Incumbent && j.Latest.Late {

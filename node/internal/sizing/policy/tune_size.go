@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
@@ -250,18 +251,29 @@ func (t tuner) whyTrial(c model.Configuration) string {
 func (t tuner) settle(candidates []model.Configuration, leader model.Configuration) {
 	d, own := t.decision, t.job.Own()
 	t.run(d.Incumbent, search.TuningSettled, noTrialPays)
-	switch {
+	switch cheaper := t.withheldWithLowerBill(); {
 	case t.lastMissLeft():
 		d.Reason = fmt.Sprintf("no smaller size is tried while %d of the last %d runs were lost or late", d.Misses, params.HarmWindow)
 	case d.Trials < params.MaxTrials && t.best(candidates, leader) != d.Incumbent:
 		d.Reason = overTrialBudget
 	case t.job.Deadline > 0 && t.rules.Inadequate(d.Incumbent):
 		d.Reason = t.whyNoSizeIsSafe()
+	case len(cheaper) > 0:
+		d.Reason = fmt.Sprintf("%s would be billed less, but %s", seq.MinBy(cheaper, t.forecasts.Cost), keepsMachineType)
 	case d.Incumbent == own && slices.ContainsFunc(candidates, func(c model.Configuration) bool { return c != own && t.works(c) }):
 		d.Reason = "no tried size saves more than the noise between runs"
 	default:
 		d.Reason = cmp.Or(t.whyNotSmaller(), d.Reason)
 	}
+}
+
+// withheldWithLowerBill returns the withheld sizes that Slurm would bill clearly less, as after a change of its weights.
+func (t tuner) withheldWithLowerBill() []model.Configuration {
+	if !t.job.IsBilled() {
+		return nil
+	}
+	worthwhile := (1 - scaling.MinSaving) * t.forecasts.Cost(t.decision.Incumbent)
+	return seq.Filter(t.withheld(), func(c model.Configuration) bool { return t.forecasts.Cost(c) < worthwhile })
 }
 
 // whyNotSmaller names the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude, or is "".
