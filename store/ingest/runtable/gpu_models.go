@@ -27,11 +27,11 @@ type gpuUse struct {
 	job string
 }
 
-// gpuUses returns that of each job in a dump, without its series.
-func (p *plan) gpuUses(s *sample) map[string]*gpuUse {
+// gpuUses returns that of each job in a dump, without its series. tresAt is the position of AllocTRES.
+func (p *plan) gpuUses(records [][]string, tresAt int) map[string]*gpuUse {
 	uses := map[string]*gpuUse{}
-	for _, record := range s.runRecords(p) {
-		a, job := parseTRES(value(record, p.gpus.at)), p.jobWithoutSeries(record)
+	for _, record := range records {
+		a, job := parseTRES(value(record, tresAt)), p.jobWithoutSeries(record)
 		if a.count == 0 {
 			continue
 		}
@@ -44,9 +44,17 @@ func (p *plan) gpuUses(s *sample) map[string]*gpuUse {
 	return uses
 }
 
-// variesOnlyCPUs reports whether a job is a study of the CPUs beside the same GPUs. The use may be nil.
-func (u *gpuUse) variesOnlyCPUs() bool {
-	return u != nil && len(u.standIns) == 1 && len(u.counts) == 1 && len(u.cpus) > 1
+// variesGPUs reports whether a job had several models or numbers of them.
+func (u *gpuUse) variesGPUs() bool { return len(u.standIns) > 1 || len(u.counts) > 1 }
+
+// variesOnlyCPUs reports whether a job is a study of the CPUs beside the same GPUs.
+func (u *gpuUse) variesOnlyCPUs() bool { return !u.variesGPUs() && len(u.cpus) > 1 }
+
+// keepsCores reports whether a size in cores applies to a job with GPUs. A dump has one size for all of its jobs, so that
+// may be meant for others. stored is the part of a node on which the job has its latest run, if any.
+func (u *gpuUse) keepsCores(stored catalog.Part) bool {
+	isStoredInCores := stored.CPUs > 0 && stored.GPUs == 0
+	return u.variesOnlyCPUs() || isStoredInCores && !u.variesGPUs()
 }
 
 // chooseGPUJobs finds the jobs of a dump on stand-ins whose sizes count GPUs, unless the user has stated the size.
@@ -57,7 +65,7 @@ func (t *Table) chooseGPUJobs(p *plan, s *sample, stated Reading) {
 	if p.gpus == nil || !p.gpus.isTRES || !p.isOnStandIns() || statesSize {
 		return
 	}
-	anyGPU, uses, chosen := standIns[heading.GPUs], p.gpuUses(s), map[string]gpuUnit{}
+	anyGPU, uses, chosen := standIns[heading.GPUs], p.gpuUses(s.runRecords(p), p.gpus.at), map[string]gpuUnit{}
 	for i, job := range slices.Sorted(maps.Keys(uses)) {
 		u, stored := uses[job], ""
 		if t.opts.StoredOn != nil && i < maxPartJobs {

@@ -2,6 +2,7 @@ package runtable
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,7 +106,7 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 	}
 	var uses map[string]*gpuUse
 	if p.gpus.besideCores {
-		uses = p.gpuUses(s)
+		uses = p.gpuUses(s.runRecords(p), p.gpus.at)
 	}
 	lookups := 0
 	for _, record := range s.runRecords(p) {
@@ -119,13 +120,11 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		if lookups++; t.opts.StoredOn != nil && lookups <= maxPartJobs {
 			stored, _ = catalog.ParsePart(t.storedMachine(p.storedJob(job))) // a whole node gives the zero value
 		}
-		// A dump has one size for all of its jobs, so cores still apply to one that is a study of them, or is stored in them.
-		countsCores := uses[p.jobWithoutSeries(record)].variesOnlyCPUs() || stored.CPUs > 0 && stored.GPUs == 0
-		switch {
-		case p.gpus.besideCores && countsCores:
+		switch use := uses[p.jobWithoutSeries(record)]; {
+		case use != nil && use.keepsCores(stored):
 		case stored.GPUs > 0:
 			p.gpus.parts[job] = stored
-		case isPartial[job]:
+		case isPartial[job], p.gpus.besideCores:
 			p.gpus.parts[job] = part
 		}
 	}
@@ -175,7 +174,7 @@ func (p *plan) sizesWithoutGPUs(record []string) (sizes []model.Configuration) {
 func isTRESColumn(name string) bool { return delimited.Key(name) == "alloctres" }
 
 // leavesSizeToTRES reports whether the size of a dump needs no guess, because all its runs had GPUs. If they
-// differ in their GPUs per node, a dump without machine types counts GPUs.
+// differ in their GPUs per node, a dump without machine types counts GPUs. A study of CPUs needs the guess.
 func (t *Table) leavesSizeToTRES(named *plan, records [][]string) bool {
 	at := slices.IndexFunc(named.names, isTRESColumn)
 	hasTRES := at != absent && !t.isDismissed(named.names[at])
@@ -183,15 +182,18 @@ func (t *Table) leavesSizeToTRES(named *plan, records [][]string) bool {
 	if !hasTRES || !hasCatalog || !named.provides("nodes") {
 		return false
 	}
+	lacksGPUs := func(record []string) bool { // a job that never started has an empty cell
+		return value(record, at) != "" && parseTRES(value(record, at)).count == 0
+	}
+	if slices.ContainsFunc(records, lacksGPUs) {
+		return false
+	}
 	perNode := map[float64]bool{}
-	for _, record := range records {
-		a := parseTRES(value(record, at))
-		if a.count == 0 && value(record, at) != "" { // a job that never started has an empty cell
+	for _, use := range named.gpuUses(records, at) {
+		if use.variesOnlyCPUs() {
 			return false
 		}
-		if a.count > 0 {
-			perNode[float64(a.count)/float64(max(a.nodes, 1))] = true
-		}
+		maps.Copy(perNode, use.perNode)
 	}
 	t.opts.cellsCountGPUs = len(perNode) > 1
 	return t.opts.cellsCountGPUs
@@ -224,7 +226,7 @@ func (t *Table) holdUncountedGPUs(p *plan, record []string, r model.Run) {
 	if t.gpuCounts[size] = cmp.Or(t.gpuCounts[size], count); t.gpuCounts[size] != count {
 		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "has several numbers of GPUs for one size"))
 		t.notes = appendNew(t.notes, []string{"runs of one size had different numbers of GPUs, so their job is held; to keep them apart, " +
-			"give the catalog's machine types their GPUs, as karasu catalog slurm does, and import again with --replace and without --size"})
+			"give the catalog's machine types their GPUs, as karasu catalog slurm does, and import again with --replace"})
 	}
 }
 

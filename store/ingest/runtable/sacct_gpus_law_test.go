@@ -92,7 +92,7 @@ func TestADumpNeverMergesModelsOfGPUSilently(t *testing.T) {
 		// The command that confirms a dump may name its cores, for the sake of a job without GPUs.
 		labelled.Reading = runtable.Reading{Size: "NCPUS", SizeUnit: "cores"}
 		for _, run := range readGPUs(t, dump, labelled).runs {
-			if r := truth[run.RuntimeSeconds]; r.gpus%4 != 0 && run.Configuration != (model.Configuration{MachineType: "a100-8cpu-1gpu", ScaleOut: r.gpus}) {
+			if r := truth[run.RuntimeSeconds]; r.gpus > 0 && run.Configuration != (model.Configuration{MachineType: "a100-8cpu-1gpu", ScaleOut: r.gpus}) {
 				t.Fatalf("seed %d: beside cores, %+v is stored on %s:\n%s", seed, r, run.Configuration, dump)
 			}
 		}
