@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/internal/sizing/history"
 )
 
 // Reason identifies the doubts that commands and pages treat in a way of their own. Most have the kind [Stated].
@@ -64,9 +65,7 @@ func (r Reason) Wording() string {
 // Remedy returns sentences on how to correct the runs, or "" if there is no particular way.
 func (r Reason) Remedy() string {
 	if r == ReasonMixedGPUs {
-		return "To keep the models apart, import all of the job's runs again from one table, with --replace, and without --size if it has no machine type. " +
-			"A partition in the catalog first needs a machine type for each model, which karasu catalog slurm adds. " +
-			"Remove a run on several models at once with karasu runs delete --id ID."
+		return history.MixedGPUsRemedy
 	}
 	return ""
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
-	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/sizing/backtest"
 	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/internal/sizing/facts"
@@ -105,8 +104,8 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, finding.New(finding.NoSuccess))
 	case j.Obstacle().Exists():
 		return advise(None, now, j.Obstacle().Finding())
-	case doubt.FindMixedGPUs(history.Plain(j.Counted)) != "":
-		return advise(None, now, finding.New(finding.Kind(doubt.MixedGPUs)).With("The job's runs mix several models of GPU. "+doubt.ReasonMixedGPUs.Remedy()))
+	case history.FindMixedGPUs(history.Plain(j.Counted)) != "":
+		return advise(None, now, finding.New(finding.MixedGPUs).With("The job's runs mix several models of GPU. "+history.MixedGPUsRemedy))
 	}
 	if r, found := p.replaceOutgrown(candidates); found {
 		return p.adviseReplacement(r)
