@@ -85,3 +85,13 @@ func TestARunNamesAMeasuredTypeThatHasBecomeCheaper(t *testing.T) {
 		t.Errorf("the remedy has not moved the job:\n%s", j.billed())
 	}
 }
+
+func TestAnExtendedStudyKeepsItsUnit(t *testing.T) {
+	t.Parallel()
+	j := installMemoryJob(t)
+	for _, sizes := range []string{"2,4", "2,4,8"} {
+		if output := j.decide("search run --job md --algorithm gromacs --solo --efficiency 50% --unit core --nodes " + sizes); !strings.Contains(output, "BILLING HOURS") {
+			t.Errorf("with the sizes %s, the study has another unit:\n%s", sizes, output)
+		}
+	}
+}

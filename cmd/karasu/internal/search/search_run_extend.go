@@ -53,12 +53,25 @@ func (c searchRunCmd) extendStudy(a *cmdutil.App, launcher *wrapper.Launcher, jo
 	return c.replaceSearch(a, settings)
 }
 
+// restated returns settings that were taken from a search, in the form that starts it again. A search without prices
+// reports core hours as its objective, and stating those would ask for them in place of Slurm's bill or GPU hours.
+// Before its first trial, it may not know its unit yet.
+func (c searchRunCmd) restated(settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) *karasuv1.SearchSettings {
+	settings = proto.CloneOf(settings)
+	mayHaveOtherUnit := report.UnitOfSearch(existing) != report.InCoreHours || isUntried(existing)
+	if !trials.Priced(existing) && mayHaveOtherUnit && settings.GetObjective() == string(report.InCoreHours) {
+		settings.Objective = c.asked.GetObjective()
+	}
+	return settings
+}
+
 // replaceSearch starts the job's search again with other settings, and keeps its runs.
 func (c searchRunCmd) replaceSearch(a *cmdutil.App, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
 	existing, err := c.existingSearch(a)
 	if err != nil {
 		return nil, err
 	}
+	settings = c.restated(settings, existing)
 	if report.IsRemeasuring(existing) { // deleting it would also lose the search that production follows
 		started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings, Restarted: true, ReplacesSearch: true})
 		return started.GetState(), err
