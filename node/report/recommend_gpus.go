@@ -34,7 +34,7 @@ func printMeasuredFirst(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *k
 func notesOnCPU(r *karasuv1.RecommendResponse) []string {
 	first := r.GetPredictions()[0]
 	name := first.GetConfiguration().GetMachineType()
-	isDeviceOfTable := catalog.IsStandIn(model.Unlabelled, name) && !catalog.IsUnit(name)
+	isDeviceOfTable := catalog.IsStandInForGPU(model.Unlabelled, name)
 	hasGPUHours := func(p *karasuv1.Prediction) bool { return p.GpuHours != nil }
 	if !isDeviceOfTable || hasGPUHours(first) || !slices.ContainsFunc(r.GetPredictions(), hasGPUHours) {
 		return nil

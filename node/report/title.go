@@ -36,7 +36,7 @@ func SizeUnits(infrastructure, machineType string) string {
 		return "executors"
 	case infrastructure == "" && mayBePartition:
 		return "units"
-	case catalog.IsStandIn(infrastructure, machineType) && !catalog.IsUnit(machineType):
+	case catalog.IsStandInForGPU(infrastructure, machineType):
 		return "GPUs"
 	case cmp.Or(infrastructure, model.Unlabelled) == model.Unlabelled && catalog.IsUnit(machineType):
 		return strings.Replace(machineType, "gpu", "GPU", 1) + "s"

@@ -27,6 +27,11 @@ func IsStandIn(infrastructure, name string) bool {
 // hardly ever that of a real machine type.
 func IsUnit(name string) bool { return slices.Contains(standIns, name) }
 
+// IsStandInForGPU reports whether a machine type is the stand-in for one model of GPU, such as a100, and not for a unit.
+func IsStandInForGPU(infrastructure, name string) bool {
+	return IsStandIn(infrastructure, name) && !IsUnit(name)
+}
+
 // StandInForGPU returns the stand-in for one GPU in any spelling, such as t4 or other-a100-1g-5gb.
 func StandInForGPU(spelling string) string {
 	name := gpu.Parse(spelling)

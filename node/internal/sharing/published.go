@@ -127,7 +127,9 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 	}
 	kept := slices.DeleteFunc(share.GroupRuns(runs)[0].Runs, func(r model.Run) bool {
 		isDoubted := slices.ContainsFunc(open, func(f finding) bool {
-			return r.Doubt != "" && f.Stated == r.Doubt || r.GPUModel != "" && f.Kind == doubt.MixedGPUs
+			statesIt := r.Doubt != "" && f.Stated == r.Doubt
+			isPartOfMix := r.GPUModel != "" && f.Kind == doubt.MixedGPUs
+			return statesIt || isPartOfMix
 		})
 		return isDoubted || !slices.Contains(curve.sizes, r.Configuration.ScaleOut)
 	})

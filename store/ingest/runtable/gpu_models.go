@@ -62,7 +62,7 @@ func (u *gpuUse) keepsCores(stored catalog.Part) bool {
 func (t *Table) chooseGPUJobs(p *plan, s *sample, stated Reading) {
 	hasGuessedSize := stated.Size == "" && t.opts.Reading.Size != ""
 	statesSize := p.isStated("nodes") && !hasGuessedSize
-	if p.gpus == nil || !p.gpus.isTRES || !p.isOnStandIns() || statesSize {
+	if !p.gpus.isOfDump() || !p.isOnStandIns() || statesSize {
 		return
 	}
 	anyGPU, uses, chosen := standIns[heading.GPUs], p.gpuUses(s.runRecords(p), p.gpus.at), map[string]gpuUnit{}
@@ -76,7 +76,7 @@ func (t *Table) chooseGPUJobs(p *plan, s *sample, stated Reading) {
 			models--
 		}
 		switch countsGPUs := p.gpus.countsRuns || len(u.perNode) > 1; {
-		case models > 1, isStandInForGPU(stored):
+		case models > 1, catalog.IsStandInForGPU(model.Unlabelled, stored):
 			chosen[job] = ofEachModel
 		case stored == anyGPU, countsGPUs && u.standIns[anyGPU]:
 			chosen[job] = ofAnyModel
@@ -102,10 +102,6 @@ const (
 	ofAnyModel gpuUnit = iota + 1
 	ofEachModel
 )
-
-func isStandInForGPU(name string) bool {
-	return catalog.IsStandIn(model.Unlabelled, name) && !catalog.IsUnit(name)
-}
 
 // jobWithoutSeries stays the same when the table's series are guessed.
 func (p *plan) jobWithoutSeries(record []string) string {
@@ -154,7 +150,7 @@ func (t *Table) modelBesideMachineType(p *plan, record []string) string {
 		return model.Clip(t.studiedGPU)
 	}
 	gpus := p.gpus.gpusIn(record)
-	if isStandInForGPU(p.standInOf(record)) || lacksGPU.MatchString(gpus.name) {
+	if catalog.IsStandInForGPU(model.Unlabelled, p.standInOf(record)) || lacksGPU.MatchString(gpus.name) {
 		return ""
 	}
 	return model.Clip(gpus.models())
@@ -213,7 +209,9 @@ func (t *Table) doubtOtherGPU(p *plan, record []string, r *model.Run) {
 	}
 	listed, isListed := gpu.Lookup(gpu.Parse(p.gpus.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUModel))
 	own, isKnown := gpu.Lookup(gpu.Parse(spelling))
-	if differs := isKnown && own.Chip != listed.Chip || namesSlice.MatchString(spelling); !isListed || !differs {
+	isOtherChip := isKnown && own.Chip != listed.Chip
+	differs := isOtherChip || namesSlice.MatchString(spelling)
+	if !isListed || !differs {
 		return
 	}
 	r.Doubt = doubtOf(p.names[p.gpus.at], otherGPUClaim)

@@ -201,7 +201,7 @@ func (t *Table) leavesSizeToTRES(named *plan, records [][]string) bool {
 
 // accountForTRES records that AllocTRES has given the size of a row, if so.
 func (t *Table) accountForTRES(p *plan, record []string) {
-	if p.gpus == nil || !p.gpus.isTRES || t.account.SizeInTRES {
+	if !p.gpus.isOfDump() || t.account.SizeInTRES {
 		return
 	}
 	if _, isInParts := p.sizeInGPUs(record); isInParts || p.gpus.countsRuns || p.standInOf(record) != "" {
@@ -233,8 +233,10 @@ func (t *Table) holdUncountedGPUs(p *plan, record []string, r model.Run) {
 // holdUncountedCPUs holds a job that is sized in GPUs if one size had twice as many CPUs in another run, since
 // their effect would pass for noise.
 func (t *Table) holdUncountedCPUs(p *plan, record []string, r model.Run) {
-	_, isInGPUs := p.sizeInGPUs(record)
-	if !isInGPUs || !p.gpus.isTRES || r.Outcome != model.OK || t.opts.OnContradiction == nil {
+	if !p.gpus.isOfDump() || t.opts.OnContradiction == nil {
+		return
+	}
+	if _, isInGPUs := p.sizeInGPUs(record); !isInGPUs || r.Outcome != model.OK {
 		return
 	}
 	if t.cpuCounts == nil {
@@ -254,7 +256,10 @@ const reasonNoResources = "a job that ended before it got its GPUs"
 // gotNoResources reports whether a row of a job that counts GPUs has neither an allocation nor a runtime, and so no size.
 func (p *plan) gotNoResources(record []string, r model.Run) bool {
 	c := p.gpus
-	if c == nil || !c.isTRES || r.RuntimeSeconds > 0 || value(record, c.at) != "" {
+	if !c.isOfDump() {
+		return false
+	}
+	if hasStarted := r.RuntimeSeconds > 0 || value(record, c.at) != ""; hasStarted {
 		return false
 	}
 	_, isInParts := c.parts[p.jobOf(record)]

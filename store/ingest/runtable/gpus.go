@@ -38,6 +38,9 @@ type gpuColumn struct {
 	withGPUs func(infrastructure, partition, gpuType string) string
 }
 
+// isOfDump reports whether the column, which may be nil, is the AllocTRES of sacct.
+func (c *gpuColumn) isOfDump() bool { return c != nil && c.isTRES }
+
 // planGPUs follows [Options.gpuColumn], or else looks for AllocTRES.
 func (p *plan) planGPUs(opts Options) {
 	at := slices.IndexFunc(p.names, func(name string) bool {
@@ -54,7 +57,9 @@ func (p *plan) planGPUs(opts Options) {
 	p.gpus = c
 	c.countsRuns = opts.cellsCountGPUs && (c.isMachineType || p.isOnStandIns())
 	c.besideCores = c.isTRES && opts.Reading.Size != "" && opts.Reading.unit() == heading.Cores
-	c.mayCountParts = !c.isMachineType && !p.isOnStandIns() && (opts.Reading.countsNodes() || c.besideCores)
+	hasOwnMachineTypes := !c.isMachineType && !p.isOnStandIns()
+	sizeAllowsParts := opts.Reading.countsNodes() || c.besideCores
+	c.mayCountParts = hasOwnMachineTypes && sizeAllowsParts
 	if !c.isTRES {
 		p.ignored = slices.DeleteFunc(p.ignored, func(name string) bool { return name == opts.gpuColumn })
 	}
@@ -299,7 +304,7 @@ func (t *Table) comparesGPUs(records [][]string, at int) bool {
 		return t.opts.Defaults["nodes"] != ""
 	}
 	hasOtherModel := func(record []string) bool { return modelIn(value(record, at)) != modelIn(value(records[0], at)) }
-	continuesModels := isStandInForGPU(t.storedOnOfTable())
+	continuesModels := catalog.IsStandInForGPU(model.Unlabelled, t.storedOnOfTable())
 	return t.opts.Reading.countsGPUs() && (slices.ContainsFunc(records, hasOtherModel) || continuesModels)
 }
 

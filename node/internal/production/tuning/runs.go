@@ -358,12 +358,15 @@ func (l *ledger) onlySubmitted(e *karasuv1.TunedRun, report *karasuv1.FinishRunR
 }
 
 func checkPossibleSizes(s *karasuv1.PossibleSizes) error {
-	for _, count := range []int{len(s.GetScaleOuts()), len(s.GetScaleOuts()) + len(s.GetScaleOutsIfBilled())} {
-		if s != nil && (count == 0 || count > model.MaxScaleOut) {
-			return invalid("possible sizes", "must have 1 to %d scale-outs: %d", model.MaxScaleOut, count)
-		}
+	all := slices.Concat(s.GetScaleOuts(), s.GetScaleOutsIfBilled())
+	const wrongCount = "must have 1 to %d scale-outs: %d"
+	switch {
+	case s != nil && len(s.GetScaleOuts()) == 0:
+		return invalid("possible sizes", wrongCount, model.MaxScaleOut, 0)
+	case len(all) > model.MaxScaleOut:
+		return invalid("possible sizes", wrongCount, model.MaxScaleOut, len(all))
 	}
-	for _, n := range slices.Concat(s.GetScaleOuts(), s.GetScaleOutsIfBilled()) {
+	for _, n := range all {
 		if err := (model.Configuration{MachineType: s.GetMachineType(), ScaleOut: int(n)}).Validate(); err != nil {
 			return invalid("possible sizes", "must be valid: %v", err)
 		}

@@ -61,7 +61,8 @@ func onlyCountsGPUs(pair Conflict) bool {
 	hadSameModel := stored.GPUModel != "" && catalog.StandInForGPU(stored.GPUModel) == after
 	mayHaveSameModel := stored.GPUModel == "" || stored.GPUModel == row.GPUModel
 	isIdentified := hadSameModel || mayHaveSameModel && !stored.Start.IsZero()
-	return catalog.IsUnit(before) && before != after && countsGPUs && isIdentified && stored.Workload.Job == row.Workload.Job
+	movesToGPUs := catalog.IsUnit(before) && before != after && countsGPUs
+	return movesToGPUs && isIdentified && stored.Workload.Job == row.Workload.Job
 }
 
 // IsSameRun reports whether a row would be stored under a run's ID.
