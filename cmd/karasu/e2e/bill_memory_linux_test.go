@@ -62,7 +62,7 @@ func TestAJobKeepsItsUnitWhenItsMemoryIsNoLongerBilled(t *testing.T) {
 	j.night()
 	j.savings()
 	j.texts()
-	if status := j.line("search status --job md"); !strings.Contains(status, "were billed at other rates") {
+	if status := j.line("search status --job md"); !strings.Contains(status, "were billed at other rates") || !strings.Contains(status, "resume the search") {
 		t.Errorf("nothing explains why the runs do not add up to the search's cost:\n%s", status)
 	}
 }
