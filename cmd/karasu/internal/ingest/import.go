@@ -45,7 +45,7 @@ type importTable struct {
 	Preset         string   `help:"Read a known public table: scout, c3o, bell, tensorflow or none. Default: detected from the header." placeholder:"NAME" xor:"mapping"`
 	Mapping        string   `help:"Read the meaning of the columns from a TOML file." placeholder:"FILE" type:"path" xor:"mapping"`
 	SkipBad        bool     `help:"Import the valid rows of a partly invalid file."`
-	Replace        bool     `help:"Replace stored runs that have the job, size and start time of a row, but another result. Older figures for the sizes of a benchmark stop counting."`
+	Replace        bool     `help:"Replace stored runs that have the job and start time of a row, but another result or size. Older figures for the sizes of a benchmark stop counting."`
 	DryRun         bool     `help:"Validate without storing. Needs no daemon."`
 	Infrastructure string   `help:"Default value if the file lacks this column, such as aws-ec2." placeholder:"SLUG"`
 	Framework      string   `help:"Default value if the file lacks this column." placeholder:"SLUG"`

@@ -57,7 +57,7 @@ var resolutionTexts = []struct {
 }{
 	{replaced, "replaced %s:", ""},
 	{
-		keptBoth, "the table disagrees with %s of the same job, size and start time:",
+		keptBoth, "the table disagrees with %s of the same job and start time:",
 		"both versions now count as runs; if the table is a correction, import it again with --replace",
 	},
 	{

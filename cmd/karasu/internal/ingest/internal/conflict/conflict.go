@@ -25,7 +25,7 @@ const (
 	// SameSetup is the same workload, arguments, input size and configuration, on the same date
 	// or without any start. Ordinary repeats have that in common too.
 	SameSetup Evidence = iota + 1
-	// SameStart is the same job, dataset, arguments, configuration and start time.
+	// SameStart is the same job, dataset, arguments and start time, with the same configuration or the same runtime.
 	SameStart
 	// SameOrigin is the same application ID. The store keeps only one run of an application.
 	SameOrigin
@@ -34,7 +34,8 @@ const (
 	// StoredTwice is [SameRow] for a row that is also stored as it is read now.
 	StoredTwice
 	// Remapped is the same job, configuration, runtime and start, read with other columns or in another time zone,
-	// or a row that an earlier release read with another runtime or size, or one whose runtime or count was ambiguous and no longer is.
+	// or a row that an earlier release read with another runtime or size, or one whose runtime or count was ambiguous and no longer is,
+	// or a row of a table that is stored with other sizes.
 	Remapped
 )
 
@@ -97,6 +98,7 @@ type Comparison struct {
 // if every start has a time of day.
 func Find(rows, stored Runs, doubts []runtable.Doubt, reread []runtable.Reread, zone *time.Location) (Comparison, error) {
 	f := &finder{zone: zone, seed: maphash.MakeSeed(), groups: map[uint64]*group{}, twins: newTwins(), standings: newStandings()}
+	f.simultaneous = simultaneous{rowStarts: map[uint64]bool{}, byStart: map[uint64]*candidates{}}
 	f.indexDoubts(doubts)
 	f.indexRereads(reread)
 	for run, err := range stored {
@@ -108,12 +110,12 @@ func Find(rows, stored Runs, doubts []runtable.Doubt, reread []runtable.Reread, 
 		}
 		f.addStored(run)
 	}
-	if len(f.groups)+len(f.twins.byResult)+len(f.standings.ambiguous) > 0 {
+	if len(f.groups)+len(f.twins.byResult)+len(f.standings.ambiguous)+len(f.simultaneous.byStart) > 0 {
 		if err := f.addRows(rows); err != nil {
 			return Comparison{}, err
 		}
 	}
-	remapped := slices.Concat(f.markPaired(f.rereads.found), f.remapped())
+	remapped := slices.Concat(f.markPaired(f.rereads.found), f.remapped(), f.resized())
 	conflicts := slices.Concat(f.conflicts(), f.outcomeConflicts(), remapped, f.standings.settled)
 	return Comparison{Conflicts: conflicts, Undecided: f.undecided(), Demoted: f.standings.demoted}, nil
 }
@@ -144,12 +146,13 @@ type finder struct {
 	keys, isStored map[uint64]bool
 	groups         map[uint64]*group
 	// rows has the hashes of each row, in the table's order.
-	rows      []hashes
-	ordered   []*group
-	doubts    doubts
-	twins     twins
-	rereads   rereads
-	standings standings
+	rows         []hashes
+	ordered      []*group
+	doubts       doubts
+	twins        twins
+	rereads      rereads
+	standings    standings
+	simultaneous simultaneous
 	// importedBefore is set if a row is stored, in any reading.
 	importedBefore bool
 }
@@ -163,6 +166,7 @@ func (f *finder) index(rows Runs) error {
 		h := hashes{maphash.Comparable(f.seed, f.keyOf(row)), f.contentOf(row)}
 		f.rows = append(f.rows, h)
 		f.standings.indexRow(row, h.content)
+		f.indexStart(row)
 		f.twins.inTable[f.resultOf(row)] = true
 		f.twins.rows[row.Workload.Job]++
 		f.keys[h.key], f.isStored[h.content] = true, false
@@ -175,7 +179,11 @@ func (f *finder) addStored(run model.Run) {
 	keyHash := maphash.Comparable(f.seed, k)
 	f.twins.countStored(run)
 	f.doubts.hadOutcomes = f.doubts.hadOutcomes || isFailedRow(run) && f.twins.rows[run.Workload.Job] > 0
-	if f.addFormer(run) || !f.keys[keyHash] && !f.twins.inTable[f.resultOf(run)] {
+	if f.addFormer(run) {
+		return
+	}
+	if !f.keys[keyHash] && !f.twins.inTable[f.resultOf(run)] {
+		f.addStoredAtStart(run)
 		return
 	}
 	content := f.contentOf(run)
@@ -191,6 +199,7 @@ func (f *finder) addStored(run model.Run) {
 		return
 	}
 	f.addStoredTwin(run)
+	f.addStoredAtStart(run)
 	g := f.groups[keyHash]
 	if g == nil {
 		g = &group{key: k}
@@ -221,6 +230,7 @@ func (f *finder) addRow(row model.Run, h hashes) {
 		return
 	}
 	f.addRowTwin(row)
+	f.addRowAtStart(row)
 	switch g := f.groups[h.key]; {
 	case g == nil:
 	case f.isStored[h.content]:

@@ -11,11 +11,10 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// A row has one identity, however its columns are mapped: its job, size, start and runtime. This file pairs
-// rows with the stored runs that differ from them only in other values.
+// This file pairs rows with the stored runs that have their job, size, start and runtime, and differ only in other values.
 
 const (
-	// minMovedResults is the number of different results that show a table to be stored with other starts.
+	// minMovedResults is the number of different results that show a table to be stored with other starts or sizes.
 	minMovedResults = 3
 	// maxCompared bounds the stored runs of one result among which a moved start is looked for.
 	maxCompared = 1000
@@ -23,14 +22,14 @@ const (
 	zoneStep = 15 * time.Minute
 )
 
-// sameResult holds the rows of one job, size and runtime, and the stored runs with those that the table lacks.
-type sameResult struct{ stored, rows []model.Run }
+// candidates holds rows that have some values in common, and the stored runs with those values that the table lacks.
+type candidates struct{ stored, rows []model.Run }
 
 type twins struct {
 	// inTable and byResult have the keys of [finder.resultOf].
 	inTable  map[uint64]bool
-	byResult map[uint64]*sameResult
-	ordered  []*sameResult
+	byResult map[uint64]*candidates
+	ordered  []*candidates
 	// paired has the contents of both runs of each pair.
 	paired map[uint64]bool
 	// storedRuns and rows are counted by job.
@@ -44,7 +43,7 @@ type twins struct {
 
 func newTwins() twins {
 	return twins{
-		inTable: map[uint64]bool{}, byResult: map[uint64]*sameResult{}, paired: map[uint64]bool{}, storedRuns: map[string]int{}, rows: map[string]int{},
+		inTable: map[uint64]bool{}, byResult: map[uint64]*candidates{}, paired: map[uint64]bool{}, storedRuns: map[string]int{}, rows: map[string]int{},
 		latestStored: map[string]time.Time{}, starts: map[string][]rowStart{},
 	}
 }
@@ -61,7 +60,7 @@ func (f *finder) addStoredTwin(run model.Run) {
 	}
 	same := f.twins.byResult[result]
 	if same == nil {
-		same = new(sameResult)
+		same = new(candidates)
 		f.twins.byResult[result], f.twins.ordered = same, append(f.twins.ordered, same)
 	}
 	same.stored = append(same.stored, run)
@@ -93,7 +92,7 @@ func (f *finder) markPaired(pairs []Conflict) []Conflict {
 }
 
 // pair matches each row with at most one stored run, and each stored run with at most one row.
-func (s sameResult) pair(matches func(stored, row model.Run) bool) (pairs []Conflict) {
+func (s candidates) pair(matches func(stored, row model.Run) bool) (pairs []Conflict) {
 	free := slices.Clone(s.stored[max(len(s.stored)-maxCompared, 0):])
 	for _, row := range s.rows {
 		at := slices.IndexFunc(free, func(stored model.Run) bool { return matches(stored, row) })
@@ -107,13 +106,13 @@ func (s sameResult) pair(matches func(stored, row model.Run) bool) (pairs []Conf
 
 func (f *finder) pairsAtSameStart() (pairs []Conflict) {
 	for _, same := range f.twins.ordered {
-		byStart := map[int64]sameResult{}
+		byStart := map[int64]candidates{}
 		for _, run := range same.stored {
-			byStart[run.Start.UnixMilli()] = sameResult{stored: append(byStart[run.Start.UnixMilli()].stored, run)}
+			byStart[run.Start.UnixMilli()] = candidates{stored: append(byStart[run.Start.UnixMilli()].stored, run)}
 		}
 		for _, row := range same.rows {
 			at := byStart[row.Start.UnixMilli()]
-			byStart[row.Start.UnixMilli()] = sameResult{at.stored, append(at.rows, row)}
+			byStart[row.Start.UnixMilli()] = candidates{at.stored, append(at.rows, row)}
 		}
 		for _, start := range slices.Sorted(maps.Keys(byStart)) {
 			pairs = append(pairs, byStart[start].pair(f.isSameRow)...)
@@ -155,7 +154,7 @@ func equalOrMissing[T comparable](a, b T) bool {
 func (f *finder) pairsAtMovedStarts(atSameStart int) (pairs []Conflict) {
 	for _, same := range f.twins.ordered {
 		isStored := func(row model.Run) bool { return f.isStored[f.contentOf(row)] }
-		open := sameResult{f.unpaired(same.stored), slices.DeleteFunc(f.unpaired(same.rows), isStored)}
+		open := candidates{f.unpaired(same.stored), slices.DeleteFunc(f.unpaired(same.rows), isStored)}
 		found := open.pair(func(stored, row model.Run) bool {
 			return mayBeMoved(stored.Start, row.Start) && agreeWhereStated(stored, row)
 		})

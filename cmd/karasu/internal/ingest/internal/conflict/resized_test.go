@@ -1,0 +1,89 @@
+package conflict
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// nightly returns runs on one machine type that start at the same time each day. They take up to spread different
+// seconds, and some reach one time limit.
+func nightly(random *rand.Rand, days, spread int, size model.Configuration) (runs []model.Run) {
+	for day := range days {
+		r := run(morning.AddDate(0, 0, day), float64(600+random.IntN(spread)))
+		if r.Configuration = size; day > 0 && random.IntN(5) == 0 {
+			r.RuntimeSeconds, r.Outcome = 3600, model.Failed
+		}
+		runs = append(runs, r)
+	}
+	return runs
+}
+
+func sortedIDs(runs []model.Run) (ids []string) {
+	for _, r := range runs {
+		ids = append(ids, r.ID())
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// A job runs on two clusters at once, each with its own table. Correcting the sizes in one replaces exactly its runs,
+// even if an earlier import has stored both versions, or if the new table covers only some of the days.
+func TestCorrectedSizesReplaceOnlyTheirOwnRuns(t *testing.T) {
+	wrongSizes := []model.Configuration{{MachineType: "a100", ScaleOut: 2}, {MachineType: "v100", ScaleOut: 1}, {MachineType: "v100-1cpu", ScaleOut: 64}}
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		days, spread := 20+random.IntN(40), 20+random.IntN(200)
+		other := nightly(random, days, spread, model.Configuration{MachineType: "h100", ScaleOut: 2})
+		right := nightly(random, days, spread, model.Configuration{MachineType: "v100", ScaleOut: 2})
+		wrong := slices.Clone(right)
+		for i := range wrong {
+			wrong[i].Configuration = wrongSizes[int(seed)%len(wrongSizes)]
+		}
+		if found := find(t, wrong, other); len(found) > 0 {
+			t.Fatalf("seed %d: the clusters have the conflicts %v", seed, found)
+		}
+		stored, corrected := slices.Concat(other, wrong), 15+random.IntN(days-14)
+		if isDoubled := random.IntN(2) == 0; isDoubled {
+			stored = append(stored, right[:corrected]...)
+		}
+		got, want := imported(t, right[:corrected], stored, true), slices.Concat(other, right[:corrected], wrong[corrected:])
+		if !slices.Equal(sortedIDs(got), sortedIDs(want)) {
+			t.Fatalf("seed %d: %d runs are stored as %d, or not the right ones", seed, len(want), len(got))
+		}
+	}
+}
+
+func TestEvidenceOfAnotherSize(t *testing.T) {
+	onEight := func(r *model.Run) { r.Configuration.ScaleOut = 8 }
+	fails := func(r *model.Run) { r.Outcome = model.Failed }
+	series := func(start time.Time, runs int, edits ...func(*model.Run)) (out []model.Run) {
+		for i := range runs {
+			out = append(out, run(start, float64(100+i), edits...))
+		}
+		return out
+	}
+	for name, c := range map[string]struct {
+		stored, rows []model.Run
+		want         []Evidence
+	}{
+		"three runtimes": {series(morning, 3), series(morning, 3, onEight), []Evidence{Remapped, Remapped, Remapped}},
+		"one runtime":    {series(morning, 1), series(morning, 1, onEight), []Evidence{SameStart}},
+		"only failures":  {series(morning, 3, fails), series(morning, 3, fails, onEight), nil},
+		"no start":       {series(time.Time{}, 3), series(time.Time{}, 3, onEight), nil},
+		"other datasets": {
+			series(morning, 3, func(r *model.Run) { r.Workload.Dataset = "a" }), series(morning, 3, onEight, func(r *model.Run) { r.Workload.Dataset = "b" }), nil,
+		},
+	} {
+		var got []Evidence
+		for _, found := range find(t, c.rows, c.stored) {
+			got = append(got, found.Evidence)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
