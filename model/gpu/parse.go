@@ -82,3 +82,17 @@ func (d description) fits(v variant) bool {
 	hasOtherMemory := slices.ContainsFunc(d.memoryGiB, func(gib float64) bool { return !slices.Contains(v.statedGiB, gib) })
 	return !hasOtherForm && !hasOtherMemory
 }
+
+var sliceProfile = lazyregexp.New(`[1-7]g[.-]\d+gb`)
+
+// IsSlice reports whether a name has the profile of a MIG slice, as a100_3g.20gb has, before or after [Parse].
+func IsSlice(spelling string) bool { return sliceProfile.MatchString(spelling) }
+
+// Contradicts reports whether a GPU cannot be of a listed model, because it is another chip or a slice. Any other
+// unknown name may be a site's word for that model.
+func Contradicts(spelling, listed string) bool {
+	expected, isListed := Lookup(Parse(listed))
+	own, isKnown := Lookup(Parse(spelling))
+	isOtherChip := isKnown && own.Chip != expected.Chip
+	return isListed && (isOtherChip || IsSlice(spelling))
+}

@@ -20,7 +20,7 @@ const otherGPU = "other-"
 // IsStandIn reports whether a machine type only names the unit of a size, or one GPU of some model. Such a type exists only
 // under the infrastructure [model.Unlabelled]. It has no price, and nominal resources that serve to compare its own sizes.
 func IsStandIn(infrastructure, name string) bool {
-	return infrastructure == model.Unlabelled && (IsUnit(name) || modelOfStandIn(name) != "")
+	return infrastructure == model.Unlabelled && (IsUnit(name) || ModelOfStandIn(name) != "")
 }
 
 // IsUnit reports whether a name is that of a stand-in for a unit, such as core. Unlike the name of a GPU, it is
@@ -41,8 +41,8 @@ func StandInForGPU(spelling string) string {
 	return otherGPU + name
 }
 
-// modelOfStandIn reverses [StandInForGPU], and returns "" for any other name.
-func modelOfStandIn(name string) string {
+// ModelOfStandIn reverses [StandInForGPU], and returns "" for any other name.
+func ModelOfStandIn(name string) string {
 	if _, isKnown := gpu.Lookup(name); isKnown {
 		return name
 	}
@@ -54,7 +54,7 @@ func modelOfStandIn(name string) string {
 
 func standIn(name string) MachineType {
 	m := MachineType{Cloud: model.Unlabelled, Name: name, Resources: model.Resources{VCPUs: 1, MemoryGiB: standInMemoryGiB}, Source: "stand-in"}
-	if m.GPUModel = modelOfStandIn(name); m.GPUModel != "" {
+	if m.GPUModel = ModelOfStandIn(name); m.GPUModel != "" {
 		m.GPUs, m.Accelerators, m.Accelerated = 1, 1, true
 	}
 	return m

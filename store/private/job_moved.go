@@ -11,16 +11,21 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
 // Moved returns one of a job's runs as it is after a move.
 func Moved(r model.Run, m *karasuv1.StoredMove) model.Run {
-	before := r.Workload
+	before, standIn := r.Workload, r.Configuration.MachineType
 	r.Workload = movedWorkload(before, m)
 	if before.Infrastructure == m.GetFrom().GetInfrastructure() {
 		r.Configuration.MachineType = movedMachineType(r.Configuration.MachineType, m)
+	}
+	// The new machine type may name no model.
+	if catalog.IsStandInForGPU(before.Infrastructure, standIn) && r.Workload.Infrastructure != before.Infrastructure {
+		r.GPUModel = catalog.ModelOfStandIn(standIn)
 	}
 	if r.Workload.Topic() != before.Topic() {
 		r.Doubt = cmp.Or(r.Doubt, m.GetDoubt())

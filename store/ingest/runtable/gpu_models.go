@@ -86,12 +86,17 @@ func (t *Table) chooseGPUJobs(p *plan, s *sample, stated Reading) {
 			continue
 		}
 		if leavesUnit := catalog.IsUnit(stored) && (stored != anyGPU || chosen[job] == ofEachModel); leavesUnit {
-			t.note("the job %q is stored in another unit, and now counts GPUs; if it has runs from other dumps, import those again", model.Clip(job))
+			t.noteNewUnit(job)
 		}
 	}
 	if len(chosen) > 0 && (t.opts.RejectsGPUModels == nil || !t.opts.RejectsGPUModels()) {
 		p.gpus.gpuJobs = chosen
 	}
+}
+
+// noteNewUnit says how to convert the earlier runs of a job that a dump has made count GPUs.
+func (t *Table) noteNewUnit(job string) {
+	t.note("the job %q is stored in another unit, and now counts GPUs; if it has runs from other dumps, import those again with --replace", model.Clip(job))
 }
 
 // gpuUnit is what the sizes of a job on stand-ins count. The zero value is no GPU.
@@ -198,7 +203,7 @@ func (t *Table) holdMixedGPUs(p *plan, record []string, r *model.Run) {
 const otherGPUClaim = "names another model of GPU than the catalog"
 
 // doubtOtherGPU keeps a run from being published under the model that the catalog has for its machine type, if its row
-// names another chip or a slice. Any other unknown name may be the site's word for that model.
+// contradicts that.
 func (t *Table) doubtOtherGPU(p *plan, record []string, r *model.Run) {
 	if p.gpus == nil || p.gpus.isMachineType || r.Doubt != "" {
 		return
@@ -207,11 +212,8 @@ func (t *Table) doubtOtherGPU(p *plan, record []string, r *model.Run) {
 	if spelling == "" {
 		return
 	}
-	listed, isListed := gpu.Lookup(gpu.Parse(p.gpus.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUModel))
-	own, isKnown := gpu.Lookup(gpu.Parse(spelling))
-	isOtherChip := isKnown && own.Chip != listed.Chip
-	differs := isOtherChip || namesSlice.MatchString(spelling)
-	if !isListed || !differs {
+	listed := gpu.Parse(p.gpus.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUModel)
+	if !gpu.Contradicts(spelling, listed) {
 		return
 	}
 	r.Doubt = doubtOf(p.names[p.gpus.at], otherGPUClaim)
@@ -219,7 +221,7 @@ func (t *Table) doubtOtherGPU(p *plan, record []string, r *model.Run) {
 		t.hasOtherGPU = true
 		node := catalog.NodeOf(r.Configuration.MachineType)
 		t.note("a run had the GPU %q, but the catalog gives %s the model %s, so its job is held; correct that row or add the machine type %s, and import again with --replace",
-			model.Clip(spelling), model.Clip(node), listed.Name, model.Clip(catalog.GPUNodeName(node, spelling)))
+			model.Clip(spelling), model.Clip(node), listed, model.Clip(catalog.GPUNodeName(node, spelling)))
 	}
 }
 

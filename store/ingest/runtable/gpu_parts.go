@@ -116,16 +116,20 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 			continue
 		}
 		delete(parts, job)
-		var stored catalog.Part
+		var storedOn string
 		if lookups++; t.opts.StoredOn != nil && lookups <= maxPartJobs {
-			stored, _ = catalog.ParsePart(t.storedMachine(p.storedJob(job))) // a whole node gives the zero value
+			storedOn = t.storedMachine(p.storedJob(job))
 		}
+		stored, _ := catalog.ParsePart(storedOn) // a whole node gives the zero value
 		switch use := uses[p.jobWithoutSeries(record)]; {
 		case use != nil && use.keepsCores(stored):
 		case stored.GPUs > 0:
 			p.gpus.parts[job] = stored
 		case isPartial[job], p.gpus.besideCores:
 			p.gpus.parts[job] = part
+			if leavesUnit := storedOn != "" && p.gpus.nodeSize(p.infrastructureOf(record), storedOn) != (NodeSize{}); leavesUnit {
+				t.noteNewUnit(job)
+			}
 		}
 	}
 }
@@ -248,6 +252,19 @@ func (t *Table) holdUncountedCPUs(p *plan, record []string, r model.Run) {
 		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "has several numbers of CPUs for one size"))
 		t.notes = appendNew(t.notes, []string{"runs on the same GPUs had different numbers of CPUs, so their job is held; " +
 			"if it varies only those, import again with --size NCPUS=cores --replace"})
+	}
+}
+
+// noteMissingGPUs warns that the catalog hides the GPUs of a dump. [Table.holdUncountedGPUs] sees only one table at a time.
+func (t *Table) noteMissingGPUs(p *plan, record []string, r model.Run) {
+	if !p.gpus.isOfDump() || p.isOnStandIns() || t.hasMissingGPUs {
+		return
+	}
+	node := catalog.NodeOf(r.Configuration.MachineType)
+	if size := p.gpus.nodeSize(r.Workload.Infrastructure, node); size.Cores > 0 && size.GPUs == 0 && p.gpus.gpusIn(record).count > 0 {
+		t.hasMissingGPUs = true
+		t.note("runs on %s had GPUs, but the catalog gives it none, so their sizes ignore them; "+
+			"run karasu catalog slurm or add the column gpus, and import again with --replace", model.Clip(node))
 	}
 }
 

@@ -99,8 +99,6 @@ var (
 	mayNameGPU = lazyregexp.New(`gpu|card|device|accelerator|hardware|model`)
 	// geForceNumber also matches the cards that have no specification, such as the 2070.
 	geForceNumber = lazyregexp.New(`^[1-9]0[5-9]0$`)
-	// namesSlice matches the profile of a MIG slice, as in a100_3g.20gb.
-	namesSlice = lazyregexp.New(`[1-7]g\.\d+gb`)
 	// namesDevice matches the names of columns that list GPUs together with other processors.
 	namesDevice = lazyregexp.New(`gpu|device|accelerator|hardware`)
 	namesCPU    = lazyregexp.New(`(?i)cpu|^none$`)
@@ -122,7 +120,7 @@ func holdsGPUModels(c guess.Column, isComparison bool) bool {
 	isSurelyOfGPUs, known, hasNumbers := namesGPU.MatchString(key), 0, false
 	for _, cell := range cells {
 		isKnown := isKnownModel(parseGPUs(cell).name)
-		isKnown = isKnown || isSurelyOfGPUs && (geForceNumber.MatchString(cell) || namesSlice.MatchString(cell))
+		isKnown = isKnown || isSurelyOfGPUs && (geForceNumber.MatchString(cell) || gpu.IsSlice(cell))
 		isNumber := cell != "" && strings.Trim(cell, "0123456789.") == ""
 		if mayBeCount := isNumber && (!isKnown || !isSurelyOfGPUs); mayBeCount {
 			return false

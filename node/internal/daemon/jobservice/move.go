@@ -13,9 +13,7 @@ import (
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/base/users"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
-	"github.com/karasu-project/karasu/node/internal/runs/unlabelled"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -23,6 +21,9 @@ import (
 
 // move renames or relabels a job, after checking all that could refuse it.
 func (s Service) move(ctx context.Context, j stored, newName string, from, wanted *karasuv1.JobLabels) error {
+	if err := checkOneStandIn(j, from, wanted); err != nil {
+		return err
+	}
 	to, err := s.changedLabels(from, wanted)
 	if err != nil {
 		return err
@@ -42,12 +43,10 @@ func (s Service) move(ctx context.Context, j stored, newName string, from, wante
 
 // changedLabels returns those of the wanted labels that differ from the present ones, in their stored spelling.
 func (s Service) changedLabels(from, wanted *karasuv1.JobLabels) (*karasuv1.JobLabels, error) {
-	w, machineType := wire.ToLabels("", wanted).Normalize(), wanted.GetMachineType()
-	leavesStandIn := catalog.IsStandIn(from.GetInfrastructure(), from.GetMachineType()) && w.Infrastructure != ""
-	if leavesStandIn {
-		if machineType = unlabelled.InUnit(from.GetMachineType(), machineType); machineType == "" {
-			return nil, api.Invalid("the job's sizes count %ss, so an infrastructure also needs a machine type in that unit; or import its table again with its labels", from.GetMachineType())
-		}
+	w := wire.ToLabels("", wanted).Normalize()
+	machineType, err := inSameUnit(s.Advisor.Catalog, from, w.Infrastructure, wanted.GetMachineType())
+	if err != nil {
+		return nil, err
 	}
 	if machineType != "" {
 		machine, err := s.Advisor.Catalog.Lookup(cmp.Or(w.Infrastructure, from.GetInfrastructure()), machineType)
