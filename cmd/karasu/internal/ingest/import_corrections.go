@@ -35,6 +35,8 @@ const (
 	keptBoth resolution = "kept_both"
 	// keptAsRepeat is a run that now has the row beside it, and that no row identifies.
 	keptAsRepeat resolution = "kept_as_repeat"
+	// keptOtherSize is a run that now has a row with its start and runtime beside it, on another size.
+	keptOtherSize resolution = "kept_other_size"
 	// keptStored is an application whose row was not stored, and that --replace would replace.
 	keptStored resolution = "kept_stored"
 	// keptLog is an application that stays as its stored log describes it.
@@ -57,12 +59,16 @@ var resolutionTexts = []struct {
 }{
 	{replaced, "replaced %s:", ""},
 	{
-		keptBoth, "the table disagrees with %s of the same job and start time:",
+		keptBoth, "the table disagrees with %s of the same job, size and start time:",
 		"both versions now count as runs; if the table is a correction, import it again with --replace",
 	},
 	{
 		keptAsRepeat, "the table has other results for %s of the same job and size:",
 		"the rows count as repeats; if one is a correction, remove the old run with karasu runs delete --id ID",
+	},
+	{
+		keptOtherSize, "the table has the job, start and runtime of %s, but another size:",
+		"both count as runs, since they may be different ones; if a row is a correction, remove the old run with karasu runs delete --id ID",
 	},
 	{
 		keptStored, "the table disagrees with %s of the same application:",

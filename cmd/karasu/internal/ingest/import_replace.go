@@ -207,6 +207,8 @@ func keptAs(found conflict.Conflict) resolution {
 		return keptDuplicate
 	case found.Evidence == conflict.Remapped:
 		return keptMapping
+	case found.Evidence == conflict.SameResult:
+		return keptOtherSize
 	case !found.Replaceable(), found.Evidence == conflict.SameSetup:
 		return keptAsRepeat
 	case found.Evidence == conflict.SameOrigin:
@@ -259,7 +261,7 @@ func (r *importResult) addConflict(found conflict.Conflict, how resolution) {
 	switch {
 	case how == replaced:
 		r.Replaced += len(found.Stored)
-	case found.Evidence != conflict.SameSetup:
+	case found.Evidence > conflict.SameResult:
 		r.Conflicts += len(found.Stored)
 	}
 }

@@ -25,7 +25,9 @@ const (
 	// SameSetup is the same workload, arguments, input size and configuration, on the same date
 	// or without any start. Ordinary repeats have that in common too.
 	SameSetup Evidence = iota + 1
-	// SameStart is the same job, dataset, arguments and start time, with the same configuration or the same runtime.
+	// SameResult is the same job, start and runtime on another size, for too few runs to rule out chance.
+	SameResult
+	// SameStart is the same job, dataset, arguments, configuration and start time.
 	SameStart
 	// SameOrigin is the same application ID. The store keeps only one run of an application.
 	SameOrigin
@@ -57,6 +59,9 @@ type Conflict struct {
 func (c Conflict) Replaceable() bool {
 	if c.Column != "" {
 		return c.chosen // otherwise an unchanged command would change runs after an upgrade
+	}
+	if c.Evidence == SameResult {
+		return false
 	}
 	if c.Evidence == SameSetup {
 		// Without a date, the run may be the one that has just left a rolling export.
@@ -166,7 +171,7 @@ func (f *finder) index(rows Runs) error {
 		h := hashes{maphash.Comparable(f.seed, f.keyOf(row)), f.contentOf(row)}
 		f.rows = append(f.rows, h)
 		f.standings.indexRow(row, h.content)
-		f.indexStart(row)
+		f.simultaneous.rowStarts[f.startOf(row)] = true
 		f.twins.inTable[f.resultOf(row)] = true
 		f.twins.rows[row.Workload.Job]++
 		f.keys[h.key], f.isStored[h.content] = true, false

@@ -7,12 +7,16 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 // A corrected machine type or size leaves a row its job, start and runtime. Different runs can have those in common
-// too, as when one schedule starts a job on two clusters, so rows are paired only where that is the rule.
+// too, as when one schedule starts a job on two clusters, so a stored run gives way only where chance is no explanation.
 
-// simultaneous holds the rows and the stored runs of one job that started at the same time of day.
+// minMatchedShare is the share of simultaneous runs that must have equal runtimes. It allows for a few edited rows.
+const minMatchedShare = 0.9
+
+// simultaneous holds the rows and the stored runs of one job that have the same start, or none.
 type simultaneous struct {
 	// rowStarts and byStart have the keys of [finder.startOf].
 	rowStarts map[uint64]bool
@@ -29,12 +33,6 @@ func (f *finder) startOf(r model.Run) uint64 {
 	return maphash.Comparable(f.seed, jobAndStart{r.Workload.Job, r.Start.UnixMilli()})
 }
 
-func (f *finder) indexStart(row model.Run) {
-	if hasTimeOfDay(row.Start, f.zone) {
-		f.simultaneous.rowStarts[f.startOf(row)] = true
-	}
-}
-
 // addStoredAtStart takes a run that the table lacks. It skips one with an origin, since that identifies it.
 func (f *finder) addStoredAtStart(run model.Run) {
 	s, start := &f.simultaneous, f.startOf(run)
@@ -45,67 +43,83 @@ func (f *finder) addStoredAtStart(run model.Run) {
 		s.byStart[start] = new(candidates)
 		s.ordered = append(s.ordered, s.byStart[start])
 	}
-	s.byStart[start].stored = append(s.byStart[start].stored, run)
+	s.byStart[start].stored = f.withRun(s.byStart[start].stored, run)
 }
 
 func (f *finder) addRowAtStart(row model.Run) {
 	if together := f.simultaneous.byStart[f.startOf(row)]; together != nil {
-		together.rows = append(together.rows, row)
+		together.rows = f.withRun(together.rows, row)
 	}
 }
 
-// resized returns a conflict for each row that is stored with another size. Failures prove nothing by themselves, since
-// all sizes may reach one time limit. A few completed runs may be chance, so their rows are stored until the user decides.
-func (f *finder) resized() (pairs []Conflict) {
-	completed := map[float64]bool{}
+// withRun bounds the runs without a time of day, since those of a whole table may have one start.
+func (f *finder) withRun(runs []model.Run, r model.Run) []model.Run {
+	if len(runs) >= maxCompared && !hasTimeOfDay(r.Start, f.zone) {
+		return runs
+	}
+	return append(runs, r)
+}
+
+// resized returns a conflict for each row that is stored with another size, or may be. Once some completed runs
+// have shown that the table was stored with other sizes, its failures and its job arrays follow.
+func (f *finder) resized() (conflicts []Conflict) {
+	var pairs []Conflict
+	results, timedResults := map[float64]bool{}, map[float64]bool{}
 	for _, m := range f.moves() {
-		if isTheRule := 2*len(m.pairs) > m.possible; !isTheRule {
+		if float64(len(m.pairs)) < minMatchedShare*float64(m.possible) {
 			continue
 		}
 		pairs = append(pairs, m.pairs...)
-		for _, pair := range m.pairs {
-			if row := pair.Rows[0]; row.Outcome == model.OK && pair.Stored[0].Outcome == model.OK {
-				completed[row.RuntimeSeconds] = true
+		for _, row := range m.telling {
+			if results[row.RuntimeSeconds] = true; hasTimeOfDay(row.Start, f.zone) {
+				timedResults[row.RuntimeSeconds] = true
 			}
 		}
 	}
-	if len(completed) == 0 {
-		return nil
-	}
-	var exclusive []Conflict
+	isTaken := map[uint64]bool{}
 	for _, pair := range pairs {
-		if len(completed) < minMovedResults {
-			pair.Evidence = SameStart
+		row := pair.Rows[0]
+		ofStored, ofRow, isTimed := f.contentOf(pair.Stored[0]), f.contentOf(row), hasTimeOfDay(row.Start, f.zone)
+		switch {
+		case isTaken[ofStored], isTaken[ofRow]:
+			continue
+		case isTimed && len(timedResults) >= minMovedResults:
+			f.markPaired([]Conflict{pair})
+		case isTimed && row.Outcome == model.OK, len(results) >= minMovedResults:
+			pair.Evidence = SameResult
+		default:
+			continue
 		}
-		if !f.isPaired(pair.Stored[0]) && !f.isPaired(pair.Rows[0]) {
-			exclusive = append(exclusive, f.markPaired([]Conflict{pair})...)
-		}
+		isTaken[ofStored], isTaken[ofRow], conflicts = true, true, append(conflicts, pair)
 	}
-	return exclusive
+	return conflicts
 }
 
-// move is the evidence that a job's stored runs on one machine type are its rows on another, or on the same.
+// move is the evidence that the stored runs on one type of node are the table's rows on another, or on the same.
+// It covers all jobs, since some among many would match by chance.
 type move struct {
 	// possible counts the runs that started together with a row, and pairs has those with its runtime.
 	possible int
 	pairs    []Conflict
+	// telling has the rows of the pairs that are evidence. A failure is none, since all sizes may reach one time limit.
+	// Nor is a task of a job array, since some task of another array has nearly any runtime.
+	telling []model.Run
 }
 
 // moves returns those with the most pairs first.
 func (f *finder) moves() (all []*move) {
-	byTypes := map[[3]string]*move{}
+	nodeOf := func(r model.Run) string { return catalog.NodeOf(strings.ToLower(r.Configuration.MachineType)) }
+	byNodes := map[[2]string]*move{}
 	for _, together := range f.simultaneous.ordered {
-		stored, rows := byMachineType(f.unpaired(together.stored)), byMachineType(f.unpaired(together.rows))
+		stored, rows := groupBy(f.unpaired(together.stored), nodeOf), groupBy(f.unpaired(together.rows), nodeOf)
 		for _, from := range slices.Sorted(maps.Keys(stored)) {
 			for _, to := range slices.Sorted(maps.Keys(rows)) {
-				types := [3]string{stored[from][0].Workload.Job, from, to}
-				if byTypes[types] == nil {
-					byTypes[types] = new(move)
-					all = append(all, byTypes[types])
+				m := byNodes[[2]string{from, to}]
+				if m == nil {
+					m = new(move)
+					byNodes[[2]string{from, to}], all = m, append(all, m)
 				}
-				m := byTypes[types]
-				m.possible += min(len(stored[from]), len(rows[to]))
-				m.pairs = append(m.pairs, candidates{stored[from], rows[to]}.pair(differsOnlyInSize)...)
+				m.add(stored[from], rows[to])
 			}
 		}
 	}
@@ -113,17 +127,30 @@ func (f *finder) moves() (all []*move) {
 	return all
 }
 
-func byMachineType(runs []model.Run) map[string][]model.Run {
-	out := map[string][]model.Run{}
-	for _, r := range runs {
-		name := strings.ToLower(r.Configuration.MachineType)
-		out[name] = append(out[name], r)
+// add takes runs of one job and start.
+func (m *move) add(stored, rows []model.Run) {
+	runtimeOf := func(r model.Run) float64 { return r.RuntimeSeconds }
+	sizeOf := func(r model.Run) string { return strings.ToLower(r.Configuration.String()) }
+	differsOnlyInSize := func(a, b model.Run) bool { return sizeOf(a) != sizeOf(b) && mayDoSameWork(a.Workload, b.Workload) }
+	storedByRuntime, rowsByRuntime := groupBy(stored, runtimeOf), groupBy(rows, runtimeOf)
+	storedBySize, rowsBySize := groupBy(stored, sizeOf), groupBy(rows, sizeOf)
+	m.possible += min(len(stored), len(rows))
+	for _, seconds := range slices.Sorted(maps.Keys(storedByRuntime)) {
+		for _, pair := range (candidates{storedByRuntime[seconds], rowsByRuntime[seconds]}).pair(differsOnlyInSize) {
+			m.pairs = append(m.pairs, pair)
+			row := pair.Rows[0]
+			if isAlone := len(rowsBySize[sizeOf(row)]) == 1 && len(storedBySize[sizeOf(pair.Stored[0])]) == 1; isAlone && row.Outcome == model.OK {
+				m.telling = append(m.telling, row)
+			}
+		}
 	}
-	return out
 }
 
-// differsOnlyInSize compares two runs of one job and start.
-func differsOnlyInSize(stored, row model.Run) bool {
-	return stored.RuntimeSeconds == row.RuntimeSeconds && mayDoSameWork(stored.Workload, row.Workload) &&
-		!strings.EqualFold(stored.Configuration.String(), row.Configuration.String())
+func groupBy[K comparable](runs []model.Run, keyOf func(model.Run) K) map[K][]model.Run {
+	groups := map[K][]model.Run{}
+	for _, r := range runs {
+		key := keyOf(r)
+		groups[key] = append(groups[key], r)
+	}
+	return groups
 }

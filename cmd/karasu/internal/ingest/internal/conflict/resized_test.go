@@ -1,6 +1,7 @@
 package conflict
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -57,12 +58,44 @@ func TestCorrectedSizesReplaceOnlyTheirOwnRuns(t *testing.T) {
 	}
 }
 
+// Many jobs, some of them arrays, run on two partitions at once. Their runtimes are so close that many are equal.
+func TestSimultaneousRunsAreNeverLost(t *testing.T) {
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		jobs, days, tasks, spread := 1+random.IntN(30), 1+random.IntN(3), []int{1, 1, 5, 40}[random.IntN(4)], 1+random.IntN(30)
+		onPartition := func(name string) (runs []model.Run) {
+			isListed := map[string]bool{}
+			for i := range jobs * days * tasks {
+				r := run(morning.AddDate(0, 0, i/jobs%days), float64(600+random.IntN(spread)))
+				r.Workload.Job, r.Configuration.MachineType = fmt.Sprint("job", i%jobs), name
+				if id := r.ID(); !isListed[id] {
+					isListed[id], runs = true, append(runs, r)
+				}
+			}
+			return runs
+		}
+		first, second := onPartition("std"), onPartition("big")
+		both := slices.Concat(first, second)
+		for _, stored := range [][]model.Run{first, both} {
+			if got := imported(t, second, stored, random.IntN(2) == 0); !slices.Equal(sortedIDs(got), sortedIDs(both)) {
+				t.Fatalf("seed %d: %d runs are stored as %d", seed, len(both), len(got))
+			}
+		}
+	}
+}
+
 func TestEvidenceOfAnotherSize(t *testing.T) {
-	onEight := func(r *model.Run) { r.Configuration.ScaleOut = 8 }
+	moved := func(r *model.Run) { r.Configuration.MachineType = "c5.xlarge" }
+	isTask := func(r *model.Run) { r.Configuration.ScaleOut = 1 }
 	fails := func(r *model.Run) { r.Outcome = model.Failed }
 	series := func(start time.Time, runs int, edits ...func(*model.Run)) (out []model.Run) {
 		for i := range runs {
-			out = append(out, run(start, float64(100+i), edits...))
+			r := run(start, float64(100+i))
+			r.Configuration.ScaleOut = 1 + i
+			for _, edit := range edits {
+				edit(&r)
+			}
+			out = append(out, r)
 		}
 		return out
 	}
@@ -70,12 +103,14 @@ func TestEvidenceOfAnotherSize(t *testing.T) {
 		stored, rows []model.Run
 		want         []Evidence
 	}{
-		"three runtimes": {series(morning, 3), series(morning, 3, onEight), []Evidence{Remapped, Remapped, Remapped}},
-		"one runtime":    {series(morning, 1), series(morning, 1, onEight), []Evidence{SameStart}},
-		"only failures":  {series(morning, 3, fails), series(morning, 3, fails, onEight), nil},
-		"no start":       {series(time.Time{}, 3), series(time.Time{}, 3, onEight), nil},
+		"three runtimes":      {series(morning, 3), series(morning, 3, moved), []Evidence{Remapped, Remapped, Remapped}},
+		"one runtime":         {series(morning, 1), series(morning, 1, moved), []Evidence{SameResult}},
+		"only failures":       {series(morning, 3, fails), series(morning, 3, fails, moved), nil},
+		"no start":            {series(time.Time{}, 3), series(time.Time{}, 3, moved), []Evidence{SameResult, SameResult, SameResult}},
+		"two without a start": {series(time.Time{}, 2), series(time.Time{}, 2, moved), nil},
+		"job arrays":          {series(morning, 3, isTask), series(morning, 3, isTask, moved), []Evidence{SameResult, SameResult, SameResult}},
 		"other datasets": {
-			series(morning, 3, func(r *model.Run) { r.Workload.Dataset = "a" }), series(morning, 3, onEight, func(r *model.Run) { r.Workload.Dataset = "b" }), nil,
+			series(morning, 3, func(r *model.Run) { r.Workload.Dataset = "a" }), series(morning, 3, moved, func(r *model.Run) { r.Workload.Dataset = "b" }), nil,
 		},
 	} {
 		var got []Evidence
