@@ -24,7 +24,7 @@ func Moved(r model.Run, m *karasuv1.StoredMove) model.Run {
 		r.Configuration.MachineType = movedMachineType(r.Configuration.MachineType, m)
 	}
 	// The new machine type may name no model.
-	if catalog.IsStandInForGPU(before.Infrastructure, standIn) && r.Workload.Infrastructure != before.Infrastructure {
+	if catalog.IsStandInForGPU(before.Infrastructure, standIn) && !catalog.IsStandInForGPU(r.Workload.Infrastructure, r.Configuration.MachineType) {
 		r.GPUModel = catalog.ModelOfStandIn(standIn)
 	}
 	if r.Workload.Topic() != before.Topic() {

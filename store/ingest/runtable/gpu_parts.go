@@ -118,7 +118,7 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		delete(parts, job)
 		var storedOn string
 		if lookups++; t.opts.StoredOn != nil && lookups <= maxPartJobs {
-			storedOn = t.storedMachine(p.storedJob(job))
+			storedOn = t.opts.StoredOn(p.storedJob(job))
 		}
 		stored, _ := catalog.ParsePart(storedOn) // a whole node gives the zero value
 		switch use := uses[p.jobWithoutSeries(record)]; {

@@ -94,6 +94,7 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 		return nil, err
 	}
 	header := in.header()
+	t.hasTRES = slices.ContainsFunc(header, isTRESColumn)
 	t.useLlamaBench(header, s)
 	named, _, err := matchColumns(header, t.planOptions(), t.presets)
 	if err != nil {

@@ -172,7 +172,11 @@ func (t *Table) cloudOf(records [][]string, machineType func(record []string) st
 	if t.opts.NodeSize == nil {
 		return ""
 	}
-	for _, cloud := range append([]string{model.Unlabelled}, t.opts.Clouds...) { // executor shapes need no cloud
+	clouds := append([]string{model.Unlabelled}, t.opts.Clouds...) // executor shapes need no cloud
+	if t.hasTRES {                                                 // a partition may have the name of a stand-in, such as gpu
+		clouds = append(clouds[1:], model.Unlabelled)
+	}
+	for _, cloud := range clouds {
 		isUnknown := func(record []string) bool {
 			size := t.opts.NodeSize(cloud, machineType(record))
 			isStandInForGPU := cloud == model.Unlabelled && size.GPUs > 0 // a name such as p4 may be anything

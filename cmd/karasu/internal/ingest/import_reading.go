@@ -226,7 +226,10 @@ func (r *tableReading) print(w *bytes.Buffer, publishes bool) {
 	if r.SizeInGPUModel {
 		fmt.Fprintln(w, "  Size:   the number of GPUs that each model's cell states, or else one")
 	}
-	if r.SizeInTRES {
+	switch {
+	case r.SizeInTRES && r.Size != "":
+		fmt.Fprintln(w, `          but for a job that counts GPUs, the number of GPUs in "AllocTRES"`)
+	case r.SizeInTRES:
 		fmt.Fprintln(w, `  Size:   the number of GPUs in "AllocTRES"`)
 	}
 	if r.GPUModel != "" {

@@ -10,10 +10,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/base/users"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -105,11 +107,16 @@ func (s Service) checkMovedRuns(j stored, m *karasuv1.StoredMove) error {
 		if err := moved.Validate(); err != nil {
 			return err
 		}
-		if moved.Workload.Infrastructure == r.Workload.Infrastructure {
+		if moved.Workload.Infrastructure == r.Workload.Infrastructure && moved.Configuration == r.Configuration {
 			continue
 		}
-		if _, err := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType); err != nil {
+		machine, err := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType)
+		if err != nil {
 			return fmt.Errorf("a run on %s cannot move: %w", r.Configuration, err)
+		}
+		if gpu.Contradicts(moved.GPUModel, machine.GPUModel) {
+			return api.Invalid("the job ran on %s, but the catalog gives %s the model %s; name another machine type, or correct the catalog",
+				moved.GPUModel, catalog.NodeOf(machine.Name), machine.GPUModel)
 		}
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/runs/unlabelled"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -66,12 +65,10 @@ func oneGPU(machines *catalog.Catalog, standIn, infrastructure, machineType stri
 		machineType = catalog.OnNode(machineType, node.Name)
 	}
 	machine, err := machines.Lookup(infrastructure, machineType)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case gpu.Contradicts(gpuModel, machine.GPUModel):
-		return "", api.Invalid("the job ran on %s, but the catalog gives %s the model %s; name another machine type", gpuModel, machine.Name, machine.GPUModel)
-	case catalog.IsPart(machine.Name) && machine.GPUs != 1:
+	}
+	if catalog.IsPart(machine.Name) && machine.GPUs != 1 {
 		return "", errOtherUnit("gpu")
 	}
 	return partOf(machine, catalog.Part{CPUs: int(machine.VCPUs) / max(machine.GPUs, 1), GPUs: 1})
