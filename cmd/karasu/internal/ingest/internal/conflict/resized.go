@@ -76,6 +76,7 @@ func (f *finder) resized() (conflicts []Conflict) {
 			}
 		}
 	}
+	hasCompleted := slices.ContainsFunc(pairs, func(pair Conflict) bool { return pair.Rows[0].Outcome == model.OK })
 	isTaken := map[uint64]bool{}
 	for _, pair := range pairs {
 		row := pair.Rows[0]
@@ -85,7 +86,7 @@ func (f *finder) resized() (conflicts []Conflict) {
 			continue
 		case isTimed && len(timedResults) >= minMovedResults:
 			f.markPaired([]Conflict{pair})
-		case isTimed && row.Outcome == model.OK, len(results) >= minMovedResults:
+		case isTimed && hasCompleted, len(results) >= minMovedResults:
 			pair.Evidence = SameResult
 		default:
 			continue

@@ -103,8 +103,11 @@ func TestEvidenceOfAnotherSize(t *testing.T) {
 		stored, rows []model.Run
 		want         []Evidence
 	}{
-		"three runtimes":      {series(morning, 3), series(morning, 3, moved), []Evidence{Remapped, Remapped, Remapped}},
-		"one runtime":         {series(morning, 1), series(morning, 1, moved), []Evidence{SameResult}},
+		"three runtimes": {series(morning, 3), series(morning, 3, moved), []Evidence{Remapped, Remapped, Remapped}},
+		"one runtime":    {series(morning, 1), series(morning, 1, moved), []Evidence{SameResult}},
+		"a failure beside it": {
+			append(series(morning, 1), run(morning, 5, fails)), append(series(morning, 1, moved), run(morning, 5, fails, moved)), []Evidence{SameResult, SameResult},
+		},
 		"only failures":       {series(morning, 3, fails), series(morning, 3, fails, moved), nil},
 		"no start":            {series(time.Time{}, 3), series(time.Time{}, 3, moved), []Evidence{SameResult, SameResult, SameResult}},
 		"two without a start": {series(time.Time{}, 2), series(time.Time{}, 2, moved), nil},
