@@ -35,7 +35,9 @@ const (
 	keptBoth resolution = "kept_both"
 	// keptAsRepeat is a run that now has the row beside it, and that no row identifies.
 	keptAsRepeat resolution = "kept_as_repeat"
-	// keptOtherSize is a run that now has a row with its start and runtime beside it, on another size.
+	// keptResized is a run that now has its row beside it on another size, and that --replace would delete.
+	keptResized resolution = "kept_resized"
+	// keptOtherSize is like that, but the row may be another run, so --replace would not.
 	keptOtherSize resolution = "kept_other_size"
 	// keptStored is an application whose row was not stored, and that --replace would replace.
 	keptStored resolution = "kept_stored"
@@ -65,6 +67,10 @@ var resolutionTexts = []struct {
 	{
 		keptAsRepeat, "the table has other results for %s of the same job and size:",
 		"the rows count as repeats; if one is a correction, remove the old run with karasu runs delete --id ID",
+	},
+	{
+		keptResized, "the table has another size for %s:",
+		"both versions now count as runs; if the table is a correction, import it again with --replace",
 	},
 	{
 		keptOtherSize, "the table has the job, start and runtime of %s, but another size:",

@@ -207,6 +207,8 @@ func keptAs(found conflict.Conflict) resolution {
 		return keptDuplicate
 	case found.Evidence == conflict.Remapped:
 		return keptMapping
+	case found.Evidence == conflict.Resized:
+		return keptResized
 	case found.Evidence == conflict.SameResult:
 		return keptOtherSize
 	case !found.Replaceable(), found.Evidence == conflict.SameSetup:

@@ -27,6 +27,8 @@ const (
 	SameSetup Evidence = iota + 1
 	// SameResult is the same job, start and runtime on another size, for too few runs to rule out chance.
 	SameResult
+	// Resized is [SameResult] for enough runs.
+	Resized
 	// SameStart is the same job, dataset, arguments, configuration and start time.
 	SameStart
 	// SameOrigin is the same application ID. The store keeps only one run of an application.
@@ -36,8 +38,7 @@ const (
 	// StoredTwice is [SameRow] for a row that is also stored as it is read now.
 	StoredTwice
 	// Remapped is the same job, configuration, runtime and start, read with other columns or in another time zone,
-	// or a row that an earlier release read with another runtime or size, or one whose runtime or count was ambiguous and no longer is,
-	// or a row of a table that is stored with other sizes.
+	// or a row that an earlier release read with another runtime or size, or one whose runtime or count was ambiguous and no longer is.
 	Remapped
 )
 
@@ -57,15 +58,16 @@ type Conflict struct {
 // Replaceable reports whether the rows identify the stored runs well enough to replace them.
 // With fewer rows than stored runs, some of those must be repeats from another table.
 func (c Conflict) Replaceable() bool {
-	if c.Column != "" {
+	switch {
+	case c.Column != "":
 		return c.chosen // otherwise an unchanged command would change runs after an upgrade
-	}
-	if c.Evidence == SameResult {
-		return false
-	}
-	if c.Evidence == SameSetup {
+	case c.Evidence == SameSetup:
 		// Without a date, the run may be the one that has just left a rolling export.
 		return c.inKnownTable && !c.Rows[0].Start.IsZero() && len(c.Stored) == 1 && len(c.Rows) == 1
+	case c.Evidence == SameResult:
+		return false
+	case c.Evidence == Resized, c.Evidence == Remapped: // each stored run is a version of the one row
+		return true
 	}
 	return len(c.Stored) <= len(c.Rows)
 }
@@ -120,7 +122,7 @@ func Find(rows, stored Runs, doubts []runtable.Doubt, reread []runtable.Reread, 
 			return Comparison{}, err
 		}
 	}
-	remapped := slices.Concat(f.markPaired(f.rereads.found), f.remapped(), f.resized())
+	remapped := f.withResized(slices.Concat(f.markPaired(f.rereads.found), f.remapped()))
 	conflicts := slices.Concat(f.conflicts(), f.outcomeConflicts(), remapped, f.standings.settled)
 	return Comparison{Conflicts: conflicts, Undecided: f.undecided(), Demoted: f.standings.demoted}, nil
 }

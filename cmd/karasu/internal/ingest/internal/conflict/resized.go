@@ -60,40 +60,60 @@ func (f *finder) withRun(runs []model.Run, r model.Run) []model.Run {
 	return append(runs, r)
 }
 
-// resized returns a conflict for each row that is stored with another size, or may be. Once some completed runs
-// have shown that the table was stored with other sizes, its failures and its job arrays follow.
-func (f *finder) resized() (conflicts []Conflict) {
-	var pairs []Conflict
-	results, timedResults := map[float64]bool{}, map[float64]bool{}
+// withResized adds to the conflicts of single rows those in which a row is stored with another size, or may be.
+func (f *finder) withResized(conflicts []Conflict) []Conflict {
+	isTaken, placeOfRow := map[uint64]bool{}, map[uint64]int{}
+	for i, found := range conflicts {
+		placeOfRow[f.contentOf(found.Rows[0])] = i
+	}
 	for _, m := range f.moves() {
 		if float64(len(m.pairs)) < minMatchedShare*float64(m.possible) {
 			continue
 		}
-		pairs = append(pairs, m.pairs...)
-		for _, row := range m.telling {
-			if results[row.RuntimeSeconds] = true; hasTimeOfDay(row.Start, f.zone) {
-				timedResults[row.RuntimeSeconds] = true
+		for _, pair := range m.pairs {
+			row := pair.Rows[0]
+			ofStored, ofRow, isTimed := f.contentOf(pair.Stored[0]), f.contentOf(row), hasTimeOfDay(row.Start, f.zone)
+			isCertain, isPossible := isTimed && m.timed.ruleOutChance, isTimed && m.hasCompleted || m.untimed.ruleOutChance
+			place, hasConflict := placeOfRow[ofRow]
+			switch {
+			case isTaken[ofStored]:
+				continue
+			case isCertain && hasConflict && conflicts[place].Replaceable(): // earlier imports have stored the row more than once
+				conflicts[place].Stored = append(conflicts[place].Stored, pair.Stored[0])
+			case isCertain: // the failures and the job arrays follow
+				pair.Evidence = Resized
+				placeOfRow[ofRow], conflicts = len(conflicts), append(conflicts, pair)
+			case isPossible && !hasConflict:
+				pair.Evidence = SameResult
+				placeOfRow[ofRow], conflicts = len(conflicts), append(conflicts, pair)
+			default:
+				continue
+			}
+			if isTaken[ofStored] = true; isCertain {
+				f.markPaired([]Conflict{pair})
 			}
 		}
 	}
-	hasCompleted := slices.ContainsFunc(pairs, func(pair Conflict) bool { return pair.Rows[0].Outcome == model.OK })
-	isTaken := map[uint64]bool{}
-	for _, pair := range pairs {
-		row := pair.Rows[0]
-		ofStored, ofRow, isTimed := f.contentOf(pair.Stored[0]), f.contentOf(row), hasTimeOfDay(row.Start, f.zone)
-		switch {
-		case isTaken[ofStored], isTaken[ofRow]:
-			continue
-		case isTimed && len(timedResults) >= minMovedResults:
-			f.markPaired([]Conflict{pair})
-		case isTimed && hasCompleted, len(results) >= minMovedResults:
-			pair.Evidence = SameResult
-		default:
-			continue
-		}
-		isTaken[ofStored], isTaken[ofRow], conflicts = true, true, append(conflicts, pair)
-	}
 	return conflicts
+}
+
+// equalRuntimes are those that rows have in common with stored runs. The zero value is empty.
+type equalRuntimes struct {
+	byJob map[string][]float64
+	// ruleOutChance is true once one job has several. A job of a fixed length takes equally long anywhere.
+	ruleOutChance bool
+}
+
+func (e *equalRuntimes) add(row model.Run) {
+	job := row.Workload.Job
+	if e.ruleOutChance || slices.Contains(e.byJob[job], row.RuntimeSeconds) {
+		return
+	}
+	if e.byJob == nil {
+		e.byJob = map[string][]float64{}
+	}
+	e.byJob[job] = append(e.byJob[job], row.RuntimeSeconds)
+	e.ruleOutChance = len(e.byJob[job]) >= minMovedResults
 }
 
 // move is the evidence that the stored runs on one type of node are the table's rows on another, or on the same.
@@ -102,9 +122,9 @@ type move struct {
 	// possible counts the runs that started together with a row, and pairs has those with its runtime.
 	possible int
 	pairs    []Conflict
-	// telling has the rows of the pairs that are evidence. A failure is none, since all sizes may reach one time limit.
-	// Nor is a task of a job array, since some task of another array has nearly any runtime.
-	telling []model.Run
+	// timed and untimed have the runtimes that are evidence, by whether their rows have a time of day.
+	timed, untimed equalRuntimes
+	hasCompleted   bool
 }
 
 // moves returns those with the most pairs first.
@@ -112,7 +132,7 @@ func (f *finder) moves() (all []*move) {
 	nodeOf := func(r model.Run) string { return catalog.NodeOf(strings.ToLower(r.Configuration.MachineType)) }
 	byNodes := map[[2]string]*move{}
 	for _, together := range f.simultaneous.ordered {
-		stored, rows := groupBy(f.unpaired(together.stored), nodeOf), groupBy(f.unpaired(together.rows), nodeOf)
+		stored, rows := groupBy(f.unpaired(together.stored), nodeOf), groupBy(together.rows, nodeOf)
 		for _, from := range slices.Sorted(maps.Keys(stored)) {
 			for _, to := range slices.Sorted(maps.Keys(rows)) {
 				m := byNodes[[2]string{from, to}]
@@ -120,7 +140,7 @@ func (f *finder) moves() (all []*move) {
 					m = new(move)
 					byNodes[[2]string{from, to}], all = m, append(all, m)
 				}
-				m.add(stored[from], rows[to])
+				m.add(stored[from], rows[to], hasTimeOfDay(rows[to][0].Start, f.zone))
 			}
 		}
 	}
@@ -128,8 +148,13 @@ func (f *finder) moves() (all []*move) {
 	return all
 }
 
-// add takes runs of one job and start.
-func (m *move) add(stored, rows []model.Run) {
+// add takes runs of one job and start. A failure is no evidence, since all sizes may reach one time limit. Nor is a
+// task of a job array, since some task of another array has nearly any runtime.
+func (m *move) add(stored, rows []model.Run, isTimed bool) {
+	evidence := &m.untimed
+	if isTimed {
+		evidence = &m.timed
+	}
 	runtimeOf := func(r model.Run) float64 { return r.RuntimeSeconds }
 	sizeOf := func(r model.Run) string { return strings.ToLower(r.Configuration.String()) }
 	differsOnlyInSize := func(a, b model.Run) bool { return sizeOf(a) != sizeOf(b) && mayDoSameWork(a.Workload, b.Workload) }
@@ -138,10 +163,11 @@ func (m *move) add(stored, rows []model.Run) {
 	m.possible += min(len(stored), len(rows))
 	for _, seconds := range slices.Sorted(maps.Keys(storedByRuntime)) {
 		for _, pair := range (candidates{storedByRuntime[seconds], rowsByRuntime[seconds]}).pair(differsOnlyInSize) {
-			m.pairs = append(m.pairs, pair)
 			row := pair.Rows[0]
-			if isAlone := len(rowsBySize[sizeOf(row)]) == 1 && len(storedBySize[sizeOf(pair.Stored[0])]) == 1; isAlone && row.Outcome == model.OK {
-				m.telling = append(m.telling, row)
+			isCompleted := row.Outcome == model.OK
+			m.pairs, m.hasCompleted = append(m.pairs, pair), m.hasCompleted || isCompleted
+			if isAlone := len(rowsBySize[sizeOf(row)]) == 1 && len(storedBySize[sizeOf(pair.Stored[0])]) == 1; isAlone && isCompleted {
+				evidence.add(row)
 			}
 		}
 	}

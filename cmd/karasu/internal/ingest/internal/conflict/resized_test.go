@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
 // nightly returns runs on one machine type that start at the same time each day. They take up to spread different
@@ -58,15 +59,15 @@ func TestCorrectedSizesReplaceOnlyTheirOwnRuns(t *testing.T) {
 	}
 }
 
-// Many jobs, some of them arrays, run on two partitions at once. Their runtimes are so close that many are equal.
+// Many jobs, some of them arrays, run on two partitions at once. A job's runtimes are so close that many are equal, or all.
 func TestSimultaneousRunsAreNeverLost(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		jobs, days, tasks, spread := 1+random.IntN(30), 1+random.IntN(3), []int{1, 1, 5, 40}[random.IntN(4)], 1+random.IntN(30)
+		jobs, days, tasks, spread := 1+random.IntN(30), 1+random.IntN(3), []int{1, 1, 5, 40}[random.IntN(4)], []int{1, 2, 10, 30}[random.IntN(4)]
 		onPartition := func(name string) (runs []model.Run) {
 			isListed := map[string]bool{}
 			for i := range jobs * days * tasks {
-				r := run(morning.AddDate(0, 0, i/jobs%days), float64(600+random.IntN(spread)))
+				r := run(morning.AddDate(0, 0, i/jobs%days), float64(60*(1+i%jobs)+random.IntN(spread)))
 				r.Workload.Job, r.Configuration.MachineType = fmt.Sprint("job", i%jobs), name
 				if id := r.ID(); !isListed[id] {
 					isListed[id], runs = true, append(runs, r)
@@ -81,6 +82,31 @@ func TestSimultaneousRunsAreNeverLost(t *testing.T) {
 				t.Fatalf("seed %d: %d runs are stored as %d", seed, len(both), len(got))
 			}
 		}
+	}
+}
+
+// An earlier release stored the table twice: on a wrong machine type, and with a size that it misread.
+func TestAllFormerSizesAreReplacedAtOnce(t *testing.T) {
+	right := nightly(rand.New(rand.NewPCG(1, 0)), 10, 200, model.Configuration{MachineType: "gpu-8cpu-1gpu", ScaleOut: 2})
+	var stored []model.Run
+	var reread []runtable.Reread
+	for _, row := range right {
+		misread, mistyped := row, row
+		misread.Configuration, mistyped.Configuration = model.Configuration{MachineType: "gpu", ScaleOut: 1}, model.Configuration{MachineType: "a100", ScaleOut: 1}
+		stored, reread = append(stored, misread, mistyped), append(reread, runtable.Reread{Run: row, Former: misread})
+	}
+	found, err := Find(each(right), each(stored), nil, reread, berlin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var replaced []model.Run
+	for _, c := range found.Conflicts {
+		if c.Replaceable() {
+			replaced = append(replaced, c.Stored...)
+		}
+	}
+	if !slices.Equal(sortedIDs(replaced), sortedIDs(stored)) || len(found.Conflicts) != len(right) {
+		t.Errorf("%d of %d runs are replaced, in %d conflicts for %d rows", len(replaced), len(stored), len(found.Conflicts), len(right))
 	}
 }
 
@@ -103,7 +129,7 @@ func TestEvidenceOfAnotherSize(t *testing.T) {
 		stored, rows []model.Run
 		want         []Evidence
 	}{
-		"three runtimes": {series(morning, 3), series(morning, 3, moved), []Evidence{Remapped, Remapped, Remapped}},
+		"three runtimes": {series(morning, 3), series(morning, 3, moved), []Evidence{Resized, Resized, Resized}},
 		"one runtime":    {series(morning, 1), series(morning, 1, moved), []Evidence{SameResult}},
 		"a failure beside it": {
 			append(series(morning, 1), run(morning, 5, fails)), append(series(morning, 1, moved), run(morning, 5, fails, moved)), []Evidence{SameResult, SameResult},
