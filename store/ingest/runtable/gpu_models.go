@@ -66,16 +66,17 @@ func (t *Table) chooseGPUJobs(p *plan, s *sample, stated Reading) {
 		return
 	}
 	anyGPU, uses, chosen := standIns[heading.GPUs], p.gpuUses(s.runRecords(p), p.gpus.at), map[string]gpuUnit{}
+	var uncounted string
 	for i, job := range slices.Sorted(maps.Keys(uses)) {
-		u, stored := uses[job], ""
+		u, stored, isInParts := uses[job], "", false
 		if t.opts.StoredOn != nil && i < maxPartJobs {
-			stored = t.opts.StoredOn(p.storedJob(u.job))
+			stored, isInParts = t.storedStandIn(p.storedJob(u.job))
 		}
 		models := len(u.standIns)
 		if u.standIns[anyGPU] {
 			models--
 		}
-		switch countsGPUs := p.gpus.countsRuns || len(u.perNode) > 1; {
+		switch countsGPUs := p.gpus.countsRuns || len(u.perNode) > 1 || isInParts; {
 		case models > 1, catalog.IsStandInForGPU(model.Unlabelled, stored):
 			chosen[job] = ofEachModel
 		case stored == anyGPU, countsGPUs && u.standIns[anyGPU]:
@@ -83,15 +84,32 @@ func (t *Table) chooseGPUJobs(p *plan, s *sample, stated Reading) {
 		case countsGPUs: // a later dump may add another model
 			chosen[job] = ofEachModel
 		default:
+			if !u.variesOnlyCPUs() {
+				uncounted = cmp.Or(uncounted, job)
+			}
 			continue
 		}
 		if leavesUnit := catalog.IsUnit(stored) && (stored != anyGPU || chosen[job] == ofEachModel); leavesUnit {
 			t.noteNewUnit(job)
 		}
 	}
+	if uncounted != "" {
+		t.note("the job %q had GPUs, but its sizes do not count them; if it used only some of a node's, or another number in other dumps, "+
+			"import each dump with its labels and machine type", model.Clip(uncounted))
+	}
 	if len(chosen) > 0 && (t.opts.RejectsGPUModels == nil || !t.opts.RejectsGPUModels()) {
 		p.gpus.gpuJobs = chosen
 	}
+}
+
+// storedStandIn returns the stand-in of a stored job. If it has a machine type instead, it reports whether that counts GPUs.
+func (t *Table) storedStandIn(job string) (standIn string, isInParts bool) {
+	name := t.opts.StoredOn(job)
+	if t.isStoredOnStandIn(job) {
+		return name, false
+	}
+	part, _ := catalog.ParsePart(name) // any other name gives the zero value
+	return "", part.GPUs > 0
 }
 
 // noteNewUnit says how to convert the earlier runs of a job that a dump has made count GPUs.

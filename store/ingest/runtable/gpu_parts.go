@@ -127,7 +127,7 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 			p.gpus.parts[job] = stored
 		case isPartial[job], p.gpus.besideCores:
 			p.gpus.parts[job] = part
-			if leavesUnit := storedOn != "" && p.gpus.nodeSize(p.infrastructureOf(record), storedOn) != (NodeSize{}); leavesUnit {
+			if leavesUnit := storedOn != "" && !t.isStoredOnStandIn(p.storedJob(job)); leavesUnit {
 				t.noteNewUnit(job)
 			}
 		}

@@ -73,6 +73,14 @@ func (t *Table) storedMachine(job string) string {
 	return ""
 }
 
+// isStoredOnStandIn reports whether [Options.StoredOn], which must not be nil, gives a stand-in.
+func (t *Table) isStoredOnStandIn(job string) bool {
+	if t.opts.IsStoredOnStandIn == nil {
+		return catalog.IsStandIn(model.Unlabelled, t.opts.StoredOn(job))
+	}
+	return t.opts.IsStoredOnStandIn(job)
+}
+
 func (p *plan) countShapes(s *sample) map[string]countShape {
 	c, shapes := p.counted, map[string]countShape{}
 	for _, row := range s.rows {

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest"
 )
@@ -138,18 +139,27 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	undoesAdoption := hasAdoptedLabels && hasSameResult
 	dropsLabels := wasLabelled && !isLabelled || undoesAdoption
 	repeatsGuess := isSame && isGuessed && (wasLabelled || stored.Doubt == row.Doubt)
+	confirmsGuess := isSame || countsGPUsOnSameNode(stored, row)
 	addsGPUModel := repeatsGuess && row.GPUModel != "" && stored.GPUModel == ""
 	switch {
 	case isSame && !wasGuessed && !isGuessed, addsGPUModel:
 		return false
 	case dropsLabels, repeatsGuess:
 		e.standing = append(e.standing, pair) // the row adds nothing
-	case replace, wasGuessed && (isSame || !wasLabelled || !table.account.ByNames()):
+	case replace, wasGuessed && (confirmsGuess || !wasLabelled || !table.account.ByNames()):
 		e.superseded = append(e.superseded, pair)
 	default:
 		e.conflicting = append(e.conflicting, pair)
 	}
 	return true
+}
+
+// countsGPUsOnSameNode reports whether a row is a stored run whose size it states in the GPUs of that run's node.
+func countsGPUsOnSameNode(stored, row model.Run) bool {
+	part, _ := catalog.ParsePart(row.Configuration.MachineType) // any other name gives the zero value
+	inGPUs := stored
+	inGPUs.Configuration = row.Configuration
+	return part.GPUs > 0 && strings.EqualFold(part.Node, catalog.NodeOf(stored.Configuration.MachineType)) && conflict.IsSameRun(inGPUs, row)
 }
 
 func countLabels(run model.Run) (n int) {

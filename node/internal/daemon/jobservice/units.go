@@ -71,17 +71,19 @@ func oneGPU(machines *catalog.Catalog, standIn, infrastructure, machineType stri
 	if catalog.IsPart(machine.Name) && machine.GPUs != 1 {
 		return "", errOtherUnit("gpu")
 	}
-	return partOf(machine, catalog.Part{CPUs: int(machine.VCPUs) / max(machine.GPUs, 1), GPUs: 1})
+	return partOf(machine, catalog.Part{CPUs: int(machine.VCPUs), GPUs: 1})
 }
 
-// partOf returns the machine type for a part's GPUs on another machine. It keeps as many of the CPUs as that has.
+// partOf returns the machine type for a part's GPUs on another machine. It keeps the CPUs, up to those GPUs' share.
 func partOf(machine catalog.MachineType, part catalog.Part) (string, error) {
 	switch {
+	case part.Node == machine.Name:
+		return part.MachineType(), nil
 	case machine.GPUs < part.GPUs:
 		return "", api.Invalid("the job's sizes count GPUs, but the catalog gives %s too few; state them in its column gpus, or name another machine type", machine.Name)
 	case machine.GPUs == part.GPUs:
 		return machine.Name, nil
 	}
-	part.Node, part.CPUs = machine.Name, max(min(part.CPUs, int(machine.VCPUs)), 1)
+	part.Node, part.CPUs = machine.Name, max(min(part.CPUs, int(machine.VCPUs)*part.GPUs/machine.GPUs), 1)
 	return part.MachineType(), nil
 }
