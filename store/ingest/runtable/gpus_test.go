@@ -278,3 +278,11 @@ func FuzzCellsOfGPUs(f *testing.F) {
 		}
 	})
 }
+
+// The counts here fall as the cores rise, which makes them look like times.
+func TestACountIsNotOfferedAsTheTime(t *testing.T) {
+	const table = "GPU model,steps_s,cuda_cores,count\nL40S,550,64,1\nL40S,175,64,2\nL40S,850,64,4\nA100,325,48,4\nRTX 4090,100,40,8\n"
+	if err := readGPUs(t, table, runtable.Options{}).err; err == nil || !strings.Contains(err.Error(), `--time "steps_s=`) {
+		t.Errorf("got %v, want a question about steps_s", err)
+	}
+}

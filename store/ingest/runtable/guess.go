@@ -213,9 +213,11 @@ func (t *Table) guessTime(named *plan, header []string, columns []guess.Column, 
 				return err
 			}
 		}
-		// A column such as tp more likely counts GPUs, so one that may hold speeds comes first.
-		mayBeTime := func(name string) bool { return !heading.CountsParallelism(name) }
-		if !slices.ContainsFunc(undecided.Candidates, mayBeTime) {
+		// A column such as tp or count more likely counts GPUs, so one that may hold speeds comes first.
+		mayBeTime := func(c guess.Column) bool {
+			return slices.Contains(undecided.Candidates, c.Name) && !heading.CountsParallelism(c.Name) && !c.MayCountMachines()
+		}
+		if !slices.ContainsFunc(columns, mayBeTime) {
 			for _, c := range columns {
 				if err := askTimeOrRate(c.Name); err != nil && c.Times() != nil {
 					return err
