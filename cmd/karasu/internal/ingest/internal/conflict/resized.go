@@ -140,7 +140,7 @@ func (f *finder) moves() (all []*move) {
 					m = new(move)
 					byNodes[[2]string{from, to}], all = m, append(all, m)
 				}
-				m.add(stored[from], rows[to], hasTimeOfDay(rows[to][0].Start, f.zone))
+				m.add(stored[from], rows[to], len(rows), hasTimeOfDay(rows[to][0].Start, f.zone))
 			}
 		}
 	}
@@ -148,9 +148,10 @@ func (f *finder) moves() (all []*move) {
 	return all
 }
 
-// add takes runs of one job and start. A failure is no evidence, since all sizes may reach one time limit. Nor is a
-// task of a job array, since some task of another array has nearly any runtime.
-func (m *move) add(stored, rows []model.Run, isTimed bool) {
+// add takes runs of one job and start. nodeTypes counts those of all rows with that start, which may be stored as one.
+// A failure is no evidence, since all sizes may reach one time limit. Nor is a task of a job array, since some task of
+// another array has nearly any runtime.
+func (m *move) add(stored, rows []model.Run, nodeTypes int, isTimed bool) {
 	evidence := &m.untimed
 	if isTimed {
 		evidence = &m.timed
@@ -166,7 +167,7 @@ func (m *move) add(stored, rows []model.Run, isTimed bool) {
 			row := pair.Rows[0]
 			isCompleted := row.Outcome == model.OK
 			m.pairs, m.hasCompleted = append(m.pairs, pair), m.hasCompleted || isCompleted
-			if isAlone := len(rowsBySize[sizeOf(row)]) == 1 && len(storedBySize[sizeOf(pair.Stored[0])]) == 1; isAlone && isCompleted {
+			if isAlone := len(rowsBySize[sizeOf(row)]) == 1 && len(storedBySize[sizeOf(pair.Stored[0])]) <= nodeTypes; isAlone && isCompleted {
 				evidence.add(row)
 			}
 		}

@@ -112,6 +112,8 @@ func TestAllFormerSizesAreReplacedAtOnce(t *testing.T) {
 
 func TestEvidenceOfAnotherSize(t *testing.T) {
 	moved := func(r *model.Run) { r.Configuration.MachineType = "c5.xlarge" }
+	movedElsewhere := func(r *model.Run) { r.Configuration.MachineType = "r5.xlarge" }
+	slower := func(r *model.Run) { r.RuntimeSeconds *= 2 }
 	isTask := func(r *model.Run) { r.Configuration.ScaleOut = 1 }
 	fails := func(r *model.Run) { r.Outcome = model.Failed }
 	series := func(start time.Time, runs int, edits ...func(*model.Run)) (out []model.Run) {
@@ -133,6 +135,10 @@ func TestEvidenceOfAnotherSize(t *testing.T) {
 		"one runtime":    {series(morning, 1), series(morning, 1, moved), []Evidence{SameResult}},
 		"a failure beside it": {
 			append(series(morning, 1), run(morning, 5, fails)), append(series(morning, 1, moved), run(morning, 5, fails, moved)), []Evidence{SameResult, SameResult},
+		},
+		"two partitions stored as one": {
+			slices.Concat(series(morning, 3), series(morning, 3, slower)), slices.Concat(series(morning, 3, moved), series(morning, 3, slower, movedElsewhere)),
+			slices.Repeat([]Evidence{Resized}, 6),
 		},
 		"only failures":       {series(morning, 3, fails), series(morning, 3, fails, moved), nil},
 		"no start":            {series(time.Time{}, 3), series(time.Time{}, 3, moved), []Evidence{SameResult, SameResult, SameResult}},
