@@ -154,12 +154,12 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	return true
 }
 
-// countsGPUsOnSameNode reports whether a row is a stored run whose size it states in the GPUs of that run's node.
+// countsGPUsOnSameNode reports whether a row is a run that is stored on whole nodes, with its size in their GPUs.
 func countsGPUsOnSameNode(stored, row model.Run) bool {
 	part, _ := catalog.ParsePart(row.Configuration.MachineType) // any other name gives the zero value
 	inGPUs := stored
 	inGPUs.Configuration = row.Configuration
-	return part.GPUs > 0 && strings.EqualFold(part.Node, catalog.NodeOf(stored.Configuration.MachineType)) && conflict.IsSameRun(inGPUs, row)
+	return part.GPUs > 0 && strings.EqualFold(part.Node, stored.Configuration.MachineType) && conflict.IsSameRun(inGPUs, row)
 }
 
 func countLabels(run model.Run) (n int) {

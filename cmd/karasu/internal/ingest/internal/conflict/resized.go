@@ -99,21 +99,21 @@ func (f *finder) withResized(conflicts []Conflict) []Conflict {
 
 // equalRuntimes are those that rows have in common with stored runs. The zero value is empty.
 type equalRuntimes struct {
-	byJob map[string][]float64
-	// ruleOutChance is true once one job has several. A job of a fixed length takes equally long anywhere.
+	byJob map[string][]model.Run
+	// ruleOutChance is true once one job has several, or two on different sizes. A job of a fixed length takes equally long anywhere.
 	ruleOutChance bool
 }
 
 func (e *equalRuntimes) add(row model.Run) {
 	job := row.Workload.Job
-	if e.ruleOutChance || slices.Contains(e.byJob[job], row.RuntimeSeconds) {
+	if e.ruleOutChance || slices.ContainsFunc(e.byJob[job], func(r model.Run) bool { return r.RuntimeSeconds == row.RuntimeSeconds }) {
 		return
 	}
 	if e.byJob == nil {
-		e.byJob = map[string][]float64{}
+		e.byJob = map[string][]model.Run{}
 	}
-	e.byJob[job] = append(e.byJob[job], row.RuntimeSeconds)
-	e.ruleOutChance = len(e.byJob[job]) >= minMovedResults
+	e.byJob[job] = append(e.byJob[job], row)
+	e.ruleOutChance = len(e.byJob[job]) >= minMovedResults || e.byJob[job][0].Configuration != row.Configuration
 }
 
 // move is the evidence that the stored runs on one type of node are the table's rows on another, or on the same.
@@ -158,7 +158,10 @@ func (m *move) add(stored, rows []model.Run, nodeTypes int, isTimed bool) {
 	}
 	runtimeOf := func(r model.Run) float64 { return r.RuntimeSeconds }
 	sizeOf := func(r model.Run) string { return strings.ToLower(r.Configuration.String()) }
-	differsOnlyInSize := func(a, b model.Run) bool { return sizeOf(a) != sizeOf(b) && mayDoSameWork(a.Workload, b.Workload) }
+	differsOnlyInSize := func(run, row model.Run) bool {
+		dropsLabels := run.Workload.Topic().IsLabelled() && !row.Workload.Topic().IsLabelled()
+		return sizeOf(run) != sizeOf(row) && mayDoSameWork(run.Workload, row.Workload) && !dropsLabels
+	}
 	storedByRuntime, rowsByRuntime := groupBy(stored, runtimeOf), groupBy(rows, runtimeOf)
 	storedBySize, rowsBySize := groupBy(stored, sizeOf), groupBy(rows, sizeOf)
 	m.possible += min(len(stored), len(rows))

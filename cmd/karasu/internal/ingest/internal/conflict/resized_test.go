@@ -142,7 +142,9 @@ func TestEvidenceOfAnotherSize(t *testing.T) {
 		},
 		"only failures":       {series(morning, 3, fails), series(morning, 3, fails, moved), nil},
 		"no start":            {series(time.Time{}, 3), series(time.Time{}, 3, moved), []Evidence{SameResult, SameResult, SameResult}},
-		"two without a start": {series(time.Time{}, 2), series(time.Time{}, 2, moved), nil},
+		"one without a start": {series(time.Time{}, 1), series(time.Time{}, 1, moved), nil},
+		"two sizes":           {series(morning, 2), series(morning, 2, moved), []Evidence{Resized, Resized}},
+		"no labels":           {series(morning, 3), series(morning, 3, moved, func(r *model.Run) { r.Workload.Algorithm = model.Unlabelled }), nil},
 		"job arrays":          {series(morning, 3, isTask), series(morning, 3, isTask, moved), []Evidence{SameResult, SameResult, SameResult}},
 		"other datasets": {
 			series(morning, 3, func(r *model.Run) { r.Workload.Dataset = "a" }), series(morning, 3, moved, func(r *model.Run) { r.Workload.Dataset = "b" }), nil,
