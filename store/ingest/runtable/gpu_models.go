@@ -20,9 +20,12 @@ import (
 type gpuUse struct {
 	// standIns has those of the models, with the one for any GPU if a row names none.
 	standIns map[string]bool
-	// perNode, counts and cpus have the values of the GPUs per node, and of the totals.
-	perNode      map[float64]bool
-	counts, cpus map[int]bool
+	// perNode and counts have the values of the GPUs per node, and of their total.
+	perNode map[float64]bool
+	counts  map[int]bool
+	// cpus has the first total in each partition, and variesCPUs is true if one had another. Partitions differ in their CPUs anyway.
+	cpus       map[string]int
+	variesCPUs bool
 	// job is the name with its series.
 	job string
 }
@@ -36,10 +39,13 @@ func (p *plan) gpuUses(records [][]string, tresAt int) map[string]*gpuUse {
 			continue
 		}
 		if uses[job] == nil {
-			uses[job] = &gpuUse{map[string]bool{}, map[float64]bool{}, map[int]bool{}, map[int]bool{}, p.jobOf(record)}
+			uses[job] = &gpuUse{standIns: map[string]bool{}, perNode: map[float64]bool{}, counts: map[int]bool{}, cpus: map[string]int{}, job: p.jobOf(record)}
 		}
 		u := uses[job]
-		u.standIns[a.standIn()], u.perNode[float64(a.count)/float64(max(a.nodes, 1))], u.counts[a.count], u.cpus[a.cpus] = true, true, true, true
+		u.standIns[a.standIn()], u.perNode[float64(a.count)/float64(max(a.nodes, 1))], u.counts[a.count] = true, true, true
+		partition := p.resolve(record, "machine_type", maxExpansion)
+		u.cpus[partition] = cmp.Or(u.cpus[partition], a.cpus)
+		u.variesCPUs = u.variesCPUs || u.cpus[partition] != a.cpus
 	}
 	return uses
 }
@@ -48,7 +54,15 @@ func (p *plan) gpuUses(records [][]string, tresAt int) map[string]*gpuUse {
 func (u *gpuUse) variesGPUs() bool { return len(u.standIns) > 1 || len(u.counts) > 1 }
 
 // variesOnlyCPUs reports whether a job is a study of the CPUs beside the same GPUs.
-func (u *gpuUse) variesOnlyCPUs() bool { return !u.variesGPUs() && len(u.cpus) > 1 }
+func (u *gpuUse) variesOnlyCPUs() bool { return !u.variesGPUs() && u.variesCPUs }
+
+// hasJobSizedByGPUs reports whether a dump has a job with GPUs that is no study of its CPUs.
+func (p *plan) hasJobSizedByGPUs(records [][]string) bool {
+	if !p.gpus.isOfDump() {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(p.gpuUses(records, p.gpus.at))), func(u *gpuUse) bool { return !u.variesOnlyCPUs() })
+}
 
 // keepsCores reports whether a size in cores applies to a job with GPUs. A dump has one size for all of its jobs, so that
 // may be meant for others. stored is the part of a node on which the job has its latest run, if any.
@@ -114,7 +128,7 @@ func (t *Table) storedStandIn(job string) (standIn string, isInParts bool) {
 
 // noteNewUnit says how to convert the earlier runs of a job that a dump has made count GPUs.
 func (t *Table) noteNewUnit(job string) {
-	t.note("the job %q is stored in another unit, and now counts GPUs; if it has runs from other dumps, import those again with --replace", model.Clip(job))
+	t.note("the job %q is stored in another unit, and now counts GPUs; if it has runs from other dumps, import all of them as one table, with --replace", model.Clip(job))
 }
 
 // gpuUnit is what the sizes of a job on stand-ins count. The zero value is no GPU.

@@ -86,23 +86,44 @@ func (a allocation) cpusPerGPU(node NodeSize) int {
 
 func (n NodeSize) coresPerGPU() int { return max(int(n.Cores/n.GPUs), 1) }
 
+// partsByNode has the unit of a job on each type of node, whose names are in lower case. The types differ in their CPUs for a GPU.
+type partsByNode map[string]catalog.Part
+
+// add takes a run. If the runs differ, advice gives each the most CPUs that any had, as far as all GPUs of a node can get that.
+func (parts partsByNode) add(name string, node NodeSize, a allocation) {
+	cpus := a.cpusPerGPU(node)
+	if earlier := parts[name].CPUs; earlier != 0 && earlier != cpus {
+		cpus = min(max(earlier, cpus), node.coresPerGPU())
+	}
+	parts[name] = catalog.Part{CPUs: cpus, GPUs: 1}
+}
+
+// follow adopts the units of stored runs, whose machine types are listed from the newest.
+func (parts partsByNode) follow(machineTypes []string) {
+	for _, name := range slices.Backward(machineTypes) {
+		if part, _ := catalog.ParsePart(name); part.GPUs > 0 {
+			parts[lower(part.Node)] = part
+		}
+	}
+}
+
 // chooseGPUParts finds the jobs that are sized in GPUs, and the CPUs that go with each GPU.
 func (t *Table) chooseGPUParts(p *plan, s *sample) {
 	if p.gpus == nil || !p.gpus.mayCountParts {
 		return
 	}
-	parts, isPartial := map[string]catalog.Part{}, map[string]bool{}
+	parts, isPartial := map[string]partsByNode{}, map[string]bool{}
 	for _, record := range s.runRecords(p) {
 		a, node, isKnown := p.allocationOf(record)
 		if !isKnown {
 			continue
 		}
-		job, cpus := p.jobOf(record), a.cpusPerGPU(node)
-		// If the runs differ, advice gives each the most that any had, as far as all GPUs of a node can get that.
-		if earlier := parts[job].CPUs; earlier != 0 && earlier != cpus {
-			cpus = min(max(earlier, cpus), node.coresPerGPU())
+		job := p.jobOf(record)
+		if parts[job] == nil {
+			parts[job] = partsByNode{}
 		}
-		parts[job], isPartial[job] = catalog.Part{CPUs: cpus, GPUs: 1}, isPartial[job] || !a.fills(node)
+		parts[job].add(lower(p.get(record, "machine_type")), node, a)
+		isPartial[job] = isPartial[job] || !a.fills(node)
 	}
 	var uses map[string]*gpuUse
 	if p.gpus.besideCores {
@@ -111,7 +132,7 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 	lookups := 0
 	for _, record := range s.runRecords(p) {
 		job := p.jobOf(record)
-		part, isOpen := parts[job]
+		byNode, isOpen := parts[job]
 		if !isOpen {
 			continue
 		}
@@ -124,11 +145,15 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		switch use := uses[p.jobWithoutSeries(record)]; {
 		case use != nil && use.keepsCores(stored):
 		case stored.GPUs > 0:
-			p.gpus.parts[job] = stored
+			if t.opts.StoredTypes != nil {
+				byNode.follow(t.opts.StoredTypes(p.storedJob(job)))
+			}
+			byNode.follow([]string{storedOn})
+			p.gpus.parts[job] = byNode
 		case isPartial[job], p.gpus.besideCores:
-			p.gpus.parts[job] = part
+			p.gpus.parts[job] = byNode
 			if leavesUnit := storedOn != "" && !t.isStoredOnStandIn(p.storedJob(job)); leavesUnit {
-				t.noteNewUnit(job)
+				t.leavingUnit = append(t.leavingUnit, job)
 			}
 		}
 	}
@@ -136,8 +161,12 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 
 // noteGPUParts takes the final plan, since a study of CPUs gets another.
 func (t *Table) noteGPUParts(p *plan) {
-	if p.gpus != nil && len(p.gpus.parts) > 0 {
-		t.note("a job that ran on some of a node's GPUs is sized in GPUs, and not in nodes")
+	if p.gpus == nil || len(p.gpus.parts) == 0 {
+		return
+	}
+	t.note("a job that ran on some of a node's GPUs is sized in GPUs, and not in nodes")
+	for _, job := range t.leavingUnit {
+		t.noteNewUnit(job)
 	}
 }
 
@@ -151,11 +180,12 @@ func (p *plan) sizeInGPUs(record []string) (model.Configuration, bool) {
 	if !isKnown {
 		return model.Configuration{}, false
 	}
-	part, isInParts := p.gpus.parts[p.jobOf(record)]
+	byNode, isInParts := p.gpus.parts[p.jobOf(record)]
 	if !isInParts && (a.fills(node) || p.gpus.besideCores) {
 		return model.Configuration{}, false
 	}
-	if fits := isInParts && a.count%part.GPUs == 0 && part.PerNode(int(node.Cores), int(node.GPUs)) > 0; !fits {
+	part, hasPart := byNode[lower(p.get(record, "machine_type"))]
+	if fits := hasPart && a.count%part.GPUs == 0 && part.PerNode(int(node.Cores), int(node.GPUs)) > 0; !fits {
 		part = catalog.Part{CPUs: min(a.cpusPerGPU(node), max(int(node.Cores), 1)), GPUs: 1}
 	}
 	part.Node = p.get(record, "machine_type")

@@ -27,7 +27,7 @@ type gpuColumn struct {
 	// countsRuns is true if the column's counts are the sizes. Otherwise mayCountParts is true if they
 	// can show a run on a part of a node, and parts has the jobs that are sized in such parts.
 	countsRuns, mayCountParts bool
-	parts                     map[string]catalog.Part
+	parts                     map[string]partsByNode
 	// besideCores is true if a dump's size is said to count cores. Only the jobs in parts then count GPUs.
 	besideCores bool
 	// gpuJobs has the jobs of a dump on stand-ins that count GPUs, without their series.
@@ -52,7 +52,7 @@ func (p *plan) planGPUs(opts Options) {
 	}
 	c := &gpuColumn{
 		at: at, isMachineType: p.reads(at, "machine_type"), isTRES: opts.gpuColumn == "",
-		parts: map[string]catalog.Part{}, llamaBench: opts.llamaBench, nodeSize: opts.NodeSize, withGPUs: opts.WithGPUs,
+		parts: map[string]partsByNode{}, llamaBench: opts.llamaBench, nodeSize: opts.NodeSize, withGPUs: opts.WithGPUs,
 	}
 	p.gpus = c
 	c.countsRuns = opts.cellsCountGPUs && (c.isMachineType || p.isOnStandIns())

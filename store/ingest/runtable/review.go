@@ -38,7 +38,7 @@ func (t *Table) reviewValues(p *plan, s *sample, in *partitioned) *plan {
 // hiddenSize finds the count that a study varies on a constant number of nodes.
 func (p *plan) hiddenSize(rows completedRows, header []string, unused []guess.Column) (_ guess.Size, found bool) {
 	hasOtherSize := func(r guess.Run) bool { return r.Size != rows.runs[0].Size }
-	countsGPUs := p.gpus != nil && p.gpus.countsRuns
+	countsGPUs := p.gpus != nil && p.gpus.countsRuns || p.hasJobSizedByGPUs(rows.records)
 	if p.isStated("nodes") || countsGPUs || slices.ContainsFunc(rows.runs, hasOtherSize) {
 		return guess.Size{}, false
 	}

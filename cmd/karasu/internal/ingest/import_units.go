@@ -1,6 +1,8 @@
 package ingest
 
 import (
+	"slices"
+
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/model"
@@ -56,12 +58,27 @@ func (s *storedUnits) read(job string) storedUnit {
 	if mayHideGPUs := isUnlabelled && catalog.IsUnit(latest.machineType) || hasGPUNodes && !latest.countsGPUs(); !mayHideGPUs {
 		return latest
 	}
-	const maxRuns = 1000
-	recent, _ := cmdutil.Call(s.a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: maxRuns})
-	for _, run := range recent.GetRuns() {
-		if other := unitOf(run); other.infrastructure == latest.infrastructure && other.countsGPUs() {
+	for _, other := range s.recent(job) {
+		if other.infrastructure == latest.infrastructure && other.countsGPUs() {
 			return other
 		}
 	}
 	return latest
+}
+
+// recent returns the units of a job's latest runs, from the newest.
+func (s *storedUnits) recent(job string) (units []storedUnit) {
+	const maxRuns = 1000
+	page, _ := cmdutil.Call(s.a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: maxRuns})
+	for _, run := range slices.Backward(page.GetRuns()) {
+		units = append(units, unitOf(run))
+	}
+	return units
+}
+
+func (s *storedUnits) machineTypes(job string) (names []string) {
+	for _, unit := range s.recent(job) {
+		names = append(names, unit.machineType)
+	}
+	return names
 }
