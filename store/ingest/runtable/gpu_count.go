@@ -38,6 +38,32 @@ func (c *gpuColumn) gpusIn(record []string) runGPUs {
 	return parseGPUs(cell)
 }
 
+// findCountingJobs fills [gpuColumn.countingJobs].
+func (p *plan) findCountingJobs(s *sample) {
+	c := p.gpus
+	if c == nil || c.isTRES {
+		return
+	}
+	c.countingJobs = map[string]bool{}
+	for _, record := range s.runRecords(p) {
+		if c.gpusIn(record).count > 0 {
+			c.countingJobs[p.jobWithoutSeries(record)] = true
+		}
+	}
+}
+
+// countedGPUs is [gpuColumn.gpusIn] for a row that also has a machine type. Authors omit a count of one, so "A100" beside
+// "2x A100" is one GPU, and not a whole node. That holds within a job, and for all jobs if the table has no other size.
+func (p *plan) countedGPUs(record []string) runGPUs {
+	c := p.gpus
+	gpus := c.gpusIn(record)
+	lacksCount := gpus.count == 0 && !lacksGPU.MatchString(gpus.name)
+	if lacksCount && (c.hasOnlyCounts || c.countingJobs[p.jobWithoutSeries(record)]) {
+		gpus.count = 1
+	}
+	return gpus
+}
+
 var (
 	countBefore = lazyregexp.New(`^([1-9]\d{0,3})( ?[xX×*] ?| )(\S.*)$`)
 	countAfter  = lazyregexp.New(`^(.*?[^ (])(?:(?: \(?|\(|\b)[xX] ?| ?\(?[×*:] ?| \()([1-9]\d{0,2})\)?$|^(.*\d)[xX]([1-9]\d?)$|^(.*[^ ]) \(?([1-9]\d?) ?(?:[xX×]|GPUs?)\)?$`)
@@ -200,7 +226,8 @@ func (t *Table) guessGPUCount(named *plan, columns []guess.Column, models guess.
 		return false, err
 	case name == "":
 		t.defaultToOneNode()
-		t.account.AssumesOneGPU = true
+		hasOwnMachineTypes := named.provides("machine_type") && !named.reads(named.raw[lower(models.Name)], "machine_type")
+		t.account.AssumesOneGPU, t.account.AssumesOneNode = !hasOwnMachineTypes, hasOwnMachineTypes
 	default:
 		t.opts.Reading.Size, t.opts.Reading.SizeUnit = name, "gpus"
 	}

@@ -56,7 +56,7 @@ func (p *plan) allocationOf(record []string) (a allocation, node NodeSize, isKno
 	if c.isTRES {
 		a = parseTRES(value(record, c.at))
 	} else {
-		a.runGPUs = c.gpusIn(record)
+		a.runGPUs = p.countedGPUs(record)
 	}
 	if a.count == 0 {
 		return a, node, false
@@ -249,7 +249,7 @@ func (t *Table) holdUncountedGPUs(p *plan, record []string, r model.Run) {
 	if p.gpus == nil || p.gpus.isMachineType || t.opts.OnContradiction == nil {
 		return
 	}
-	count := p.gpus.gpusIn(record).count
+	count := p.countedGPUs(record).count
 	if count == 0 {
 		return
 	}

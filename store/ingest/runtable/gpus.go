@@ -28,6 +28,9 @@ type gpuColumn struct {
 	// can show a run on a part of a node, and parts has the jobs that are sized in such parts.
 	countsRuns, mayCountParts bool
 	parts                     map[string]partsByNode
+	// hasOnlyCounts is true if no other column has a size. countingJobs has the jobs, without their series, with a count in some cell.
+	hasOnlyCounts bool
+	countingJobs  map[string]bool
 	// besideCores is true if a dump's size is said to count cores. Only the jobs in parts then count GPUs.
 	besideCores bool
 	// gpuJobs has the jobs of a dump on stand-ins that count GPUs, without their series.
@@ -51,7 +54,7 @@ func (p *plan) planGPUs(opts Options) {
 		return
 	}
 	c := &gpuColumn{
-		at: at, isMachineType: p.reads(at, "machine_type"), isTRES: opts.gpuColumn == "",
+		at: at, isMachineType: p.reads(at, "machine_type"), isTRES: opts.gpuColumn == "", hasOnlyCounts: opts.cellsCountGPUs,
 		parts: map[string]partsByNode{}, llamaBench: opts.llamaBench, nodeSize: opts.NodeSize, withGPUs: opts.WithGPUs,
 	}
 	p.gpus = c
@@ -163,8 +166,9 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 		if !isFree || t.isDismissed(name) || !mayNameGPU.MatchString(delimited.Key(name)) {
 			continue
 		}
-		isComparison := p.reads(at, "machine_type") || !p.provides("machine_type") && !slices.ContainsFunc(header, countsOtherUnit)
-		switch c := columnOf(header, records, at); {
+		c := columnOf(header, records, at)
+		isComparison := p.reads(at, "machine_type") || !slices.ContainsFunc(header, countsOtherUnit) || slices.ContainsFunc(c.Cells, hasCount)
+		switch {
 		case holdsGPUModels(c, false):
 			found = append(found, lower(name))
 		case holdsGPUModels(c, isComparison):

@@ -1,6 +1,7 @@
 package runtable_test
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"math/rand/v2"
@@ -9,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
@@ -21,6 +24,8 @@ type comparison struct {
 	// result and count are the columns of the results and of the numbers of GPUs. count may be "".
 	result, count string
 	isSpeed       bool
+	// runs are those of the rows.
+	runs []comparedRun
 }
 
 type comparedRun struct {
@@ -47,7 +52,7 @@ func generateComparison(seed int) comparison {
 			runs = append(runs, comparedRun{spelling: oneOf(rng, models[m][1:]...), model: models[m][0], count: n})
 		}
 	}
-	var c comparison
+	c := comparison{runs: runs}
 	sizes := make([]string, len(runs))
 	hasFailure := len(runs) > 2 && rng.IntN(3) == 0
 	for i, rank := range rng.Perm(len(runs)) { // the ranking follows neither the model nor the count
@@ -139,18 +144,26 @@ func (c comparison) follow(refusal string, r *runtable.Reading) bool {
 	return false
 }
 
+// read imports the table, and adds to the options what its refusals ask for.
+func (c comparison) read(t *testing.T, options *runtable.Options) (got guessed, wasRefused bool) {
+	t.Helper()
+	const maxQuestions = 2 // one about the results, and one about the counts
+	got = readGPUs(t, c.String(), *options)
+	wasRefused = got.err != nil
+	for i := 0; i < maxQuestions && got.err != nil && c.follow(got.err.Error(), &options.Reading); i++ {
+		got = readGPUs(t, c.String(), *options)
+	}
+	return got, wasRefused
+}
+
 // TestAComparisonOfGPUsIsRankedRightlyOrRefused writes runs in many ways. No table may give another ranking than the true one.
 func TestAComparisonOfGPUsIsRankedRightlyOrRefused(t *testing.T) {
-	const maxQuestions = 2 // one about the results, and one about the counts
 	tables, refused := 5**generatedTables, 0
 	for seed := *firstTableSeed; seed < *firstTableSeed+tables; seed++ {
 		c, options := generateComparison(seed), runtable.Options{}
-		got := readGPUs(t, c.String(), options)
-		if got.err != nil {
+		got, wasRefused := c.read(t, &options)
+		if wasRefused {
 			refused++
-		}
-		for i := 0; i < maxQuestions && got.err != nil && c.follow(got.err.Error(), &options.Reading); i++ {
-			got = readGPUs(t, c.String(), options)
 		}
 		if ranking(got) != c.ranking {
 			t.Errorf("seed %d, with %+v:\n%s got %s\nwant %s", seed, options.Reading, c, ranking(got), c.ranking)
@@ -158,5 +171,34 @@ func TestAComparisonOfGPUsIsRankedRightlyOrRefused(t *testing.T) {
 	}
 	if t.Logf("%d of %d tables were refused with a question", refused, tables); 2*refused > tables {
 		t.Error("most tables need a flag")
+	}
+}
+
+// TestAComparisonOfGPUsKeepsItsCountsOnLargerNodes adds machine types to the tables in which some run has several GPUs.
+// Every run must keep its own number, whatever its node has.
+func TestAComparisonOfGPUsKeepsItsCountsOnLargerNodes(t *testing.T) {
+	for seed := *firstTableSeed; seed < *firstTableSeed+5**generatedTables; seed++ {
+		c, options := generateComparison(seed), inLab()
+		if showsCounts := slices.ContainsFunc(c.runs, func(r comparedRun) bool { return r.count > 1 }); !showsCounts {
+			continue
+		}
+		c.header = append(c.header, "machine_type")
+		for i, r := range c.runs {
+			c.rows[i] = append(c.rows[i], largeNodePrefix+r.model)
+		}
+		if hasColumnOfNodes := c.count == "" && seed%2 == 0; hasColumnOfNodes {
+			c.header = append(c.header, "nodes")
+			for i := range c.rows {
+				c.rows[i] = append(c.rows[i], "1")
+			}
+		}
+		got, _ := c.read(t, &options)
+		hasTrueCount := func(stored model.Run, r comparedRun) bool {
+			part, _ := catalog.ParsePart(stored.Configuration.MachineType)
+			return stored.Configuration.ScaleOut*cmp.Or(part.GPUs, largeNodeGPUs) == r.count
+		}
+		if got.err != nil || !slices.EqualFunc(got.runs, c.runs, hasTrueCount) {
+			t.Errorf("seed %d, with %+v:\n%s got %s\nwant %s", seed, options.Reading, c, ranking(got), c.ranking)
+		}
 	}
 }

@@ -39,7 +39,7 @@ type Account struct {
 	Disagrees bool `json:"disagrees,omitempty"`
 	// GPUModel is the column of models that was taken for the machine type.
 	GPUModel string `json:"gpu_model,omitempty"`
-	// AssumesOneGPU is true if the table has models of GPU, but no size.
+	// AssumesOneGPU is true if the table has models of GPU, but neither a size nor other machine types.
 	AssumesOneGPU bool `json:"assumes_one_gpu,omitempty"`
 	// AssumesOneNode is true if it compares machine types, and has no size.
 	AssumesOneNode bool `json:"assumes_one_node,omitempty"`

@@ -46,6 +46,9 @@ func (p *plan) hiddenSize(rows completedRows, header []string, unused []guess.Co
 	for i, r := range rows.runs {
 		times[i] = r.Seconds
 	}
+	if p.gpus != nil && !p.gpus.isTRES {
+		unused = besideGPUModels(unused, columnOf(header, rows.records, p.gpus.at))
+	}
 	columns := append(slices.Clone(unused), columnOf(header, rows.records, p.at["nodes"]))
 	size, err := guess.SizeOf(columns, times)
 	if err != nil || !size.Shortens(times, columns) {
