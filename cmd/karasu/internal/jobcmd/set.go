@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -49,6 +50,10 @@ func (c SetCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
+	var before *karasuv1.GetJobResponse
+	if c.MachineType != "" {
+		before, _ = call(a, daemon.GetJob, &karasuv1.GetJobRequest{Job: request.GetJob()}) // the update reports any fault
+	}
 	var res *karasuv1.UpdateJobResponse
 	update := func() (err error) {
 		res, err = call(a, daemon.UpdateJob, request)
@@ -70,7 +75,27 @@ func (c SetCmd) Run(a *cmdutil.App) error {
 	if request.GetLabels() != nil {
 		a.Note("correct the labels in your scripts and tables too; the job's costs follow its infrastructure and machine type")
 	}
+	noteWholeNodes(a, currentMachineType(before.GetDetails()), currentMachineType(res.GetDetails()))
 	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), !a.PublishesNothing()) })
+}
+
+// currentMachineType returns that of the job's latest run in its current workload, or "".
+func currentMachineType(d *karasuv1.JobDetails) string {
+	if len(d.GetWorkloads()) == 0 {
+		return ""
+	}
+	return d.GetWorkloads()[0].GetLabels().GetMachineType()
+}
+
+// noteWholeNodes warns if a job that counted GPUs now counts nodes, which is wrong if the catalog omits the GPUs of those.
+func noteWholeNodes(a *cmdutil.App, before, after string) {
+	part, _ := catalog.ParsePart(before) // any other name gives the zero value
+	if part.GPUs == 0 || after == "" || catalog.IsPart(after) {
+		return
+	}
+	part.Node = after
+	a.Note("each %s now counts as a whole %s; if that has more GPUs, state them in the catalog's column gpus, and repeat this with --machine-type %s",
+		report.Clean(before), report.Clean(after), report.Clean(part.MachineType()))
 }
 
 func (c SetCmd) request() (*karasuv1.UpdateJobRequest, error) {

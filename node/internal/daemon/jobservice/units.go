@@ -33,7 +33,10 @@ func inSameUnit(machines *catalog.Catalog, from *karasuv1.JobLabels, infrastruct
 		if err != nil {
 			return "", err
 		}
-		return partOf(node, part)
+		if node.GPUs < part.GPUs { // a catalog need not state them, so the user's word stands
+			return named, nil
+		}
+		return partOf(node, part), nil
 	case !leavesStandIn:
 		return named, nil
 	case countsGPUs(present):
@@ -71,19 +74,20 @@ func oneGPU(machines *catalog.Catalog, standIn, infrastructure, machineType stri
 	if catalog.IsPart(machine.Name) && machine.GPUs != 1 {
 		return "", errOtherUnit("gpu")
 	}
-	return partOf(machine, catalog.Part{CPUs: int(machine.VCPUs), GPUs: 1})
+	if machine.GPUs == 0 {
+		return "", api.Invalid("the job's sizes count GPUs, but the catalog gives %s none; state them in its column gpus, or name another machine type", machine.Name)
+	}
+	return partOf(machine, catalog.Part{CPUs: int(machine.VCPUs), GPUs: 1}), nil
 }
 
-// partOf returns the machine type for a part's GPUs on another machine. It keeps the CPUs, up to those GPUs' share.
-func partOf(machine catalog.MachineType, part catalog.Part) (string, error) {
+// partOf returns the machine type for a part's GPUs on a machine that has at least as many. It keeps the CPUs, up to those GPUs' share.
+func partOf(machine catalog.MachineType, part catalog.Part) string {
 	switch {
 	case part.Node == machine.Name:
-		return part.MachineType(), nil
-	case machine.GPUs < part.GPUs:
-		return "", api.Invalid("the job's sizes count GPUs, but the catalog gives %s too few; state them in its column gpus, or name another machine type", machine.Name)
+		return part.MachineType()
 	case machine.GPUs == part.GPUs:
-		return machine.Name, nil
+		return machine.Name
 	}
 	part.Node, part.CPUs = machine.Name, max(min(part.CPUs, int(machine.VCPUs)*part.GPUs/machine.GPUs), 1)
-	return part.MachineType(), nil
+	return part.MachineType()
 }
