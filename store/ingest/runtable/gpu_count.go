@@ -35,31 +35,9 @@ func (c *gpuColumn) gpusIn(record []string) runGPUs {
 	case c.llamaBench != nil:
 		return c.llamaBench.gpusIn(record)
 	}
-	return parseGPUs(cell)
-}
-
-// findCountingJobs fills [gpuColumn.countingJobs].
-func (p *plan) findCountingJobs(s *sample) {
-	c := p.gpus
-	if c == nil || c.isTRES {
-		return
-	}
-	c.countingJobs = map[string]bool{}
-	for _, record := range s.runRecords(p) {
-		if c.gpusIn(record).count > 0 {
-			c.countingJobs[p.jobWithoutSeries(record)] = true
-		}
-	}
-}
-
-// countedGPUs is [gpuColumn.gpusIn] for a row that also has a machine type. Authors omit a count of one, so "A100" beside
-// "2x A100" is one GPU, and not a whole node. That holds within a job, and for all jobs if the table has no other size.
-func (p *plan) countedGPUs(record []string) runGPUs {
-	c := p.gpus
-	gpus := c.gpusIn(record)
-	lacksCount := gpus.count == 0 && !lacksGPU.MatchString(gpus.name)
-	if lacksCount && (c.hasOnlyCounts || c.countingJobs[p.jobWithoutSeries(record)]) {
-		gpus.count = 1
+	gpus := parseGPUs(cell)
+	if countsSockets := !c.isMachineType && !namesSomeGPU(gpus.name); countsSockets {
+		gpus.count = 0
 	}
 	return gpus
 }

@@ -187,7 +187,7 @@ func (t *Table) modelBesideMachineType(p *plan, record []string) string {
 		return model.Clip(t.studiedGPU)
 	}
 	gpus := p.gpus.gpusIn(record)
-	if catalog.IsStandInForGPU(model.Unlabelled, p.standInOf(record)) || lacksGPU.MatchString(gpus.name) {
+	if catalog.IsStandInForGPU(model.Unlabelled, p.standInOf(record)) || !namesSomeGPU(gpus.name) {
 		return ""
 	}
 	return model.Clip(gpus.models())

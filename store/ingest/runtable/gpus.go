@@ -28,9 +28,9 @@ type gpuColumn struct {
 	// can show a run on a part of a node, and parts has the jobs that are sized in such parts.
 	countsRuns, mayCountParts bool
 	parts                     map[string]partsByNode
-	// hasOnlyCounts is true if no other column has a size. countingJobs has the jobs, without their series, with a count in some cell.
+	// hasOnlyCounts is true if no other column has a size. cellReadings has the keys of [plan.jobOfCells].
 	hasOnlyCounts bool
-	countingJobs  map[string]bool
+	cellReadings  map[string]cellReading
 	// besideCores is true if a dump's size is said to count cores. Only the jobs in parts then count GPUs.
 	besideCores bool
 	// gpuJobs has the jobs of a dump on stand-ins that count GPUs, without their series.
@@ -167,7 +167,8 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 			continue
 		}
 		c := columnOf(header, records, at)
-		isComparison := p.reads(at, "machine_type") || !slices.ContainsFunc(header, countsOtherUnit) || slices.ContainsFunc(c.Cells, hasCount)
+		mayHoldSizes := !slices.ContainsFunc(header, countsOtherUnit) || p.provides("machine_type") && slices.ContainsFunc(c.Cells, hasCount)
+		isComparison := p.reads(at, "machine_type") || mayHoldSizes && !p.mixesCPUsWithGPUs(records, at)
 		switch {
 		case holdsGPUModels(c, false):
 			found = append(found, lower(name))
@@ -214,7 +215,7 @@ func (t *Table) keepsSeriesOfModels(named *plan, header []string, records [][]st
 	return false
 }
 
-// useGPUModels adopts the column of models in a table that has machine types, if it changes any of them or counts GPUs.
+// useGPUModels adopts the column of models in a table that has machine types, if it changes or contradicts any of them, or counts GPUs.
 func (t *Table) useGPUModels(p *plan, s *sample, header []string) (isAdopted bool) {
 	if t.opts.gpuColumn != "" || p.isOnStandIns() {
 		return false
@@ -233,7 +234,16 @@ func (t *Table) useGPUModels(p *plan, s *sample, header []string) (isAdopted boo
 		return with.gpus.gpusIn(record).count > 0 && !with.gpus.isOwnType(p.infrastructureOf(record), record)
 	}
 	hasCounts := slices.ContainsFunc(records, countsGPUs)
-	if !hasCounts && !slices.ContainsFunc(records, changesType) {
+	contradictsCatalog := func(record []string) bool {
+		node := with.gpus.nodeSize(p.infrastructureOf(record), p.get(record, "machine_type"))
+		return gpu.Contradicts(with.gpus.gpusIn(record).name, node.GPUModel)
+	}
+	hasOtherModel := func(record []string) bool {
+		return with.gpus.gpusIn(record).models() != with.gpus.gpusIn(records[0]).models()
+	}
+	// Several models stay available as series.
+	hasOneWrongModel := slices.ContainsFunc(records, contradictsCatalog) && !slices.ContainsFunc(records, hasOtherModel)
+	if !hasCounts && !hasOneWrongModel && !slices.ContainsFunc(records, changesType) {
 		return false
 	}
 	_, hasSizes := p.at["nodes"]

@@ -174,12 +174,12 @@ func TestAComparisonOfGPUsIsRankedRightlyOrRefused(t *testing.T) {
 	}
 }
 
-// TestAComparisonOfGPUsKeepsItsCountsOnLargerNodes adds machine types to the tables in which some run has several GPUs.
+// TestAComparisonOfGPUsKeepsItsCountsOnLargerNodes adds machine types to the tables in which some run has several GPUs, but not all of a node.
 // Every run must keep its own number, whatever its node has.
 func TestAComparisonOfGPUsKeepsItsCountsOnLargerNodes(t *testing.T) {
 	for seed := *firstTableSeed; seed < *firstTableSeed+5**generatedTables; seed++ {
 		c, options := generateComparison(seed), inLab()
-		if showsCounts := slices.ContainsFunc(c.runs, func(r comparedRun) bool { return r.count > 1 }); !showsCounts {
+		if usesPart := slices.ContainsFunc(c.runs, func(r comparedRun) bool { return r.count > 1 && r.count < largeNodeGPUs }); !usesPart {
 			continue
 		}
 		c.header = append(c.header, "machine_type")

@@ -111,10 +111,6 @@ func TestTablesOfGPUs(t *testing.T) {
 		{rows: "gpu,time|A100,100|2x A100,60|T4 x2,300", want: "2xa100-16cpu-1gpu 1xa100-16cpu-1gpu 2xt4-8cpu-1gpu", options: mapped},
 		{rows: "gpu,time|8xa100,100|t4,900", want: "1x8xa100 1xt4", options: mapped},
 		{rows: "gpu,time|1x A100,100|2x A100,60|8x A100,20", want: "8xa100-16cpu-1gpu 2xa100-16cpu-1gpu 1xa100-16cpu-1gpu", options: inLab("machine_type", "a100")},
-		{rows: "gpu,time|A100,100|2x A100,60", want: "2xa100-16cpu-1gpu 1xa100-16cpu-1gpu", options: inLab("machine_type", "a100")},
-		{rows: "gpu,time|A100,100|2x A100,60", want: "1xplain 1xplain (held)", options: inLab("machine_type", "plain")},
-		{rows: "job,gpu,nodes,time|a,A100,1,100|a,2x A100,1,60|b,A100,1,40|b,A100,2,25", want: "a: 2xa100-16cpu-1gpu 1xa100-16cpu-1gpu b: 2xa100 1xa100", options: inLab("machine_type", "a100")},
-		{rows: "gpu,cuda_cores,machine_type,nodes,time|1x T4,40,large-t4,1,175|1x L4,72,large-l4,1,100", want: "1xlarge-l4-8cpu-1gpu 1xlarge-t4-8cpu-1gpu", options: inLab()},
 
 		{rows: "gpu,time|T4,OOM|RTX 3090,700|A100 80GB,480", want: "1xt4! 1xa100-80 1xrtx3090"},
 		{rows: "gpu,tok/s|T4,OOM|L4,CUDA out of memory|A100 80GB,48", want: "1xt4! 1xl4! 1xa100-80"},
@@ -140,13 +136,6 @@ func TestTablesOfGPUs(t *testing.T) {
 		if got := ranking(g); got != c.want && (g.err == nil || !strings.Contains(got, c.want)) {
 			t.Errorf("%s:\n got %s\nwant %s", c.rows, got, c.want)
 		}
-	}
-}
-
-func TestModelsWithoutCountsBesideMachineTypesAreWholeMachines(t *testing.T) {
-	g := readGPUs(t, "gpu,machine_type,time\nT4,large-t4,175\nL4,large-l4,100", inLab())
-	if ranking(g) != "1xlarge-l4 1xlarge-t4" || !g.account.AssumesOneNode || g.account.AssumesOneGPU {
-		t.Errorf("got %s, with the reading %+v", ranking(g), g.account)
 	}
 }
 

@@ -52,7 +52,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		return nil, nil, err
 	}
 	t.chooseGPUJobs(p, s, stated)
-	p.findCountingJobs(s)
+	t.chooseCellReadings(p, s)
 	t.chooseGPUParts(p, s)
 	if t.mayGuess() {
 		t.identify(p, s)

@@ -220,10 +220,12 @@ func (r *tableReading) print(w *bytes.Buffer, publishes bool) {
 	if r.AssumesOneGPU {
 		fmt.Fprintln(w, "  Size:   assumed to be one GPU")
 	}
-	if r.AssumesOneNode {
+	switch {
+	case r.SizeInGPUModel && r.AssumesOneNode:
+		fmt.Fprintln(w, "  Size:   the number of GPUs that each model's cell states, or else one machine")
+	case r.AssumesOneNode:
 		fmt.Fprintln(w, "  Size:   assumed to be one machine")
-	}
-	if r.SizeInGPUModel {
+	case r.SizeInGPUModel:
 		fmt.Fprintln(w, "  Size:   the number of GPUs that each model's cell states, or else one")
 	}
 	switch {

@@ -93,9 +93,8 @@ func noteWholeNodes(a *cmdutil.App, before, after string) {
 	if part.GPUs == 0 || after == "" || catalog.IsPart(after) {
 		return
 	}
-	part.Node = after
-	a.Note("each %s now counts as a whole %s; if that has more GPUs, state them in the catalog's column gpus, and repeat this with --machine-type %s",
-		report.Clean(before), report.Clean(after), report.Clean(part.MachineType()))
+	a.Note("each %s now counts as a whole %s; if that has more GPUs, state them in the catalog's column gpus, "+
+		"and repeat this with --machine-type %[2]s-Ncpu-%[3]dgpu, where N is that part's share of the vCPUs", report.Clean(before), report.Clean(after), part.GPUs)
 }
 
 func (c SetCmd) request() (*karasuv1.UpdateJobRequest, error) {

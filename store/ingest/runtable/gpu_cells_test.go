@@ -1,0 +1,66 @@
+package runtable_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/runtable"
+)
+
+func TestCountsInCellsBesideMachineTypes(t *testing.T) {
+	const one = "xa100-16cpu-1gpu"
+	onFour, inCloud := inLab("machine_type", "a100"), inLab("infrastructure", "aws-ec2")
+	for _, c := range []struct {
+		name, rows, want, note string
+		options                runtable.Options
+	}{
+		{"a bare model", "gpu,time|A100,100|2x A100,60", "2" + one + " 1" + one, "", onFour},
+		{"a bare model beside a full node", "gpu,time|A100,100|4x A100,30", "4" + one + " 1" + one, "", onFour},
+		{"a catalog without GPUs", "gpu,time|A100,100|2x A100,60", "1xplain 1xplain (held)", "", inLab("machine_type", "plain")},
+		{"another job on nodes", "job,gpu,nodes,time|a,A100,1,100|a,2x A100,1,60|b,A100,1,40|b,A100,2,25", "a: 2" + one + " 1" + one + " b: 2xa100 1xa100", "", onFour},
+		{"cells that describe machines", "instance_type,gpu,time|g5.xlarge,A10G,1000|g5.12xlarge,A10G,300|p4d.24xlarge,8x A100,80", "1xp4d.24xlarge 1xg5.12xlarge 1xg5.xlarge", "", inCloud},
+		{"no counts", "gpu,machine_type,time|T4,large-t4,175|L4,large-l4,100", "1xlarge-l4 1xlarge-t4", "", inLab()},
+		{"cores of the model", "gpu,cuda_cores,machine_type,nodes,time|1x T4,40,large-t4,1,175|1x L4,72,large-l4,1,100", "1xlarge-l4-8cpu-1gpu 1xlarge-t4-8cpu-1gpu", "", inLab()},
+
+		{"totals that fit a node", "gpu,nodes,time|A100,1,1000|2x A100,2,520|4x A100,4,280", "4" + one + " 2" + one + " 1" + one, "of all nodes", onFour},
+		{"totals beyond a node", "gpu,nodes,time|2x A100,1,1000|4x A100,2,520|12x A100,6,280", "12" + one + " 4" + one + " 2" + one, "of all nodes", onFour},
+		{"totals of full nodes", "gpu,nodes,time|4x A100,1,1000|8x A100,2,520", "2xa100 1xa100", "of all nodes", onFour},
+		{"counts for each node", "gpu,nodes,time|2x A100,1,1000|2x A100,2,520", "4" + one + " 2" + one, "of each node", onFour},
+		{"full nodes", "gpu,nodes,time|4x A100,2,1000|4x A100,4,520", "4xa100 2xa100", "of each node", onFour},
+		{"either", "gpu,nodes,time|A100,1,1000|4x A100,2,300", "8" + one + " 1" + one + " (held)", "may count the GPUs of each node or of all nodes", onFour},
+
+		{"a series for each model", "gpu,gpus,time|A100,4,1000|A100,8,520|V100,4,2000|V100,8,1100", "j-a100: 2xvolta 1xvolta j-v100: 2xvolta 1xvolta", "", inLab("machine_type", "volta")},
+		{"sockets", "job,hardware,nodes,time|c,2x EPYC 7763,1,9000|c,2x EPYC 7763,2,4600|g,4x A100,1,280", "c: 2xa100 1xa100 g: 1xa100", "", onFour},
+		{"sockets on their own type", "hardware,machine_type,time|2x Xeon 6148,plain,9000|A100,a100,500|2x A100,a100,280", "2" + one + " 1" + one + " 1xplain", "", inLab()},
+		{"a CPU on the node with the GPUs", "device,time|CPU,9000|A100,1000|2x A100,520", "no column has the name and the values of a size", "", onFour},
+	} {
+		g := readGPUs(t, strings.ReplaceAll(c.rows, "|", "\n"), c.options)
+		if got := ranking(g); got != c.want && (g.err == nil || !strings.Contains(got, c.want)) || !strings.Contains(g.notes, c.note) {
+			t.Errorf("%s:\n got %s, with the notes %s\nwant %s", c.name, got, g.notes, c.want)
+		}
+		if isOnSockets := func(r model.Run) bool {
+			return strings.Contains(r.GPUModel, "epyc") || strings.Contains(r.GPUModel, "xeon")
+		}; slices.ContainsFunc(g.runs, isOnSockets) {
+			t.Errorf("%s: a CPU is stored as a model of GPU", c.name)
+		}
+	}
+}
+
+func TestAReadingSaysThatABareModelIsAWholeMachine(t *testing.T) {
+	for _, text := range []string{"gpu,machine_type,time\nT4,large-t4,175\nL4,large-l4,100", "gpu,machine_type,time\nT4,large-t4,175\n8x L4,large-l4,100"} {
+		if read := readGPUs(t, text, inLab()).account; !read.AssumesOneNode || read.AssumesOneGPU {
+			t.Errorf("%q gives the reading %+v", text, read)
+		}
+	}
+}
+
+func TestAColumnOfModelsWithoutCountsIsCheckedAgainstTheCatalog(t *testing.T) {
+	for gpu, isDoubted := range map[string]bool{"A100": true, "V100": false} {
+		g := readGPUs(t, "gpu,nodes,runtime_s\n"+gpu+",1,1000\n"+gpu+",2,520", inLab("machine_type", "volta"))
+		if g.err != nil || (g.runs[0].Doubt != "") != isDoubted {
+			t.Errorf("%s on a node with V100s gives %+v and the error %v", gpu, g.runs, g.err)
+		}
+	}
+}
