@@ -56,7 +56,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		t.holdMixedGPUs(p, record, &r)
 		t.doubtOtherGPU(p, record, &r)
 		t.holdUncountedGPUs(p, record, r)
-		t.holdUnclearCounts(p, record, r)
+		t.holdUnclearCells(p, record, r)
 		t.noteMissingGPUs(p, record, r)
 		t.holdUncountedCPUs(p, record, r)
 		t.accountForTRES(p, record)

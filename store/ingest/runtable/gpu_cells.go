@@ -1,11 +1,13 @@
 package runtable
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // Beside a machine type, a cell such as "2x A100" leaves two things open: what a cell without a count means, and whether
@@ -22,12 +24,12 @@ type cellRow struct {
 type cellReading struct {
 	// omitsOne is true if a cell without a count is one GPU. Otherwise it names the GPUs of a whole node.
 	omitsOne bool
-	// areTotals is true if a count is that of all nodes. isUnclear is true if the rows do not show that.
+	// areTotals is true if a count is that of all nodes. If that is unclear, the counts are not used.
 	areTotals, isUnclear bool
 	hasSeveralNodes      bool
 }
 
-// readCells decides the reading of a job's rows.
+// readCells takes the one reading that fits all of a job's rows. If both do, only the counts of full nodes are clear.
 func readCells(rows []cellRow) cellReading {
 	r := cellReading{omitsOne: omitsCountOfOne(rows)}
 	var counted []cellRow
@@ -42,9 +44,13 @@ func readCells(rows []cellRow) cellReading {
 	if r.hasSeveralNodes = slices.ContainsFunc(counted, func(row cellRow) bool { return row.nodes > 1 }); !r.hasSeveralNodes {
 		return r
 	}
-	exceedsNode, perNode := slices.ContainsFunc(counted, func(row cellRow) bool { return row.count > row.nodeGPUs }), showsCountPerNode(counted)
-	r.areTotals = exceedsNode || !perNode && growsWithNodes(counted)
-	r.isUnclear = r.areTotals == perNode
+	fitEachNode, fitAllNodes, areFullNodes := true, true, true
+	for _, row := range counted {
+		fitEachNode = fitEachNode && row.count <= row.nodeGPUs
+		fitAllNodes = fitAllNodes && row.count%row.nodes == 0 && row.count <= row.nodes*row.nodeGPUs
+		areFullNodes = areFullNodes && row.count == row.nodeGPUs
+	}
+	r.areTotals, r.isUnclear = fitAllNodes && !fitEachNode, fitAllNodes == fitEachNode && !areFullNodes
 	return r
 }
 
@@ -61,26 +67,6 @@ func omitsCountOfOne(rows []cellRow) bool {
 		describesNodes := row.count == row.nodeGPUs || row.count == row.nodeGPUs*row.nodes
 		return row.count > 0 && (!describesNodes || hasBareCell[row.machineType])
 	})
-}
-
-// showsCountPerNode reports whether the counts are all those of a node, or one cannot be shared by its nodes, or one stays the same on more nodes.
-func showsCountPerNode(rows []cellRow) bool {
-	nodesOfCount, areAllFull := map[cellRow]int{}, true
-	for _, row := range rows {
-		key := cellRow{machineType: row.machineType, count: row.count}
-		if earlier, isSeen := nodesOfCount[key]; row.count%row.nodes != 0 || isSeen && earlier != row.nodes {
-			return true
-		}
-		nodesOfCount[key], areAllFull = row.nodes, areAllFull && row.count == row.nodeGPUs
-	}
-	return areAllFull
-}
-
-// growsWithNodes reports whether the counts are proportional to several numbers of nodes.
-func growsWithNodes(rows []cellRow) bool {
-	first := rows[0]
-	return slices.ContainsFunc(rows, func(row cellRow) bool { return row.nodes != first.nodes }) &&
-		!slices.ContainsFunc(rows, func(row cellRow) bool { return row.count*first.nodes != first.count*row.nodes })
 }
 
 // chooseCellReadings fills [gpuColumn.cellReadings], and says what it has chosen.
@@ -105,29 +91,58 @@ func (t *Table) chooseCellReadings(p *plan, s *sample) {
 			t.account.AssumesOneNode = true
 		}
 		if r.hasSeveralNodes {
-			t.notes = appendNew(t.notes, []string{r.describe(model.Clip(p.names[c.at]))})
+			t.notes = appendNew(t.notes, []string{r.describe(job)})
 		}
 	}
 }
 
-func (r cellReading) describe(column string) string {
-	const remedy = "put the totals in a column named gpus in place of the nodes"
+// describe takes the key of the reading.
+func (r cellReading) describe(job string) string {
+	counts := "the counts of GPUs"
+	if job != "" {
+		counts += fmt.Sprintf(" in the job %q", model.Clip(job))
+	}
 	switch {
 	case r.isUnclear:
-		return "the column " + column + " " + unclearCountClaim + ", so its job is held; " + remedy
+		return counts + " may be those of each node or of all nodes, so the runs are stored on whole nodes and held; " +
+			"delete them with karasu runs delete --job NAME, and import the totals in a column named gpus in place of the nodes"
 	case r.areTotals:
-		return "reading the counts in the column " + column + " as the GPUs of all nodes together; if that is wrong, " + remedy
+		return "reading " + counts + " as those of all nodes together"
 	}
-	return "reading the counts in the column " + column + " as the GPUs of each node; if that is wrong, " + remedy
+	return "reading " + counts + " as those of each node"
 }
 
-// unclearCountClaim ends the doubt about such a job. It is stored.
-const unclearCountClaim = "may count the GPUs of each node or of all nodes"
+// holdUnclearCells holds the job of a row whose counts allow both readings, or that has no GPU although its machine type
+// and the job's other rows have some. Such a row would be published as a run on all GPUs of its nodes.
+func (t *Table) holdUnclearCells(p *plan, record []string, r model.Run) {
+	c := p.gpus
+	if c == nil || t.opts.OnContradiction == nil {
+		return
+	}
+	switch reading, hasRowsOnGPUs := c.cellReadings[p.jobOfCells(record)]; {
+	case reading.isUnclear:
+		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[c.at], "may count the GPUs of each node or of all nodes"))
+	case hasRowsOnGPUs && isCPU(c.gpusIn(record).name) && c.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUs > 0:
+		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[c.at], "has a run without a GPU on a machine type with GPUs"))
+		t.notes = appendNew(t.notes, []string{"a run without a GPU is on a machine type with GPUs, so its job is held; " +
+			"delete the job's runs, and import the table without that row, or with a column machine_type"})
+	}
+}
 
-// holdUnclearCounts holds the job of a row if its counts allow both readings.
-func (t *Table) holdUnclearCounts(p *plan, record []string, r model.Run) {
-	if p.gpus != nil && t.opts.OnContradiction != nil && p.gpus.cellReadings[p.jobOfCells(record)].isUnclear {
-		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], unclearCountClaim))
+// noteUnusedGPUCount warns if a column of GPUs beside the nodes shows that a run did not fill them.
+func (t *Table) noteUnusedGPUCount(p *plan, s *sample) {
+	at := slices.IndexFunc(p.ignored, func(name string) bool { return heading.CountOf(name) == heading.GPUs && !t.isDismissed(name) })
+	if at == absent || p.counted != nil || t.opts.NodeSize == nil || p.isOnStandIns() {
+		return
+	}
+	name := p.ignored[at]
+	usesPart := func(record []string) bool {
+		count, err := p.count(value(record, p.raw[name]))
+		return err == nil && float64(count) < t.opts.NodeSize(p.infrastructureOf(record), p.get(record, "machine_type")).GPUs
+	}
+	if slices.ContainsFunc(s.runRecords(p), usesPart) {
+		t.note("%q has fewer GPUs than a node, but the sizes count whole nodes; if it has each run's total, delete the job's runs and import them with --size %s",
+			model.Clip(name), shellQuoted(name+"=gpus"))
 	}
 }
 
@@ -139,10 +154,13 @@ func (p *plan) jobOfCells(record []string) string {
 	return p.jobWithoutSeries(record)
 }
 
-// countedGPUs is [gpuColumn.gpusIn] with the count of one that a row has omitted.
+// countedGPUs is [gpuColumn.gpusIn] with the count of one that a row has omitted, and without an unclear count.
 func (p *plan) countedGPUs(record []string) runGPUs {
 	gpus := p.gpus.gpusIn(record)
-	if namesSomeGPU(gpus.name) && p.gpus.cellReadings[p.jobOfCells(record)].omitsOne {
+	switch reading := p.gpus.cellReadings[p.jobOfCells(record)]; {
+	case reading.isUnclear:
+		gpus.count = 0
+	case reading.omitsOne && namesSomeGPU(gpus.name):
 		gpus.count = max(gpus.count, 1)
 	}
 	return gpus
@@ -151,14 +169,17 @@ func (p *plan) countedGPUs(record []string) runGPUs {
 // cpuBrand matches the start of a processor's name. A cell may name one after a GPU.
 var cpuBrand = lazyregexp.New(`(?i)^((amd|intel(\(r\))?|aws|ibm) )?(epyc|xeon|ryzen|threadripper|opteron|graviton|power ?\d|core(\(tm\))? ?i\d|i[3579]-)`)
 
+func isCPU(name string) bool { return namesCPU.MatchString(name) || cpuBrand.MatchString(name) }
+
 // namesSomeGPU reports whether the name in a cell is that of a GPU, which may be unknown.
 func namesSomeGPU(name string) bool {
 	return !lacksGPU.MatchString(name) && !cpuBrand.MatchString(name)
 }
 
-// mixesCPUsWithGPUs reports whether a column has both for one stated machine type. No size can then tell its rows apart.
-func (p *plan) mixesCPUsWithGPUs(records [][]string, at int) bool {
-	if !p.provides("machine_type") {
+// leavesCPUsToSeries reports whether a column has CPUs and GPUs for one stated machine type, in a table whose series are
+// guessed. No size can tell such rows apart, but a series for each device can.
+func (t *Table) leavesCPUsToSeries(p *plan, records [][]string, at int) bool {
+	if !t.isIncomplete || !p.provides("machine_type") {
 		return false
 	}
 	isOnGPU := map[string]bool{}

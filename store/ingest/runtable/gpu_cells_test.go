@@ -24,16 +24,19 @@ func TestCountsInCellsBesideMachineTypes(t *testing.T) {
 		{"no counts", "gpu,machine_type,time|T4,large-t4,175|L4,large-l4,100", "1xlarge-l4 1xlarge-t4", "", inLab()},
 		{"cores of the model", "gpu,cuda_cores,machine_type,nodes,time|1x T4,40,large-t4,1,175|1x L4,72,large-l4,1,100", "1xlarge-l4-8cpu-1gpu 1xlarge-t4-8cpu-1gpu", "", inLab()},
 
-		{"totals that fit a node", "gpu,nodes,time|A100,1,1000|2x A100,2,520|4x A100,4,280", "4" + one + " 2" + one + " 1" + one, "of all nodes", onFour},
 		{"totals beyond a node", "gpu,nodes,time|2x A100,1,1000|4x A100,2,520|12x A100,6,280", "12" + one + " 4" + one + " 2" + one, "of all nodes", onFour},
 		{"totals of full nodes", "gpu,nodes,time|4x A100,1,1000|8x A100,2,520", "2xa100 1xa100", "of all nodes", onFour},
-		{"counts for each node", "gpu,nodes,time|2x A100,1,1000|2x A100,2,520", "4" + one + " 2" + one, "of each node", onFour},
+		{"counts that the nodes cannot share", "gpu,nodes,time|2x A100,1,1000|2x A100,4,520", "8" + one + " 2" + one, "of each node", onFour},
 		{"full nodes", "gpu,nodes,time|4x A100,2,1000|4x A100,4,520", "4xa100 2xa100", "of each node", onFour},
-		{"either", "gpu,nodes,time|A100,1,1000|4x A100,2,300", "8" + one + " 1" + one + " (held)", "may count the GPUs of each node or of all nodes", onFour},
+		{"both readings", "gpu,nodes,time|A100,1,1000|2x A100,2,520|4x A100,4,280", "4xa100 2xa100 1xa100 (held)", "of each node or of all nodes", onFour},
+		{"a study of placement", "gpu,nodes,time|A100,1,1000|4x A100,1,300|4x A100,2,280", "2xa100 1xa100 1xa100 (held)", "of each node or of all nodes", onFour},
+		{"neither reading", "gpu,nodes,time|8x A100,1,1000|8x A100,2,540", "2xa100 1xa100 (held)", "of each node or of all nodes", onFour},
+		{"a column of counts beside nodes", "gpu,gpus,nodes,runtime_s|A100,2,1,1000|A100,4,2,540", "2xa100 1xa100", `--size "gpus=gpus"`, onFour},
 
 		{"a series for each model", "gpu,gpus,time|A100,4,1000|A100,8,520|V100,4,2000|V100,8,1100", "j-a100: 2xvolta 1xvolta j-v100: 2xvolta 1xvolta", "", inLab("machine_type", "volta")},
 		{"sockets", "job,hardware,nodes,time|c,2x EPYC 7763,1,9000|c,2x EPYC 7763,2,4600|g,4x A100,1,280", "c: 2xa100 1xa100 g: 1xa100", "", onFour},
 		{"sockets on their own type", "hardware,machine_type,time|2x Xeon 6148,plain,9000|A100,a100,500|2x A100,a100,280", "2" + one + " 1" + one + " 1xplain", "", inLab()},
+		{"a CPU on such a node, in a complete table", "device,nodes,runtime_s|2x EPYC 7763,1,9000|2x A100,1,540|4x A100,1,300", "4" + one + " 2" + one + " 1xa100 (held)", "without a GPU", onFour},
 		{"a CPU on the node with the GPUs", "device,time|CPU,9000|A100,1000|2x A100,520", "no column has the name and the values of a size", "", onFour},
 	} {
 		g := readGPUs(t, strings.ReplaceAll(c.rows, "|", "\n"), c.options)

@@ -168,7 +168,7 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 		}
 		c := columnOf(header, records, at)
 		mayHoldSizes := !slices.ContainsFunc(header, countsOtherUnit) || p.provides("machine_type") && slices.ContainsFunc(c.Cells, hasCount)
-		isComparison := p.reads(at, "machine_type") || mayHoldSizes && !p.mixesCPUsWithGPUs(records, at)
+		isComparison := p.reads(at, "machine_type") || mayHoldSizes && !t.leavesCPUsToSeries(p, records, at)
 		switch {
 		case holdsGPUModels(c, false):
 			found = append(found, lower(name))

@@ -21,8 +21,8 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	var s *sample
 	stated := t.opts.Reading
 	p, err := t.plan(in)
-	isIncomplete := errors.Is(err, ErrHeader) && t.mayGuess()
-	if isIncomplete {
+	t.isIncomplete = errors.Is(err, ErrHeader) && t.mayGuess()
+	if t.isIncomplete {
 		s, err = t.completeOptions(in)
 	} else if err == nil {
 		s = readFirstRows(p, in)
@@ -57,7 +57,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	if t.mayGuess() {
 		t.identify(p, s)
 		t.reviewTimeUnit(p, s)
-		if isIncomplete && len(t.opts.Reading.Series) == 0 {
+		if t.isIncomplete && len(t.opts.Reading.Series) == 0 {
 			t.guessSeries(p, s, in)
 		} else {
 			p = t.reviewValues(p, s, in)
@@ -69,6 +69,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		t.ignored = slices.DeleteFunc(slices.Clone(t.ignored), func(name string) bool { return p.raw[name] == c.threadsAt })
 	}
 	t.noteGPUParts(p)
+	t.noteUnusedGPUCount(p, s)
 	t.chooseParts(p, s)
 	t.reviewOutcomes(p, s)
 	t.others = findOtherRows(p, s)
