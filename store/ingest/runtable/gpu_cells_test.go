@@ -67,3 +67,15 @@ func TestAColumnOfModelsWithoutCountsIsCheckedAgainstTheCatalog(t *testing.T) {
 		}
 	}
 }
+
+func TestACountBeyondANodeIsATotalAfterTheSampledRows(t *testing.T) {
+	const moreThanSampled = 6000
+	text := "job,gpu,nodes,runtime_s\n" + strings.Repeat("a,4x A100,1,100\n", moreThanSampled) + "b,8x A100,2,50\n"
+	g := readGPUs(t, text, inLab("machine_type", "a100"))
+	if g.err != nil {
+		t.Fatal(g.err)
+	}
+	if got := g.runs[len(g.runs)-1].Configuration.String(); got != "2xa100" {
+		t.Errorf("eight GPUs on two nodes are stored as %s", got)
+	}
+}
