@@ -72,7 +72,8 @@ func omitsCountOfOne(rows []cellRow) bool {
 // chooseCellReadings fills [gpuColumn.cellReadings], and says what it has chosen.
 func (t *Table) chooseCellReadings(p *plan, s *sample) {
 	c := p.gpus
-	if c == nil || c.isTRES || !c.mayCountParts || p.counted != nil {
+	hasColumnOfModels, sizeCountsNodes := c != nil && !c.isTRES, p.counted == nil
+	if !hasColumnOfModels || !sizeCountsNodes || !c.mayCountParts {
 		return
 	}
 	byJob := map[string][]cellRow{}
@@ -87,7 +88,8 @@ func (t *Table) chooseCellReadings(p *plan, s *sample) {
 	for _, job := range slices.Sorted(maps.Keys(byJob)) {
 		r := readCells(byJob[job])
 		c.cellReadings[job] = r
-		if hasWholeNode := !r.omitsOne && slices.ContainsFunc(byJob[job], func(row cellRow) bool { return row.count == 0 }); hasWholeNode && t.account.SizeInGPUModel {
+		hasBareCell := slices.ContainsFunc(byJob[job], func(row cellRow) bool { return row.count == 0 })
+		if assumesWholeNode := hasBareCell && !r.omitsOne; assumesWholeNode && t.account.SizeInGPUModel {
 			t.account.AssumesOneNode = true
 		}
 		if r.hasSeveralNodes {
@@ -119,10 +121,15 @@ func (t *Table) holdUnclearCells(p *plan, record []string, r model.Run) {
 	if c == nil || t.opts.OnContradiction == nil {
 		return
 	}
-	switch reading, hasRowsOnGPUs := c.cellReadings[p.jobOfCells(record)]; {
+	reading, hasRowsOnGPUs := p.readingOf(record)
+	if !hasRowsOnGPUs {
+		return
+	}
+	nodeHasGPUs := c.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUs > 0
+	switch {
 	case reading.isUnclear:
 		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[c.at], "may count the GPUs of each node or of all nodes"))
-	case hasRowsOnGPUs && isCPU(c.gpusIn(record).name) && c.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUs > 0:
+	case nodeHasGPUs && isCPU(c.gpusIn(record).name):
 		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[c.at], "has a run without a GPU on a machine type with GPUs"))
 		t.notes = appendNew(t.notes, []string{"a run without a GPU is on a machine type with GPUs, so its job is held; " +
 			"delete the job's runs, and import the table without that row, or with a column machine_type"})
@@ -132,7 +139,8 @@ func (t *Table) holdUnclearCells(p *plan, record []string, r model.Run) {
 // noteUnusedGPUCount warns if a column of GPUs beside the nodes shows that a run did not fill them.
 func (t *Table) noteUnusedGPUCount(p *plan, s *sample) {
 	at := slices.IndexFunc(p.ignored, func(name string) bool { return heading.CountOf(name) == heading.GPUs && !t.isDismissed(name) })
-	if at == absent || p.counted != nil || t.opts.NodeSize == nil || p.isOnStandIns() {
+	sizeCountsNodes, knowsNodes := p.counted == nil, t.opts.NodeSize != nil && !p.isOnStandIns()
+	if at == absent || !sizeCountsNodes || !knowsNodes {
 		return
 	}
 	name := p.ignored[at]
@@ -154,10 +162,19 @@ func (p *plan) jobOfCells(record []string) string {
 	return p.jobWithoutSeries(record)
 }
 
+// readingOf returns that of a row's job. It spares the rows of a dump, which has no readings, the lookup of their job.
+func (p *plan) readingOf(record []string) (_ cellReading, found bool) {
+	if len(p.gpus.cellReadings) == 0 {
+		return cellReading{}, false
+	}
+	reading, found := p.gpus.cellReadings[p.jobOfCells(record)]
+	return reading, found
+}
+
 // countedGPUs is [gpuColumn.gpusIn] with the count of one that a row has omitted, and without an unclear count.
 func (p *plan) countedGPUs(record []string) runGPUs {
 	gpus := p.gpus.gpusIn(record)
-	switch reading := p.gpus.cellReadings[p.jobOfCells(record)]; {
+	switch reading, _ := p.readingOf(record); {
 	case reading.isUnclear:
 		gpus.count = 0
 	case reading.omitsOne && namesSomeGPU(gpus.name):

@@ -66,8 +66,9 @@ func (p *plan) allocationOf(record []string) (a allocation, node NodeSize, isKno
 	if a.nodes == 0 && p.counted == nil {
 		a.nodes, _ = p.count(plainName(p.get(record, "nodes"))) // the row reports an invalid one
 	}
-	// A job that begins after the sampled rows has no reading.
-	if isPerNode := !c.isTRES && a.count <= int(node.GPUs) && !c.cellReadings[p.jobOfCells(record)].areTotals; isPerNode {
+	reading, _ := p.readingOf(record) // a job that begins after the sampled rows has none
+	isTotal := c.isTRES || reading.areTotals || a.count > int(node.GPUs)
+	if !isTotal {
 		a.count *= a.nodes
 	}
 	if c.isTRES && node.GPUs > 0 { // the catalog has the usual node of a partition, and some may be larger

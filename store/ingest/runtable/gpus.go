@@ -167,7 +167,8 @@ func (t *Table) findGPUModels(p *plan, header []string, records [][]string) stri
 			continue
 		}
 		c := columnOf(header, records, at)
-		mayHoldSizes := !slices.ContainsFunc(header, countsOtherUnit) || p.provides("machine_type") && slices.ContainsFunc(c.Cells, hasCount)
+		countsBesideMachineType := p.provides("machine_type") && slices.ContainsFunc(c.Cells, hasCount)
+		mayHoldSizes := countsBesideMachineType || !slices.ContainsFunc(header, countsOtherUnit)
 		isComparison := p.reads(at, "machine_type") || mayHoldSizes && !t.leavesCPUsToSeries(p, records, at)
 		switch {
 		case holdsGPUModels(c, false):
@@ -238,11 +239,8 @@ func (t *Table) useGPUModels(p *plan, s *sample, header []string) (isAdopted boo
 		node := with.gpus.nodeSize(p.infrastructureOf(record), p.get(record, "machine_type"))
 		return gpu.Contradicts(with.gpus.gpusIn(record).name, node.GPUModel)
 	}
-	hasOtherModel := func(record []string) bool {
-		return with.gpus.gpusIn(record).models() != with.gpus.gpusIn(records[0]).models()
-	}
 	// Several models stay available as series.
-	hasOneWrongModel := slices.ContainsFunc(records, contradictsCatalog) && !slices.ContainsFunc(records, hasOtherModel)
+	hasOneWrongModel := slices.ContainsFunc(records, contradictsCatalog) && !hasSeveralModels(records, with.gpus.at)
 	if !hasCounts && !hasOneWrongModel && !slices.ContainsFunc(records, changesType) {
 		return false
 	}
@@ -315,9 +313,12 @@ func (t *Table) comparesGPUs(records [][]string, at int) bool {
 	if t.opts.Reading.Size == "" {
 		return t.opts.Defaults["nodes"] != ""
 	}
-	hasOtherModel := func(record []string) bool { return modelIn(value(record, at)) != modelIn(value(records[0], at)) }
 	continuesModels := catalog.IsStandInForGPU(model.Unlabelled, t.storedOnOfTable())
-	return t.opts.Reading.countsGPUs() && (slices.ContainsFunc(records, hasOtherModel) || continuesModels)
+	return t.opts.Reading.countsGPUs() && (hasSeveralModels(records, at) || continuesModels)
+}
+
+func hasSeveralModels(records [][]string, at int) bool {
+	return slices.ContainsFunc(records, func(record []string) bool { return modelIn(value(record, at)) != modelIn(value(records[0], at)) })
 }
 
 // useColumnOfGPUs removes that column from the ignored ones, once a row has needed it.
