@@ -252,7 +252,8 @@ func (s *supervisor) cutShort(kind EndingKind, signal syscall.Signal) Ending {
 	own := Ending{Kind: kindOf(s.process.ending(false))}
 	switch {
 	case stated > 0 && own.Kind == Completed:
-		end.Kind, end.StatedSeconds = Completed, stated
+		end.Kind = Completed
+		s.addStatedRuntime(&end)
 	case kind == Stopped && own.lackedMachines(s.order.SetsType): // it was cleaning up after a refusal
 		end.Kind = own.Kind
 	}

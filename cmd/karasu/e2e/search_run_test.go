@@ -391,3 +391,22 @@ func TestSearchRunEndsAndResumesRunningTrials(t *testing.T) {
 	o.searchScript("--job killed --max-runs 1", gated, dir).end(0)
 	expect("killed", "OK")
 }
+
+// TestATrialThatOutlastsAnInterruptIsTimedLikeAnyOther guards the search's model, which sets a run aside if only the others state their runtimes.
+func TestATrialThatOutlastsAnInterruptIsTimedLikeAnyOther(t *testing.T) {
+	o := startLocal(t)
+	const finishesAnyway = `trap 'echo 60 >"$KARASU_RUNTIME_FILE"; exit 0' TERM; echo started; for i in $(seq 2000); do sleep .05; done`
+	s := o.searchScript("--job late --max-runs 1", finishesAnyway, "")
+	s.await("started\n", 1)
+	_ = s.Process.Signal(syscall.SIGTERM)
+	s.end(128 + int(syscall.SIGTERM))
+	var status struct {
+		State struct {
+			Steps []struct{ Run struct{ Timing string } }
+		}
+	}
+	o.query(&status, "search", "status", "--job", "late")
+	if steps := status.State.Steps; len(steps) != 1 || steps[0].Run.Timing != karasuv1.Timing_TIMING_STATED.String() {
+		t.Errorf("the search has the steps %+v, want one with a stated runtime:\n%s", steps, s.seen)
+	}
+}
