@@ -31,6 +31,7 @@ const (
 	timingColumn    = "run_timing"
 	memoryColumn    = "run_lacked_memory"
 	gpuColumn       = "run_gpu_model"
+	otherSizeColumn = "run_size_without_gpus"
 	versionsColumn  = "job_later_versions"
 	retractedColumn = "job_retracted"
 )
@@ -52,7 +53,8 @@ func ExportJSON(w *bytes.Buffer, columns []string, runs []*karasuv1.Run) error {
 func (s Studies) Columns(runs []*karasuv1.Run) []string {
 	optional := map[string]bool{
 		heldShareColumn: false, autoNamedColumn: false, trialColumn: false, studyColumn: false,
-		doubtColumn: false, timingColumn: false, memoryColumn: false, gpuColumn: false, versionsColumn: false, retractedColumn: false,
+		doubtColumn: false, timingColumn: false, memoryColumn: false, gpuColumn: false, otherSizeColumn: false,
+		versionsColumn: false, retractedColumn: false,
 	}
 	var names []string
 	for _, c := range runtable.Columns() {
@@ -69,6 +71,7 @@ func (s Studies) Columns(runs []*karasuv1.Run) []string {
 		optional[timingColumn] = optional[timingColumn] || r.GetTiming() != karasuv1.Timing_TIMING_UNSPECIFIED
 		optional[memoryColumn] = optional[memoryColumn] || r.GetLackedMemory()
 		optional[gpuColumn] = optional[gpuColumn] || r.GetGpuModel() != ""
+		optional[otherSizeColumn] = optional[otherSizeColumn] || r.GetSizeWithoutGpus() != nil
 		optional[versionsColumn] = optional[versionsColumn] || r.GetLaterVersions() != ""
 		optional[retractedColumn] = optional[retractedColumn] || r.GetRetracted()
 		for _, a := range r.GetWorkload().GetArguments() {
@@ -111,6 +114,9 @@ func (s Studies) row(r *karasuv1.Run) map[string]any {
 	}
 	if ms := r.GetStartUnixMillis(); ms != 0 {
 		row["start"] = time.UnixMilli(int64(ms)).UTC().Format("2006-01-02T15:04:05.000Z07:00")
+	}
+	if size := r.GetSizeWithoutGpus(); size != nil {
+		row[otherSizeColumn] = Configuration(size)
 	}
 	if r.GetAutoNamed() {
 		row[autoNamedColumn] = true

@@ -18,16 +18,27 @@ import (
 
 // Moved returns one of a job's runs as it is after a move.
 func Moved(r model.Run, m *karasuv1.StoredMove) model.Run {
-	before, standIn := r.Workload, r.Configuration.MachineType
+	before, size := r.Workload, r.Configuration
 	r.Workload = movedWorkload(before, m)
 	if before.Infrastructure == m.GetFrom().GetInfrastructure() {
+		if m.GetIgnoresGpus() {
+			r.Configuration = cmp.Or(r.SizeWithoutGPUs, size)
+		}
 		r.Configuration.MachineType = movedMachineType(r.Configuration.MachineType, m)
 	}
 	// The new machine type may name no model.
-	if catalog.IsStandInForGPU(before.Infrastructure, standIn) && !catalog.IsStandInForGPU(r.Workload.Infrastructure, r.Configuration.MachineType) {
-		r.GPUModel = catalog.ModelOfStandIn(standIn)
+	if catalog.IsStandInForGPU(before.Infrastructure, size.MachineType) && !catalog.IsStandInForGPU(r.Workload.Infrastructure, r.Configuration.MachineType) {
+		r.GPUModel = catalog.ModelOfStandIn(size.MachineType)
 	}
-	if r.Workload.Topic() != before.Topic() {
+	if !catalog.IsStandIn(r.Workload.Infrastructure, r.Configuration.MachineType) {
+		r.SizeWithoutGPUs = model.Configuration{}
+	}
+	// Confirming a table's reading ends its doubt, and must not end a contradiction.
+	hasLastingDoubt := r.Doubt != "" && !model.IsGuessedReading(r.Doubt)
+	switch {
+	case m.GetContradiction() != "" && r.Configuration != size && !hasLastingDoubt:
+		r.Doubt = m.GetContradiction()
+	case r.Workload.Topic() != before.Topic():
 		r.Doubt = cmp.Or(r.Doubt, m.GetDoubt())
 	}
 	return r

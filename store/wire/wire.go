@@ -38,6 +38,9 @@ func FromRun(r model.Run) *karasuv1.Run {
 	if r.GPUModel != "" {
 		m.GpuModel = new(r.GPUModel)
 	}
+	if r.HasSizeWithoutGPUs() {
+		m.SizeWithoutGpus = FromConfiguration(r.SizeWithoutGPUs)
+	}
 	return m
 }
 
@@ -81,6 +84,9 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
 		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
 		GPUModel: m.GetGpuModel(),
+	}
+	if size := m.GetSizeWithoutGpus(); size != nil {
+		r.SizeWithoutGPUs = model.Configuration{MachineType: size.GetMachineType(), ScaleOut: int(size.GetScaleOut())}
 	}
 	if err := r.Validate(); err != nil {
 		return model.Run{}, err

@@ -389,9 +389,11 @@ type Run struct {
 	// The run's job or topic is retracted. The daemon sets it in lists of runs.
 	Retracted *bool `protobuf:"varint,81,opt,name=retracted,proto3,oneof" json:"retracted,omitempty"`
 	// The model of GPU that the run's source names beside its machine type. Several are joined by "+". This is never published.
-	GpuModel      *string `protobuf:"bytes,180,opt,name=gpu_model,json=gpuModel,proto3,oneof" json:"gpu_model,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	GpuModel *string `protobuf:"bytes,180,opt,name=gpu_model,json=gpuModel,proto3,oneof" json:"gpu_model,omitempty"`
+	// The size in nodes or cores of a run that has no machine type yet and counts its GPUs. This is never published.
+	SizeWithoutGpus *Configuration `protobuf:"bytes,181,opt,name=size_without_gpus,json=sizeWithoutGpus,proto3,oneof" json:"size_without_gpus,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Run) Reset() {
@@ -555,6 +557,13 @@ func (x *Run) GetGpuModel() string {
 		return *x.GpuModel
 	}
 	return ""
+}
+
+func (x *Run) GetSizeWithoutGpus() *Configuration {
+	if x != nil {
+		return x.SizeWithoutGpus
+	}
+	return nil
 }
 
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
@@ -6039,7 +6048,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xfd\x05\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xdf\x06\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6062,12 +6071,14 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\rlacked_memory\x18\x0f \x01(\bR\flackedMemory\x12*\n" +
 	"\x0elater_versions\x18P \x01(\tH\x00R\rlaterVersions\x88\x01\x01\x12!\n" +
 	"\tretracted\x18Q \x01(\bH\x01R\tretracted\x88\x01\x01\x12!\n" +
-	"\tgpu_model\x18\xb4\x01 \x01(\tH\x02R\bgpuModel\x88\x01\x01B\x11\n" +
+	"\tgpu_model\x18\xb4\x01 \x01(\tH\x02R\bgpuModel\x88\x01\x01\x12J\n" +
+	"\x11size_without_gpus\x18\xb5\x01 \x01(\v2\x18.karasu.v1.ConfigurationH\x03R\x0fsizeWithoutGpus\x88\x01\x01B\x11\n" +
 	"\x0f_later_versionsB\f\n" +
 	"\n" +
 	"_retractedB\f\n" +
 	"\n" +
-	"_gpu_model\"\x96\x03\n" +
+	"_gpu_modelB\x14\n" +
+	"\x12_size_without_gpus\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +
@@ -6875,199 +6886,200 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	61,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	6,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
 	1,   // 6: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	62,  // 7: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	5,   // 8: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	5,   // 9: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	3,   // 10: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	4,   // 11: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	63,  // 12: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	4,   // 13: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	64,  // 14: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	16,  // 15: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	17,  // 16: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	16,  // 17: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	16,  // 18: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	16,  // 19: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	5,   // 20: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	15,  // 21: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	19,  // 22: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	16,  // 23: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	17,  // 24: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	18,  // 25: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	19,  // 26: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	4,   // 27: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	65,  // 28: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	16,  // 29: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	66,  // 30: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	22,  // 31: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	23,  // 32: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	16,  // 33: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	67,  // 34: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	24,  // 35: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	68,  // 36: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	69,  // 37: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	21,  // 38: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	4,   // 39: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	4,   // 40: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	2,   // 41: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	4,   // 42: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	4,   // 43: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	4,   // 44: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	4,   // 45: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	4,   // 46: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	15,  // 47: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	5,   // 48: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	4,   // 49: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	20,  // 50: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 51: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	18,  // 52: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	4,   // 53: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 54: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 55: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	20,  // 56: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 57: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	20,  // 58: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 59: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	20,  // 60: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 61: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	15,  // 62: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	4,   // 63: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	16,  // 64: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	17,  // 65: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	16,  // 66: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	16,  // 67: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	18,  // 68: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	70,  // 69: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	65,  // 70: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	4,   // 71: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	16,  // 72: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	71,  // 73: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	72,  // 74: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	16,  // 75: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	73,  // 76: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	41,  // 77: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	16,  // 78: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	66,  // 79: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	74,  // 80: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	67,  // 81: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	68,  // 82: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	21,  // 83: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	4,   // 84: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	57,  // 85: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	58,  // 86: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	75,  // 87: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	43,  // 88: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	46,  // 89: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	76,  // 90: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	77,  // 91: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	78,  // 92: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	79,  // 93: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	80,  // 94: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	81,  // 95: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	82,  // 96: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	83,  // 97: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	84,  // 98: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	85,  // 99: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	50,  // 100: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	51,  // 101: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	49,  // 102: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	50,  // 103: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	59,  // 104: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	55,  // 105: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	54,  // 106: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	53,  // 107: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	56,  // 108: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	7,   // 109: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	9,   // 110: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	11,  // 111: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	13,  // 112: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	86,  // 113: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	87,  // 114: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	88,  // 115: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	89,  // 116: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	90,  // 117: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	25,  // 118: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	27,  // 119: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	29,  // 120: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	31,  // 121: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	33,  // 122: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	35,  // 123: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	37,  // 124: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	39,  // 125: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	91,  // 126: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	92,  // 127: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	93,  // 128: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	94,  // 129: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	95,  // 130: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	96,  // 131: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	97,  // 132: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	98,  // 133: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	99,  // 134: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	100, // 135: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	101, // 136: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	102, // 137: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	42,  // 138: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	103, // 139: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	104, // 140: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	45,  // 141: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	105, // 142: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	106, // 143: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	107, // 144: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	108, // 145: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	109, // 146: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	48,  // 147: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	110, // 148: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	111, // 149: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	112, // 150: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	113, // 151: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	8,   // 152: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	10,  // 153: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	12,  // 154: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	14,  // 155: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	114, // 156: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	115, // 157: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	116, // 158: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	117, // 159: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	118, // 160: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	26,  // 161: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	28,  // 162: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	30,  // 163: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	32,  // 164: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	34,  // 165: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	36,  // 166: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	38,  // 167: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	40,  // 168: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	119, // 169: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	120, // 170: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	121, // 171: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	122, // 172: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	123, // 173: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	124, // 174: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	125, // 175: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	126, // 176: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	127, // 177: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	128, // 178: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	129, // 179: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	130, // 180: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	44,  // 181: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	131, // 182: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	132, // 183: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	47,  // 184: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	133, // 185: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	134, // 186: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	135, // 187: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	136, // 188: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	137, // 189: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	52,  // 190: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	138, // 191: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	139, // 192: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	140, // 193: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	141, // 194: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	152, // [152:195] is the sub-list for method output_type
-	109, // [109:152] is the sub-list for method input_type
-	109, // [109:109] is the sub-list for extension type_name
-	109, // [109:109] is the sub-list for extension extendee
-	0,   // [0:109] is the sub-list for field type_name
+	4,   // 7: karasu.v1.Run.size_without_gpus:type_name -> karasu.v1.Configuration
+	62,  // 8: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	5,   // 9: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	5,   // 10: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	3,   // 11: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	4,   // 12: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	63,  // 13: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	4,   // 14: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	64,  // 15: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	16,  // 16: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	17,  // 17: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	16,  // 18: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	16,  // 19: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	16,  // 20: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	5,   // 21: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	15,  // 22: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	19,  // 23: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	16,  // 24: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	17,  // 25: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	18,  // 26: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	19,  // 27: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	4,   // 28: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	65,  // 29: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	16,  // 30: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	66,  // 31: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	22,  // 32: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	23,  // 33: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	16,  // 34: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	67,  // 35: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	24,  // 36: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	68,  // 37: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	69,  // 38: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	21,  // 39: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	4,   // 40: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	4,   // 41: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	2,   // 42: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	4,   // 43: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	4,   // 44: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	4,   // 45: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	4,   // 46: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	4,   // 47: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	15,  // 48: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	5,   // 49: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	4,   // 50: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	20,  // 51: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	4,   // 52: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	18,  // 53: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	4,   // 54: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 55: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 56: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	20,  // 57: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	16,  // 58: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	20,  // 59: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 60: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	20,  // 61: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 62: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	15,  // 63: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	4,   // 64: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	16,  // 65: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	17,  // 66: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	16,  // 67: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	16,  // 68: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	18,  // 69: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	70,  // 70: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	65,  // 71: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	4,   // 72: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	16,  // 73: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	71,  // 74: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	72,  // 75: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	16,  // 76: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	73,  // 77: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	41,  // 78: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	16,  // 79: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	66,  // 80: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	74,  // 81: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	67,  // 82: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	68,  // 83: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	21,  // 84: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	4,   // 85: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	57,  // 86: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	58,  // 87: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	75,  // 88: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	43,  // 89: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	46,  // 90: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	76,  // 91: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	77,  // 92: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	78,  // 93: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	79,  // 94: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	80,  // 95: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	81,  // 96: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	82,  // 97: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	83,  // 98: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	84,  // 99: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	85,  // 100: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	50,  // 101: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	51,  // 102: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	49,  // 103: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	50,  // 104: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	59,  // 105: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	55,  // 106: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	54,  // 107: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	53,  // 108: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	56,  // 109: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	7,   // 110: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	9,   // 111: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	11,  // 112: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	13,  // 113: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	86,  // 114: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	87,  // 115: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	88,  // 116: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	89,  // 117: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	90,  // 118: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	25,  // 119: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	27,  // 120: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	29,  // 121: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	31,  // 122: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	33,  // 123: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	35,  // 124: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	37,  // 125: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	39,  // 126: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	91,  // 127: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	92,  // 128: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	93,  // 129: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	94,  // 130: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	95,  // 131: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	96,  // 132: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	97,  // 133: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	98,  // 134: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	99,  // 135: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	100, // 136: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	101, // 137: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	102, // 138: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	42,  // 139: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	103, // 140: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	104, // 141: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	45,  // 142: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	105, // 143: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	106, // 144: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	107, // 145: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	108, // 146: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	109, // 147: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	48,  // 148: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	110, // 149: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	111, // 150: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	112, // 151: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	113, // 152: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	8,   // 153: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	10,  // 154: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	12,  // 155: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	14,  // 156: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	114, // 157: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	115, // 158: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	116, // 159: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	117, // 160: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	118, // 161: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	26,  // 162: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	28,  // 163: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	30,  // 164: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	32,  // 165: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	34,  // 166: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	36,  // 167: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	38,  // 168: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	40,  // 169: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	119, // 170: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	120, // 171: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	121, // 172: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	122, // 173: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	123, // 174: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	124, // 175: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	125, // 176: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	126, // 177: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	127, // 178: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	128, // 179: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	129, // 180: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	130, // 181: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	44,  // 182: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	131, // 183: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	132, // 184: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	47,  // 185: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	133, // 186: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	134, // 187: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	135, // 188: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	136, // 189: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	137, // 190: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	52,  // 191: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	138, // 192: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	139, // 193: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	140, // 194: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	141, // 195: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	153, // [153:196] is the sub-list for method output_type
+	110, // [110:153] is the sub-list for method input_type
+	110, // [110:110] is the sub-list for extension type_name
+	110, // [110:110] is the sub-list for extension extendee
+	0,   // [0:110] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -393,8 +393,12 @@ type StoredMove struct {
 	From    *JobLabels             `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
 	To      *JobLabels             `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
 	// The doubt that runs without one get if their topic changes.
-	Doubt         string  `protobuf:"bytes,5,opt,name=doubt,proto3" json:"doubt,omitempty"`
-	UnixMillis    float64 `protobuf:"fixed64,6,opt,name=unix_millis,json=unixMillis,proto3" json:"unix_millis,omitempty"`
+	Doubt      string  `protobuf:"bytes,5,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	UnixMillis float64 `protobuf:"fixed64,6,opt,name=unix_millis,json=unixMillis,proto3" json:"unix_millis,omitempty"`
+	// Runs first take their size_without_gpus, to which "from" then refers.
+	IgnoresGpus bool `protobuf:"varint,7,opt,name=ignores_gpus,json=ignoresGpus,proto3" json:"ignores_gpus,omitempty"`
+	// The doubt of each run whose size changes, unless it has one that does more than await a confirmation of its reading.
+	Contradiction string `protobuf:"bytes,8,opt,name=contradiction,proto3" json:"contradiction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -471,6 +475,20 @@ func (x *StoredMove) GetUnixMillis() float64 {
 	return 0
 }
 
+func (x *StoredMove) GetIgnoresGpus() bool {
+	if x != nil {
+		return x.IgnoresGpus
+	}
+	return false
+}
+
+func (x *StoredMove) GetContradiction() string {
+	if x != nil {
+		return x.Contradiction
+	}
+	return ""
+}
+
 var File_karasu_v1_job_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_job_state_proto_rawDesc = "" +
@@ -509,7 +527,7 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\town_doubt\x18\x03 \x01(\tR\bownDoubt\x12\x12\n" +
 	"\x04runs\x18\x04 \x03(\x06R\x04runs\x12\x1d\n" +
 	"\n" +
-	"for_search\x18\x05 \x01(\bR\tforSearch\"\xc5\x01\n" +
+	"for_search\x18\x05 \x01(\bR\tforSearch\"\x8e\x02\n" +
 	"\n" +
 	"StoredMove\x12\x19\n" +
 	"\bfrom_job\x18\x01 \x01(\tR\afromJob\x12\x15\n" +
@@ -518,7 +536,9 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\x02to\x18\x04 \x01(\v2\x14.karasu.v1.JobLabelsR\x02to\x12\x14\n" +
 	"\x05doubt\x18\x05 \x01(\tR\x05doubt\x12\x1f\n" +
 	"\vunix_millis\x18\x06 \x01(\x01R\n" +
-	"unixMillisB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"unixMillis\x12!\n" +
+	"\fignores_gpus\x18\a \x01(\bR\vignoresGpus\x12$\n" +
+	"\rcontradiction\x18\b \x01(\tR\rcontradictionB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_job_state_proto_rawDescOnce sync.Once

@@ -53,6 +53,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 			t.opts.OnContradiction(r.Workload.Job, t.ambiguity)
 		}
 		r.GPUModel = cmp.Or(r.GPUModel, t.modelBesideMachineType(p, record))
+		r.SizeWithoutGPUs = cmp.Or(r.SizeWithoutGPUs, t.sizeWithoutGPUs(p, record))
 		t.holdMixedGPUs(p, record, &r)
 		t.doubtOtherGPU(p, record, &r)
 		t.holdUncountedGPUs(p, record, r)

@@ -114,7 +114,11 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 	if err := t.guessTime(named, header, columns, records); err != nil {
 		return nil, withHintForFormat(err, in.file)
 	}
-	if !named.isStated("nodes") && !t.leavesSizeToTRES(named, records) {
+	switch {
+	case named.isStated("nodes"):
+	case t.leavesSizeToTRES(named, records):
+		t.guessSizeWithoutGPUs(named, columns)
+	default:
 		if err := t.guessSize(named, header, columns, records, models); err != nil {
 			return nil, withHintForFormat(err, in.file)
 		}
@@ -257,19 +261,23 @@ func (t *Table) reviewTimeUnit(p *plan, s *sample) {
 	t.account.AssumesSeconds = p.units["runtime_s"] == "s" && slices.ContainsFunc(s.column(p.at["runtime_s"]), isBare)
 }
 
-// guessSize takes the table's column of GPU models, or nil.
-func (t *Table) guessSize(named *plan, header []string, columns []guess.Column, records [][]string, models *guess.Column) error {
+// withoutTime returns the columns that may be the size, and the times if those are among the given ones.
+func (t *Table) withoutTime(named *plan, columns []guess.Column) (others []guess.Column, times []float64) {
 	isTime := func(c guess.Column) bool {
 		if t.opts.Reading.Time != "" {
 			return lower(c.Name) == lower(t.opts.Reading.Time)
 		}
 		return named.reads(named.raw[lower(c.Name)], "runtime_s")
 	}
-	var times []float64
 	if at := slices.IndexFunc(columns, isTime); at >= 0 {
 		times = columns[at].Times()
 	}
-	columns = slices.DeleteFunc(slices.Clone(columns), isTime)
+	return slices.DeleteFunc(slices.Clone(columns), isTime), times
+}
+
+// guessSize takes the table's column of GPU models, or nil.
+func (t *Table) guessSize(named *plan, header []string, columns []guess.Column, records [][]string, models *guess.Column) error {
+	columns, times := t.withoutTime(named, columns)
 	if models != nil && wideTableError(header) == nil {
 		columns = slices.DeleteFunc(columns, func(c guess.Column) bool { return c.Name == models.Name })
 		if isDecided, err := t.guessGPUCount(named, columns, *models, times); isDecided || err != nil {

@@ -62,6 +62,7 @@ func Columns() []Column {
 		Column{"run_timing", false, "restarted, ambiguous or clock-gap if the runtime may not cover the whole run; stated or unstated for a trial of search run"},
 		Column{"run_lacked_memory", false, "true if a failed run is known to have run out of memory"},
 		Column{"run_gpu_model", false, "the run's model of GPU, which shows whether a job mixes several on one machine type"},
+		Column{"run_size_without_gpus", false, "the size in nodes or cores, such as 64xcore, of a run that counts GPUs and has no machine type"},
 		Column{"run_doubt", false, "why the run may not be comparable with the job's others, so that it needs approval before publishing"})
 	return append(cols, Column{argumentPrefix + "<name>", false, "a job argument or input property, such as arg.iterations; empty is unknown"})
 }

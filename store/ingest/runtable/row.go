@@ -156,6 +156,11 @@ func (p *plan) run(record []string) (model.Run, error) {
 func (p *plan) provenance(record []string, r *model.Run) (err error) {
 	r.Doubt = cmp.Or(plainName(p.get(record, "run_doubt")), p.doubtedSuccess(record, r.Outcome))
 	r.GPUModel = plainName(p.get(record, "run_gpu_model"))
+	if s := p.get(record, "run_size_without_gpus"); !units.IsNull(s) {
+		if r.SizeWithoutGPUs, err = model.ParseConfiguration(s); err != nil {
+			return field("run_size_without_gpus", err)
+		}
+	}
 	if s := p.get(record, "held_share"); !units.IsNull(s) {
 		if r.HeldShare, err = p.share(s, "held_share"); err != nil {
 			return err

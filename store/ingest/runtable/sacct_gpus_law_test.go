@@ -1,6 +1,7 @@
 package runtable_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -103,6 +104,22 @@ func TestADumpNeverMergesModelsOfGPUSilently(t *testing.T) {
 			}
 			if want := strings.TrimPrefix(r.model, "other-"); run.GPUModel != want {
 				t.Fatalf("seed %d: a run on %q has the model %q:\n%s", seed, want, run.GPUModel, dump)
+			}
+		}
+	}
+}
+
+// TestARunThatCountsGPUsKeepsItsOtherSize compares each run on a stand-in with the reading of its dump that ignores the GPUs.
+func TestARunThatCountsGPUsKeepsItsOtherSize(t *testing.T) {
+	for seed := *firstTableSeed; seed < *firstTableSeed+*generatedTables; seed++ {
+		dump, _ := generateDump(seed)
+		uncounted := map[float64]model.Configuration{}
+		for _, run := range readGPUs(t, dump, runtable.Options{Defaults: map[string]string{}, Ignore: []string{"AllocTRES"}}).runs {
+			uncounted[run.RuntimeSeconds] = run.Configuration
+		}
+		for _, run := range readGPUs(t, dump, runtable.Options{Defaults: map[string]string{}}).runs {
+			if got, want := cmp.Or(run.SizeWithoutGPUs, run.Configuration), uncounted[run.RuntimeSeconds]; got != want {
+				t.Fatalf("seed %d: without GPUs, the run on %s has the size %s, want %s:\n%s", seed, run.Configuration, got, want, dump)
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package jobcmd
 
 import (
 	"bytes"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -75,6 +76,7 @@ func (c SetCmd) Run(a *cmdutil.App) error {
 	if request.GetLabels() != nil {
 		a.Note("correct the labels in your scripts and tables too; the job's costs follow its infrastructure and machine type")
 	}
+	noteGPUs(a, res)
 	noteWholeNodes(a, currentMachineType(before.GetDetails()), currentMachineType(res.GetDetails()))
 	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), !a.PublishesNothing()) })
 }
@@ -87,14 +89,30 @@ func currentMachineType(d *karasuv1.JobDetails) string {
 	return d.GetWorkloads()[0].GetLabels().GetMachineType()
 }
 
-// noteWholeNodes warns if a job that counted GPUs now counts nodes, which is wrong if the catalog omits the GPUs of those.
+// noteGPUs warns if the job's new machine type does not describe the GPUs of its runs.
+func noteGPUs(a *cmdutil.App, res *karasuv1.UpdateJobResponse) {
+	if res.GetIgnoresGpus() {
+		a.Note("warning: the job's sizes no longer count its GPUs, because that machine type does not describe them all; to count them, " +
+			"give the catalog's machine types their GPUs, as karasu catalog slurm does, and import the dump again with its labels, its machine type and --replace")
+	}
+	if doubt := res.GetContradiction(); doubt != "" {
+		a.Note("warning: the job's runs are held, because %s", report.Clean(doubt))
+	}
+}
+
+// noteWholeNodes warns if a job that counted parts of a node now counts whole ones, and says how to undo that.
 func noteWholeNodes(a *cmdutil.App, before, after string) {
-	part, _ := catalog.ParsePart(before) // any other name gives the zero value
-	if part.GPUs == 0 || after == "" || catalog.IsPart(after) {
+	part, wasPart := catalog.ParsePart(before)
+	if !wasPart || after == "" || catalog.IsPart(after) {
 		return
 	}
-	a.Note("each %s now counts as a whole %s; if that has more GPUs, state them in the catalog's column gpus, "+
-		"and repeat this with --machine-type %[2]s-Ncpu-%[3]dgpu, where N is that part's share of the vCPUs", report.Clean(before), report.Clean(after), part.GPUs)
+	part.Node = report.Clean(after)
+	remedy := "if the sizes count parts of it, repeat this with --machine-type " + part.MachineType()
+	if part.GPUs > 0 {
+		remedy = fmt.Sprintf("if that has more GPUs, state them in the catalog's column gpus, "+
+			"and repeat this with --machine-type %s-Ncpu-%dgpu, where N is that part's share of the vCPUs", part.Node, part.GPUs)
+	}
+	a.Note("each %s now counts as a whole %s; %s", report.Clean(before), part.Node, remedy)
 }
 
 func (c SetCmd) request() (*karasuv1.UpdateJobRequest, error) {

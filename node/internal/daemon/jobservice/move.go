@@ -10,37 +10,59 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/internal/base/users"
 	"github.com/karasu-project/karasu/node/internal/runs/doubt"
 	"github.com/karasu-project/karasu/node/internal/sizing/harm"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// move renames or relabels a job, after checking all that could refuse it.
-func (s Service) move(ctx context.Context, j stored, newName string, from, wanted *karasuv1.JobLabels) error {
-	if err := checkOneStandIn(j, from, wanted); err != nil {
-		return err
-	}
-	to, err := s.changedLabels(from, wanted)
+// move renames or relabels a job, after checking all that could refuse it. It tells the response what that has done to the sizes.
+func (s Service) move(ctx context.Context, j stored, newName string, from, wanted *karasuv1.JobLabels, res *karasuv1.UpdateJobResponse) error {
+	m, err := s.planSizes(j, newName, from, wanted)
 	if err != nil {
 		return err
 	}
-	if newName == j.name && proto.Size(to) == 0 {
+	if newName == j.name && proto.Size(m.GetTo()) == 0 {
 		return nil
 	}
-	m := &karasuv1.StoredMove{FromJob: j.name, ToJob: newName, From: from, To: to, UnixMillis: wire.FromTime(s.Advisor.Now())}
 	if wasPrivate := !wire.ToLabels("", from).Topic().IsLabelled(); wasPrivate {
 		m.Doubt = doubt.AdoptedLabels
 	}
-	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkStaysApart(j, m), s.checkMovedRuns(j, m)); err != nil {
+	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkStaysApart(j, m)); err != nil {
 		return err
 	}
+	if m.GetIgnoresGpus() {
+		res.IgnoresGpus = new(true)
+	}
+	if m.Contradiction = s.contradictionIn(j, m); m.GetContradiction() != "" {
+		res.Contradiction = new(m.GetContradiction())
+	}
 	return s.Sharing.MoveJob(ctx, m)
+}
+
+// planSizes returns a move that gives every run a machine type of the catalog. It keeps the job's unit if it can.
+// Otherwise, the runs of a dump give up their GPUs, as they do if it is imported on such a machine type.
+func (s Service) planSizes(j stored, newName string, from, wanted *karasuv1.JobLabels) (*karasuv1.StoredMove, error) {
+	plan := func(from *karasuv1.JobLabels, ignoresGPUs bool) (m *karasuv1.StoredMove, err error) {
+		m = &karasuv1.StoredMove{FromJob: j.name, ToJob: newName, From: from, IgnoresGpus: ignoresGPUs, UnixMillis: wire.FromTime(s.Advisor.Now())}
+		if err := checkOneStandIn(j, from, wanted); err != nil {
+			return nil, err
+		}
+		if m.To, err = s.changedLabels(from, wanted); err != nil {
+			return nil, err
+		}
+		return m, s.checkMovedRuns(j, m)
+	}
+	m, refusal := plan(from, false)
+	if uncounted := labelsWithoutGPUs(j, from); refusal != nil && uncounted != nil {
+		if m, err := plan(uncounted, true); err == nil {
+			return m, nil
+		}
+	}
+	return m, refusal
 }
 
 // changedLabels returns those of the wanted labels that differ from the present ones, in their stored spelling.
@@ -110,13 +132,8 @@ func (s Service) checkMovedRuns(j stored, m *karasuv1.StoredMove) error {
 		if moved.Workload.Infrastructure == r.Workload.Infrastructure && moved.Configuration == r.Configuration {
 			continue
 		}
-		machine, err := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType)
-		if err != nil {
+		if _, err := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType); err != nil {
 			return fmt.Errorf("a run on %s cannot move: %w", r.Configuration, err)
-		}
-		if gpu.Contradicts(moved.GPUModel, machine.GPUModel) {
-			return api.Invalid("the job ran on %s, but the catalog gives %s the model %s; name another machine type, or correct the catalog",
-				moved.GPUModel, catalog.NodeOf(machine.Name), machine.GPUModel)
 		}
 	}
 	return nil

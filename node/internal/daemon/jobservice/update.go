@@ -38,17 +38,18 @@ func (s Service) UpdateJob(ctx context.Context, req *connect.Request[karasuv1.Up
 		return connect.NewResponse(new(karasuv1.UpdateJobResponse)), nil
 	}
 	newName := model.NormalizeName(cmp.Or(r.GetName(), name))
-	if err := s.change(ctx, name, newName, func(ctx context.Context, j stored) error { return s.update(ctx, j, newName, r) }); err != nil {
+	res := new(karasuv1.UpdateJobResponse)
+	err := s.change(ctx, name, newName, func(ctx context.Context, j stored) error { return s.update(ctx, j, newName, r, res) })
+	if err != nil {
 		return nil, err
 	}
-	details, err := s.describe(ctx, newName)
-	if err == nil {
-		err = s.addPublication(ctx, details)
+	if res.Details, err = s.describe(ctx, newName); err == nil {
+		err = s.addPublication(ctx, res.GetDetails())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the job is changed, but cannot be described: %w", err)
 	}
-	return connect.NewResponse(&karasuv1.UpdateJobResponse{Details: details}), nil
+	return connect.NewResponse(res), nil
 }
 
 // checkCaller allows a token that only reports runs to keep them unpublished, and nothing else.
@@ -86,7 +87,7 @@ func checkOneChange(r *karasuv1.UpdateJobRequest) error {
 	return nil
 }
 
-func (s Service) update(ctx context.Context, j stored, newName string, r *karasuv1.UpdateJobRequest) error {
+func (s Service) update(ctx context.Context, j stored, newName string, r *karasuv1.UpdateJobRequest, res *karasuv1.UpdateJobResponse) error {
 	stated := wire.ToLabels(j.name, r.GetWorkload()).Normalize()
 	w, _ := j.Identify(stated)
 	part, _ := j.Divide(w)
@@ -97,7 +98,7 @@ func (s Service) update(ctx context.Context, j stored, newName string, r *karasu
 	case len(part.Runs) == 0 && !onlyRenames:
 		return api.Invalid("job %q has no such workload; karasu jobs show lists them", j.name)
 	case isMove(r):
-		return s.move(ctx, j, newName, labelsOf(part, w), r.GetLabels())
+		return s.move(ctx, j, newName, labelsOf(part, w), r.GetLabels(), res)
 	case r.GetNewVersion():
 		return s.beginVersion(ctx, part, w, r.GetSinceUnixMillis())
 	case r.GetUndoVersion():
