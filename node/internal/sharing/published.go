@@ -150,7 +150,7 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 // onPublishedMachines returns the runs on the configurations of a published summary, since another model of GPU needs
 // no other scale-out. hadAgreed is true if that summary ranks the models as their specifications do.
 func (s *Service) onPublishedMachines(runs []model.Run, published []model.Point) (kept []model.Run, hadAgreed bool) {
-	publishedName := map[string]string{}
+	publishedName, named := map[string]string{}, doubt.NamedGPUsOf(runs)
 	points := slices.Clone(published)
 	for _, r := range runs {
 		own := r.Configuration.MachineType
@@ -163,7 +163,9 @@ func (s *Service) onPublishedMachines(runs []model.Run, published []model.Point)
 		}
 		size := model.Configuration{MachineType: publishedName[own], ScaleOut: r.Configuration.ScaleOut}
 		if at := slices.IndexFunc(points, func(p model.Point) bool { return p.Configuration == size }); at >= 0 {
-			points[at].Resources, _, _ = s.publisher.Lookup(r.Workload.Infrastructure, own) // a record may omit the model
+			listed, _, _ := s.publisher.Lookup(r.Workload.Infrastructure, own) // a record may omit the model
+			listed.GPUModel = named.ModelOf(own, listed)
+			points[at].Resources = listed
 			kept = append(kept, r)
 		}
 	}

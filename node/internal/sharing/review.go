@@ -135,14 +135,15 @@ func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
 func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt.Doubt, *share.Curve) {
 	main := statedwork.OneCurve(runs)
 	doubts := slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
-	if !hasSeveralScaleOuts(main) && !s.hasSeveralGPUModels(main) {
+	named := doubt.NamedGPUsOf(main)
+	if !hasSeveralScaleOuts(main) && !s.hasSeveralGPUModels(main, named) {
 		return doubts, nil
 	}
 	measured := share.GroupRuns(main)[0].Measure(s.publisher.Lookup)
 	if hasSeveralScaleOuts(main) {
 		doubts = append(doubts, s.judgeCurves(ctx, s.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
 	}
-	doubts = append(doubts, doubt.OfGPUs(measured.FittedPoints)...)
+	doubts = append(doubts, doubt.OfGPUs(named.Complete(measured.FittedPoints))...)
 	if len(main) < len(runs) {
 		return doubts, nil
 	}
@@ -153,16 +154,13 @@ func hasSeveralScaleOuts(runs []model.Run) bool {
 	return slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut })
 }
 
-func (s *Service) hasSeveralGPUModels(runs []model.Run) bool {
-	isSeen, models := map[string]bool{}, map[string]bool{}
-	for i := range runs {
-		if name := runs[i].Configuration.MachineType; !isSeen[name] {
-			isSeen[name] = true
-			if resources, _, _ := s.publisher.Lookup(runs[i].Workload.Infrastructure, name); resources.GPUModel != "" {
-				models[resources.GPUModel] = true
-			}
-		}
+func (s *Service) hasSeveralGPUModels(runs []model.Run, named doubt.NamedGPUs) bool {
+	models := map[string]bool{}
+	for machineType := range named {
+		listed, _, _ := s.publisher.Lookup(runs[0].Workload.Infrastructure, machineType)
+		models[named.ModelOf(machineType, listed)] = true
 	}
+	delete(models, "")
 	return len(models) > 1
 }
 
