@@ -57,6 +57,12 @@ func Lookup(name string) (Spec, bool) {
 	return spec, isKnown
 }
 
+// IsKnown reports whether a spelling, such as "NVIDIA A100", names one of the table's models or chips.
+func IsKnown(spelling string) bool {
+	_, isKnown := Lookup(Parse(spelling))
+	return isKnown
+}
+
 //go:embed models.csv
 var modelsCSV string
 

@@ -75,10 +75,10 @@ func withoutMarkup(cell string) string {
 // parseGPUs reads cells such as "RTX 4090", "2x RTX 4090", "A100:4", "H100 (x8)" and "Tesla T4, Tesla T4".
 func parseGPUs(cell string) runGPUs {
 	cell = strings.TrimSpace(driversMemory.ReplaceAllString(withoutMarkup(cell), ""))
-	if list := listSeparator.Split(cell, -1); len(list) > 1 && isKnownModel(list[0]) && !slices.ContainsFunc(list, func(name string) bool { return name != list[0] }) {
+	if list := listSeparator.Split(cell, -1); len(list) > 1 && gpu.IsKnown(list[0]) && !slices.ContainsFunc(list, func(name string) bool { return name != list[0] }) {
 		return runGPUs{len(list), list[0]}
 	}
-	if deviceName.MatchString(cell) || slotLanes.MatchString(cell) || isKnownModel(cell) && !strings.ContainsAny(cell, ":*×") {
+	if deviceName.MatchString(cell) || slotLanes.MatchString(cell) || gpu.IsKnown(cell) && !strings.ContainsAny(cell, ":*×") {
 		return runGPUs{name: cell}
 	}
 	counted := func(count, name string) runGPUs {
@@ -88,12 +88,12 @@ func parseGPUs(cell string) runGPUs {
 	// The X of "7900 XTX" and "Acme X2" belongs to the name.
 	if m := countBefore.FindStringSubmatch(cell); m != nil {
 		isSetOff := m[2] != " " && (strings.HasSuffix(m[2], " ") || !strings.HasPrefix(m[2], " "))
-		if isKnownModel(m[3]) || isSetOff && len(m[1]) <= 2 {
+		if gpu.IsKnown(m[3]) || isSetOff && len(m[1]) <= 2 {
 			return counted(m[1], m[3])
 		}
 	}
 	if m := countAfter.FindStringSubmatch(cell); m != nil {
-		if name := cmp.Or(m[1], m[3], m[5]); isKnownModel(name) || digits.MatchString(name) {
+		if name := cmp.Or(m[1], m[3], m[5]); gpu.IsKnown(name) || digits.MatchString(name) {
 			return counted(cmp.Or(m[2], m[4], m[6]), name)
 		}
 	}
@@ -126,16 +126,11 @@ func (p *plan) mixesModels(record []string) bool {
 	}
 	models := 0
 	for _, part := range modelSeparator.Split(gpus.name, -1) {
-		if isKnownModel(parseGPUs(part).name) || namesBrand.MatchString(part) && digits.MatchString(part) {
+		if gpu.IsKnown(parseGPUs(part).name) || namesBrand.MatchString(part) && digits.MatchString(part) {
 			models++
 		}
 	}
 	return models > 1 && !sharedDeviceName.MatchString(gpus.name)
-}
-
-func isKnownModel(spelling string) bool {
-	_, isKnown := gpu.Lookup(gpu.Parse(spelling))
-	return isKnown
 }
 
 // modelIn returns the model in a cell, without its count.

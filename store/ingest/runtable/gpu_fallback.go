@@ -20,7 +20,10 @@ func (t *Table) guessSizeWithoutGPUs(named *plan, columns []guess.Column) {
 
 // sizeWithoutGPUs returns the [model.Run.SizeWithoutGPUs] of a row, which is zero unless it is of a dump and counts GPUs on a stand-in.
 func (t *Table) sizeWithoutGPUs(p *plan, record []string) model.Configuration {
-	if !p.gpus.isOfDump() || !p.isOnStandIns() || !p.gpus.countsRuns && p.standInOf(record) == "" {
+	if !p.gpus.isOfDump() || !p.isOnStandIns() {
+		return model.Configuration{}
+	}
+	if countsGPUs := p.gpus.countsRuns || p.standInOf(record) != ""; !countsGPUs {
 		return model.Configuration{}
 	}
 	reading, size := t.opts.Reading, model.Configuration{MachineType: p.constants["machine_type"], ScaleOut: 1}

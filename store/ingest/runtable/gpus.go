@@ -122,7 +122,7 @@ func holdsGPUModels(c guess.Column, isComparison bool) bool {
 	}
 	isSurelyOfGPUs, known, hasNumbers := namesGPU.MatchString(key), 0, false
 	for _, cell := range cells {
-		isKnown := isKnownModel(parseGPUs(cell).name)
+		isKnown := gpu.IsKnown(parseGPUs(cell).name)
 		isKnown = isKnown || isSurelyOfGPUs && (geForceNumber.MatchString(cell) || gpu.IsSlice(cell))
 		isNumber := cell != "" && strings.Trim(cell, "0123456789.") == ""
 		if mayBeCount := isNumber && (!isKnown || !isSurelyOfGPUs); mayBeCount {

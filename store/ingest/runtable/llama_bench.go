@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/karasu-project/karasu/model/gpu"
 )
 
 // llama-bench writes one row for each test, with about 40 settings. Its gpu_info lists the GPUs of the machine, and other
@@ -47,7 +49,7 @@ func (b llamaBench) gpusIn(record []string) runGPUs {
 		return runGPUs{name: "cpu"}
 	}
 	used := strings.Split(info, ", ")
-	if len(used) == 1 && isKnownModel(strings.Split(info, "/")[0]) && !sharedDeviceName.MatchString(info) { // as in versions before 2025
+	if len(used) == 1 && gpu.IsKnown(strings.Split(info, "/")[0]) && !sharedDeviceName.MatchString(info) { // as in versions before 2025
 		used = strings.Split(info, "/")
 	}
 	if devices != "" && devices != "auto" {

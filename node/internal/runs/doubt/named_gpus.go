@@ -32,15 +32,11 @@ func NamedGPUsOf(runs []model.Run) NamedGPUs {
 
 // modelInName returns the known model that a name is, or that one of its words is, as in dgx-a100. Otherwise it returns "".
 func modelInName(name string) string {
-	isKnown := func(spelling string) bool {
-		_, found := gpu.Lookup(gpu.Parse(spelling))
-		return found
-	}
-	if isKnown(name) {
+	if gpu.IsKnown(name) {
 		return gpu.Parse(name)
 	}
 	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-	if words = slices.DeleteFunc(words, func(word string) bool { return !isKnown(word) }); len(words) != 1 || gpu.IsSlice(name) {
+	if words = slices.DeleteFunc(words, func(word string) bool { return !gpu.IsKnown(word) }); len(words) != 1 || gpu.IsSlice(name) {
 		return ""
 	}
 	return gpu.Parse(words[0])
