@@ -17,6 +17,12 @@ func (t Topic) IsLabelled() bool {
 // MixedGPUsClaim ends the [Run.Doubt] of a table's runs that have several models of GPU on one machine type. It is stored.
 const MixedGPUsClaim = "has several models of GPU for one machine type"
 
+// The values of [Run.Doubt] for runs that were moved to a machine type which does not describe their GPUs. They are stored.
+const (
+	OtherGPUDoubt   = "they were given a machine type with another model of GPU than they had"
+	MergedGPUsDoubt = "they were given sizes that each stand for several numbers of GPUs"
+)
+
 // guessedReading begins the doubt about a guessed reading. It is stored.
 const guessedReading = "they come from an unconfirmed reading of "
 

@@ -44,6 +44,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		if note := t.layouts.see(plainName(p.get(record, "nodes")), r); note != "" {
 			t.note("%s", note)
 		}
+		t.account.StatesDoubts = t.account.StatesDoubts || p.get(record, "run_doubt") != ""
 		t.hasDates = t.hasDates || t.mayBeDate(p.get(record, "start"))
 		if t.account.Unconfirmed {
 			r.Doubt = t.account.Doubt

@@ -56,12 +56,21 @@ func (u *gpuUse) variesGPUs() bool { return len(u.standIns) > 1 || len(u.counts)
 // variesOnlyCPUs reports whether a job is a study of the CPUs beside the same GPUs.
 func (u *gpuUse) variesOnlyCPUs() bool { return !u.variesGPUs() && u.variesCPUs }
 
-// hasJobSizedByGPUs reports whether a dump has a job with GPUs that is no study of its CPUs.
-func (p *plan) hasJobSizedByGPUs(records [][]string) bool {
+// isSizedByGPUs reports whether no job of a dump needs another size. A job without GPUs does, and so does a study of the CPUs
+// beside them. Both can share a dump with other jobs only if those count parts of a node, which they do beside any size.
+func (p *plan) isSizedByGPUs(records [][]string) bool {
 	if !p.gpus.isOfDump() {
 		return false
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Values(p.gpuUses(records, p.gpus.at))), func(u *gpuUse) bool { return !u.variesOnlyCPUs() })
+	uses := p.gpuUses(records, p.gpus.at)
+	countsGPUs := func(record []string) bool {
+		use := uses[p.jobWithoutSeries(record)]
+		return use != nil && !use.variesOnlyCPUs()
+	}
+	if !p.gpus.mayCountParts {
+		return slices.ContainsFunc(records, countsGPUs)
+	}
+	return !slices.ContainsFunc(records, func(record []string) bool { return !countsGPUs(record) })
 }
 
 // keepsCores reports whether a size in cores applies to a job with GPUs. A dump has one size for all of its jobs, so that

@@ -155,7 +155,7 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		case isPartial[job], p.gpus.besideCores:
 			p.gpus.parts[job] = byNode
 			if leavesUnit := storedOn != "" && !t.isStoredOnStandIn(p.storedJob(job)); leavesUnit {
-				t.leavingUnit = append(t.leavingUnit, job)
+				t.leavingUnit = appendNew(t.leavingUnit, []string{job})
 			}
 		}
 	}
@@ -192,6 +192,26 @@ func (p *plan) sizeInGPUs(record []string) (model.Configuration, bool) {
 	}
 	part.Node = p.get(record, "machine_type")
 	return model.Configuration{MachineType: part.MachineType(), ScaleOut: a.count / part.GPUs}, true
+}
+
+// sizeOfRunWithoutGPUs returns the cores of a dump's row that got none of its node's GPUs, in a job that is sized in them.
+// A whole node would claim all of them. In other jobs, the site may not account for GPUs at all.
+func (p *plan) sizeOfRunWithoutGPUs(record []string) (model.Configuration, bool) {
+	if !p.gpus.isOfDump() || p.gpus.parts[p.jobOf(record)] == nil {
+		return model.Configuration{}, false
+	}
+	a, node := parseTRES(value(record, p.gpus.at)), p.get(record, "machine_type")
+	hadOnlyCPUs := a.cpus > 0 && a.count == 0
+	isWholeNodeWithGPUs := !catalog.IsPart(node) && p.gpus.nodeSize(p.infrastructureOf(record), node).GPUs > 0
+	return model.Configuration{MachineType: catalog.Part{Node: node, CPUs: 1}.MachineType(), ScaleOut: a.cpus}, hadOnlyCPUs && isWholeNodeWithGPUs
+}
+
+// sizeInParts returns the size of any row that counts parts of a node because of its job's GPUs.
+func (p *plan) sizeInParts(record []string) (model.Configuration, bool) {
+	if size, isInGPUs := p.sizeInGPUs(record); isInGPUs {
+		return size, true
+	}
+	return p.sizeOfRunWithoutGPUs(record)
 }
 
 // sizesWithoutGPUs returns the sizes under which a row may be stored by an import that did not count its GPUs: its nodes

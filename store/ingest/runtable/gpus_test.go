@@ -189,7 +189,7 @@ func TestADumpOfSacctCountsGPUs(t *testing.T) {
 		{"the site's word for it", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":big"), "1xvolta", labelled},
 		{"a slice", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":1g.5gb"), "1xvolta (doubted)", labelled},
 		{"a study of CPUs", dump("a100") + studyOfCPUs, "8xa100-1cpu 4xa100-1cpu 2xa100-1cpu (doubted)", labelled},
-		{"such a study beside another job", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100-4cpu-1gpu 1xa100-4cpu-1gpu md: 1xa100-8cpu-1gpu 1xa100-8cpu-1gpu 1xa100-8cpu-1gpu (held)", labelled},
+		{"such a study beside another job", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100-4cpu-1gpu 1xa100-4cpu-1gpu md: 8xa100-1cpu 4xa100-1cpu 2xa100-1cpu (doubted)", labelled},
 		{"both without labels", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100 1xa100 md: 8xcore 4xcore 2xcore", runtable.Options{Defaults: map[string]string{}}},
 		{"whole nodes beside cores", dump("a100", 4, 64), "4xa100-16cpu-1gpu", inCores},
 		{"GPUs that were stored as cores", dump("a100", 1, 4, 2, 8), "2xa100-4cpu-1gpu 1xa100-4cpu-1gpu", storedInCores},

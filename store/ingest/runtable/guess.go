@@ -54,6 +54,8 @@ type Account struct {
 	// File is the table's name without its folder, and Doubt its [model.GuessedReading].
 	File  string `json:"-"`
 	Doubt string `json:"-"`
+	// StatesDoubts is true if the table has the doubts of its runs, as an export does.
+	StatesDoubts bool `json:"-"`
 	// Checksum identifies the job's name and the first rows.
 	Checksum uint32 `json:"-"`
 }

@@ -147,8 +147,8 @@ func (c *countColumn) notes() []string {
 
 // configuration reads the size of a row, whose workload and machine type r already has.
 func (p *plan) configuration(record []string, r model.Run) (size model.Configuration, err error) {
-	if inGPUs, isInGPUs := p.sizeInGPUs(record); isInGPUs {
-		return inGPUs, nil
+	if inParts, isInParts := p.sizeInParts(record); isInParts {
+		return inParts, nil
 	}
 	size = r.Configuration
 	if err := p.checkCountOfGPUs(record); err != nil {

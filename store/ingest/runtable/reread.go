@@ -13,11 +13,12 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	if t.opts.OnReread == nil {
 		return
 	}
-	if _, isInGPUs := p.sizeInGPUs(record); isInGPUs {
+	if _, isInParts := p.sizeInParts(record); isInParts {
 		for _, size := range p.sizesWithoutGPUs(record) {
 			former := r
-			former.Configuration = size
-			t.opts.OnReread(Reread{r, former})
+			if former.Configuration = size; size != r.Configuration {
+				t.opts.OnReread(Reread{r, former})
+			}
 		}
 	}
 	former, wasValid := p.formerReading(record, r)

@@ -3,6 +3,7 @@ package runtable_test
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -122,5 +123,33 @@ func TestARunThatCountsGPUsKeepsItsOtherSize(t *testing.T) {
 				t.Fatalf("seed %d: without GPUs, the run on %s has the size %s, want %s:\n%s", seed, run.Configuration, got, want, dump)
 			}
 		}
+	}
+}
+
+// TestARunWithoutGPUsIsNeverGivenThoseOfItsNode adds a run that asked for no GPU to a job that ran on some of a node's.
+func TestARunWithoutGPUsIsNeverGivenThoseOfItsNode(t *testing.T) {
+	checked := 0
+	for seed := *firstTableSeed; seed < *firstTableSeed+*generatedTables; seed++ {
+		dump, truth := generateDump(seed)
+		if !slices.ContainsFunc(slices.Collect(maps.Values(truth)), func(r accountedRun) bool { return r.job == "train" && r.gpus < 4 }) {
+			continue
+		}
+		rng := rand.New(rand.NewPCG(uint64(seed), 4))
+		const seconds = 11
+		cpus := oneOf(rng, 1, 8, 64)
+		dump += fmt.Sprintf("99|train|accel|%s|2026-04-01T10:00:00|00:00:%d|1|%d|cpu=%[3]d,node=1\n", oneOf(rng, "FAILED", "COMPLETED"), seconds, cpus)
+		labelled := inLab("machine_type", "a100")
+		delete(labelled.Defaults, "job")
+		for _, run := range readGPUs(t, dump, labelled).runs {
+			if run.RuntimeSeconds != seconds {
+				continue
+			}
+			if checked++; run.Configuration != (model.Configuration{MachineType: "a100-1cpu", ScaleOut: cpus}) {
+				t.Fatalf("seed %d: the run on %d CPUs is stored on %s:\n%s", seed, cpus, run.Configuration, dump)
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error("no run was checked")
 	}
 }

@@ -70,8 +70,8 @@ func (p *plan) completedRows(s *sample, setupColumns ...string) (rows completedR
 	for _, record := range s.runRecords(p) {
 		outcome, _ := p.outcome(record) // an invalid row is reported when it is read
 		size, _ := p.count(plainName(p.get(record, "nodes")))
-		if inGPUs, isInGPUs := p.sizeInGPUs(record); isInGPUs {
-			size = inGPUs.ScaleOut
+		if inParts, isInParts := p.sizeInParts(record); isInParts {
+			size = inParts.ScaleOut
 		}
 		start, _ := p.start(plainName(p.get(record, "start")))
 		seconds, _ := p.runtime(record, start, outcome)

@@ -11,12 +11,6 @@ import (
 	"github.com/karasu-project/karasu/store/private"
 )
 
-// The doubts about runs that were moved to a machine type which does not describe their GPUs. They are stored.
-const (
-	otherGPUDoubt   = "they were given a machine type with another model of GPU than they had"
-	mergedGPUsDoubt = "they were given sizes that each stand for several numbers of GPUs"
-)
-
 // labelsWithoutGPUs returns a job's labels with the stand-in, such as core, that its runs have if their GPUs are not counted.
 // It returns nil if they have none, or if a search or tuning has sizes of its own, which could not be converted.
 func labelsWithoutGPUs(j stored, from *karasuv1.JobLabels) *karasuv1.JobLabels {
@@ -39,7 +33,7 @@ func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) (doubt string
 		}
 		machine, _ := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType) // it has been checked
 		if gpu.Contradicts(moved.GPUModel, machine.GPUModel) {
-			return otherGPUDoubt
+			return model.OtherGPUDoubt
 		}
 		if !m.GetIgnoresGpus() {
 			continue
@@ -49,7 +43,7 @@ func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) (doubt string
 			gpus = r.Configuration.ScaleOut
 		}
 		if earlier, isSeen := gpusOn[moved.Configuration]; isSeen && earlier != gpus {
-			doubt = mergedGPUsDoubt
+			doubt = model.MergedGPUsDoubt
 		}
 		gpusOn[moved.Configuration] = gpus
 	}
