@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/node/internal/sizing/history"
 	"github.com/karasu-project/karasu/node/internal/sizing/sparklog"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -187,8 +188,9 @@ func describeSize(from, to *history.Setup) string {
 		}
 		return "autoscaling up to " + maximum
 	}
+	mayCountGPUs := catalog.ModelOfStandIn(to.Get(history.KeyMachineType)) != "" // or nodes of that name
 	switch {
-	case differs(history.KeyMachineType):
+	case differs(history.KeyMachineType), mayCountGPUs && differs(history.KeyWorkers):
 		return clusterOf(from) + " to " + clusterOf(to)
 	case differs(history.KeyAutoscaling) && to.Get(history.KeyAutoscaling) != "":
 		return cmp.Or(before, "fixed") + noun + " to " + autoscaling(after)
