@@ -170,6 +170,13 @@ func (a *Advisor) accelerates(ctx context.Context, r request, own, peers []searc
 		runs = slices.DeleteFunc(runs, func(run model.Run) bool {
 			return run.Workload.Framework != r.workload.Framework || run.Workload.Algorithm != r.workload.Algorithm
 		})
+		// A failure without accelerators, as when a script forgets to ask for them, does not end their use.
+		failedWithout := func(run model.Run) bool {
+			return run.Outcome != model.OK && !a.Catalog.Accelerated(run.Workload.Infrastructure, run.Configuration.MachineType)
+		}
+		if slices.ContainsFunc(runs, func(run model.Run) bool { return run.Outcome == model.OK }) {
+			runs = slices.DeleteFunc(runs, failedWithout)
+		}
 		// The newest is one run, or all where nobody knows when they started.
 		first := slices.IndexFunc(runs, func(run model.Run) bool { return run.Start.Equal(runs[len(runs)-1].Start) })
 		if with, known := a.mostlyOn(runs[max(first, 0):]); known {
