@@ -23,6 +23,9 @@ const (
 	MergedGPUsDoubt = "they were given sizes that each stand for several numbers of GPUs"
 )
 
+// UncountedGPUsDoubt is the [Run.Doubt] of a dump's runs if their job may be stored in another unit. It is stored.
+const UncountedGPUsDoubt = "they count GPUs, but other runs of the job count whole nodes, of whose GPUs they may have had only some"
+
 // guessedReading begins the doubt about a guessed reading. It is stored.
 const guessedReading = "they come from an unconfirmed reading of "
 

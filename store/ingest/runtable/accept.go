@@ -61,6 +61,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		t.holdUnclearCells(p, record, r)
 		t.noteMissingGPUs(p, record, r)
 		t.holdUncountedCPUs(p, record, r)
+		t.holdUnaccountedGPUs(p, record, r)
 		t.accountForTRES(p, record)
 		t.hasFailures = t.hasFailures || r.Outcome == model.Failed
 		t.noteWeakSeries(p, record, r.Workload.Job)

@@ -63,8 +63,8 @@ const tableTagStart = " (table checksum "
 // HasOpenQuestion reports whether a run is in doubt until a flag or the catalog says how to read its table.
 func HasOpenQuestion(r model.Run) bool {
 	lacksTypeOfGPU := strings.HasSuffix(r.Doubt, model.MixedGPUsClaim) || strings.HasSuffix(r.Doubt, otherGPUClaim)
-	wasMovedOffItsGPUs := r.Doubt == model.OtherGPUDoubt || r.Doubt == model.MergedGPUsDoubt
-	return HasAmbiguousCount(r) || lacksTypeOfGPU || wasMovedOffItsGPUs || strings.Contains(r.Doubt, tableTagStart)
+	hasUnclearGPUs := r.Doubt == model.OtherGPUDoubt || r.Doubt == model.MergedGPUsDoubt || r.Doubt == model.UncountedGPUsDoubt
+	return HasAmbiguousCount(r) || lacksTypeOfGPU || hasUnclearGPUs || strings.Contains(r.Doubt, tableTagStart)
 }
 
 // WasInQuestion reports whether a stored run is a row of this table whose time or size was ambiguous.

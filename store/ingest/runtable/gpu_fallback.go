@@ -2,6 +2,7 @@ package runtable
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/internal/guess"
@@ -16,6 +17,22 @@ func (t *Table) guessSizeWithoutGPUs(named *plan, columns []guess.Column) {
 	if size, err := guess.SizeOf(t.withoutTime(named, columns)); err == nil {
 		t.readingWithoutGPUs = Reading{}.withSize(size)
 	}
+}
+
+// withoutSeriesOfCountedGPUs drops the candidates that are series only if a dump's GPUs are counted. A series renames
+// every job of the dump, and scripts name those jobs.
+func (t *Table) withoutSeriesOfCountedGPUs(p *plan, rows completedRows, candidates []guess.Column) []guess.Column {
+	if !p.gpus.isOfDump() || len(p.gpus.gpuJobs) == 0 {
+		return candidates
+	}
+	uncounted := slices.Clone(rows.runs)
+	for i, record := range rows.records {
+		if size := t.sizeWithoutGPUs(p, record); size.ScaleOut > 0 {
+			uncounted[i].Size = size.ScaleOut
+		}
+	}
+	series := guess.SeriesOf(uncounted, candidates).Columns
+	return slices.DeleteFunc(candidates, func(c guess.Column) bool { return !slices.Contains(series, c.Name) })
 }
 
 // sizeWithoutGPUs returns the [model.Run.SizeWithoutGPUs] of a row, which is zero unless it is of a dump and counts GPUs on a stand-in.

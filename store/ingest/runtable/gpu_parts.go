@@ -117,13 +117,17 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 	parts, isPartial := map[string]partsByNode{}, map[string]bool{}
 	for _, record := range s.runRecords(p) {
 		a, node, isKnown := p.allocationOf(record)
-		if !isKnown {
+		if !isKnown && !p.hadNoneOfItsGPUs(record) {
 			continue
 		}
 		job := p.jobOf(record)
 		if parts[job] == nil {
 			parts[job] = partsByNode{}
 		}
+		if !isKnown {
+			continue
+		}
+		p.gpus.namesSomeGPU = true
 		parts[job].add(lower(p.get(record, "machine_type")), node, a)
 		isPartial[job] = isPartial[job] || !a.fills(node)
 	}
@@ -141,7 +145,7 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 		delete(parts, job)
 		var storedOn string
 		if lookups++; t.opts.StoredOn != nil && lookups <= maxPartJobs {
-			storedOn = t.opts.StoredOn(p.storedJob(job))
+			storedOn = t.storedOnOneOf(byNode, p.storedJob(job))
 		}
 		stored, _ := catalog.ParsePart(storedOn) // a whole node gives the zero value
 		switch use := uses[p.jobWithoutSeries(record)]; {
@@ -152,13 +156,30 @@ func (t *Table) chooseGPUParts(p *plan, s *sample) {
 			}
 			byNode.follow([]string{storedOn})
 			p.gpus.parts[job] = byNode
-		case isPartial[job], p.gpus.besideCores:
+		case isPartial[job], p.gpus.besideCores && len(byNode) > 0:
 			p.gpus.parts[job] = byNode
 			if leavesUnit := storedOn != "" && !t.isStoredOnStandIn(p.storedJob(job)); leavesUnit {
 				t.leavingUnit = appendNew(t.leavingUnit, []string{job})
 			}
 		}
 	}
+}
+
+// storedOnOneOf is [Options.StoredOn], but prefers a run on one of some nodes to a later one in another partition.
+func (t *Table) storedOnOneOf(nodes partsByNode, job string) string {
+	isOnOneOfThem := func(machineType string) bool {
+		_, isListed := nodes[lower(catalog.NodeOf(machineType))]
+		return isListed
+	}
+	latest := t.opts.StoredOn(job)
+	if part, _ := catalog.ParsePart(latest); latest == "" || part.GPUs > 0 || isOnOneOfThem(latest) || t.opts.StoredTypes == nil {
+		return latest
+	}
+	earlier := t.opts.StoredTypes(job)
+	if at := slices.IndexFunc(earlier, isOnOneOfThem); at != absent {
+		return earlier[at]
+	}
+	return latest
 }
 
 // noteGPUParts takes the final plan, since a study of CPUs gets another.
@@ -192,18 +213,6 @@ func (p *plan) sizeInGPUs(record []string) (model.Configuration, bool) {
 	}
 	part.Node = p.get(record, "machine_type")
 	return model.Configuration{MachineType: part.MachineType(), ScaleOut: a.count / part.GPUs}, true
-}
-
-// sizeOfRunWithoutGPUs returns the cores of a dump's row that got none of its node's GPUs, in a job that is sized in them.
-// A whole node would claim all of them. In other jobs, the site may not account for GPUs at all.
-func (p *plan) sizeOfRunWithoutGPUs(record []string) (model.Configuration, bool) {
-	if !p.gpus.isOfDump() || p.gpus.parts[p.jobOf(record)] == nil {
-		return model.Configuration{}, false
-	}
-	a, node := parseTRES(value(record, p.gpus.at)), p.get(record, "machine_type")
-	hadOnlyCPUs := a.cpus > 0 && a.count == 0
-	isWholeNodeWithGPUs := !catalog.IsPart(node) && p.gpus.nodeSize(p.infrastructureOf(record), node).GPUs > 0
-	return model.Configuration{MachineType: catalog.Part{Node: node, CPUs: 1}.MachineType(), ScaleOut: a.cpus}, hadOnlyCPUs && isWholeNodeWithGPUs
 }
 
 // sizeInParts returns the size of any row that counts parts of a node because of its job's GPUs.

@@ -28,6 +28,8 @@ type gpuColumn struct {
 	// can show a run on a part of a node, and parts has the jobs that are sized in such parts.
 	countsRuns, mayCountParts bool
 	parts                     map[string]partsByNode
+	// namesSomeGPU is true if a sampled row had a known number of its node's GPUs.
+	namesSomeGPU bool
 	// hasOnlyCounts is true if no other column has a size. cellReadings has the keys of [plan.jobOfCells].
 	hasOnlyCounts bool
 	cellReadings  map[string]cellReading

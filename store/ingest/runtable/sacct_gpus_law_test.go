@@ -153,3 +153,23 @@ func TestARunWithoutGPUsIsNeverGivenThoseOfItsNode(t *testing.T) {
 		t.Error("no run was checked")
 	}
 }
+
+// TestCountingGPUsRenamesNoJob has a slow run in another partition, which passes for a series once the GPUs explain all other runs.
+func TestCountingGPUsRenamesNoJob(t *testing.T) {
+	dump := "JobName|Partition|State|Elapsed|NNodes|NCPUS|AllocTRES\n"
+	for round := range 2 {
+		for _, size := range []int{1, 2, 4} {
+			row := func(job string, minutes, nodes, cpus, gpus int) {
+				dump += fmt.Sprintf("%s|accel|COMPLETED|%02d:%02d:%d0|%d|%d|cpu=%[6]d,gres/gpu:a100=%d,node=%[5]d\n", job, minutes/60, minutes%60, round+size, nodes, cpus, gpus)
+			}
+			row("parts", 10+108/size, 1, 16*size, size)
+			row("nodes", 10+124/size, size, 64*size, 4*size)
+			row("steady", 50, 1, 8, 1)
+		}
+	}
+	dump += "steady|plain|COMPLETED|02:30:00|1|128|cpu=128,node=1\n"
+	g := readGPUs(t, dump, runtable.Options{Defaults: map[string]string{}})
+	if g.err != nil || len(g.runs) != 19 || len(g.account.Series) > 0 {
+		t.Errorf("got %d runs, the series %v and the error %v; want 19 runs and no series", len(g.runs), g.account.Series, g.err)
+	}
+}

@@ -130,7 +130,7 @@ func (t *Table) guessSeries(p *plan, s *sample, in *partitioned) {
 	if unit := t.opts.Reading.unit(); unit == heading.Threads || unit == heading.Cores {
 		candidates = slices.DeleteFunc(candidates, func(c guess.Column) bool { return c.IsFactorOfSize(rows.runs) })
 	}
-	split := guess.SeriesOf(rows.runs, candidates)
+	split := guess.SeriesOf(rows.runs, t.withoutSeriesOfCountedGPUs(p, rows, candidates))
 	series = append(series, split.Columns...)
 	if split.After >= guess.ClearRatio && !p.provides("input_bytes") {
 		t.note("runs on one size typically differ by a factor of %.1f, and no column explains it; "+

@@ -66,11 +66,16 @@ func (s *storedUnits) read(job string) storedUnit {
 	return latest
 }
 
-// recent returns the units of a job's latest runs, from the newest.
-func (s *storedUnits) recent(job string) (units []storedUnit) {
+// recentRuns returns a job's latest runs, from the oldest. Storing the table reports a daemon that does not answer.
+func (s *storedUnits) recentRuns(job string) []*karasuv1.Run {
 	const maxRuns = 1000
 	page, _ := cmdutil.Call(s.a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: maxRuns})
-	for _, run := range slices.Backward(page.GetRuns()) {
+	return page.GetRuns()
+}
+
+// recent returns their units, from the newest.
+func (s *storedUnits) recent(job string) (units []storedUnit) {
+	for _, run := range slices.Backward(s.recentRuns(job)) {
 		units = append(units, unitOf(run))
 	}
 	return units
