@@ -35,6 +35,13 @@ func TestOnlyAHubsPublicAddressCountsAsAProbe(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// A host announces a new handler asynchronously, so that may follow its first answer.
+	for _, h := range []host.Host{hub, privateHub} {
+		eventually(t, "a hub's protocols are known", func() bool {
+			service, err := n.host.Peerstore().FirstSupportedProtocol(h.ID(), autonat.AutoNATProto)
+			return err == nil && service != ""
+		})
+	}
 	for from, want := range map[string]bool{
 		"/ip4/11.0.0.2/tcp/50000":         true,
 		"/ip4/11.0.0.2/udp/50000/quic-v1": true,
