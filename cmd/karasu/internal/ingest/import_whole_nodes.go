@@ -16,8 +16,9 @@ import (
 // Releases up to 0.14.0 stored a dump's run on one GPU as a whole node. Beside a later dump that counts GPUs, such runs
 // would tell peers that all GPUs of the node are no faster than one.
 
-// gpuRows describes the rows of one job that count parts of nodes with GPUs.
+// gpuRows describes the rows of one job that count parts of nodes.
 type gpuRows struct {
+	// nodes has those whose GPUs the rows count.
 	nodes       map[storedUnit]bool
 	first, last time.Time
 }
@@ -26,8 +27,8 @@ type gpuRows struct {
 type jobsOnGPUParts map[string]*gpuRows
 
 func (jobs jobsOnGPUParts) add(row model.Run) {
-	part, _ := catalog.ParsePart(row.Configuration.MachineType) // a whole node gives the zero value
-	if part.GPUs == 0 {
+	part, isPart := catalog.ParsePart(row.Configuration.MachineType)
+	if !isPart {
 		return
 	}
 	rows := jobs[row.Workload.Job]
@@ -35,7 +36,9 @@ func (jobs jobsOnGPUParts) add(row model.Run) {
 		rows = &gpuRows{nodes: map[storedUnit]bool{}, first: row.Start, last: row.Start}
 		jobs[row.Workload.Job] = rows
 	}
-	rows.nodes[storedUnit{row.Workload.Infrastructure, part.Node}] = true
+	if part.GPUs > 0 {
+		rows.nodes[storedUnit{row.Workload.Infrastructure, part.Node}] = true
+	}
 	if row.Start.Before(rows.first) {
 		rows.first = row.Start
 	}
@@ -49,12 +52,12 @@ func (jobs jobsOnGPUParts) add(row model.Run) {
 func (jobs jobsOnGPUParts) holdBesideWholeNodes(stored *storedUnits, prefix string, contradicted map[string]string) {
 	for _, job := range slices.Sorted(maps.Keys(jobs)) {
 		rows := jobs[job]
-		staysUncounted := func(stored *karasuv1.Run) bool {
-			run, err := wire.ToRun(stored)
+		staysUncounted := func(message *karasuv1.Run) bool {
+			run, err := wire.ToRun(message)
 			isOfOtherTime := run.Start.Before(rows.first) || run.Start.After(rows.last)
-			return err == nil && rows.nodes[unitOf(stored)] && run.GPUModel == "" && run.Outcome == model.OK && isOfOtherTime
+			return err == nil && rows.nodes[unitOf(message)] && run.GPUModel == "" && run.Outcome == model.OK && isOfOtherTime
 		}
-		if stored.machineType(job) != "" && slices.ContainsFunc(stored.recentRuns(job), staysUncounted) {
+		if len(rows.nodes) > 0 && stored.machineType(job) != "" && slices.ContainsFunc(stored.recentRuns(job), staysUncounted) {
 			contradicted[job] = cmp.Or(contradicted[job], model.UncountedGPUsDoubt)
 			stored.a.Note("%sthe job %q has runs on whole nodes that may have had only some of their GPUs, so its new runs are held; "+
 				"import all of its dumps as one table, with --replace", prefix, report.Clean(job))
