@@ -151,6 +151,20 @@ func holdsGPUModels(c guess.Column, isComparison bool) bool {
 	return known == len(cells) || isSurelyOfGPUs && known > 0
 }
 
+// withHintForGPUs adds to an error about the size that a column of models needs a name which says so, as "setup" does not.
+func withHintForGPUs(err error, columns []guess.Column) error {
+	isNoModel := func(cell string) bool {
+		mayBeNumber := !isWord(cell) && !hasCount(cell)
+		return mayBeNumber || !gpu.IsKnown(parseGPUs(cell).name)
+	}
+	for _, c := range columns {
+		if !mayNameGPU.MatchString(delimited.Key(c.Name)) && !slices.ContainsFunc(c.Cells, isNoModel) {
+			return fmt.Errorf("%w; but if %q names the GPUs, rename it to gpu", err, model.Clip(c.Name))
+		}
+	}
+	return err
+}
+
 // findGPUModels returns the lower-case name of the only column of models, or "". It skips those that the user has given another role.
 func (t *Table) findGPUModels(p *plan, header []string, records [][]string) string {
 	if t.opts.NodeSize == nil || t.opts.WithGPUs == nil {

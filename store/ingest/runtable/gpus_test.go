@@ -105,6 +105,8 @@ func TestTablesOfGPUs(t *testing.T) {
 		{rows: "gpu,tp,dp,time|L4,4,2,1500|A100,2,1,1400", want: `--size "tp*dp=gpus" if it is their product, or --nodes 1`},
 		{rows: "gpu,gpus,time|T4,4,100|L4,0.5,190|A100,2,80", want: `is not a whole number: "0.5"`},
 		{rows: "gpu,gpus,time|4x T4,2,100|L4,1,190", want: `is 2, but "4x T4" counts 4 GPUs`},
+		{rows: "Configuration,images/sec|1x V100,390|4x V100,1480|A100,910", want: `if "Configuration" names the GPUs, rename it to gpu`},
+		{rows: "gpu,images/sec|1x V100,390|4x V100,1480|A100,910", want: "4xv100 1xa100 1xv100"},
 		{rows: "gpu,gpu_clock,time|T4,1590,100|L4,2040,90", want: "1xl4 1xt4"},
 		{rows: "gpu,time|Radeon RX 7900 XTX,5|Acme X2,6|2x Acme X2,4|RTX 3090 PCIe x16,7", want: "2xother-acme-x2 1xother-radeon-rx-7900-xtx 1xother-acme-x2 1xother-rtx-3090-pcie-x16"},
 		{rows: "gpu,time|**RTX 4090**,5|2x **RTX&nbsp;3090**,6|[T4](https://example.org/t4),9|<b>L4</b><br>x2,7", want: "1xrtx4090 2xrtx3090 2xl4 1xt4"},

@@ -122,7 +122,7 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 		t.guessSizeWithoutGPUs(named, columns)
 	default:
 		if err := t.guessSize(named, header, columns, records, models); err != nil {
-			return nil, withHintForFormat(err, in.file)
+			return nil, withHintForFormat(withHintForGPUs(err, columns), in.file)
 		}
 	}
 	if _, hasSizes := named.at["nodes"]; models != nil && !hasSizes && t.opts.Reading.Size == "" && slices.ContainsFunc(models.Cells, hasCount) {
