@@ -20,7 +20,8 @@ func (p *plan) hadNoneOfItsGPUs(record []string) bool {
 // sizeOfRunWithoutGPUs returns the cores of such a row, since a whole node would claim all of its GPUs. It is false for
 // a job that is not sized in GPUs, whose site may not account for them at all.
 func (p *plan) sizeOfRunWithoutGPUs(record []string) (model.Configuration, bool) {
-	if !p.hadNoneOfItsGPUs(record) || p.gpus.parts[p.jobOf(record)] == nil {
+	isInGPUs := p.gpus.isOfDump() && p.gpus.parts[p.jobOf(record)] != nil
+	if !isInGPUs || !p.hadNoneOfItsGPUs(record) {
 		return model.Configuration{}, false
 	}
 	core := catalog.Part{Node: p.get(record, "machine_type"), CPUs: 1}

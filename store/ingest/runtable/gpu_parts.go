@@ -172,7 +172,9 @@ func (t *Table) storedOnOneOf(nodes partsByNode, job string) string {
 		return isListed
 	}
 	latest := t.opts.StoredOn(job)
-	if part, _ := catalog.ParsePart(latest); latest == "" || part.GPUs > 0 || isOnOneOfThem(latest) || t.opts.StoredTypes == nil {
+	part, _ := catalog.ParsePart(latest) // a whole node gives the zero value
+	showsUnit := part.GPUs > 0 || isOnOneOfThem(latest)
+	if latest == "" || showsUnit || t.opts.StoredTypes == nil {
 		return latest
 	}
 	earlier := t.opts.StoredTypes(job)

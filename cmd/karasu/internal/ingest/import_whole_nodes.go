@@ -55,7 +55,8 @@ func (jobs jobsOnGPUParts) holdBesideWholeNodes(stored *storedUnits, prefix stri
 		staysUncounted := func(message *karasuv1.Run) bool {
 			run, err := wire.ToRun(message)
 			isOfOtherTime := run.Start.Before(rows.first) || run.Start.After(rows.last)
-			return err == nil && rows.nodes[unitOf(message)] && run.GPUModel == "" && run.Outcome == model.OK && isOfOtherTime
+			mayBeUncounted := rows.nodes[unitOf(message)] && run.GPUModel == ""
+			return err == nil && run.Outcome == model.OK && mayBeUncounted && isOfOtherTime
 		}
 		if len(rows.nodes) > 0 && stored.machineType(job) != "" && slices.ContainsFunc(stored.recentRuns(job), staysUncounted) {
 			contradicted[job] = cmp.Or(contradicted[job], model.UncountedGPUsDoubt)

@@ -15,7 +15,8 @@ import (
 // It returns nil if they have none, or if a search or tuning has sizes of its own, which could not be converted.
 func labelsWithoutGPUs(j stored, from *karasuv1.JobLabels) *karasuv1.JobLabels {
 	at := slices.IndexFunc(j.Runs, model.Run.HasSizeWithoutGPUs)
-	if at < 0 || from.GetInfrastructure() != model.Unlabelled || j.search != nil || j.tuned != nil {
+	hasOtherSizes := j.search != nil || j.tuned != nil
+	if at < 0 || from.GetInfrastructure() != model.Unlabelled || hasOtherSizes {
 		return nil
 	}
 	labels := proto.CloneOf(from)
