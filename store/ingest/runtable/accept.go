@@ -62,6 +62,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		t.noteMissingGPUs(p, record, r)
 		t.holdUncountedCPUs(p, record, r)
 		t.holdUnaccountedGPUs(p, record, r)
+		t.noteMisfit(p, record, r)
 		t.accountForTRES(p, record)
 		t.hasFailures = t.hasFailures || r.Outcome == model.Failed
 		t.noteWeakSeries(p, record, r.Workload.Job)

@@ -294,3 +294,28 @@ func TestACountIsNotOfferedAsTheTime(t *testing.T) {
 		t.Errorf("got %v, want a question about steps_s", err)
 	}
 }
+
+func TestADumpWarnsOfASizeThatIsNotWhatARunHad(t *testing.T) {
+	const header, warning = "JobName|State|Elapsed|NNodes|NCPUS|AllocTRES\n", "is stored on"
+	row := func(minutes, cpus, gpus int) string {
+		return strings.Replace(fmt.Sprintf("j|COMPLETED|00:%d:00|1|%d|cpu=%[2]d,gres/gpu=%d,node=1\n", minutes, cpus, gpus), "gres/gpu=0,", "", 1)
+	}
+	inNodes, inCores := inLab("machine_type", "a100"), inLab("machine_type", "a100")
+	inCores.Reading = runtable.Reading{Size: "NCPUS", SizeUnit: "cores"}
+	for _, c := range []struct {
+		name, rows, want string
+		options          runtable.Options
+	}{
+		{"no GPU on a whole node", row(10, 64, 4) + row(50, 64, 0), "had no GPU, but is stored on 1xa100", inNodes},
+		{"its remedy", row(10, 64, 4) + row(50, 64, 0), "", inCores},
+		{"a site that does not account for GPUs", row(10, 64, 0) + row(11, 64, 0), "", inNodes},
+		{"a study of CPUs", row(50, 2, 1) + row(30, 4, 1), "had GPUs, but is stored on 2xa100-1cpu", inCores},
+		{"fixed CPUs", row(50, 8, 1) + row(15, 8, 4), "had 8 CPUs, but is stored on 4xa100-8cpu-1gpu", inNodes},
+		{"CPUs for each GPU", row(50, 8, 1) + row(15, 32, 4), "", inNodes},
+	} {
+		g := readGPUs(t, header+c.rows, c.options)
+		if g.err != nil || !strings.Contains(g.notes, c.want) || c.want == "" && strings.Contains(g.notes, warning) {
+			t.Errorf("%s: got the error %v and the notes %q, want %q", c.name, g.err, g.notes, c.want)
+		}
+	}
+}
