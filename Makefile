@@ -70,7 +70,7 @@ generate:
 	go generate ./node/checkpoint
 
 reference:
-	KARASU_UPDATE=1 go test -count=1 -run TestReference ./cmd/karasu/internal/cli ./node/internal/sizing/history
+	KARASU_UPDATE=1 go test -count=1 -run TestReference ./cmd/karasu/internal/cli ./optimizer/sizing/history
 
 # The picture of a search's page. Needs Chromium.
 .PHONY: screenshot
@@ -126,7 +126,7 @@ compat-all:
 # The controller against a real API server and etcd, which are built once.
 kubernetes:
 	scripts/kubernetes/build
-	KARASU_REQUIRE_KUBERNETES=1 go test -race ./node/kubernetes
+	KARASU_REQUIRE_KUBERNETES=1 go test -race ./node/training/kubernetes
 	KARASU_REQUIRE_KUBERNETES=1 go test -run TestTrainingOnACluster ./cmd/karasu/internal/cli
 	go test -run '^TestChart' ./cmd/karasu/e2e
 
@@ -181,8 +181,8 @@ race:
 
 # The same for the daemon and the state that its requests share, which is what CI has time for.
 # The advisor's other tests compute for minutes, on one request at a time.
-CONCURRENT = ./node $(addprefix ./node/,api brain elastic exchange invite membership p2p wrapper) \
-	$(addprefix ./node/internal/,base/joblock base/watchdog daemon/lease sharing) \
+CONCURRENT = ./node $(addprefix ./node/,api api/invite api/sharing base/joblock base/watchdog config/lease wrapper) \
+	$(addprefix ./node/,network/exchange network/membership network/p2p training/brain training/elastic) \
 	./store/commons ./store/private ./store/internal/kv ./store/ingest/watch ./optimizer/catalog
 .PHONY: race-daemon
 race-daemon:
@@ -216,12 +216,12 @@ demo:
 .PHONY: years
 YEARS ?= 200
 years:
-	go run ./node/internal/production/years/simulate -first 8001 -years $(YEARS)
+	go run ./node/sim/years/simulate -first 8001 -years $(YEARS)
 
 # Lives on the held-out half of the measured curves, which need make data.
 .PHONY: lives
 lives:
-	go run ./node/internal/production/years/simulate -half held-out -first 201 -lives 14
+	go run ./node/sim/years/simulate -half held-out -first 201 -lives 14
 
 # Every decoder of bytes from outside, FUZZTIME each.
 FUZZTIME ?= 30s

@@ -9,7 +9,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/karasu-project/karasu/node/backup"
+	"github.com/karasu-project/karasu/node/config/backup"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/membership"
+	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/membership"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/membership"
+	"github.com/karasu-project/karasu/node/network/membership"
 )
 
 // grantTo is what an organisation answers to a home's request.

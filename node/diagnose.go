@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/api"
-	"github.com/karasu-project/karasu/node/internal/base/certs"
-	"github.com/karasu-project/karasu/node/internal/daemon/doctor"
+	"github.com/karasu-project/karasu/node/api/doctor"
+	"github.com/karasu-project/karasu/node/base/certs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

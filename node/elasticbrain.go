@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/brain"
+	"github.com/karasu-project/karasu/node/training/brain"
 )
 
 // newBrain builds what DLRover masters ask, where the configuration asks for it.

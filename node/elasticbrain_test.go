@@ -10,7 +10,7 @@ import (
 	rpc "connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	brainv1 "github.com/karasu-project/karasu/proto/brain"
 	"github.com/karasu-project/karasu/proto/brain/brainconnect"
 )

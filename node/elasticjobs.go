@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/karasu-project/karasu/node/elastic"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
-	"github.com/karasu-project/karasu/node/internal/runs/training"
+	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/training/elastic"
+	"github.com/karasu-project/karasu/node/training/training"
 )
 
 // newElastic builds what decides for training jobs, with those that the private store keeps,

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"github.com/karasu-project/karasu/node/internal/network/departure"
+	"github.com/karasu-project/karasu/node/api/departure"
 )
 
 // WithClock returns options under which records are dated and expire by a simulated clock.

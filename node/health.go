@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/api"
-	"github.com/karasu-project/karasu/node/internal/base/watchdog"
-	"github.com/karasu-project/karasu/node/metrics"
+	"github.com/karasu-project/karasu/node/api/metrics"
+	"github.com/karasu-project/karasu/node/base/watchdog"
 )
 
 const (

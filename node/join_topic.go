@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/network/exchange"
 	"github.com/karasu-project/karasu/store/commons"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/internal/daemon/doctor"
-	"github.com/karasu-project/karasu/node/internal/production/handover"
+	"github.com/karasu-project/karasu/node/api/doctor"
+	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
 )
 

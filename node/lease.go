@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/karasu-project/karasu/node/internal/daemon/lease"
+	"github.com/karasu-project/karasu/node/config/lease"
 	"github.com/karasu-project/karasu/store/private"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 func TestASecondHostOpensNoDatabase(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/internal/runs/retention"
+	"github.com/karasu-project/karasu/node/runs/retention"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -2,13 +2,13 @@ package node
 
 import (
 	"github.com/karasu-project/karasu/node/api"
-	"github.com/karasu-project/karasu/node/internal/daemon/jobservice"
-	"github.com/karasu-project/karasu/node/internal/network/browse"
-	"github.com/karasu-project/karasu/node/internal/network/transfer"
-	"github.com/karasu-project/karasu/node/internal/platforms/definition"
-	"github.com/karasu-project/karasu/node/internal/production/taskmatch"
-	"github.com/karasu-project/karasu/node/internal/production/tuning"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
+	"github.com/karasu-project/karasu/node/api/browse"
+	"github.com/karasu-project/karasu/node/api/jobservice"
+	"github.com/karasu-project/karasu/node/api/transfer"
+	"github.com/karasu-project/karasu/node/platform/definition"
+	"github.com/karasu-project/karasu/node/production/taskmatch"
+	"github.com/karasu-project/karasu/node/production/tuning"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 

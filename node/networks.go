@@ -10,8 +10,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/network/boundary"
-	"github.com/karasu-project/karasu/node/internal/network/departure"
+	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/network/boundary"
 	"github.com/karasu-project/karasu/store/commons"
 )
 

@@ -12,10 +12,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/internal/network/browse"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/api/browse"
+	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

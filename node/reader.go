@@ -8,8 +8,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/karasu-project/karasu/node/internal/network/browse"
-	"github.com/karasu-project/karasu/node/membership"
+	"github.com/karasu-project/karasu/node/api/browse"
+	"github.com/karasu-project/karasu/node/network/membership"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/karasu-project/karasu/node/membership"
+	"github.com/karasu-project/karasu/node/network/membership"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

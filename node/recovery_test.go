@@ -17,8 +17,8 @@ import (
 
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/client"
-	"github.com/karasu-project/karasu/node/membership"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/membership"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/commons"

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/karasu-project/karasu/node/membership"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/membership"
+	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 // TestReloadsAtOnce: the delegation that was imported last is the one that counts.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/backup"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/config/backup"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

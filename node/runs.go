@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
+	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"

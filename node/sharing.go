@@ -3,9 +3,9 @@ package node
 import (
 	"context"
 
+	"github.com/karasu-project/karasu/model/labels"
 	"github.com/karasu-project/karasu/node/checkpoint"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"

@@ -12,9 +12,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/base/onbehalf"
 	"github.com/karasu-project/karasu/node/client"
-	"github.com/karasu-project/karasu/node/internal/base/onbehalf"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	rpc "github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/commons"

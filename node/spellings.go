@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/network/exchange"
 )
 
 // joinSpellings joins the announced topics that differ from a topic only in the spelling of its program,

@@ -10,10 +10,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/labels"
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 // hook calls a function with every line of a log.

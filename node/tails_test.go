@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/store/commons"
 )
 

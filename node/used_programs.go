@@ -12,9 +12,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/internal/network/interest"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/interest"
 	"github.com/karasu-project/karasu/store/commons"
 )
 

@@ -1,8 +1,8 @@
 package advisor
 
 import (
-	"github.com/karasu-project/karasu/node/internal/production/advice"
-	"github.com/karasu-project/karasu/node/internal/production/handover"
+	"github.com/karasu-project/karasu/node/advisor/advice"
+	"github.com/karasu-project/karasu/node/production/handover"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -3,7 +3,7 @@ package advisor
 import (
 	"context"
 
-	"github.com/karasu-project/karasu/node/internal/base/conceal"
+	"github.com/karasu-project/karasu/node/base/conceal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing/goal"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

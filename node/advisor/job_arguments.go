@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/peers/prediction"
-	"github.com/karasu-project/karasu/node/internal/sizing/facts"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/peers/prediction"
+	"github.com/karasu-project/karasu/optimizer/sizing/facts"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 )
 
 // unknownArgumentSD is the uncertainty of log runtime under an untried argument value.

@@ -5,11 +5,11 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
-	"github.com/karasu-project/karasu/node/internal/peers/prediction"
-	"github.com/karasu-project/karasu/node/internal/sizing"
-	"github.com/karasu-project/karasu/node/internal/sizing/facts"
-	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/peers/prediction"
+	"github.com/karasu-project/karasu/optimizer/sizing"
+	"github.com/karasu-project/karasu/optimizer/sizing/facts"
+	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 )
 
 // jobModels fits the runtime models that the engine may use for one job, within one request. They

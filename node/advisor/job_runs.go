@@ -11,10 +11,10 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	spell "github.com/karasu-project/karasu/model/spelling"
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"

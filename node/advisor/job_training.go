@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
+	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 )
 
 // trainedRuns is the optional part of [Runs] that derives runtimes from a finished training job's speeds.

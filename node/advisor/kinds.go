@@ -7,8 +7,8 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/peers/prediction"
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/peers/peerindex"
+	"github.com/karasu-project/karasu/node/peers/peerindex"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/peers/peerindex"
-	"github.com/karasu-project/karasu/node/internal/peers/prediction"
+	"github.com/karasu-project/karasu/node/peers/peerindex"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 

@@ -3,7 +3,7 @@ package advisor_test
 import (
 	"testing"
 
-	"github.com/karasu-project/karasu/node/internal/base/leak"
+	"github.com/karasu-project/karasu/node/base/leak"
 )
 
 // TestMain fails if a test leaves a goroutine behind.

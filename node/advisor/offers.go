@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/search/choice"
-	"github.com/karasu-project/karasu/node/internal/sizing/rules"
+	"github.com/karasu-project/karasu/node/advisor/choice"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/rules"
 )
 
 // offerOf describes a candidate's forecast to the chooser.

@@ -6,10 +6,10 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model/ensemble"
-	"github.com/karasu-project/karasu/node/internal/peers/peerindex"
-	"github.com/karasu-project/karasu/node/internal/peers/prediction"
-	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
+	"github.com/karasu-project/karasu/node/peers/peerindex"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

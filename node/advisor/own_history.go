@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/runtime/structured"
-	"github.com/karasu-project/karasu/node/internal/peers/prediction"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/store/private"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/private"
 )

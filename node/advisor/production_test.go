@@ -13,8 +13,8 @@ import (
 
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/internal/production/tuning"
-	"github.com/karasu-project/karasu/node/internal/runs/importer"
+	"github.com/karasu-project/karasu/node/production/tuning"
+	"github.com/karasu-project/karasu/node/runs/importer"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

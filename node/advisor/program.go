@@ -9,8 +9,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/ensemble"
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/peers/peerindex"
+	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/peers/peerindex"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/goal"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 )
 
 // ruledOutCaveats reports candidates that the job's history rules out and that the user would miss:

@@ -7,13 +7,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/platforms/pricing"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
-	"github.com/karasu-project/karasu/node/internal/sizing/facts"
-	"github.com/karasu-project/karasu/node/internal/sizing/goal"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
+	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/facts"
+	"github.com/karasu-project/karasu/optimizer/sizing/goal"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/search/searches"
-	"github.com/karasu-project/karasu/node/internal/search/versions"
+	"github.com/karasu-project/karasu/node/advisor/searches"
+	"github.com/karasu-project/karasu/node/advisor/versions"
 )
 
 // ChangeJob calls change while no request uses the job's search, and then brings that search up to date. newName is the

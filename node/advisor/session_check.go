@@ -8,12 +8,12 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/internal/runs/doubt"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
-	"github.com/karasu-project/karasu/node/internal/search/versions"
-	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/advisor/versions"
+	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/runs/doubt"
+	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

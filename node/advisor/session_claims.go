@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
-	"github.com/karasu-project/karasu/node/internal/search/searches"
+	"github.com/karasu-project/karasu/node/advisor/searches"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"

@@ -3,8 +3,8 @@ package advisor
 import (
 	"context"
 
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/search/searches"
+	"github.com/karasu-project/karasu/node/advisor/searches"
+	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"

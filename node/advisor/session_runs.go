@@ -9,9 +9,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
-	"github.com/karasu-project/karasu/node/internal/runs/statedwork"
+	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/internal/sizing"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/sizing"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

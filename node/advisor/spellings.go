@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/base/users"
-	"github.com/karasu-project/karasu/node/internal/peers/peerindex"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/peers/peerindex"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/private"
 )

@@ -6,10 +6,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/labels"
 	predict "github.com/karasu-project/karasu/model/runtime"
-	"github.com/karasu-project/karasu/node/internal/peers/peerindex"
-	"github.com/karasu-project/karasu/node/internal/peers/prediction"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/node/peers/peerindex"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/store/commons"
 )

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/labels"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

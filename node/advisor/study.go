@@ -9,14 +9,14 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/internal/runs/statedwork"
-	"github.com/karasu-project/karasu/node/internal/search/study"
-	"github.com/karasu-project/karasu/node/internal/sizing"
-	"github.com/karasu-project/karasu/node/internal/sizing/forecast"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
-	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/node/advisor/study"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing"
+	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
+	"github.com/karasu-project/karasu/optimizer/sizing/policy"
+	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

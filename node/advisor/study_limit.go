@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/search/study"
-	"github.com/karasu-project/karasu/node/internal/sizing/params"
+	"github.com/karasu-project/karasu/node/advisor/study"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
 // justifiedSizes ranks a study's sizes, without those that are larger than any measurement justifies.

@@ -8,12 +8,12 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
-	"github.com/karasu-project/karasu/node/internal/production/advice"
-	"github.com/karasu-project/karasu/node/internal/search/choice"
-	"github.com/karasu-project/karasu/node/internal/sizing/goal"
+	"github.com/karasu-project/karasu/node/advisor/advice"
+	"github.com/karasu-project/karasu/node/advisor/choice"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/deadline"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )

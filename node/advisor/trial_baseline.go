@@ -8,7 +8,7 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 )
 
 // A user who states a baseline expects a result that is at least as good. The baseline is therefore a search's last trial

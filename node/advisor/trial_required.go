@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/policy"
 	"github.com/karasu-project/karasu/optimizer/search"
+	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 )
 
 // orRequired returns the trial that the search's gate requires, or else the advised one.

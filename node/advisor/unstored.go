@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
 )
 
 const hubDownNote = "no hub is reachable, and this home stores only the programs that it has used, so it may lack peers' jobs and retractions; see karasu peers"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/ensemble"
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

@@ -11,7 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/elastic"
+	"github.com/karasu-project/karasu/node/training/elastic"
 	optimizer "github.com/karasu-project/karasu/optimizer/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

@@ -15,8 +15,8 @@ import (
 	"connectrpc.com/connect"
 	"golang.org/x/time/rate"
 
-	"github.com/karasu-project/karasu/node/internal/base/onbehalf"
-	"github.com/karasu-project/karasu/node/internal/base/users"
+	"github.com/karasu-project/karasu/node/base/onbehalf"
+	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/node/internal/base/socketpath"
+	"github.com/karasu-project/karasu/node/base/socketpath"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/analyze"
-	"github.com/karasu-project/karasu/node/elastic"
+	"github.com/karasu-project/karasu/node/production/analyze"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/training/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )

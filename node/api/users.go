@@ -7,7 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/karasu-project/karasu/node/internal/base/users"
+	"github.com/karasu-project/karasu/node/base/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/node/internal/base/onbehalf"
-	"github.com/karasu-project/karasu/node/internal/base/users"
+	"github.com/karasu-project/karasu/node/base/onbehalf"
+	"github.com/karasu-project/karasu/node/base/users"
 )
 
 const (

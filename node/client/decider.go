@@ -6,7 +6,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	service "github.com/karasu-project/karasu/node/elastic"
+	service "github.com/karasu-project/karasu/node/training/elastic"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"

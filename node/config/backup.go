@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/backup"
+	"github.com/karasu-project/karasu/node/config/backup"
 )
 
 // backedUp says which files of a home's folders are part of a backup: configuration,

@@ -13,7 +13,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/karasu-project/karasu/model/tomllimit"
-	"github.com/karasu-project/karasu/node/internal/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/atomicfile"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/karasu-project/karasu/model/tomllimit"
 	"github.com/karasu-project/karasu/model/units"
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/commons"

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/karasu-project/karasu/node/internal/base/jsonfile"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 // decisions are the settings that Karasu has chosen for a home by itself. They are stored outside config.toml,

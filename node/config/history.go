@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/karasu-project/karasu/node/internal/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/jsonfile"
 )
 
 // A key has one history: the private database with its runs, retractions and approvals. A second one under

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/store/commons"
 )
 

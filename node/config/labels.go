@@ -3,7 +3,7 @@ package config
 import (
 	"fmt"
 
-	"github.com/karasu-project/karasu/node/internal/runs/labels"
+	"github.com/karasu-project/karasu/model/labels"
 )
 
 // LabelsConfig changes which labels count as one program. Each label is "framework/algorithm".

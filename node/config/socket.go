@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/karasu-project/karasu/node/internal/base/socketpath"
+	"github.com/karasu-project/karasu/node/base/socketpath"
 )
 
 // shortTempDir replaces a TMPDIR that is too long for a socket. It exists on Linux and macOS.

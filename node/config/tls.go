@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/base/certs"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/base/certs"
+	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 func (c Config) validateTLS() error {

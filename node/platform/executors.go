@@ -7,8 +7,8 @@ import (
 	"strconv"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 )
 
 // NativeFormat returns the format in which executors are sized on an infrastructure.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 )
 
 type object = map[string]any

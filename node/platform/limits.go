@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 )
 
 // targetOf returns the platform that will read a format: the one that the format belongs to, or else the job's.

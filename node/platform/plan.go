@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -3,7 +3,7 @@ package report
 import (
 	"time"
 
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
 )
 
 // UnjoinedNotice tells a home why it has lost the peers that it had through a neighbour.

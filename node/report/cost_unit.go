@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/karasu-project/karasu/node/internal/sizing/goal"
+	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

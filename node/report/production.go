@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/karasu-project/karasu/node/internal/production/handover"
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/node/production/handover"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

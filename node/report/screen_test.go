@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
 )
 
 func shownOn(s Screen, compose func(w *bytes.Buffer)) string {

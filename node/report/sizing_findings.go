@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/sizing/finding"
+	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

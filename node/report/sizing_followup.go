@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/karasu-project/karasu/node/internal/sizing/facts"
-	"github.com/karasu-project/karasu/node/internal/sizing/followup"
-	"github.com/karasu-project/karasu/node/internal/sizing/history"
-	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/optimizer/sizing/facts"
+	"github.com/karasu-project/karasu/optimizer/sizing/followup"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
+	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/sizing/harm"
-	"github.com/karasu-project/karasu/node/internal/sizing/params"
-	"github.com/karasu-project/karasu/node/internal/sizing/policy"
+	"github.com/karasu-project/karasu/optimizer/sizing/harm"
+	"github.com/karasu-project/karasu/optimizer/sizing/params"
+	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

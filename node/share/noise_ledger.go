@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/karasu-project/karasu/node/internal/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/atomicfile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/base/users"
+	"github.com/karasu-project/karasu/node/base/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/base/jsonfile"
-	"github.com/karasu-project/karasu/node/internal/base/users"
+	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/users"
 )
 
 // userShare divides a site's quota: a user may hold up to 1/4 of what is still free. The first user can thus

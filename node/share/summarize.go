@@ -12,7 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/stats"
-	"github.com/karasu-project/karasu/node/internal/runs/statedwork"
+	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 	"github.com/karasu-project/karasu/store/commons"
 )
 

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/search/searches"
+	"github.com/karasu-project/karasu/node/advisor/searches"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

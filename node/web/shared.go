@@ -18,9 +18,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
+	"github.com/karasu-project/karasu/node/base/door"
+	"github.com/karasu-project/karasu/node/base/onbehalf"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/door"
-	"github.com/karasu-project/karasu/node/internal/base/onbehalf"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

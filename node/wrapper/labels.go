@@ -2,7 +2,7 @@ package wrapper
 
 import (
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/runs/unlabelled"
+	"github.com/karasu-project/karasu/node/runs/unlabelled"
 )
 
 // AdoptLabels gives an unlabelled run the labels and the machine type of its job's search, by the rule

@@ -12,8 +12,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/node/internal/sizing/cluster"
 	"github.com/karasu-project/karasu/node/platform"
+	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/spark"
 	"github.com/karasu-project/karasu/store/wire"

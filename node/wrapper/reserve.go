@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/karasu-project/karasu/node/internal/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/atomicfile"
 )
 
 // A trial is paid for once it runs, and its own output may fill the disk. The space for its result

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/karasu-project/karasu/node/internal/base/conceal"
+	"github.com/karasu-project/karasu/node/base/conceal"
 )
 
 // WithoutSecrets returns a command line in which some values that look like credentials are masked. The spool

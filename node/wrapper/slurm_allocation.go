@@ -3,7 +3,7 @@ package wrapper
 import (
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"

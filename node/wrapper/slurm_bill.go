@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
-	"github.com/karasu-project/karasu/node/internal/production/handover"
-	"github.com/karasu-project/karasu/node/internal/runs/jobs"
+	"github.com/karasu-project/karasu/node/platform/slurm"
+	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

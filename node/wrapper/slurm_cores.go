@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 // If a job asks for more memory than MaxMemPerCPU allows, Slurm gives its tasks further CPUs. A threaded program

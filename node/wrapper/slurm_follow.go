@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
-	"github.com/karasu-project/karasu/node/internal/production/handover"
-	"github.com/karasu-project/karasu/node/internal/search/versions"
+	"github.com/karasu-project/karasu/node/advisor/versions"
+	"github.com/karasu-project/karasu/node/platform/slurm"
+	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"

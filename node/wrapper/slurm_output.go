@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 // receiptWriter passes on the output of sbatch, and sends the first job ID in it to a buffered channel.

@@ -3,7 +3,7 @@ package wrapper
 import (
 	"slices"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 // A fixed number of threads, ranks or GPUs seems to scale up to that number, and its runtime then stops changing.

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
-	"github.com/karasu-project/karasu/node/internal/production/handover"
-	"github.com/karasu-project/karasu/node/internal/production/usage"
-	"github.com/karasu-project/karasu/node/internal/search/versions"
+	"github.com/karasu-project/karasu/node/advisor/versions"
+	"github.com/karasu-project/karasu/node/platform/slurm"
+	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/production/usage"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -3,7 +3,7 @@ package wrapper
 import (
 	"testing"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 func TestATinyPeakCountsOnlyIfSlurmHasSeenTheProgram(t *testing.T) {

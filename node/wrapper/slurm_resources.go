@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
-	"github.com/karasu-project/karasu/node/internal/production/handover"
-	"github.com/karasu-project/karasu/node/internal/production/usage"
+	"github.com/karasu-project/karasu/node/platform/slurm"
+	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/production/usage"
 	"github.com/karasu-project/karasu/node/report"
 )
 

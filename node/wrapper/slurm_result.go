@@ -9,7 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 // result returns the ending of a job whose status is final.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 // In any order of trials, a curve that flattens by itself passes, and one that a fixed number of threads ends does not.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

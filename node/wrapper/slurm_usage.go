@@ -3,7 +3,7 @@ package wrapper
 import (
 	"cmp"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 // Runtimes cannot show whether a job has used what it got. Slurm's accounting sometimes can.

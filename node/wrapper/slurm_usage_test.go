@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
-	"github.com/karasu-project/karasu/node/internal/runs/doubt"
+	"github.com/karasu-project/karasu/node/platform/slurm"
+	"github.com/karasu-project/karasu/node/runs/doubt"
 )
 
 func launcherWith(layout slurm.Layout) *Launcher {

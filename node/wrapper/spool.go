@@ -15,7 +15,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/karasu-project/karasu/node/internal/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/atomicfile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/karasu-project/karasu/node/internal/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/atomicfile"
 )
 
 // AdoptSearch copies what another spool knows of a job's finished search: the unit of its sizes, its short plan, and the

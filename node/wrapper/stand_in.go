@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
 // BatchScript is the script of a job of sbatch.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/internal/platforms/slurm"
+	"github.com/karasu-project/karasu/node/platform/slurm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
-	"github.com/karasu-project/karasu/node/kubernetes/kubetest"
+	"github.com/karasu-project/karasu/node/training/kubernetes/kubetest"
 )
 
 const chart = "../../../scripts/kubernetes/chart"

@@ -20,8 +20,8 @@ import (
 	"github.com/karasu-project/karasu/model/modeltest"
 	"github.com/karasu-project/karasu/model/runtime"
 	runs "github.com/karasu-project/karasu/model/runtime/replay"
-	"github.com/karasu-project/karasu/node/exchange"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )

@@ -221,7 +221,7 @@ func tryPlainRoutes(t *testing.T, site *organisation, h tokenHolder) {
 		t.Errorf("the login to the web page: %d %s", code, page)
 	}
 	for source, address := range map[string]string{
-		"web/site.go": web, "metrics/server.go": site.listener("serving metrics"), "elastic/http.go": site.listener("training job reports"),
+		"web/site.go": web, "api/metrics/server.go": site.listener("serving metrics"), "training/elastic/http.go": site.listener("training job reports"),
 	} {
 		text, err := os.ReadFile("../../../node/" + source)
 		routes := regexp.MustCompile(`\("([A-Z]+) (/[\w-]*)`).FindAllStringSubmatch(string(text), -1)
@@ -259,7 +259,7 @@ func TestUsersRequestsHaveKnownReferences(t *testing.T) {
 				check(field.Message())
 			case field.Kind() != protoreflect.StringKind, field.Name() == "job":
 			case isReference.MatchString(string(field.Name())) && !slices.Contains(known, name):
-				t.Errorf("decide in node/internal/daemon/site what %s means in a user's request", name)
+				t.Errorf("decide in node/api/site what %s means in a user's request", name)
 			}
 		}
 	}

@@ -102,7 +102,7 @@ func TestSlurmSummedWeights(t *testing.T) {
 // testComputedBills runs a test of package handover, which this one cannot import, on the cluster.
 func testComputedBills(t *testing.T, u *slurmUser) {
 	program := filepath.Join(u.dir, "handover.test")
-	if out, err := exec.Command("go", "test", "-c", "-o", program, "../../../node/internal/production/handover").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "test", "-c", "-o", program, "../../../node/production/handover").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	out := u.slurm.must(slices.Concat(u.inside, []string{program, "-test.v", "-test.run=^TestTheComputedBillIsSlurms$", fmt.Sprint("-requests=", *billedRequests)})...)

@@ -15,8 +15,8 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ondemand"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/base/door"
 	"github.com/karasu-project/karasu/node/client"
-	"github.com/karasu-project/karasu/node/door"
 	"github.com/karasu-project/karasu/node/web"
 	"github.com/karasu-project/karasu/store/private"
 )

@@ -13,10 +13,10 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ondemand"
 	sharecmd "github.com/karasu-project/karasu/cmd/karasu/internal/share"
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/report"
 	nodeshare "github.com/karasu-project/karasu/node/share"
-	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/backup"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/config/backup"
 	"github.com/karasu-project/karasu/node/report"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model/units"
-	"github.com/karasu-project/karasu/node/analyze"
+	"github.com/karasu-project/karasu/node/production/analyze"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
 )
 
 // tableName matches the name of a run table, and captures its extension.

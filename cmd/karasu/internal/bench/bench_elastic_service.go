@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	daemon "github.com/karasu-project/karasu/node/elastic"
+	daemon "github.com/karasu-project/karasu/node/training/elastic"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	"github.com/karasu-project/karasu/optimizer/elastic/simulator"
 	"github.com/karasu-project/karasu/store/private"

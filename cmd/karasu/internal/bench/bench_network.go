@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/node/netsim"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/sim/netsim"
 )
 
 type benchNetworkCmd struct {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/guptarohit/asciigraph"
 
-	"github.com/karasu-project/karasu/node/demo"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/sim/demo"
 )
 
 const chartHeight = 10

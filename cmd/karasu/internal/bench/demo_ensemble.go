@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model/stats"
-	"github.com/karasu-project/karasu/node/demo"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/sim/demo"
 )
 
 // printInfluence shows how the weights move from the prior to peers, and then to the job's own runs.

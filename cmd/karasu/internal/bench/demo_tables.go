@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/demo"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/sim/demo"
 	"github.com/karasu-project/karasu/optimizer/search/simulator"
 )
 

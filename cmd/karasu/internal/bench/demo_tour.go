@@ -6,8 +6,8 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/demo"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/sim/demo"
 	"github.com/karasu-project/karasu/optimizer/search/simulator"
 )
 

@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/kubernetes"
-	"github.com/karasu-project/karasu/node/kubernetes/kubetest"
+	"github.com/karasu-project/karasu/node/training/kubernetes"
+	"github.com/karasu-project/karasu/node/training/kubernetes/kubetest"
 )
 
 var (

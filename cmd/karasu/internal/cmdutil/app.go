@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
 )
 
 // Globals are the flags of every command.

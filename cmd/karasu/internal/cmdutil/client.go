@@ -11,9 +11,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ondemand"
+	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/terminal"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )

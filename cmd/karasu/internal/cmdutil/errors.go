@@ -10,8 +10,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/node/client"
-	service "github.com/karasu-project/karasu/node/elastic"
 	"github.com/karasu-project/karasu/node/report"
+	service "github.com/karasu-project/karasu/node/training/elastic"
 )
 
 // Exit codes, as documented for users.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/karasu-project/karasu/node/terminal"
+	"github.com/karasu-project/karasu/node/base/terminal"
 )
 
 // PrintNames prints completion candidates, giving list a second to find them. Names that

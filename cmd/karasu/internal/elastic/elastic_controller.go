@@ -12,7 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/client"
-	"github.com/karasu-project/karasu/node/kubernetes"
+	"github.com/karasu-project/karasu/node/training/kubernetes"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 

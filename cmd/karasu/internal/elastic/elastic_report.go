@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	service "github.com/karasu-project/karasu/node/elastic"
 	"github.com/karasu-project/karasu/node/report"
+	service "github.com/karasu-project/karasu/node/training/elastic"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
 

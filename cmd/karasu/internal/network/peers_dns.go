@@ -10,9 +10,9 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/api/invite"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/invite"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

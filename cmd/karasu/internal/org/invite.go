@@ -10,9 +10,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/api/invite"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/invite"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/node/membership"
+	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )

@@ -20,7 +20,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/recordfile"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p"
 	nodeshare "github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"

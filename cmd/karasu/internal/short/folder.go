@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/batch"
+	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/terminal"
 )
 
 // MaxFolderBytes and maxFolderEntries bound a folder that is copied for each trial.

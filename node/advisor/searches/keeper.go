@@ -1,0 +1,110 @@
+package searches
+
+import (
+	"context"
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/base/joblock"
+	"github.com/karasu-project/karasu/node/runs/jobs"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+var errNoLogbooks = errors.New("this store cannot keep the trials of a search")
+
+// Store is what a [Keeper] needs of the private store.
+type Store interface {
+	PutSearch(ctx context.Context, s *karasuv1.Search, runs ...model.Run) error
+}
+
+// logbookStore is the optional part of a [Store]. Without it, every logbook is empty.
+type logbookStore interface {
+	GetLogbook(ctx context.Context, job string) (*karasuv1.Logbook, error)
+	PutLogbook(ctx context.Context, job string, logbook *karasuv1.Logbook) error
+	PutSearchAndLogbook(ctx context.Context, s *karasuv1.Search, logbook *karasuv1.Logbook, runs ...model.Run) error
+}
+
+// Keeper loads and stores searches. Whoever changes a search holds its job's lock from loading it until saving it.
+type Keeper struct {
+	joblock.Locks
+	Store Store
+	Jobs  *jobs.Loader
+}
+
+// Begin returns a new search, which is not stored yet. Of the job's logbook it keeps only the setup, since
+// that describes the job's stored runs, while limits apply to one search.
+func (k *Keeper) Begin(ctx context.Context, m *karasuv1.Search) (*Search, error) {
+	s, err := k.Resume(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	s.logbook = &karasuv1.Logbook{Setup: s.logbook.GetSetup()}
+	return s, nil
+}
+
+// Resume returns a stored search together with its logbook.
+func (k *Keeper) Resume(ctx context.Context, m *karasuv1.Search) (*Search, error) {
+	logbook, err := k.Logbook(ctx, m.GetSettings().GetWorkload().GetJob())
+	if err != nil {
+		return nil, err
+	}
+	return decode(m, logbook)
+}
+
+// Save stores a search, its logbook and some new runs in one transaction.
+func (k *Keeper) Save(ctx context.Context, s *Search, runs ...model.Run) error {
+	if s.IsOutgoing {
+		return nil
+	}
+	// The version comes first. If the process dies between the two, the search finds no older runs left to check.
+	if s.NewVersion != nil {
+		if err := k.Jobs.BeginVersion(ctx, *s.NewVersion); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(k.Jobs.SetDoubt(ctx, s.Undoubted, ""), k.Jobs.SetDoubt(ctx, s.SetAside, job.ReplacedDoubt)); err != nil {
+		return err
+	}
+	if proto.Equal(s.logbook, s.storedLogbook) {
+		return k.Store.PutSearch(ctx, s.encode(), runs...)
+	}
+	db, ok := k.Store.(logbookStore)
+	if !ok {
+		return errNoLogbooks
+	}
+	return db.PutSearchAndLogbook(ctx, s.encode(), s.logbook, runs...)
+}
+
+// Logbook returns that of a job, which may be empty.
+func (k *Keeper) Logbook(ctx context.Context, job string) (*karasuv1.Logbook, error) {
+	if db, ok := k.Store.(logbookStore); ok {
+		return db.GetLogbook(ctx, job)
+	}
+	return new(karasuv1.Logbook), nil
+}
+
+// EditLogbook changes the logbook of a job, which need not have a search. It takes the job's lock.
+func (k *Keeper) EditLogbook(ctx context.Context, job string, edit func(*karasuv1.Logbook)) error {
+	db, ok := k.Store.(logbookStore)
+	if !ok {
+		return errNoLogbooks
+	}
+	unlock, err := k.Lock(ctx, job)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	logbook, err := db.GetLogbook(ctx, job)
+	if err != nil {
+		return err
+	}
+	before := proto.CloneOf(logbook)
+	edit(logbook)
+	if proto.Equal(before, logbook) {
+		return nil
+	}
+	return db.PutLogbook(ctx, job, logbook)
+}

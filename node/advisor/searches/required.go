@@ -1,0 +1,50 @@
+package searches
+
+import (
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/runs/jobs"
+)
+
+// The reasons for a trial that is required whatever the models advise.
+const (
+	controlReason   = "the next trial shows whether the job's errors depend on its size"
+	allFailedReason = "every trial has failed, so the script's own size is next"
+	baselineReason  = "every trial has failed, so the baseline is next"
+	shrinkReason    = "the script's own size is measured before the job gets a smaller one"
+)
+
+// Required returns the size that must be the next trial, with a reason for users, or "" if there is none. result
+// is the size on which the search would otherwise stop, or zero if it would go on.
+func (g Gate) Required(result model.Configuration) (_ model.Configuration, reason string) {
+	terms := g.logbook.GetTerms()
+	if control := jobs.Configuration(terms.GetControlSize()); g.isOpen(control) {
+		return control, controlReason
+	}
+	if baseline := g.Baseline(); g.script() == nil && g.isOpen(baseline) && g.needsKnownSize() {
+		return baseline, baselineReason
+	}
+	own := model.Configuration{MachineType: g.script().GetMachineType(), ScaleOut: int(g.script().GetScaleOut())}
+	shrinksJob := result.MachineType == own.MachineType && result.ScaleOut < own.ScaleOut
+	switch {
+	case !g.isOpen(own):
+	case g.isStudy && shrinksJob && terms.GetMeasuresOwnSize(): // it may be far faster than the curve suggests, as when its data fit the caches
+		return own, shrinkReason
+	case g.needsKnownSize():
+		return own, allFailedReason
+	}
+	return model.Configuration{}, ""
+}
+
+// Repeats returns the number of runs that the user wants on each size that decides the result. It is at least 1.
+func (g Gate) Repeats() int { return max(int(g.logbook.GetTerms().GetRepeats()), 1) }
+
+// needsKnownSize reports whether a search should turn to a size that has worked for its user.
+func (g Gate) needsKnownSize() bool {
+	return !g.isStudy && g.hasOnlyCrashed() && len(claimedTrials(g.logbook)) == 0
+}
+
+func (g Gate) isOpen(c model.Configuration) bool {
+	return slices.Contains(g.listed, c) && !g.tried[c] && !g.isClosed(c)
+}

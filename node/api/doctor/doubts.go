@@ -1,0 +1,44 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/doubt"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// doubts names the doubtful jobs, in groups that need the same command.
+func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
+	var held, published, unlabelled, unconfirmed []string
+	for _, d := range all {
+		switch reason := doubt.Reason(d.GetReason()); {
+		case d.GetPublished():
+			published = append(published, d.GetJob())
+		case reason == doubt.ReasonGuessedReading: // a table may stay private for good
+		case !homePublishes && reason.AwaitsConfirmation():
+		case d.GetUnlabelled():
+			unlabelled = append(unlabelled, d.GetJob())
+		case !homePublishes:
+			unconfirmed = append(unconfirmed, d.GetJob())
+		default:
+			held = append(held, d.GetJob())
+		}
+	}
+	if len(unlabelled) > 0 {
+		c.warn("doubts", "to confirm runs that are right, first add their labels and machine type with: "+report.LabelCommand("JOB"),
+			"jobs without labels have doubtful runs: %s", some(slices.Compact(unlabelled)))
+	}
+	if len(unconfirmed) > 0 {
+		c.warn("doubts", "confirm runs that are right with: karasu share approve --job NAME",
+			"jobs have doubtful runs: %s", some(slices.Compact(unconfirmed)))
+	}
+	const review = "review them with: karasu share approve"
+	if len(held) > 0 {
+		c.warn("doubts", review, "jobs with doubtful runs are held: %s", some(slices.Compact(held)))
+	}
+	if len(published) > 0 {
+		c.warn("doubts", review+"; withdraw a wrong one with: karasu share retract --job NAME",
+			"jobs with doubtful runs have records that remain published: %s", some(slices.Compact(published)))
+	}
+}

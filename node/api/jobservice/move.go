@@ -1,0 +1,155 @@
+package jobservice
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/runs/doubt"
+	"github.com/karasu-project/karasu/optimizer/sizing/harm"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// move renames or relabels a job, after checking all that could refuse it. It tells the response what that has done to the sizes.
+func (s Service) move(ctx context.Context, j stored, newName string, from, wanted *karasuv1.JobLabels, res *karasuv1.UpdateJobResponse) error {
+	m, err := s.planSizes(j, newName, from, wanted)
+	if err != nil {
+		return err
+	}
+	if newName == j.name && proto.Size(m.GetTo()) == 0 {
+		return nil
+	}
+	if wasPrivate := !wire.ToLabels("", from).Topic().IsLabelled(); wasPrivate {
+		m.Doubt = doubt.AdoptedLabels
+	}
+	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkStaysApart(j, m)); err != nil {
+		return err
+	}
+	if m.GetIgnoresGpus() {
+		res.IgnoresGpus = new(true)
+	}
+	if m.Contradiction = s.contradictionIn(j, m); m.GetContradiction() != "" {
+		res.Contradiction = new(m.GetContradiction())
+	}
+	return s.Sharing.MoveJob(ctx, m)
+}
+
+// planSizes returns a move that gives every run a machine type of the catalog. It keeps the job's unit if it can.
+// Otherwise, the runs of a dump give up their GPUs, as they do if it is imported on such a machine type.
+func (s Service) planSizes(j stored, newName string, from, wanted *karasuv1.JobLabels) (*karasuv1.StoredMove, error) {
+	plan := func(from *karasuv1.JobLabels, ignoresGPUs bool) (m *karasuv1.StoredMove, err error) {
+		m = &karasuv1.StoredMove{FromJob: j.name, ToJob: newName, From: from, IgnoresGpus: ignoresGPUs, UnixMillis: wire.FromTime(s.Advisor.Now())}
+		if err := checkOneStandIn(j, from, wanted); err != nil {
+			return nil, err
+		}
+		if m.To, err = s.changedLabels(from, wanted); err != nil {
+			return nil, err
+		}
+		return m, s.checkMovedRuns(j, m)
+	}
+	m, refusal := plan(from, false)
+	if uncounted := labelsWithoutGPUs(j, from); refusal != nil && uncounted != nil {
+		if m, err := plan(uncounted, true); err == nil {
+			return m, nil
+		}
+	}
+	return m, refusal
+}
+
+// changedLabels returns those of the wanted labels that differ from the present ones, in their stored spelling.
+func (s Service) changedLabels(from, wanted *karasuv1.JobLabels) (*karasuv1.JobLabels, error) {
+	w := wire.ToLabels("", wanted).Normalize()
+	machineType, err := inSameUnit(s.Advisor.Catalog, from, w.Infrastructure, wanted.GetMachineType())
+	if err != nil {
+		return nil, err
+	}
+	if machineType != "" {
+		machine, err := s.Advisor.Catalog.Lookup(cmp.Or(w.Infrastructure, from.GetInfrastructure()), machineType)
+		if err != nil {
+			return nil, err
+		}
+		machineType = machine.Name
+	}
+	ifOther := func(label, present string) string {
+		if label == present {
+			return ""
+		}
+		return label
+	}
+	return &karasuv1.JobLabels{
+		Infrastructure: ifOther(w.Infrastructure, from.GetInfrastructure()), Framework: ifOther(w.Framework, from.GetFramework()),
+		Algorithm: ifOther(w.Algorithm, from.GetAlgorithm()), Dataset: ifOther(w.Dataset, from.GetDataset()),
+		MachineType: ifOther(machineType, from.GetMachineType()),
+	}, nil
+}
+
+func (s Service) checkName(ctx context.Context, name, newName string) error {
+	if newName == name {
+		return nil
+	}
+	if err := (model.Workload{Job: newName, Infrastructure: model.Unlabelled, Framework: model.Unlabelled, Algorithm: model.Unlabelled}).Validate(); err != nil {
+		return err
+	}
+	if users.Of(newName) != users.Of(name) {
+		return api.Invalid("job %q cannot be given to another of the site's users", name)
+	}
+	other, err := s.read(ctx, newName)
+	if other.exists() {
+		return connect.NewError(connect.CodeAlreadyExists, fmt.Errorf("job %q exists, and jobs cannot be merged; choose another name, or delete it first", newName))
+	}
+	return err
+}
+
+// checkIdle refuses a job with a run in progress, whose result would be reported under the old names.
+func checkIdle(j stored) error {
+	isRunning := func(e *karasuv1.TunedRun) bool {
+		return e.GetResult() == karasuv1.RunResult_RUN_RESULT_UNSPECIFIED && e.GetVerdict() == string(harm.Pending)
+	}
+	switch {
+	case len(j.search.GetClaims()) > 0:
+		return connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf("job %q has a trial in progress; wait for it, or see karasu search status", j.name))
+	case slices.ContainsFunc(j.tuned.GetStatus().GetHistory(), isRunning):
+		return connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf("job %q has a run in progress; wait for it, or see karasu tune status", j.name))
+	}
+	return nil
+}
+
+func (s Service) checkMovedRuns(j stored, m *karasuv1.StoredMove) error {
+	for _, r := range j.Runs {
+		moved := private.Moved(r, m)
+		if err := moved.Validate(); err != nil {
+			return err
+		}
+		if moved.Workload.Infrastructure == r.Workload.Infrastructure && moved.Configuration == r.Configuration {
+			continue
+		}
+		if _, err := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType); err != nil {
+			return fmt.Errorf("a run on %s cannot move: %w", r.Configuration, err)
+		}
+	}
+	return nil
+}
+
+// checkStaysApart refuses to merge the runs of two datasets or infrastructures, which could not be undone. Two
+// spellings of one program may be merged.
+func checkStaysApart(j stored, m *karasuv1.StoredMove) error {
+	sources := map[string]model.Workload{}
+	for _, r := range j.Runs {
+		target := private.Moved(r, m).Workload.Identity()
+		other, isShared := sources[target]
+		if differs := other.Dataset != r.Workload.Dataset || other.Infrastructure != r.Workload.Infrastructure; isShared && differs {
+			return api.Invalid("job %q already has a workload with these labels, and workloads cannot be merged; to make it the current one, add --make-current", j.name)
+		}
+		sources[target] = r.Workload
+	}
+	return nil
+}

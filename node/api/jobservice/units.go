@@ -1,0 +1,93 @@
+package jobservice
+
+import (
+	"cmp"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/runs/unlabelled"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// A job that leaves its stand-in, or whose sizes count GPUs, moves to a machine type in the same unit, so that its sizes stay true.
+
+// checkOneStandIn refuses to give an infrastructure to a job on several models of GPU, since a move takes one machine type.
+func checkOneStandIn(j stored, from, wanted *karasuv1.JobLabels) error {
+	leavesGPUs := from.GetInfrastructure() == model.Unlabelled && wanted.GetInfrastructure() != "" && countsGPUs(from.GetMachineType())
+	for _, r := range j.Runs {
+		if other := r.Configuration.MachineType; leavesGPUs && catalog.IsStandIn(r.Workload.Infrastructure, other) && other != from.GetMachineType() {
+			return api.Invalid("the job has runs on both %s and %s, which cannot share a machine type; import its table again with its labels", other, from.GetMachineType())
+		}
+	}
+	return nil
+}
+
+// inSameUnit returns the machine type to which a job's runs move, given the one that the user has named, which may be "".
+func inSameUnit(machines *catalog.Catalog, from *karasuv1.JobLabels, infrastructure, named string) (string, error) {
+	present := from.GetMachineType()
+	part, _ := catalog.ParsePart(present) // any other name gives the zero value
+	switch leavesStandIn := catalog.IsStandIn(from.GetInfrastructure(), present) && infrastructure != ""; {
+	case part.GPUs > 0 && named != "" && !catalog.IsPart(named):
+		node, err := machines.Lookup(cmp.Or(infrastructure, from.GetInfrastructure()), named)
+		if err != nil {
+			return "", err
+		}
+		if node.GPUs < part.GPUs { // a catalog need not state them, so the user's word stands
+			return named, nil
+		}
+		return partOf(node, part), nil
+	case !leavesStandIn:
+		return named, nil
+	case countsGPUs(present):
+		return oneGPU(machines, present, infrastructure, named)
+	}
+	if machineType := unlabelled.InUnit(present, named); machineType != "" {
+		return machineType, nil
+	}
+	return "", errOtherUnit(present)
+}
+
+func errOtherUnit(unit string) error {
+	return api.Invalid("the job's sizes count %ss, so an infrastructure also needs a machine type in that unit; or import its table again with its labels", unit)
+}
+
+// countsGPUs reports whether a stand-in is one GPU, of any model or of a certain one.
+func countsGPUs(standIn string) bool {
+	return standIn == "gpu" || catalog.IsStandInForGPU(model.Unlabelled, standIn)
+}
+
+// oneGPU is [unlabelled.InUnit] for a stand-in that counts GPUs. It also takes a whole node, and returns one of its GPUs with an
+// equal share of its CPUs. In a partition with several models, it chooses the nodes with that of the stand-in.
+func oneGPU(machines *catalog.Catalog, standIn, infrastructure, machineType string) (string, error) {
+	if machineType == "" {
+		return "", errOtherUnit("gpu")
+	}
+	gpuModel := catalog.ModelOfStandIn(standIn)
+	if node, found := machines.WithGPUs(infrastructure, catalog.NodeOf(machineType), gpuModel); found && gpuModel != "" {
+		machineType = catalog.OnNode(machineType, node.Name)
+	}
+	machine, err := machines.Lookup(infrastructure, machineType)
+	if err != nil {
+		return "", err
+	}
+	if catalog.IsPart(machine.Name) && machine.GPUs != 1 {
+		return "", errOtherUnit("gpu")
+	}
+	if machine.GPUs == 0 {
+		return "", api.Invalid("the job's sizes count GPUs, but the catalog gives %s none; state them in its column gpus, or name another machine type", machine.Name)
+	}
+	return partOf(machine, catalog.Part{CPUs: int(machine.VCPUs), GPUs: 1}), nil
+}
+
+// partOf returns the machine type for a part's GPUs on a machine that has at least as many. It keeps the CPUs, up to those GPUs' share.
+func partOf(machine catalog.MachineType, part catalog.Part) string {
+	switch {
+	case part.Node == machine.Name:
+		return part.MachineType()
+	case machine.GPUs == part.GPUs:
+		return machine.Name
+	}
+	part.Node, part.CPUs = machine.Name, max(min(part.CPUs, int(machine.VCPUs)*part.GPUs/machine.GPUs), 1)
+	return part.MachineType()
+}

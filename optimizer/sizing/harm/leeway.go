@@ -1,0 +1,27 @@
+package harm
+
+import (
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/params"
+)
+
+// findLeeway sets HasLeeway, LateAnyway and FutileTrials from the attempts in the window, which the standing has counted.
+func (s *Standing) findLeeway(recent []*Attempt) {
+	chosen := seq.Filter(recent, func(a *Attempt) bool { return a.Chosen && !a.Forgiven })
+	s.LateAnyway = seq.Count(chosen, (*Attempt).isLateAnyway)
+	s.FutileTrials = seq.Count(chosen, func(a *Attempt) bool { return a.Trial && a.isLateAnyway() })
+	lost := s.Unknown + seq.Count(chosen, func(a *Attempt) bool { return a.Verdict == Lost })
+	late := seq.Count(chosen, func(a *Attempt) bool { return a.Verdict == Late && !a.isLateAnyway() })
+	excusedLosses := seq.Count(chosen, func(a *Attempt) bool { return a.Verdict == Excused && !a.isLateAnyway() })
+	misses := lost + late
+	isWithinBound := misses < params.MaxHarmed && misses+excusedLosses < params.MaxWithExcused
+	s.HasLeeway = isWithinBound && s.Fallback != RunFailed && s.Fallback != ResultUnknown
+}
+
+// isLateAnyway reports whether a late run was excused, or replaced a slower baseline that was expected to be late too.
+func (a *Attempt) isLateAnyway() bool {
+	replacedLateBaseline := a.Deadline > 0 && a.Expected.BaselineSeconds > max(a.Deadline, a.Expected.Seconds)
+	excusedSuccess := a.Verdict == Excused && a.succeeded()
+	lateLikeBaseline := a.Verdict == Late && replacedLateBaseline
+	return excusedSuccess || lateLikeBaseline
+}
