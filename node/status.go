@@ -5,6 +5,7 @@ import (
 	"time"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // Status says what the daemon is and holds.
@@ -15,7 +16,7 @@ func (a *App) Status(ctx context.Context) (*karasuv1.StatusResponse, error) {
 	}
 	position := a.network.Position()
 	out := &karasuv1.StatusResponse{
-		Version: a.options.Version, Organisation: a.config.Organisation, PeerId: a.network.ID().String(),
+		Version: a.options.Version, ApiLevel: wire.APILevel, Organisation: a.config.Organisation, PeerId: a.network.ID().String(),
 		Runs: uint32(c.Runs), Workloads: uint32(c.Workloads), Searches: uint32(c.Searches),
 		UptimeSeconds: time.Since(a.started).Seconds(), SharingHeld: a.hold.Active(),
 		Executions: uint32(c.Executions), UnmatchedExecutions: uint32(c.Unmatched), Watched: a.importer.WatchStatus(),

@@ -55,7 +55,8 @@ func (c *call) ownStatus(ctx context.Context, all *karasuv1.StatusResponse) (*ka
 		return nil, err
 	}
 	own := &karasuv1.StatusResponse{
-		Version: all.GetVersion(), Organisation: all.GetOrganisation(), PeerId: all.GetPeerId(), UptimeSeconds: all.GetUptimeSeconds(),
+		Version: all.GetVersion(), ApiLevel: all.GetApiLevel(), UptimeSeconds: all.GetUptimeSeconds(),
+		Organisation: all.GetOrganisation(), PeerId: all.GetPeerId(),
 		OwnRecords: all.GetOwnRecords(), ReceivedRecords: all.GetReceivedRecords(), Peers: all.GetPeers(), LastExchange: all.GetLastExchange(),
 		SharingHeld: all.GetSharingHeld(), Token: all.GetToken(), Scopes: all.GetScopes(), Workloads: uint32(len(workloads)), Searches: uint32(len(searches)),
 	}

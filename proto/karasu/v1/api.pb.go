@@ -811,8 +811,11 @@ type StatusResponse struct {
 	ArrivingPrograms []string `protobuf:"bytes,34,rep,name=arriving_programs,json=arrivingPrograms,proto3" json:"arriving_programs,omitempty"`
 	// The home stores its peers' records only for the programs that it publishes or asks about.
 	KeepsUsedPrograms bool `protobuf:"varint,35,opt,name=keeps_used_programs,json=keepsUsedPrograms,proto3" json:"keeps_used_programs,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Rises when commands and clients need something new of the daemon. They refuse a daemon whose level is
+	// below their own. It is absent, and so 0, in release 0.15.0 and earlier ones.
+	ApiLevel      uint32 `protobuf:"varint,36,opt,name=api_level,json=apiLevel,proto3" json:"api_level,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -1090,6 +1093,13 @@ func (x *StatusResponse) GetKeepsUsedPrograms() bool {
 	return false
 }
 
+func (x *StatusResponse) GetApiLevel() uint32 {
+	if x != nil {
+		return x.ApiLevel
+	}
+	return 0
+}
+
 type ImportRunsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Runs          []*Run                 `protobuf:"bytes,1,rep,name=runs,proto3" json:"runs,omitempty"`
@@ -1199,7 +1209,7 @@ type ListRunsRequest struct {
 	PageSize uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// next_page_token of the previous response. The limit only sets where the first page starts.
 	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// List only the latest run of the job's current workload. Releases up to 0.10.0 ignore this.
+	// List only the latest run of the job's current workload.
 	Current       bool `protobuf:"varint,6,opt,name=current,proto3" json:"current,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6099,7 +6109,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"spotDriver\x12\x12\n" +
 	"\x04flex\x18\f \x01(\bR\x04flex\x12!\n" +
 	"\fglue_version\x18\r \x01(\rR\vglueVersion\"\x0f\n" +
-	"\rStatusRequest\"\x83\v\n" +
+	"\rStatusRequest\"\xa0\v\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x17\n" +
@@ -6139,7 +6149,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x16retracted_again_topics\x18  \x03(\tR\x14retractedAgainTopics\x12/\n" +
 	"\x13unconfirmed_records\x18! \x01(\rR\x12unconfirmedRecords\x12+\n" +
 	"\x11arriving_programs\x18\" \x03(\tR\x10arrivingPrograms\x12.\n" +
-	"\x13keeps_used_programs\x18# \x01(\bR\x11keepsUsedPrograms\"7\n" +
+	"\x13keeps_used_programs\x18# \x01(\bR\x11keepsUsedPrograms\x12\x1b\n" +
+	"\tapi_level\x18$ \x01(\rR\bapiLevel\"7\n" +
 	"\x11ImportRunsRequest\x12\"\n" +
 	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"N\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +

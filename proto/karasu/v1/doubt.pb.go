@@ -43,7 +43,7 @@ type Doubt struct {
 	ConcernsOnlyPeers bool `protobuf:"varint,8,opt,name=concerns_only_peers,json=concernsOnlyPeers,proto3" json:"concerns_only_peers,omitempty"`
 	// The runs lack labels or a machine type, and cannot be approved until they have them.
 	Unlabelled bool `protobuf:"varint,9,opt,name=unlabelled,proto3" json:"unlabelled,omitempty"`
-	// guessed-reading, adopted-labels, only-measured, mixed-gpus or other. More may be added. A daemon up to 0.14.0 leaves it empty.
+	// guessed-reading, adopted-labels, only-measured, mixed-gpus or other. More may be added.
 	Reason string `protobuf:"bytes,180,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The job's core hours count each node, worker or GPU as one core, because its runs have no machine type.
 	AssumesCores bool `protobuf:"varint,181,opt,name=assumes_cores,json=assumesCores,proto3" json:"assumes_cores,omitempty"`

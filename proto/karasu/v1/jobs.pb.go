@@ -156,7 +156,7 @@ func (x *GetJobRequest) GetWithoutPublication() bool {
 type GetJobResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Details *JobDetails            `protobuf:"bytes,1,opt,name=details,proto3" json:"details,omitempty"`
-	// The daemon knows StartSearchRequest.replaces_search.
+	// Always true. Without it, a command of release 0.15.0 deletes the trials of a search that it restarts.
 	ReplacesSearches bool `protobuf:"varint,2,opt,name=replaces_searches,json=replacesSearches,proto3" json:"replaces_searches,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -420,7 +420,7 @@ type JobVersion struct {
 	StartUnixMillis float64 `protobuf:"fixed64,2,opt,name=start_unix_millis,json=startUnixMillis,proto3" json:"start_unix_millis,omitempty"`
 	Reason          string  `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	Runs            uint32  `protobuf:"varint,4,opt,name=runs,proto3" json:"runs,omitempty"`
-	// Its runs count. Release 0.11.0 sets this on none, and counts those of the last.
+	// Its runs count.
 	Current       bool `protobuf:"varint,5,opt,name=current,proto3" json:"current,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

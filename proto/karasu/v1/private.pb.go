@@ -401,9 +401,7 @@ type StoredRemeasurement struct {
 	// The command differs from that of the older runs only in dates.
 	OnlyDates bool `protobuf:"varint,6,opt,name=only_dates,json=onlyDates,proto3" json:"only_dates,omitempty"`
 	// It has already begun again for other arguments.
-	BegunAgain bool `protobuf:"varint,7,opt,name=begun_again,json=begunAgain,proto3" json:"begun_again,omitempty"`
-	// Only release 0.12.0 uses it.
-	Refuted       bool `protobuf:"varint,8,opt,name=refuted,proto3" json:"refuted,omitempty"`
+	BegunAgain    bool `protobuf:"varint,7,opt,name=begun_again,json=begunAgain,proto3" json:"begun_again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -487,13 +485,6 @@ func (x *StoredRemeasurement) GetBegunAgain() bool {
 	return false
 }
 
-func (x *StoredRemeasurement) GetRefuted() bool {
-	if x != nil {
-		return x.Refuted
-	}
-	return false
-}
-
 var File_karasu_v1_private_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_private_proto_rawDesc = "" +
@@ -531,7 +522,7 @@ const file_karasu_v1_private_proto_rawDesc = "" +
 	"\aawaited\x18\x04 \x01(\v2\x18.karasu.v1.ConfigurationR\aawaited\x12*\n" +
 	"\x11trials_on_awaited\x18\x05 \x01(\rR\x0ftrialsOnAwaited\x127\n" +
 	"\x0freplaced_trials\x18\x06 \x03(\v2\x0e.karasu.v1.RunR\x0ereplacedTrials\x12D\n" +
-	"\rremeasurement\x18\a \x01(\v2\x1e.karasu.v1.StoredRemeasurementR\rremeasurement\"\xd4\x02\n" +
+	"\rremeasurement\x18\a \x01(\v2\x1e.karasu.v1.StoredRemeasurementR\rremeasurement\"\xc9\x02\n" +
 	"\x13StoredRemeasurement\x12-\n" +
 	"\bstanding\x18\x01 \x01(\v2\x11.karasu.v1.SearchR\bstanding\x120\n" +
 	"\x06result\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\x06result\x124\n" +
@@ -541,8 +532,7 @@ const file_karasu_v1_private_proto_rawDesc = "" +
 	"\n" +
 	"only_dates\x18\x06 \x01(\bR\tonlyDates\x12\x1f\n" +
 	"\vbegun_again\x18\a \x01(\bR\n" +
-	"begunAgain\x12\x18\n" +
-	"\arefuted\x18\b \x01(\bR\arefutedB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"begunAgainJ\x04\b\b\x10\tR\arefutedB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_private_proto_rawDescOnce sync.Once

@@ -1207,10 +1207,10 @@ type ReviewTrialsResponse struct {
 	TimedOut *LoggedTrial `protobuf:"bytes,7,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
 	// After a timeout in a study, sizes below this one wait for a run that shows that they can finish. 0 is none.
 	PostponedBelow uint32 `protobuf:"varint,8,opt,name=postponed_below,json=postponedBelow,proto3" json:"postponed_below,omitempty"`
-	// Those of the terms, if the daemon applies them. Release 0.12.0 and earlier do not.
+	// Those of the terms. A command of release 0.15.0 checks that they were applied.
 	Repeats      uint32  `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	MaxCoreHours float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
-	// The number of billing rates that the daemon has applied. An older one ignores them.
+	// The number of billing rates in the terms, which such a command checks too.
 	BillingRates  uint32 `protobuf:"varint,140,opt,name=billing_rates,json=billingRates,proto3" json:"billing_rates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

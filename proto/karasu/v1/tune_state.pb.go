@@ -36,8 +36,6 @@ type StoredTuning struct {
 	Archived *RealisedSavings `protobuf:"bytes,4,opt,name=archived,proto3" json:"archived,omitempty"`
 	// The revision of the job's stored runs that status reflects.
 	Revision uint64 `protobuf:"fixed64,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Written by release 0.2.0; unused.
-	Obstacle string `protobuf:"bytes,6,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
 	// Written by release 0.2.0 in place of TunedRun.forgiven: when trials were last reopened.
 	ResumedUnixMillis float64 `protobuf:"fixed64,7,opt,name=resumed_unix_millis,json=resumedUnixMillis,proto3" json:"resumed_unix_millis,omitempty"`
 	// Why a release up to 0.3.0 suspended tuning. Such a suspension lasts until the user resumes.
@@ -137,13 +135,6 @@ func (x *StoredTuning) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
-}
-
-func (x *StoredTuning) GetObstacle() string {
-	if x != nil {
-		return x.Obstacle
-	}
-	return ""
 }
 
 func (x *StoredTuning) GetResumedUnixMillis() float64 {
@@ -325,7 +316,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xe6\a\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xda\a\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -333,8 +324,7 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"generation\x18\x03 \x01(\rR\n" +
 	"generation\x126\n" +
 	"\barchived\x18\x04 \x01(\v2\x1a.karasu.v1.RealisedSavingsR\barchived\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\x06R\brevision\x12\x1a\n" +
-	"\bobstacle\x18\x06 \x01(\tR\bobstacle\x12.\n" +
+	"\brevision\x18\x05 \x01(\x06R\brevision\x12.\n" +
 	"\x13resumed_unix_millis\x18\a \x01(\x01R\x11resumedUnixMillis\x12\x1e\n" +
 	"\n" +
 	"suspension\x18\b \x01(\tR\n" +
@@ -353,7 +343,7 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\x14first_gpu_node_alias\x18\x8d\x01 \x01(\tR\x11firstGpuNodeAlias\x123\n" +
 	"\x15refused_machine_types\x18\xaa\x01 \x03(\tR\x13refusedMachineTypes\x12<\n" +
 	"\fmissed_trial\x18\xab\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\vmissedTrial\x12-\n" +
-	"\x12missed_trial_count\x18\xac\x01 \x01(\rR\x10missedTrialCount\"\x8c\x01\n" +
+	"\x12missed_trial_count\x18\xac\x01 \x01(\rR\x10missedTrialCountJ\x04\b\x06\x10\aR\bobstacle\"\x8c\x01\n" +
 	"\n" +
 	"PendingRun\x123\n" +
 	"\x06report\x18\x01 \x01(\v2\x1b.karasu.v1.FinishRunRequestR\x06report\x12\x17\n" +
