@@ -1,6 +1,6 @@
 // Package delimited opens CSV and similar text tables as spreadsheets, databases and Spark
-// write them. It finds the encoding, the separator and the header; [encoding/csv] does the
-// parsing. Run tables and catalog files share it.
+// write them. It finds the separator and the header; [encoding/csv] does the parsing. Text is
+// UTF-8, or UTF-16 with a byte order mark. Run tables and catalog files share it.
 package delimited
 
 import (
@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -100,6 +101,15 @@ func (r *Reader) Read() (record []string, line int, err error) {
 		line, _ = r.csv.FieldPos(0)
 		return record, line, nil
 	}
+}
+
+// CheckCell refuses a cell that is not UTF-8, such as one in a legacy code page, which cannot be told from
+// the others. Call it only for the cells that are used. The error's text follows the name of the cell.
+func CheckCell(cell string) error {
+	if utf8.ValidString(cell) {
+		return nil
+	}
+	return fmt.Errorf("is not valid UTF-8: %.60q; save the file as CSV UTF-8", cell)
 }
 
 // Blank reports whether all cells are empty or white space.

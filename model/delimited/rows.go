@@ -53,8 +53,14 @@ func Each(in io.Reader, columns []string, visit func(*Row) error) error {
 	return fmt.Errorf("more than %d rows", maxRows)
 }
 
-// Text returns a cell as it is.
-func (r *Row) Text(column string) string { return r.cells[slices.Index(r.Header, column)] }
+// Text returns a cell as it is. The row is rejected unless the cell is UTF-8.
+func (r *Row) Text(column string) string {
+	cell := r.cells[slices.Index(r.Header, column)]
+	if err := CheckCell(cell); err != nil && r.err == nil {
+		r.err = fmt.Errorf("%s %w", column, err)
+	}
+	return cell
+}
 
 // Require rejects the row unless ok; want describes a valid cell.
 func (r *Row) Require(ok bool, column, want string) {

@@ -16,6 +16,8 @@ func TestEach(t *testing.T) {
 		"n,x,ids\n1.5,x,\n":                     `line 2: n: "1.5" is not an integer`,
 		"n,x,ids\n1,1,\n1,NaN,\n":               `line 3: x: "NaN"`,
 		"n,x,ids\n1,1,2 b\n":                    `line 2: ids: "2 b"`,
+		"n,x,ids\n1\xa0000,1,\n":                "save the file as CSV UTF-8",
+		"n,x,ids,note\n1,2,3,gr\xfcn\n":         "1 2 [3] <nil>",
 	} {
 		var got []any
 		err := Each(strings.NewReader(table), []string{"n", "x", "ids"}, func(r *Row) error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/store/ingest"
 )
 
@@ -12,6 +13,9 @@ import (
 func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 	if reason := t.others.whyNoRun(record); reason != "" {
 		return model.Run{}, &skipError{reason: reason}
+	}
+	if err := t.undecodedValue(record, place); err != nil {
+		return model.Run{}, err
 	}
 	if err := t.cutValue(record, place); err != nil {
 		return model.Run{}, err
@@ -115,4 +119,15 @@ func (t *Table) checkMachine(r model.Run, place int) *ingest.Problem {
 
 func (t *Table) problem(line int, field, text string) *ingest.Problem {
 	return &ingest.Problem{File: t.opts.Name, Line: line, Field: field, Text: text}
+}
+
+// undecodedValue returns the problem of a row in which a column that is used is not UTF-8, or nil.
+// Other columns may have any encoding.
+func (t *Table) undecodedValue(record []string, place int) error {
+	for _, at := range t.others.used {
+		if err := delimited.CheckCell(value(record, at)); err != nil {
+			return t.problem(place, "", "has a value that "+err.Error())
+		}
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
@@ -55,6 +56,9 @@ func (c *unitColumn) unitOf(record []string) (string, error) {
 		return "", nil
 	}
 	cell := plainName(value(record, c.at))
+	if err := delimited.CheckCell(cell); err != nil { // it may be µs
+		return "", fmt.Errorf("has a unit that %w", err)
+	}
 	if (Reading{TimeUnit: cell}).statesRate() {
 		return "", fmt.Errorf("is a rate according to column %q; if all rows have that unit, add --time %s", model.Clip(c.name), shellQuoted(model.Clip(c.timeName+"="+cell)))
 	}
