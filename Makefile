@@ -113,11 +113,11 @@ test-all:
 skips:
 	go run ./scripts/skips scripts/allowed-skips.txt bin/test-all.json
 
-# The homes, backups, API, schema, flags and wire protocol of the oldest release and the two newest.
+# The programs, the schema and a peer of the latest release, and the homes and backups of the oldest and the latest.
 compat:
 	scripts/compat/check
 
-# Every check against every release, and Lightning. Run it before a release, and before you submit a change to stored data.
+# The same with the homes and backups of every release, and Lightning. Run it before a release, and before you submit a change to stored data.
 .PHONY: compat-all
 compat-all:
 	KARASU_ALL_RELEASES=1 $(MAKE) compat
