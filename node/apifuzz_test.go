@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -140,12 +141,12 @@ func serveAPI(f testing.TB) *http.Client {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { _ = os.RemoveAll(dir) })
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		f.Fatal(err)
 	}
 	loopback := p2p.Loopback()
-	app, err := node.New(f.Context(), home, node.DefaultConfig("acme"), node.Options{Network: &loopback})
+	app, err := node.New(f.Context(), home, config.Default("acme"), node.Options{Network: &loopback})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/store/commons"
@@ -35,10 +36,10 @@ func pagerankRuns() []model.Run {
 }
 
 func TestSecondDaemonIsRefused(t *testing.T) {
-	var home node.Home
-	startNode(t, "acme", func(h *node.Home, _ *node.Config) { home = *h }, node.Options{})
+	var home config.Home
+	startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 	loopback := p2p.Loopback()
-	_, err := node.New(t.Context(), home, node.DefaultConfig("acme"), node.Options{Network: &loopback, NoAPI: true})
+	_, err := node.New(t.Context(), home, config.Default("acme"), node.Options{Network: &loopback, NoAPI: true})
 	if !errors.Is(err, commons.ErrInUse) {
 		t.Errorf("second daemon: error %v, want %v", err, commons.ErrInUse)
 	}
@@ -48,12 +49,12 @@ func TestSecondDaemonIsRefused(t *testing.T) {
 // no longer allows it.
 func TestPolicyOffRetracts(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	start := func(mode share.Mode) *node.App {
-		config := node.DefaultConfig("acme")
+		config := config.Default("acme")
 		config.Share.Policy = mode
 		loopback := p2p.Loopback()
 		app, err := node.New(t.Context(), home, config, node.Options{Network: &loopback, NoAPI: true})
@@ -237,8 +238,8 @@ func TestPreviewIsWhatLeaves(t *testing.T) {
 // shared.
 func TestLostRunsAreNotRetracted(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	own := func(app *node.App) int {
@@ -251,7 +252,7 @@ func TestLostRunsAreNotRetracted(t *testing.T) {
 	var log bytes.Buffer
 	with := func(fn func(*node.App)) {
 		loopback := p2p.Loopback()
-		app, err := node.New(t.Context(), home, node.DefaultConfig("acme"), node.Options{
+		app, err := node.New(t.Context(), home, config.Default("acme"), node.Options{
 			Network: &loopback, NoAPI: true, Logger: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelError})),
 		})
 		if err != nil {

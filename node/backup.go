@@ -9,6 +9,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/config/backup"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -21,7 +22,7 @@ const backupChunk = 256 << 10
 // in between is withdrawn after a restore, as the runs are not there.
 func (a *App) Backup(ctx context.Context, send func(*karasuv1.BackupResponse) error) error {
 	// The backup holds config.toml as it is on disk, which may name other files than at the start.
-	onDisk, err := LoadConfig(a.home)
+	onDisk, err := config.Load(a.home)
 	if err != nil {
 		return fmt.Errorf("a backup with this configuration could not be restored: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/exchange"
 	"github.com/karasu-project/karasu/node/network/membership"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -21,11 +22,11 @@ import (
 func (a *App) newCircle() (*membership.Circle, error) {
 	founding, err := a.config.Circle.Founding()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	trusted, err := a.config.Circle.Trusted()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	var named []peer.ID
 	for _, addr := range append(slices.Clone(a.config.Network.Bootstrap), a.config.Network.Relays...) {
@@ -45,7 +46,7 @@ func (a *App) newCircle() (*membership.Circle, error) {
 		Changed: a.circleChanged, Held: a.hold.Active,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
 	return c, nil
 }

@@ -11,14 +11,15 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // inCircle puts a node into a circle; the founding admin is who an id is named of, or
 // the node itself.
-func inCircle(admin *peer.ID) func(*node.Home, *node.Config) {
-	return func(h *node.Home, c *node.Config) {
+func inCircle(admin *peer.ID) func(*config.Home, *config.Config) {
+	return func(h *config.Home, c *config.Config) {
 		if *admin == "" {
 			s, err := h.Signer()
 			if err != nil {
@@ -26,7 +27,7 @@ func inCircle(admin *peer.ID) func(*node.Home, *node.Config) {
 			}
 			*admin = s.Writer().Organisation
 		}
-		c.Circle = node.CircleConfig{Name: "demo", Admins: []string{admin.String()}}
+		c.Circle = config.CircleConfig{Name: "demo", Admins: []string{admin.String()}}
 	}
 }
 
@@ -111,7 +112,7 @@ func TestCircle(t *testing.T) {
 func TestHostsOfAnOrganisation(t *testing.T) {
 	var founder peer.ID
 	var key *membership.Key
-	admin := startNode(t, "acme", func(h *node.Home, c *node.Config) {
+	admin := startNode(t, "acme", func(h *config.Home, c *config.Config) {
 		inCircle(&founder)(h, c)
 		var err error
 		if key, err = h.CreateOrganisation(true); err != nil {
@@ -119,7 +120,7 @@ func TestHostsOfAnOrganisation(t *testing.T) {
 		}
 	}, node.Options{})
 	var grant *membership.Grant
-	second := startNode(t, "acme", func(h *node.Home, c *node.Config) {
+	second := startNode(t, "acme", func(h *config.Home, c *config.Config) {
 		inCircle(&founder)(h, c)
 		grant = grantTo(t, *h, key)
 		if _, err := h.Import(grant, time.Now()); err != nil {
@@ -194,17 +195,17 @@ func TestRetract(t *testing.T) {
 func TestCircleConfig(t *testing.T) {
 	id := "12D3KooWPa7XkHGfbvn7RLhfDhkQThPHdGoMP6tstcZ34XMgrodk"
 	for _, c := range []struct {
-		circle node.CircleConfig
+		circle config.CircleConfig
 		ok     bool
 	}{
-		{node.CircleConfig{}, true},
-		{node.CircleConfig{Name: "demo", Admins: []string{id, id}}, true},
-		{node.CircleConfig{Name: "demo"}, false},
-		{node.CircleConfig{Admins: []string{id}}, false},
-		{node.CircleConfig{Name: "De mo", Admins: []string{id}}, false},
-		{node.CircleConfig{Name: "demo", Admins: []string{"acme"}}, false},
+		{config.CircleConfig{}, true},
+		{config.CircleConfig{Name: "demo", Admins: []string{id, id}}, true},
+		{config.CircleConfig{Name: "demo"}, false},
+		{config.CircleConfig{Admins: []string{id}}, false},
+		{config.CircleConfig{Name: "De mo", Admins: []string{id}}, false},
+		{config.CircleConfig{Name: "demo", Admins: []string{"acme"}}, false},
 	} {
-		config := node.DefaultConfig("acme")
+		config := config.Default("acme")
 		config.Circle = c.circle
 		if err := config.Validate(); (err == nil) != c.ok {
 			t.Errorf("%+v: error %v, want one: %v", c.circle, err, !c.ok)

@@ -16,6 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -47,7 +48,7 @@ type resident struct {
 	*node.App
 	w    *world
 	name string
-	home node.Home
+	home config.Home
 	stop func()
 	intent
 	backup   []byte
@@ -76,12 +77,12 @@ func (w *world) must(err error) {
 func (w *world) newResident(name string, hub bool) *resident {
 	r := &resident{w: w, name: name, home: oneFolder(w.t.TempDir()), intent: intent{publishes: make(map[string]bool)}}
 	r.signed = make(map[string]int)
-	w.must(r.home.Init(name, node.InitOptions{Hub: hub, Lasting: true, Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
+	w.must(r.home.Init(name, config.InitOptions{Hub: hub, Lasting: true, Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
 	return r
 }
 
-func (r *resident) config() node.Config {
-	c, err := node.LoadConfig(r.home)
+func (r *resident) config() config.Config {
+	c, err := config.Load(r.home)
 	r.w.must(err)
 	c.Share.BatchInterval = 0
 	return c

@@ -8,17 +8,18 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 )
 
 // grantTo is what an organisation answers to a home's request.
-func grantTo(t *testing.T, h node.Home, key *membership.Key) *membership.Grant {
+func grantTo(t *testing.T, h config.Home, key *membership.Key) *membership.Grant {
 	t.Helper()
 	id, err := key.ID()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := h.Request(node.Ask{Organisation: id}, time.Now())
+	r, err := h.Request(config.Ask{Organisation: id}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,8 +36,8 @@ func grantAt(t *testing.T, key *membership.Key, r membership.Request, now time.T
 }
 
 // keyed gives a node an organisation's key, which is its own.
-func keyed(t *testing.T, key **membership.Key, id *peer.ID) func(*node.Home, *node.Config) {
-	return func(h *node.Home, _ *node.Config) {
+func keyed(t *testing.T, key **membership.Key, id *peer.ID) func(*config.Home, *config.Config) {
+	return func(h *config.Home, _ *config.Config) {
 		var err error
 		if *key, err = h.CreateOrganisation(true); err == nil {
 			*id, err = (*key).ID()
@@ -52,9 +53,9 @@ func keyed(t *testing.T, key **membership.Key, id *peer.ID) func(*node.Home, *no
 func TestReloadDelegation(t *testing.T) {
 	var key *membership.Key
 	var acme peer.ID
-	var home node.Home
+	var home config.Home
 	first := startNode(t, "acme", keyed(t, &key, &acme), node.Options{})
-	second := startNode(t, "acme", func(h *node.Home, _ *node.Config) { home = *h }, node.Options{})
+	second := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 	own := second.Network().ID()
 	if _, err := second.ReloadDelegation(t.Context()); !errors.Is(err, membership.ErrDelegation) {
 		t.Errorf("without a delegation: error %v, want %v", err, membership.ErrDelegation)
@@ -102,7 +103,7 @@ func TestReloadDelegation(t *testing.T) {
 		return false
 	})
 
-	next, err := home.Request(node.Ask{NewKey: true}, time.Now())
+	next, err := home.Request(config.Ask{NewKey: true}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,14 +121,14 @@ func TestReloadDelegation(t *testing.T) {
 func TestRevokedHost(t *testing.T) {
 	var key *membership.Key
 	var acme peer.ID
-	first := startNode(t, "acme", func(h *node.Home, c *node.Config) {
+	first := startNode(t, "acme", func(h *config.Home, c *config.Config) {
 		keyed(t, &key, &acme)(h, c)
 		inCircle(&acme)(h, c)
 	}, node.Options{})
-	var lostHome, otherHome node.Home
-	var otherConfig node.Config
+	var lostHome, otherHome config.Home
+	var otherConfig config.Config
 	var grant *membership.Grant
-	lost := startNode(t, "acme", func(h *node.Home, c *node.Config) {
+	lost := startNode(t, "acme", func(h *config.Home, c *config.Config) {
 		inCircle(&acme)(h, c)
 		lostHome, grant = *h, grantTo(t, *h, key)
 		if _, err := h.Import(grant, time.Now()); err != nil {
@@ -135,11 +136,11 @@ func TestRevokedHost(t *testing.T) {
 		}
 	}, node.Options{})
 	dir := t.TempDir()
-	otherHome = node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := otherHome.Init("globex", node.InitOptions{}); err != nil {
+	otherHome = config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := otherHome.Init("globex", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	otherConfig = node.DefaultConfig("globex")
+	otherConfig = config.Default("globex")
 	inCircle(&acme)(&otherHome, &otherConfig)
 	other, stop := startIn(t, otherHome, otherConfig, node.Options{})
 
@@ -187,7 +188,7 @@ func TestRevokedHost(t *testing.T) {
 		t.Errorf("after a restart: %d and %d records, linked %v and %v", usableOf(first, acme), usableOf(other, acme), linked(first, lost), linked(other, lost))
 	}
 
-	request, err := lostHome.Request(node.Ask{}, now)
+	request, err := lostHome.Request(config.Ask{}, now)
 	if err != nil {
 		t.Fatal(err)
 	}

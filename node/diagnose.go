@@ -9,7 +9,8 @@ import (
 
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/api/doctor"
-	"github.com/karasu-project/karasu/node/base/certs"
+	"github.com/karasu-project/karasu/node/base/listener"
+	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -51,7 +52,7 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 // so a renewal that failed to load does not hide an expiry.
 func (a *App) credentials() (out []doctor.Credential) {
 	for i, served := range []*tls.Config{a.apiTLS, a.networkTLS} {
-		if expires := certs.Expiry(served); !expires.IsZero() {
+		if expires := listener.CertificateExpiry(served); !expires.IsZero() {
 			out = append(out, doctor.Credential{Kind: "certificate", Name: []string{"api", "network"}[i], Expires: expires, Essential: true})
 		}
 	}
@@ -71,7 +72,7 @@ func (a *App) credentials() (out []doctor.Credential) {
 // node started. The rules that name executions do not count: they can be read anew. Neither
 // does a file with a mistake, which is told elsewhere.
 func (a *App) configChanged() (changed, share bool) {
-	now, err := LoadConfig(a.home)
+	now, err := config.Load(a.home)
 	if err != nil {
 		return false, false
 	}

@@ -10,6 +10,7 @@ import (
 	rpc "connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	brainv1 "github.com/karasu-project/karasu/proto/brain"
 	"github.com/karasu-project/karasu/proto/brain/brainconnect"
@@ -18,15 +19,15 @@ import (
 // TestBrain: a job that a DLRover master reports is kept, also by the next daemon of the home.
 func TestBrain(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	config := node.DefaultConfig("acme")
-	config.Elastic.Brain = "127.0.0.1:0"
+	cfg := config.Default("acme")
+	cfg.Elastic.Brain = "127.0.0.1:0"
 	start := func() *node.App {
 		loopback := p2p.Loopback()
-		app, err := node.New(t.Context(), home, config, node.Options{Network: &loopback, NoAPI: true})
+		app, err := node.New(t.Context(), home, cfg, node.Options{Network: &loopback, NoAPI: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -73,16 +74,16 @@ func TestBrainAddress(t *testing.T) {
 		{":50001", "elastic.brain must include a host"},
 	} {
 		dir := t.TempDir()
-		home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+		home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
 		text := "organisation = \"acme\"\n[elastic]\nbrain = \"" + v.address + "\"\n"
 		if err := os.WriteFile(home.ConfigFile(), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		config, err := node.LoadConfig(home)
+		cfg, err := config.Load(home)
 		switch {
-		case v.want == "" && (err != nil || config.Elastic.Brain != v.address):
-			t.Errorf("%q: read as %q, error %v", v.address, config.Elastic.Brain, err)
-		case v.want != "" && (!errors.Is(err, node.ErrConfig) || !strings.Contains(err.Error(), v.want)):
+		case v.want == "" && (err != nil || cfg.Elastic.Brain != v.address):
+			t.Errorf("%q: read as %q, error %v", v.address, cfg.Elastic.Brain, err)
+		case v.want != "" && (!errors.Is(err, config.ErrConfig) || !strings.Contains(err.Error(), v.want)):
 			t.Errorf("%q: error %v, want one with %q", v.address, err, v.want)
 		}
 	}

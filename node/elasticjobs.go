@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/training"
 	"github.com/karasu-project/karasu/node/training/elastic"
-	"github.com/karasu-project/karasu/node/training/training"
 )
 
 // newElastic builds what decides for training jobs, with those that the private store keeps,

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/production/tuning"
 )
 
 // WithClock returns options under which records are dated and expire by a simulated clock.
@@ -17,3 +18,5 @@ func (a *App) ReviewSoon() { a.sharing.RefreshSoon() }
 
 // Departures returns what the API serves as DepartureService.
 func (a *App) Departures() *departure.Service { return a.departures }
+
+func (a *App) Tuning() *tuning.Service { return a.tuning }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/share"
 )
 
@@ -25,21 +25,21 @@ func TestLocateHome(t *testing.T) {
 			return ""
 		}
 	}
-	one := node.Home{ConfigDir: "/k", DataDir: "/k", RuntimeDir: "/k"}
+	one := config.Home{ConfigDir: "/k", DataDir: "/k", RuntimeDir: "/k"}
 	for _, c := range []struct {
 		name string
 		dir  string
 		env  func(string) string
-		want node.Home
+		want config.Home
 	}{
 		{"flag", "/k", env("KARASU_HOME", "/other", "HOME", "/h"), one},
 		{"KARASU_HOME", "", env("KARASU_HOME", "/k", "HOME", "/h"), one},
-		{"HOME only", "", env("HOME", "/h"), node.Home{ConfigDir: "/h/.config/karasu", DataDir: "/h/.local/share/karasu", RuntimeDir: "/h/.local/share/karasu"}},
+		{"HOME only", "", env("HOME", "/h"), config.Home{ConfigDir: "/h/.config/karasu", DataDir: "/h/.local/share/karasu", RuntimeDir: "/h/.local/share/karasu"}},
 		{"XDG", "", env("HOME", "/h", "XDG_CONFIG_HOME", "/c", "XDG_DATA_HOME", "/d", "XDG_RUNTIME_DIR", "/r"),
-			node.Home{ConfigDir: "/c/karasu", DataDir: "/d/karasu", RuntimeDir: "/r/karasu"}},
-		{"relative XDG is ignored", "", env("HOME", "/h", "XDG_CONFIG_HOME", "c"), node.Home{ConfigDir: "/h/.config/karasu", DataDir: "/h/.local/share/karasu", RuntimeDir: "/h/.local/share/karasu"}},
+			config.Home{ConfigDir: "/c/karasu", DataDir: "/d/karasu", RuntimeDir: "/r/karasu"}},
+		{"relative XDG is ignored", "", env("HOME", "/h", "XDG_CONFIG_HOME", "c"), config.Home{ConfigDir: "/h/.config/karasu", DataDir: "/h/.local/share/karasu", RuntimeDir: "/h/.local/share/karasu"}},
 	} {
-		got, err := node.LocateHome(c.dir, c.env)
+		got, err := config.LocateHome(c.dir, c.env)
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 		}
@@ -47,18 +47,18 @@ func TestLocateHome(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}
 	}
-	if _, err := node.LocateHome("", env()); err == nil || !strings.Contains(err.Error(), "KARASU_HOME") {
+	if _, err := config.LocateHome("", env()); err == nil || !strings.Contains(err.Error(), "KARASU_HOME") {
 		t.Errorf("without any variable: error %v, want one that names KARASU_HOME", err)
 	}
 }
 
 func TestInitMakesAPrivateHomeOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "home")
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if _, err := node.LoadConfig(home); !errors.Is(err, node.ErrNoHome) {
-		t.Errorf("before init: error %v, want %v", err, node.ErrNoHome)
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if _, err := config.Load(home); !errors.Is(err, config.ErrNoHome) {
+		t.Errorf("before init: error %v, want %v", err, config.ErrNoHome)
 	}
-	if err := home.Init(`Acme "Big" Data`, node.InitOptions{}); err != nil {
+	if err := home.Init(`Acme "Big" Data`, config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]os.FileMode{dir: 0o700, home.IdentityFile(): 0o600, home.ConfigFile(): 0o600} {
@@ -70,39 +70,39 @@ func TestInitMakesAPrivateHomeOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := home.Init("again", node.InitOptions{}); !errors.Is(err, node.ErrHomeExists) {
-		t.Errorf("second init: error %v, want %v", err, node.ErrHomeExists)
+	if err := home.Init("again", config.InitOptions{}); !errors.Is(err, config.ErrHomeExists) {
+		t.Errorf("second init: error %v, want %v", err, config.ErrHomeExists)
 	}
 	again, err := home.Identity()
 	if err != nil || !again.Equals(key) {
 		t.Errorf("the second init changed the identity (%v)", err)
 	}
 	// The file's comments show the defaults, so the file itself gives the defaults.
-	config, err := node.LoadConfig(home)
+	cfg, err := config.Load(home)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := node.DefaultConfig(`Acme "Big" Data`)
+	want := config.Default(`Acme "Big" Data`)
 	want.Naming.Automatic, want.Share.Accelerators, want.Share.ModelSpreads = true, new(true), new(true) // only in new homes
 	want.Share.GPUModels, want.Network.IPv6 = new(true), true
-	if diff := cmp.Diff(want, config); diff != "" {
+	if diff := cmp.Diff(want, cfg); diff != "" {
 		t.Errorf("configuration of a new home (-want +got):\n%s", diff)
 	}
 	// A lost configuration is written anew; who the organisation is stays.
 	if err := os.Remove(home.ConfigFile()); err != nil {
 		t.Fatal(err)
 	}
-	if err := home.Init("acme", node.InitOptions{Share: "some"}); !errors.Is(err, share.ErrPolicy) {
+	if err := home.Init("acme", config.InitOptions{Share: "some"}); !errors.Is(err, share.ErrPolicy) {
 		t.Errorf("an unknown policy: error %v", err)
 	}
-	if err := home.Init("acme", node.InitOptions{Share: share.Off}); err != nil {
+	if err := home.Init("acme", config.InitOptions{Share: share.Off}); err != nil {
 		t.Fatal(err)
 	}
 	if kept, err := home.Identity(); err != nil || !kept.Equals(key) {
 		t.Errorf("a new configuration changed the identity (%v)", err)
 	}
-	if config, err := node.LoadConfig(home); err != nil || config.Share.Policy != share.Off {
-		t.Errorf("the policy is %q (%v), want off", config.Share.Policy, err)
+	if cfg, err := config.Load(home); err != nil || cfg.Share.Policy != share.Off {
+		t.Errorf("the policy is %q (%v), want off", cfg.Share.Policy, err)
 	}
 	if err := os.Chmod(home.IdentityFile(), 0o644); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestInitMakesAPrivateHomeOnce(t *testing.T) {
 
 func TestConfigErrorsNameTheirPlace(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
 	for _, c := range []struct{ name, text, want string }{
 		{"no organisation", "", "organisation is missing"},
 		{"unknown key", "organisation = \"a\"\n[network]\nlistn = []\n", `unknown key "network.listn"`},
@@ -141,8 +141,8 @@ func TestConfigErrorsNameTheirPlace(t *testing.T) {
 		if err := os.WriteFile(home.ConfigFile(), []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := node.LoadConfig(home)
-		if !errors.Is(err, node.ErrConfig) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
+		_, err := config.Load(home)
+		if !errors.Is(err, config.ErrConfig) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: error %v, want one line with %q", c.name, err, c.want)
 		}
 	}
@@ -150,12 +150,12 @@ func TestConfigErrorsNameTheirPlace(t *testing.T) {
 
 func TestDuration(t *testing.T) {
 	for text, want := range map[string]time.Duration{"30s": 30 * time.Second, "90d": 90 * 24 * time.Hour, "1h30m": 90 * time.Minute} {
-		var d node.Duration
+		var d config.Duration
 		if err := d.UnmarshalText([]byte(text)); err != nil || time.Duration(d) != want {
 			t.Errorf("%s: %s (%v), want %s", text, time.Duration(d), err, want)
 		}
 	}
-	var d node.Duration
+	var d config.Duration
 	if err := d.UnmarshalText([]byte("soon")); err == nil {
 		t.Error(`"soon" was accepted`)
 	}

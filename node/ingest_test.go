@@ -14,6 +14,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -41,7 +42,7 @@ func secretRule() naming.Rule {
 // nothing of the execution leaves with it.
 func TestExecutionsStayPrivate(t *testing.T) {
 	var wire tap
-	app := startNode(t, "acme", func(_ *node.Home, c *node.Config) { c.Workloads = []naming.Rule{secretRule()} }, node.Options{Tap: wire.see})
+	app := startNode(t, "acme", func(_ *config.Home, c *config.Config) { c.Workloads = []naming.Rule{secretRule()} }, node.Options{Tap: wire.see})
 	var all []model.Execution
 	for n := range 4 {
 		all = append(all, secretExecution(n+1))
@@ -72,8 +73,8 @@ func TestExecutionsStayPrivate(t *testing.T) {
 }
 
 func TestRulesChange(t *testing.T) {
-	var home node.Home
-	app := startNode(t, "acme", func(h *node.Home, _ *node.Config) { home = *h }, node.Options{})
+	var home config.Home
+	app := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 	ctx := t.Context()
 	done, err := app.ImportExecutions(ctx, []model.Execution{secretExecution(1), secretExecution(2)}, naming.Hints{Infrastructure: "aws-ec2"})
 	if err != nil || done[0].GetRunId() != "" || done[0].GetReason() != string(naming.NoRule) {
@@ -93,8 +94,8 @@ func TestRulesChange(t *testing.T) {
 			t.Fatalf("%s: %v", rules, err)
 		}
 		if want == nil {
-			if !errors.Is(err, node.ErrConfig) {
-				t.Errorf("%s: error %v, want %v", rules, err, node.ErrConfig)
+			if !errors.Is(err, config.ErrConfig) {
+				t.Errorf("%s: error %v, want %v", rules, err, config.ErrConfig)
 			}
 			return
 		}
@@ -136,8 +137,8 @@ func TestRulesChange(t *testing.T) {
 
 // TestRulesCountWithoutWhoAppliedThem: somebody who gives up leaves no runs under old names.
 func TestRulesCountWithoutWhoAppliedThem(t *testing.T) {
-	var home node.Home
-	app := startNode(t, "acme", func(h *node.Home, _ *node.Config) { home = *h }, node.Options{})
+	var home config.Home
+	app := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 	if _, err := app.ImportExecutions(t.Context(), []model.Execution{secretExecution(1)}, naming.Hints{Infrastructure: "aws-ec2"}); err != nil {
 		t.Fatal(err)
 	}
@@ -156,8 +157,8 @@ func TestRulesCountWithoutWhoAppliedThem(t *testing.T) {
 // applied ends up named by the new ones. Each new node names what it holds at its start.
 func TestRulesChangeWhileNaming(t *testing.T) {
 	for range 12 {
-		var home node.Home
-		app := startNode(t, "acme", func(h *node.Home, _ *node.Config) { home = *h }, node.Options{})
+		var home config.Home
+		app := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 		var all errgroup.Group
 		all.Go(func() error {
 			_, err := app.ImportExecutions(t.Context(), []model.Execution{secretExecution(1)}, naming.Hints{Infrastructure: "aws-ec2"})

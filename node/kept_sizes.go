@@ -7,8 +7,8 @@ import (
 
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/api/doctor"
-	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 )
 
 // keptSizes lists the Slurm jobs that keep the size in their script, although their study names another.
@@ -47,5 +47,5 @@ func (a *App) keptSize(ctx context.Context, job string) (*doctor.KeptSize, error
 	if !decided.GetOverrides() || decided.GetScaleOut() == result.GetScaleOut() {
 		return nil, err
 	}
-	return &doctor.KeptSize{Job: job, Own: report.ProductionConfiguration(decided), Result: result, Objection: handover.ObjectionIn(decided)}, err
+	return &doctor.KeptSize{Job: job, Own: report.ProductionConfiguration(decided), Result: result, Objection: rationale.ObjectionIn(decided)}, err
 }

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -32,7 +32,7 @@ func (a *App) saveLastExchange() error {
 	if !a.exchange.CaughtUp() {
 		return nil
 	}
-	return atomicfile.Write(a.lastExchangeFile(), strconv.AppendInt(nil, last.Unix(), 10))
+	return statefile.Write(a.lastExchangeFile(), strconv.AppendInt(nil, last.Unix(), 10))
 }
 
 // firstExchangeUnfinished reports that the home has joined a network whose records it has yet to receive in

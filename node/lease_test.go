@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 func TestASecondHostOpensNoDatabase(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	// The other host renews its lease whenever this one logs that it is waiting.
@@ -29,7 +30,7 @@ func TestASecondHostOpensNoDatabase(t *testing.T) {
 	}
 	renew("")
 	o := node.Options{Network: new(p2p.Loopback()), Logger: slog.New(slog.NewTextHandler(hook(renew), nil))}
-	app, err := node.New(t.Context(), home, node.DefaultConfig("acme"), o)
+	app, err := node.New(t.Context(), home, config.Default("acme"), o)
 	if err == nil {
 		t.Fatal("the second host has opened the home", app.Stop(t.Context()))
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -15,16 +16,16 @@ const leavingJobs = 20
 type member struct {
 	*node.App
 	t      *testing.T
-	home   node.Home
-	config node.Config
+	home   config.Home
+	config config.Config
 	stop   func()
 }
 
 func startMember(t *testing.T, name string) *member {
 	t.Helper()
 	dir := t.TempDir()
-	m := &member{t: t, home: node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}, config: node.DefaultConfig(name)}
-	if err := m.home.Init(name, node.InitOptions{}); err != nil {
+	m := &member{t: t, home: config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}, config: config.Default(name)}
+	if err := m.home.Init(name, config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	unbatched(&m.home, &m.config)

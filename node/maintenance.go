@@ -9,7 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/config"
-	"github.com/karasu-project/karasu/node/runs/retention"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -36,7 +36,7 @@ func (a *App) prune(ctx context.Context, req *karasuv1.PruneRunsRequest) (*karas
 		return nil, api.Invalid("give a maximum age of at least 100d, with --older-than or as retention.max_age in config.toml")
 	}
 	cutoff := time.Unix(int64(max(0, float64(time.Now().Unix())-seconds)), 0)
-	return retention.Prune(ctx, a.private, cutoff, config.MinRetention, func(ids []string) (err error) {
+	return jobs.Prune(ctx, a.private, cutoff, config.MinRetention, func(ids []string) (err error) {
 		if !req.GetDryRun() {
 			_, _, err = a.advisor.DeleteRuns(ctx, ids)
 		}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -64,7 +64,7 @@ func (a *App) backUpBeforeRewrite(ctx context.Context, db *private.DB) error {
 		return nil
 	}
 	a.logger.InfoContext(ctx, "backing up the home before its upgrade; delete the file once the upgrade works", "file", file)
-	return atomicfile.Stream(file, func(w io.Writer) error { return a.writeBackup(ctx, w, nil, db.Backup) })
+	return statefile.Stream(file, func(w io.Writer) error { return a.writeBackup(ctx, w, nil, db.Backup) })
 }
 
 var notInFileName = lazyregexp.New(`[^\w.+-]`)
@@ -73,7 +73,7 @@ var notInFileName = lazyregexp.New(`[^\w.+-]`)
 func (a *App) backUpUnmigrated(ctx context.Context, o private.Options) error {
 	file := filepath.Join(a.home.DataDir, "before-migration.tar.gz")
 	a.logger.InfoContext(ctx, "backing up the home before its migration; delete the file once the upgrade works", "file", file)
-	return atomicfile.Stream(file, func(w io.Writer) error {
+	return statefile.Stream(file, func(w io.Writer) error {
 		// The previous version would reject a backup with the files that the configuration names.
 		return a.writeBackup(ctx, w, nil, func(ctx context.Context, w io.Writer) error { return private.BackupDir(ctx, a.home.PrivateDir(), o, w) })
 	})

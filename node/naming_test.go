@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/modeltest"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/flink"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -23,11 +24,11 @@ func importOne(t *testing.T, app *node.App, e model.Execution) *karasuv1.Importe
 
 func TestJobKeepsItsClassAcrossRestarts(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}); err != nil {
 		t.Fatal(err)
 	}
-	config, err := node.LoadConfig(home)
+	config, err := config.Load(home)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +59,7 @@ func TestFlinkRunsWithOneJobID(t *testing.T) {
 
 func TestNamesDoNotDependOnTheOrderOfOneImport(t *testing.T) {
 	for continued, want := range map[bool][2]string{true: {"stock@dev", "stock"}, false: {"stock", "stock@prod"}} {
-		app := startNode(t, "acme", func(_ *node.Home, c *node.Config) { c.Naming.Automatic = true }, node.Options{})
+		app := startNode(t, "acme", func(_ *config.Home, c *config.Config) { c.Naming.Automatic = true }, node.Options{})
 		var got [2]string
 		for i, e := range modeltest.Executions(2, "stock", 1) {
 			e.Name, e.Queue, e.Tasks.Seconds = "stock", []string{"dev", "prod"}[i], []float64{10, 1000}[i]

@@ -11,6 +11,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/boundary"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -53,7 +54,7 @@ func (a *App) openDepartures(ctx context.Context) (err error) {
 
 // applyDeparture restarts the node if config.toml no longer has all of its networks.
 func (a *App) applyDeparture(ctx context.Context) (hasLeft bool, _ error) {
-	file, err := LoadConfig(a.home)
+	file, err := config.Load(a.home)
 	if err != nil {
 		return false, err
 	}

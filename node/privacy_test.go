@@ -15,6 +15,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -47,14 +48,14 @@ func (t *tap) sent() []byte {
 }
 
 // startNode starts a node on loopback in a home of its own.
-func startNode(t *testing.T, name string, change func(*node.Home, *node.Config), o node.Options) *node.App {
+func startNode(t *testing.T, name string, change func(*config.Home, *config.Config), o node.Options) *node.App {
 	t.Helper()
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init(name, node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init(name, config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	config := node.DefaultConfig(name)
+	config := config.Default(name)
 	unbatched(&home, &config)
 	if change != nil {
 		change(&home, &config)
@@ -65,7 +66,7 @@ func startNode(t *testing.T, name string, change func(*node.Home, *node.Config),
 
 // startIn starts a node on loopback in a home, and returns what stops it, at the end of the
 // test at the latest.
-func startIn(t *testing.T, home node.Home, config node.Config, o node.Options) (app *node.App, stop func()) {
+func startIn(t *testing.T, home config.Home, config config.Config, o node.Options) (app *node.App, stop func()) {
 	t.Helper()
 	loopback := p2p.Loopback()
 	o.Network, o.NoAPI = &loopback, true
@@ -113,9 +114,9 @@ func TestNothingPrivateLeaves(t *testing.T) {
 	if err := os.WriteFile(machines, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var homes []node.Home
-	remember := func(h *node.Home, _ *node.Config) { homes = append(homes, *h) }
-	author := startNode(t, "acme", func(h *node.Home, c *node.Config) {
+	var homes []config.Home
+	remember := func(h *config.Home, _ *config.Config) { homes = append(homes, *h) }
+	author := startNode(t, "acme", func(h *config.Home, c *config.Config) {
 		remember(h, c)
 		c.Catalog.File = machines
 		c.Share.RuntimeModels = true

@@ -17,6 +17,7 @@ import (
 
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/client"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -41,7 +42,7 @@ func (s *star) ok(_ any, err error) {
 	}
 }
 
-func (s *star) newHome(backup []byte) node.Home {
+func (s *star) newHome(backup []byte) config.Home {
 	dir, err := os.MkdirTemp("", "k-") // short enough for a socket
 	s.ok(dir, err)
 	s.t.Cleanup(func() { _ = os.RemoveAll(dir) })
@@ -49,13 +50,13 @@ func (s *star) newHome(backup []byte) node.Home {
 	if backup != nil {
 		s.ok(home.Restore(s.t.Context(), bytes.NewReader(backup)))
 	} else {
-		s.ok(nil, home.Init("acme", node.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
+		s.ok(nil, home.Init("acme", config.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
 	}
 	return home
 }
 
-func (s *star) start(home node.Home, allow ...string) (*node.App, func()) {
-	config, network := node.DefaultConfig("acme"), p2p.Loopback()
+func (s *star) start(home config.Home, allow ...string) (*node.App, func()) {
+	config, network := config.Default("acme"), p2p.Loopback()
 	inCircle(&s.id)(&home, &config)
 	if network.Allowlist = allow; allow == nil {
 		config.Network.Subscribe = []string{"aws-ec2/spark/pagerank"} // not the founder's own topics
@@ -68,7 +69,7 @@ func (s *star) start(home node.Home, allow ...string) (*node.App, func()) {
 	return app, stop
 }
 
-func (s *star) startFounder(home node.Home) {
+func (s *star) startFounder(home config.Home) {
 	s.founder, s.stop = s.start(home)
 	s.conn = client.Unix(home.Socket(), client.Options{})
 }

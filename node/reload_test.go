@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/node/network/p2p"
 )
@@ -14,8 +15,8 @@ import (
 // TestReloadsAtOnce: the delegation that was imported last is the one that counts.
 func TestReloadsAtOnce(t *testing.T) {
 	dir := t.TempDir()
-	home := Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	key, err := membership.NewKey()
@@ -27,7 +28,7 @@ func TestReloadsAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	loopback := p2p.Loopback()
-	app, err := New(t.Context(), home, DefaultConfig("acme"), Options{Network: &loopback, NoAPI: true})
+	app, err := New(t.Context(), home, config.Default("acme"), Options{Network: &loopback, NoAPI: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +44,7 @@ func TestReloadsAtOnce(t *testing.T) {
 		var all errgroup.Group
 		var last time.Time
 		for i := range 4 {
-			r, err := home.Request(Ask{Organisation: organisation}, time.Now())
+			r, err := home.Request(config.Ask{Organisation: organisation}, time.Now())
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 )
 
 const ownMachines = "cloud,machine_type,vcpus,memory_gib\nmy-cluster,batch,128,240\n"
@@ -25,10 +26,10 @@ func writeFile(t *testing.T, path, content string) {
 }
 
 // runningHome starts a node whose configuration names no file yet.
-func runningHome(t *testing.T) (node.Home, *node.App) {
+func runningHome(t *testing.T) (config.Home, *node.App) {
 	t.Helper()
 	home := oneFolder(filepath.Join(t.TempDir(), "home"))
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	app := startAt(t, home)
@@ -36,7 +37,7 @@ func runningHome(t *testing.T) (node.Home, *node.App) {
 	return home, app
 }
 
-func nameCatalog(t *testing.T, home node.Home, file string) {
+func nameCatalog(t *testing.T, home config.Home, file string) {
 	t.Helper()
 	writeFile(t, home.ConfigFile(), fmt.Sprintf("organisation = \"acme\"\n[catalog]\nfile = %q\n", file))
 }
@@ -56,7 +57,7 @@ func TestBackupHasTheFilesThatTheConfigurationNames(t *testing.T) {
 		if len(last.GetLeftOut()) > 0 {
 			t.Errorf("%s: left out %q", name, last.GetLeftOut())
 		}
-		if _, err := node.VerifyBackup(t.Context(), bytes.NewReader(file)); err != nil {
+		if _, _, err := config.TryRestore(t.Context(), bytes.NewReader(file)); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		restored := oneFolder(filepath.Join(t.TempDir(), "restored"))
@@ -77,7 +78,7 @@ func TestBackupThatCannotStartDoesNotVerify(t *testing.T) {
 	for _, name := range []string{"missing.csv", "broken.csv"} {
 		nameCatalog(t, home, name)
 		file, _ := takeBackup(t, app)
-		if _, err := node.VerifyBackup(t.Context(), bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), name) {
+		if _, _, err := config.TryRestore(t.Context(), bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: verified with error %v", name, err)
 		}
 		restored := oneFolder(filepath.Join(t.TempDir(), "restored"))
@@ -100,7 +101,7 @@ func TestBackupNamesFilesOutsideTheHome(t *testing.T) {
 		if !slices.Equal(last.GetLeftOut(), []string{name}) {
 			t.Errorf("%s: left out %q", name, last.GetLeftOut())
 		}
-		if _, err := node.VerifyBackup(t.Context(), bytes.NewReader(file)); err != nil {
+		if _, _, err := config.TryRestore(t.Context(), bytes.NewReader(file)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

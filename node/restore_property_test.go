@@ -12,6 +12,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
@@ -24,14 +25,14 @@ func TestRestoredHomeEqualsOriginal(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			original, restored := oneFolder(t.TempDir()), oneFolder(filepath.Join(t.TempDir(), "home"))
-			if err := original.Init("acme", node.InitOptions{}); err != nil {
+			if err := original.Init("acme", config.InitOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			app := startAt(t, original)
 			useAtRandom(t, app, rand.New(rand.NewPCG(seed, 1)))
 			file, _ := takeBackup(t, app)
 			mustStop(t, app)
-			if _, err := node.VerifyBackup(t.Context(), bytes.NewBuffer(file)); err != nil {
+			if _, _, err := config.TryRestore(t.Context(), bytes.NewBuffer(file)); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := restored.Restore(t.Context(), bytes.NewReader(file)); err != nil {
@@ -82,7 +83,7 @@ func useAtRandom(t *testing.T, app *node.App, rng *rand.Rand) {
 	}
 }
 
-func homeContents(t *testing.T, home node.Home) (contents []any) {
+func homeContents(t *testing.T, home config.Home) (contents []any) {
 	t.Helper()
 	add := func(v any, err error) {
 		if err != nil {
@@ -90,7 +91,7 @@ func homeContents(t *testing.T, home node.Home) (contents []any) {
 		}
 		contents = append(contents, v)
 	}
-	p, err := private.OpenDB(home.PrivateDir(), private.Options{})
+	p, err := private.Open(t.Context(), home.PrivateDir(), private.Options{}, nil)
 	add("private", err)
 	add(p.Runs(t.Context(), private.Filter{}))
 	add(p.CountRuns(t.Context()))

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/config/backup"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -34,9 +35,9 @@ func takeBackup(t *testing.T, app *node.App) ([]byte, *karasuv1.BackupResponse) 
 }
 
 // startAt starts a node on loopback in a home that is there.
-func startAt(t *testing.T, home node.Home) *node.App {
+func startAt(t *testing.T, home config.Home) *node.App {
 	t.Helper()
-	config, err := node.LoadConfig(home)
+	config, err := config.Load(home)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,10 +54,10 @@ func startAt(t *testing.T, home node.Home) *node.App {
 }
 
 // unbatched publishes every revision immediately.
-func unbatched(_ *node.Home, c *node.Config) { c.Share.BatchInterval = 0 }
+func unbatched(_ *config.Home, c *config.Config) { c.Share.BatchInterval = 0 }
 
-func oneFolder(dir string) node.Home {
-	return node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+func oneFolder(dir string) config.Home {
+	return config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
 }
 
 func mustStop(t *testing.T, app *node.App) {
@@ -161,17 +162,17 @@ func TestRestoreRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		home node.Home
+		home config.Home
 		file []byte
 		want error
 	}{
-		"a folder with something in it": {oneFolder(full), file, node.ErrHomeExists},
+		"a folder with something in it": {oneFolder(full), file, config.ErrHomeExists},
 		"a file that is cut":            {oneFolder(filepath.Join(dir, "a")), file[:len(file)-9], backup.ErrDamaged},
 		"a file with another identity": {oneFolder(filepath.Join(dir, "b")), altered(t, file, func(s *backup.Source, _ string) error {
 			s.Manifest.PeerID = "12D3KooWothers"
 			return nil
 		}), backup.ErrDamaged},
-		"a data folder with something in it": {node.Home{ConfigDir: filepath.Join(dir, "c"), DataDir: full}, file, node.ErrHomeExists},
+		"a data folder with something in it": {config.Home{ConfigDir: filepath.Join(dir, "c"), DataDir: full}, file, config.ErrHomeExists},
 	} {
 		_, err := c.home.Restore(t.Context(), bytes.NewReader(c.file))
 		if err == nil || c.want != nil && !errors.Is(err, c.want) {
@@ -212,7 +213,7 @@ func TestRestoreNamesWhatIsThere(t *testing.T) {
 		if !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), dir) {
 			t.Errorf("%s: %v, want %q and no folder", name, err, c.want)
 		}
-		if _, err := node.VerifyBackup(t.Context(), bytes.NewBuffer(spoiled)); !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), c.want) {
+		if _, _, err := config.TryRestore(t.Context(), bytes.NewBuffer(spoiled)); !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: verification returned %v, want %q", name, err, c.want)
 		}
 	}

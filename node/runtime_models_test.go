@@ -15,9 +15,10 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/modeltest"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/replay"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -126,7 +127,7 @@ func TestPredictionsFromPeersAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sharing := func(_ *node.Home, c *node.Config) {
+	sharing := func(_ *config.Home, c *config.Config) {
 		c.Share.Policy, c.Share.RuntimeModels = share.Models, true
 	}
 	acme, globex := startNode(t, "acme", sharing, node.Options{}), startNode(t, "globex", sharing, node.Options{})

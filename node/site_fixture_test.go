@@ -12,8 +12,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/base/onbehalf"
+	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/client"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	rpc "github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -25,17 +26,17 @@ import (
 type site struct {
 	testing.TB
 	*node.App
-	home   node.Home
-	config node.Config
+	home   config.Home
+	config config.Config
 	conn   *client.Conn
 	stop   func()
 	tokens map[string]string
 }
 
-func startSite(t testing.TB, changes ...func(*node.Config)) *site {
+func startSite(t testing.TB, changes ...func(*config.Config)) *site {
 	t.Helper()
-	s := &site{TB: t, home: oneFolder(t.TempDir()), config: node.DefaultConfig("uni"), tokens: map[string]string{}}
-	s.check(s.home.Init("uni", node.InitOptions{}))
+	s := &site{TB: t, home: oneFolder(t.TempDir()), config: config.Default("uni"), tokens: map[string]string{}}
+	s.check(s.home.Init("uni", config.InitOptions{}))
 	for _, change := range changes {
 		change(&s.config)
 	}
@@ -84,7 +85,7 @@ func (s *site) user(name string) caller {
 		request := &karasuv1.CreateTokenRequest{Name: name, Scopes: []string{"user"}}
 		s.tokens[name] = ask(s.operator(), rpc.NewTokenServiceClient, rpc.TokenServiceClient.CreateToken, request).GetSecret()
 	}
-	return caller{s, onbehalf.Of(s.Context(), s.tokens[name])}
+	return caller{s, users.OnBehalfOf(s.Context(), s.tokens[name])}
 }
 
 // ask calls a method of a service, which must succeed.

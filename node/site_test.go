@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	rpc "github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/private"
@@ -280,7 +280,7 @@ func TestSiteListEvaluatesNoOthersSearches(t *testing.T) {
 
 func TestSiteMetricsNameNoUser(t *testing.T) {
 	for _, jobNames := range []bool{false, true} {
-		s := startSite(t, func(c *node.Config) { c.Metrics.Listen, c.Metrics.JobNames = "127.0.0.1:0", jobNames })
+		s := startSite(t, func(c *config.Config) { c.Metrics.Listen, c.Metrics.JobNames = "127.0.0.1:0", jobNames })
 		request := &karasuv1.CreateTokenRequest{Name: "ada", Scopes: []string{"user"}, ValidSeconds: 3600}
 		ask(s.operator(), rpc.NewTokenServiceClient, rpc.TokenServiceClient.CreateToken, request)
 		res, err := http.Get("http://" + s.MetricsAddr().String() + "/metrics")

@@ -35,15 +35,15 @@ func askAboutPagerank(t *testing.T, app *node.App) {
 
 func TestAliasesChangeNothingThatIsPublished(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	spellings := []string{"spark/pagerank", "pyspark/pagerank", "spark/page-rank", "spark/ranks"}
 	runs := slices.Concat(runsLabelled("spark", "pagerank"), runsLabelled("pyspark", "pagerank"), runsLabelled("spark", "page-rank"), runsLabelled("spark", "ranks"))
 	// published returns the bodies that the node would publish, by topic and key.
 	published := func(settings config.LabelsConfig) map[string]string {
-		c, loopback := node.DefaultConfig("acme"), p2p.Loopback()
+		c, loopback := config.Default("acme"), p2p.Loopback()
 		c.Labels = settings
 		app, err := node.New(t.Context(), home, c, node.Options{Network: &loopback, NoAPI: true})
 		if err != nil {
@@ -87,7 +87,7 @@ func TestQuestionsJoinFewSpellings(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	reader := startNode(t, "globex", func(_ *node.Home, c *node.Config) { c.Network.Subscribe = []string{"*/flink/*"} }, node.Options{})
+	reader := startNode(t, "globex", func(_ *config.Home, c *config.Config) { c.Network.Subscribe = []string{"*/flink/*"} }, node.Options{})
 	if err := author.Network().Connect(t.Context(), reader.Network().Addrs()[0].String()+"/p2p/"+reader.Network().ID().String()); err != nil {
 		t.Fatal(err)
 	}

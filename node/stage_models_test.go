@@ -16,6 +16,7 @@ import (
 	"github.com/karasu-project/karasu/model/modeltest"
 	"github.com/karasu-project/karasu/model/stage"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -48,9 +49,9 @@ func stageModelsOf(t *testing.T, app *node.App) []*commons.Record {
 func TestStagesFromPeersAlone(t *testing.T) {
 	const word = "nightlyrevenue"
 	var sent tap
-	var homes []node.Home
-	remember := func(h *node.Home, _ *node.Config) { homes = append(homes, *h) }
-	author := startNode(t, "acme", func(h *node.Home, c *node.Config) {
+	var homes []config.Home
+	remember := func(h *config.Home, _ *config.Config) { homes = append(homes, *h) }
+	author := startNode(t, "acme", func(h *config.Home, c *config.Config) {
 		remember(h, c)
 		c.Workloads = []naming.Rule{stageRule(word)}
 		c.Share.Policy, c.Share.StageModels = share.Both, true
@@ -179,7 +180,7 @@ func longestText(b []byte) int {
 // TestStageModelsPreview: what would leave is shown with what it tells.
 func TestStageModelsPreview(t *testing.T) {
 	const word = "nightlyrevenue"
-	app := startNode(t, "acme", func(_ *node.Home, c *node.Config) {
+	app := startNode(t, "acme", func(_ *config.Home, c *config.Config) {
 		c.Workloads = []naming.Rule{stageRule(word)}
 	}, node.Options{})
 	applications := modeltest.Executions(15, word, 1)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
@@ -22,11 +23,11 @@ func (h hook) Write(line []byte) (int, error) {
 // TestAPIComesLast: who can reach the API finds all addresses of the configuration served.
 func TestAPIComesLast(t *testing.T) {
 	dir := t.TempDir()
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	config := node.DefaultConfig("acme")
+	config := config.Default("acme")
 	config.Metrics.Listen, config.Elastic.HTTP, config.Elastic.Brain = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
 	served := 0
 	log := slog.New(slog.NewTextHandler(hook(func(line string) {

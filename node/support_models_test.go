@@ -6,11 +6,14 @@ import (
 	"testing"
 	"time"
 
+	connectrpc "connectrpc.com/connect"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 var kmeans = model.Topic{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "kmeans"}
@@ -28,7 +31,7 @@ func kmeansRuns(job string, inputBytes float64, c model.Configuration, seconds f
 }
 
 // readerOf returns a node that has received the given number of records about a peer's runs.
-func readerOf(t *testing.T, runs []model.Run, records int, sharing func(*node.Home, *node.Config)) *node.App {
+func readerOf(t *testing.T, runs []model.Run, records int, sharing func(*config.Home, *config.Config)) *node.App {
 	t.Helper()
 	peer, reader := startNode(t, "acme", sharing, node.Options{}), startNode(t, "globex", nil, node.Options{})
 	if _, _, err := peer.ImportRuns(t.Context(), runs); err != nil {
@@ -50,7 +53,7 @@ func TestSupportModelsCountOnceWithOrWithoutSummaries(t *testing.T) {
 	}
 	for mode, records := range map[share.Mode]int{share.Summaries: 1, share.Models: 1, share.Both: 2} {
 		t.Run(string(mode), func(t *testing.T) {
-			a := readerOf(t, runs, records, func(_ *node.Home, c *node.Config) { c.Share.Policy = mode }).Advisor()
+			a := readerOf(t, runs, records, func(_ *config.Home, c *config.Config) { c.Share.Policy = mode }).Advisor()
 			for _, solo := range []bool{true, false} {
 				state, err := a.Start(t.Context(), &karasuv1.SearchSettings{
 					Workload:     &karasuv1.Workload{Infrastructure: kmeans.Infrastructure, Framework: kmeans.Framework, Algorithm: kmeans.Algorithm, Job: fmt.Sprint("solo-", solo)},
@@ -82,15 +85,17 @@ func TestRuntimeModelsReachTuning(t *testing.T) {
 	for n, gigabytes := range map[int]float64{4: 90, 8: 110, 12: 95, 16: 105, 24: 100} {
 		runs = append(runs, kmeansRuns(fmt.Sprint("theirs-", n), gigabytes*1e9, on(n), 6*gigabytes)...)
 	}
-	joined := readerOf(t, runs, 1, func(_ *node.Home, c *node.Config) { c.Share.Policy, c.Share.RuntimeModels = share.Models, true })
-	r := advisor.TuneRequest{Runs: kmeansRuns("mine", 100e9, on(16), 600), TargetSeconds: 750}
-	r.Workload, r.Baseline = r.Runs[0].Workload, on(16)
-	trial := func(app *node.App) int {
-		result, err := app.Advisor().Tune(t.Context(), r)
+	joined := readerOf(t, runs, 1, func(_ *config.Home, c *config.Config) { c.Share.Policy, c.Share.RuntimeModels = share.Models, true })
+	trial := func(app *node.App) uint32 {
+		if _, _, err := app.ImportRuns(t.Context(), kmeansRuns("mine", 100e9, on(16), 600)); err != nil {
+			t.Fatal(err)
+		}
+		request := &karasuv1.BeginRunRequest{Job: "mine", RunId: "next", Baseline: wire.FromConfiguration(on(16)), TargetSeconds: 750, InputBytes: 100e9}
+		next, err := app.Tuning().BeginRun(t.Context(), connectrpc.NewRequest(request))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return result.Configuration.ScaleOut
+		return next.Msg.GetConfiguration().GetScaleOut()
 	}
 	if alone, with := trial(startNode(t, "initech", nil, node.Options{})), trial(joined); with >= alone {
 		t.Errorf("the next run has %d nodes with the peer's model and %d alone", with, alone)

@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
 // copyHome copies a home as it lies on disk, as a kill would leave it where its daemon
 // runs. Blocks of zeros are left out: logs are allocated ahead.
-func copyHome(t *testing.T, from node.Home) node.Home {
+func copyHome(t *testing.T, from config.Home) config.Home {
 	t.Helper()
 	to := t.TempDir()
 	err := filepath.WalkDir(from.ConfigDir, func(path string, e os.DirEntry, err error) error {
@@ -101,12 +102,12 @@ func TestTailsOfTheCommons(t *testing.T) {
 	}
 	to := reader.Network().Addrs()[0].String()
 	home := oneFolder(t.TempDir())
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	// start connects a node on a home, and gives it up where it does not start.
-	start := func(h node.Home) (*node.App, error) {
-		config, err := node.LoadConfig(h)
+	start := func(h config.Home) (*node.App, error) {
+		config, err := config.Load(h)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -143,7 +144,7 @@ func TestTailsOfTheCommons(t *testing.T) {
 
 	for _, state := range []struct {
 		name string
-		home node.Home
+		home config.Home
 	}{{"after a crash", crashed}, {"after a shutdown", closed}} {
 		whole, err := commons.Fsck(t.Context(), state.home.CommonsDir())
 		if err != nil || !whole.OK() || whole.CutOff != 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/throughput"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -87,9 +88,9 @@ func preview(t *testing.T, app *node.App, j elastic.Job) elastic.Decision {
 // have never run on. Every byte that leaves is read for what is private.
 func TestTrainingJobsTeachPeers(t *testing.T) {
 	var sent tap
-	var homes []node.Home
-	remember := func(h *node.Home, _ *node.Config) { homes = append(homes, *h) }
-	author := startNode(t, "acme", func(h *node.Home, c *node.Config) {
+	var homes []config.Home
+	remember := func(h *config.Home, _ *config.Config) { homes = append(homes, *h) }
+	author := startNode(t, "acme", func(h *config.Home, c *config.Config) {
 		remember(h, c)
 		c.Share.Policy, c.Share.Throughput = share.Both, true
 	}, node.Options{Tap: sent.see})

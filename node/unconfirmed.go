@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -33,7 +33,7 @@ func (a *App) saveUnconfirmed() error {
 		content = append(content, id[:]...)
 	}
 	if len(content) > 0 {
-		return atomicfile.Write(a.unconfirmedFile(), content)
+		return statefile.Write(a.unconfirmedFile(), content)
 	}
 	if err := os.Remove(a.unconfirmedFile()); !errors.Is(err, os.ErrNotExist) {
 		return err

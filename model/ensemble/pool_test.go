@@ -56,7 +56,11 @@ func partialJobs(count int, random *rand.Rand) (out []RelatedJob) {
 
 func firstRun(t *testing.T, job NewJob, related []RelatedJob) *FirstRunForecast {
 	t.Helper()
-	f, err := ForecastFirstRun(*Default().FirstRun, job, related)
+	pool, err := NewPool(*Default().FirstRun, PoolOptions{Accelerated: MostlyAccelerated(job.Candidates), Processor: job.Processor}, related)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := pool.Forecast(job)
 	if err != nil {
 		t.Fatal(err)
 	}

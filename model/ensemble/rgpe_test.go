@@ -48,7 +48,7 @@ func TestRGPEWithoutSupportsIsTheTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	want, wantVariance, _ := target.Posterior(dense)
-	got, gotVariance, err := r.Posterior(dense)
+	got, gotVariance, err := posteriorOf(r, dense)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +208,7 @@ func TestSupportsBringShapeNotLevel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mean, variance, err := r.Posterior([]float64{8})
+	mean, variance, err := posteriorOf(r, []float64{8})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func TestUnknownAndWildScales(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		mean, variance, err := r.Posterior(dense)
+		mean, variance, err := posteriorOf(r, dense)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -262,10 +262,14 @@ func TestRGPEErrors(t *testing.T) {
 	if r.Weights()[0] != 0 {
 		t.Error("a support with other features has weight")
 	}
-	if _, _, err := r.Posterior([]float64{math.NaN()}); !errors.Is(err, ErrInvalid) {
+	if _, _, err := posteriorOf(r, []float64{math.NaN()}); !errors.Is(err, ErrInvalid) {
 		t.Errorf("NaN: %v, want ErrInvalid", err)
 	}
 	if _, _, err := r.PosteriorWith(dense, func(int) (m, v []float64, err error) { return []float64{1}, []float64{1}, nil }); !errors.Is(err, ErrInvalid) {
 		t.Errorf("short answer: %v, want ErrInvalid", err)
 	}
+}
+
+func posteriorOf(r *RGPE, xs []float64) (mean, variance []float64, err error) {
+	return r.PosteriorWith(xs, func(i int) ([]float64, []float64, error) { return r.supports[i].Model.Posterior(xs) })
 }

@@ -32,7 +32,7 @@ func TestRGPEVarianceIsThatOfAWeightedSum(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, combined, err := r.Posterior(dense)
+	_, combined, err := posteriorOf(&r, dense)
 	if err != nil {
 		t.Fatal(err)
 	}

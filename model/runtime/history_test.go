@@ -2,12 +2,13 @@ package predict_test
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 )
 
 func TestHistories(t *testing.T) {
@@ -15,9 +16,14 @@ func TestHistories(t *testing.T) {
 		return model.Resources{VCPUs: 4, MemoryGiB: 16}, machine == "m4.xlarge" && infrastructure != "lab"
 	}
 	run := func(infrastructure, machine string, nodes int, bytes, seconds float64, o model.Outcome, arguments ...string) model.Run {
-		as, err := model.ParseArguments(arguments)
-		if err != nil {
-			t.Fatal(err)
+		var as model.Arguments
+		for _, pair := range arguments {
+			name, value, _ := strings.Cut(pair, "=")
+			a, err := model.ParseArgument(name, value)
+			if err != nil {
+				t.Fatal(err)
+			}
+			as = append(as, a).Normalize()
 		}
 		return model.Run{
 			Workload:      model.Workload{Infrastructure: infrastructure, Framework: "spark", Algorithm: "grep", Job: "j", InputBytes: bytes, Arguments: as},

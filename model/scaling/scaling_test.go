@@ -82,8 +82,8 @@ func TestRandomRuns(t *testing.T) {
 				t.Fatalf("%g slots: %+v", slots, e)
 			}
 		}
-		if ratio, sd := curve.Ratio(8, 4); ratio < -1e-9 || sd <= 0 {
-			t.Fatalf("half the slots: log ratio %g, sd %g", ratio, sd)
+		if ratio := math.Log(curve.Predict(4).Seconds / curve.Predict(8).Seconds); ratio < -1e-9 {
+			t.Fatalf("half the slots: log ratio %g", ratio)
 		}
 	}
 }

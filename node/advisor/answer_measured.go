@@ -2,7 +2,7 @@ package advisor
 
 import (
 	"github.com/karasu-project/karasu/node/advisor/advice"
-	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -15,7 +15,7 @@ func (a *Advisor) renderMeasured(q question, ev *evaluation) *karasuv1.Recommend
 		TargetSeconds: ev.goal.Deadline, BudgetUsd: ev.goal.BudgetUSD, CostBasis: ev.prices.basis(latest.MachineType),
 		JobModel: ev.jobModel(), LevelKnown: ev.levelKnown(), NeverCompleted: ev.neverCompleted(), Basis: "the job's own runs",
 		Caveats: []string{ev.job.Obstacle().Reason}, Best: a.bestSoFar(ev),
-		Production: &karasuv1.ProductionSize{MachineType: asked.GetMachineType(), ScaleOut: asked.GetScaleOut(), Origin: string(handover.AsWritten)},
+		Production: &karasuv1.ProductionSize{MachineType: asked.GetMachineType(), ScaleOut: asked.GetScaleOut(), Origin: string(rationale.AsWritten)},
 	}
 	if ev.job.Runs() > 0 {
 		out.Latest = ev.prediction(latest)

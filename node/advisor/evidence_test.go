@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"connectrpc.com/connect"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // table builds daily runs of a K-Means job.
@@ -107,11 +109,11 @@ func TestASmokeTestIsNamedAndChangesNothing(t *testing.T) {
 	answers := func(runs []model.Run) (sizes []string, notes string) {
 		f := world{runs: runs}.open(t)
 		r := f.recommend(t, &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "nightly"}, TargetSeconds: 1800})
-		tuned := succeeded(f.Tune(t.Context(), advisor.TuneRequest{
-			Tuning: search.Tuning{Baseline: runs[0].Configuration}, Workload: runs[0].Workload, Runs: runs, TargetSeconds: 1800,
-		}))
 		onTwo := f.predictOn(t, "nightly", model.Configuration{MachineType: "m5.xlarge", ScaleOut: 2})
-		return []string{nameOf(firstOf(r)), tuned.Configuration.String(), fmt.Sprintf("%.0f s", onTwo.GetRuntimeSeconds())}, strings.Join(r.GetNotes(), "\n")
+		tuned := succeeded(f.tuner(t).BeginRun(t.Context(), connect.NewRequest(&karasuv1.BeginRunRequest{
+			Job: "nightly", RunId: "next", Baseline: wire.FromConfiguration(runs[0].Configuration), TargetSeconds: 1800,
+		}))).Msg
+		return []string{nameOf(firstOf(r)), tuned.GetConfiguration().String(), fmt.Sprintf("%.0f s", onTwo.GetRuntimeSeconds())}, strings.Join(r.GetNotes(), "\n")
 	}
 	want, _ := answers(nightly().runs)
 	withSmokeTest := nightly().ok("4xm5.xlarge", 25).runs

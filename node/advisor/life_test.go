@@ -262,7 +262,7 @@ func TestAProductionRunDoesNotReplaceTheTrialBeforeIt(t *testing.T) {
 	state, _ := f.follow(t, smoothSearch(1200), 15, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) { return smoothSeconds(c), ok })
 	trials := succeeded(f.runs.Runs(t.Context(), private.Filter{Job: "new"}))
 	run := trials[slices.IndexFunc(trials, func(r model.Run) bool { return r.Configuration.String() == nameOf(state.GetIncumbent()) })]
-	run.Start, run.Origin, run.Trial = run.Start.Add(time.Minute), advisor.ReportOrigin+"first", false
+	run.Start, run.Origin, run.Trial = run.Start.Add(time.Minute), jobs.ReportOrigin+"first", false
 	f.add(t, []model.Run{run})
 	stored := succeeded(f.runs.Runs(t.Context(), private.Filter{Job: "new"}))
 	if production := slices.DeleteFunc(slices.Clone(stored), func(r model.Run) bool { return r.Trial }); len(stored) != len(trials)+1 || len(production) != 1 {

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -118,7 +118,7 @@ func (a *Advisor) normalizeFor(ctx context.Context, j jobs.Job, s *karasuv1.Sear
 	if s.GetWorkload() == nil {
 		return r, badInput("workload", "is missing")
 	}
-	if err := pricing.Validate(s.GetPricing()); err != nil {
+	if err := platform.ValidatePricing(s.GetPricing()); err != nil {
 		return r, err
 	}
 	described := proto.CloneOf(s.GetWorkload())

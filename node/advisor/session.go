@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/node/advisor/versions"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/runs/jobs"
-	"github.com/karasu-project/karasu/node/runs/unlabelled"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -293,7 +292,7 @@ func (a *Advisor) open(ctx context.Context, job string) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if unlabelled.Lacks(s) {
+	if jobs.LacksLabels(s) {
 		return a.resumeWithLabels(ctx, s)
 	}
 	return a.resume(ctx, s)
@@ -305,17 +304,17 @@ func (a *Advisor) resumeWithLabels(ctx context.Context, s *karasuv1.Search) (*se
 	if err != nil {
 		return nil, err
 	}
-	standIn := unlabelled.StandInOf(s)
-	isChanged := unlabelled.FollowRuns(s, runs)
+	standIn := jobs.StandInOf(s)
+	isChanged := jobs.FollowRuns(s, runs)
 	if standing := s.GetCheck().GetRemeasurement().GetStanding(); standing != nil && isChanged {
-		unlabelled.FollowRuns(standing, runs)
+		jobs.FollowRuns(standing, runs)
 	}
 	t, err := a.resume(ctx, s)
 	if err != nil || !isChanged {
 		return t, err
 	}
 	// A stand-in has one vCPU and no price, so its trials were counted in hours of one unit.
-	if m, err := a.Catalog.Lookup(t.workload.Infrastructure, unlabelled.Successor(standIn, runs)); err == nil {
+	if m, err := a.Catalog.Lookup(t.workload.Infrastructure, jobs.Successor(standIn, runs)); err == nil {
 		t.ScaleCosts(cmp.Or(m.USDPerHour, m.VCPUs))
 	}
 	return t, a.searches.Save(ctx, t.Search)

@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -69,7 +68,7 @@ func statedWorkload(s *karasuv1.SearchSettings) model.Workload {
 // isTrialOf reports whether a trial states no other infrastructure and no other input than a search.
 func isTrialOf(searched model.Workload, trial *model.Run) bool {
 	hasInfrastructure := slices.Contains([]string{searched.Infrastructure, model.Unlabelled}, trial.Workload.Infrastructure)
-	return hasInfrastructure && statedwork.MayBeSame(searched, trial.Workload, history.SameWorkFactor)
+	return hasInfrastructure && history.MayBeSame(searched, trial.Workload, history.SameWorkFactor)
 }
 
 // beginRestart lets a new search measure its job again. The trials of an unfinished attempt never count.

@@ -11,7 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/runs/jobs"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -82,7 +82,7 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, err
 // dropOtherWork keeps a study from taking runs with another input or other arguments for its measurements.
 func (t *session) dropOtherWork() {
 	if t.goal.IsStudy() {
-		t.runs = statedwork.ForStudy(t.runs, t.workload, time.UnixMilli(int64(t.CreatedUnixMillis)))
+		t.runs = history.RunsForStudy(t.runs, t.workload, time.UnixMilli(int64(t.CreatedUnixMillis)))
 	}
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -89,9 +88,9 @@ func (r request) withReference(choices []catalog.Choice, runs []model.Run) []cat
 // curveRuns returns the runs that a study's curve is made of.
 func (r request) curveRuns(runs []model.Run) []model.Run {
 	if r.advising() {
-		runs = statedwork.OneCurve(statedwork.WithWork(runs, r.workload))
+		runs = history.OneCurve(history.WithWork(runs, r.workload))
 	} else { // its session has chosen them by their input, and lists its own trials whatever input they had
-		runs = statedwork.WithWork(runs, model.Workload{Arguments: r.workload.Arguments})
+		runs = history.WithWork(runs, model.Workload{Arguments: r.workload.Arguments})
 	}
 	return slices.DeleteFunc(slices.Clone(runs), history.OtherWorkOf(runs, true, r.framework.Style))
 }

@@ -15,7 +15,6 @@ import (
 	"connectrpc.com/connect"
 	"golang.org/x/time/rate"
 
-	"github.com/karasu-project/karasu/node/base/onbehalf"
 	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -30,7 +29,7 @@ var (
 func (s *Server) guardSocket(next http.Handler) http.Handler {
 	guarded := s.guard(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get(onbehalf.Header) != "" {
+		if r.Header.Get(users.OnBehalfHeader) != "" {
 			guarded.ServeHTTP(w, r)
 		} else {
 			next.ServeHTTP(w, r)

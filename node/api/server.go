@@ -17,7 +17,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/node/base/socketpath"
+	"github.com/karasu-project/karasu/node/base/listener"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
@@ -29,7 +29,7 @@ const (
 )
 
 // ErrSocket is wrapped by errors about the unix socket.
-var ErrSocket = socketpath.ErrSocket
+var ErrSocket = listener.ErrSocket
 
 // Options of a [Server].
 type Options struct {
@@ -150,7 +150,7 @@ func (s *Server) Stop(ctx context.Context) error {
 
 // CheckSocketPath says whether a socket may have so long a path. The error wraps
 // [ErrSocket].
-func CheckSocketPath(path string) error { return socketpath.Check(path) }
+func CheckSocketPath(path string) error { return listener.CheckSocketPath(path) }
 
 func listenUnix(path string) (net.Listener, error) {
 	if err := CheckSocketPath(path); err != nil {

@@ -1,7 +1,6 @@
 package checkpoint_test
 
 import (
-	"bytes"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -11,7 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/ingest/spark"
+	"github.com/karasu-project/karasu/store/ingest/spark/sparktest"
 )
 
 // Stages of the clicks job.
@@ -25,7 +24,7 @@ func clicks(t *testing.T) model.Execution {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, err := spark.ReadStream(t.Context(), bytes.NewReader(log), "clicks.log.gz", spark.Options{})
+	e, err := sparktest.Read(t, "clicks.log.gz", log)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,7 @@ func chain(n int, scale float64) model.Execution {
 
 func store(t testing.TB, executions ...model.Execution) *private.DB {
 	t.Helper()
-	db, err := private.OpenDB(t.TempDir(), private.Options{})
+	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ func (cacheOnly) EachExecutionOf(context.Context, private.Filter, func(private.S
 }
 
 func TestIndexSurvivesARestart(t *testing.T) {
-	db, err := private.OpenDB(t.TempDir(), private.Options{})
+	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,6 @@
 package checkpoint
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
-	"github.com/karasu-project/karasu/store/ingest/spark"
+	"github.com/karasu-project/karasu/store/ingest/spark/sparktest"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -81,7 +80,7 @@ func readLog(t *testing.T, dir, name string) *model.Execution {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, err := spark.ReadStream(t.Context(), bytes.NewReader(log), name, spark.Options{})
+	e, err := sparktest.Read(t, name, log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +91,7 @@ func readLog(t *testing.T, dir, name string) *model.Execution {
 func adviseLog(t *testing.T, dir, name string) *karasuv1.AdviseCheckpointResponse {
 	t.Helper()
 	e := readLog(t, dir, name)
-	db, err := private.OpenDB(t.TempDir(), private.Options{})
+	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

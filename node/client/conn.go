@@ -14,7 +14,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/node/base/onbehalf"
 	"github.com/karasu-project/karasu/node/base/users"
 )
 
@@ -106,7 +105,7 @@ func Service[T any](c *Conn, construct Constructor[T]) T {
 		}
 	}
 	return construct(
-		&http.Client{Transport: onbehalf.Transport{Next: c.transport}, Timeout: cmp.Or(c.options.Timeout, DefaultTimeout)}, c.base,
+		&http.Client{Transport: users.OnBehalfTransport{Next: c.transport}, Timeout: cmp.Or(c.options.Timeout, DefaultTimeout)}, c.base,
 		connect.WithInterceptors(connect.UnaryInterceptorFunc(intercept)),
 		connect.WithReadMaxBytes(maxResponse),
 	)

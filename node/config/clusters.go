@@ -13,7 +13,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/karasu-project/karasu/model/tomllimit"
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
@@ -112,7 +112,7 @@ func (h Home) writeClusters(clusters []catalog.Cluster) error {
 	if err := toml.NewEncoder(text).Encode(clustersFile{clusters}); err != nil {
 		return err
 	}
-	return atomicfile.Write(h.clustersFile(), text.Bytes())
+	return statefile.Write(h.clustersFile(), text.Bytes())
 }
 
 // withClusters returns a catalog with the partitions of the home's clusters.

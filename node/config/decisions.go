@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
@@ -24,11 +24,11 @@ func (h Home) decisionsFile() string { return filepath.Join(h.ConfigDir, "decisi
 // decide changes some decisions, and keeps the others.
 func (h Home) decide(change func(*decisions)) error {
 	var d decisions
-	if err := jsonfile.Read(h.decisionsFile(), &d); err != nil {
+	if err := statefile.ReadJSON(h.decisionsFile(), &d); err != nil {
 		return err
 	}
 	change(&d)
-	return jsonfile.Write(h.decisionsFile(), d)
+	return statefile.WriteJSON(h.decisionsFile(), d)
 }
 
 // FollowHubsByDefault makes the home apply its hubs' exclusions, unless config.toml sets network.follow_hubs.
@@ -52,7 +52,7 @@ func (h Home) KeepUsedByDefault(community []string) error {
 // entries is in bootstrap. Joining that community again then decides anew.
 func (h Home) EndKeepUsedOutside(bootstrap []string) error {
 	var d decisions
-	if err := jsonfile.Read(h.decisionsFile(), &d); err != nil || len(d.KeepUsedIn) == 0 || d.keepsUsedIn(bootstrap) {
+	if err := statefile.ReadJSON(h.decisionsFile(), &d); err != nil || len(d.KeepUsedIn) == 0 || d.keepsUsedIn(bootstrap) {
 		return err
 	}
 	return h.KeepUsedByDefault(nil)
@@ -65,7 +65,7 @@ func (d decisions) keepsUsedIn(bootstrap []string) bool {
 // applyDecisions fills in the settings that config.toml leaves open.
 func (h Home) applyDecisions(c *Config) error {
 	var d decisions
-	if err := jsonfile.Read(h.decisionsFile(), &d); err != nil {
+	if err := statefile.ReadJSON(h.decisionsFile(), &d); err != nil {
 		return err
 	}
 	if c.Network.FollowHubs == nil {

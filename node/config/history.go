@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 // A key has one history: the private database with its runs, retractions and approvals. A second one under
@@ -152,12 +152,12 @@ func (h Home) RememberHistory(id []byte) error {
 	if !h.isOneFolder() {
 		present.Starts = remembered.Starts + 1
 		// This comes first, so that a crash never leaves the folder behind its home.
-		if err := jsonfile.Write(h.ownerFile(), dataOwner{h.ConfigDir, present.Starts}); err != nil {
+		if err := statefile.WriteJSON(h.ownerFile(), dataOwner{h.ConfigDir, present.Starts}); err != nil {
 			return err
 		}
 	}
 	if present == remembered {
 		return nil
 	}
-	return jsonfile.Write(h.historyFile(), present)
+	return statefile.WriteJSON(h.historyFile(), present)
 }

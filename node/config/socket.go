@@ -4,18 +4,18 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/karasu-project/karasu/node/base/socketpath"
+	"github.com/karasu-project/karasu/node/base/listener"
 )
 
 // shortTempDir replaces a TMPDIR that is too long for a socket. It exists on Linux and macOS.
 const shortTempDir = "/tmp"
 
 // ErrSocket is wrapped by errors about the unix socket.
-var ErrSocket = socketpath.ErrSocket
+var ErrSocket = listener.ErrSocket
 
 // CheckSocketPath says whether a socket may have so long a path. The error wraps
 // [ErrSocket].
-func CheckSocketPath(path string) error { return socketpath.Check(path) }
+func CheckSocketPath(path string) error { return listener.CheckSocketPath(path) }
 
 // TemporaryHome returns the home of a short-lived node in dir. If that path is too long for a socket,
 // the socket gets a private folder in /tmp, which release removes. The error wraps [ErrSocket].

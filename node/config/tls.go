@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/base/certs"
+	"github.com/karasu-project/karasu/node/base/listener"
 	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
@@ -44,7 +44,7 @@ func (h Home) serverTLS(table, cert, key string) (*tls.Config, error) {
 	if cert == "" {
 		return nil, nil
 	}
-	config, err := certs.Server(h.resolve(cert), h.resolve(key))
+	config, err := listener.TLSConfig(h.resolve(cert), h.resolve(key))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s.tls_cert and %[2]s.tls_key: %w", ErrConfig, table, err)
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/node/base/terminal"
-	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -31,7 +31,7 @@ func DescribeProduction(p *karasuv1.ProductionSize) string {
 
 // IsOnlyMeasured reports whether an answer is about a Slurm job that keeps the request in its script, for lack of a search.
 func IsOnlyMeasured(r *karasuv1.RecommendResponse) bool {
-	return handover.Origin(r.GetProduction().GetOrigin()) == handover.AsWritten
+	return rationale.Origin(r.GetProduction().GetOrigin()) == rationale.AsWritten
 }
 
 // printMeasured prints an answer for which [IsOnlyMeasured] is true.
@@ -46,7 +46,7 @@ func printMeasured(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasu
 
 // fallbackHeadline replaces the headline of an answer after a lost run, or beside an uncompared baseline. It is "" otherwise.
 func fallbackHeadline(p *karasuv1.ProductionSize) string {
-	if !handover.ReplacesAnswer(p) {
+	if !rationale.ReplacesAnswer(p) {
 		return ""
 	}
 	return Clean(fmt.Sprintf("Use %s, because %s.", Configuration(ProductionConfiguration(p)), p.GetObjection()))
@@ -64,7 +64,7 @@ func printProduction(w *bytes.Buffer, p *karasuv1.ProductionSize, request *karas
 // lacksResult reports whether an analysis is of a search's result that the job's first production run would not get.
 func lacksResult(j *karasuv1.JobAnalysis) bool {
 	p, advice := j.GetProduction(), j.GetAdvice()
-	isWithheld := p.GetOverrides() || handover.Origin(p.GetOrigin()) == handover.Nearest
+	isWithheld := p.GetOverrides() || rationale.Origin(p.GetOrigin()) == rationale.Nearest
 	keepsResult := advice.GetAction() == ActionKeep && AdvisesSearchResult(j)
 	return isWithheld && keepsResult && p.GetScaleOut() != j.GetScaleOut()
 }

@@ -10,12 +10,13 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 )
 
 // namedAsExact returns the sorted jobs that a preview with noise names as published exactly.
 func namedAsExact(t *testing.T, p *published, runs []model.Run) (jobs []string) {
 	t.Helper()
-	preview, err := p.Preview(t.Context(), slices.Clone(runs), share.Trial{Epsilon: 20})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, slices.Clone(runs), share.Trial{Epsilon: 20})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,8 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -55,7 +56,7 @@ func (p *published) publishWithoutLedger(t *testing.T, runs []model.Run, noiseOf
 
 func previewedRecords(t *testing.T, p *published, runs []model.Run) (records []*commons.Record) {
 	t.Helper()
-	preview, err := p.Preview(t.Context(), runs, share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, runs, share.Trial{})
 	if err != nil || len(preview.Records) == 0 {
 		t.Fatalf("preview %+v, error %v", preview, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -104,7 +104,7 @@ func writeLedgerFile(file string, v any) error {
 	}
 	raw, err := json.Marshal(v)
 	if err == nil {
-		err = atomicfile.Write(file, raw)
+		err = statefile.Write(file, raw)
 	}
 	if err != nil {
 		return fmt.Errorf("store the privacy budget: %w", err)

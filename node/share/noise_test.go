@@ -13,6 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -109,7 +110,7 @@ func (p *published) restart(t *testing.T, ledgerFile string) {
 
 func budgetAfterPreview(t *testing.T, p *published, runs []model.Run) share.NoiseBudget {
 	t.Helper()
-	preview, err := p.Preview(t.Context(), runs, share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, runs, share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +146,7 @@ func TestPreviewShowsTheNoiseThatIsPublishedAndSpendsNothing(t *testing.T) {
 	if got := budgetAfterPreview(t, p, twoSizes(3, 0)); got.Spent != 2 {
 		t.Errorf("spent %g after one publication and a preview, want 2", got.Spent)
 	}
-	preview, err := p.Preview(t.Context(), twoSizes(9, 0), share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, twoSizes(9, 0), share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +163,7 @@ func TestNoiseIsNotPublishedUnlessItIsCounted(t *testing.T) {
 	p := newPublisher(t)
 	p.Policy.Epsilon = 1
 	p.restart(t, filepath.Join(t.TempDir(), "missing folder", "noise.json"))
-	if _, err := p.Refresh(t.Context(), threeRuns()); !errors.Is(err, fs.ErrNotExist) || len(p.records) > 0 {
+	if _, err := sharetest.Refresh(t.Context(), p.Publisher, threeRuns()); !errors.Is(err, fs.ErrNotExist) || len(p.records) > 0 {
 		t.Errorf("published %d records with error %v", len(p.records), err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -69,7 +70,7 @@ func newPublisher(t *testing.T) *published {
 func (p *published) refresh(t *testing.T, runs []model.Run) []*commons.Record {
 	t.Helper()
 	p.records = nil
-	if _, err := p.Refresh(t.Context(), runs); err != nil {
+	if _, err := sharetest.Refresh(t.Context(), p.Publisher, runs); err != nil {
 		t.Fatal(err)
 	}
 	return p.records
@@ -114,7 +115,7 @@ func TestOneBadWorkload(t *testing.T) {
 	if records[0].Key >= records[1].Key {
 		t.Errorf("retractions of %s and %s are out of order", records[0].Key, records[1].Key)
 	}
-	preview, err := p.Preview(t.Context(), append(bad, good...), share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, append(bad, good...), share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +141,7 @@ func TestUnsignedIsWithheld(t *testing.T) {
 	if records := p.refresh(t, more); len(records) != 0 {
 		t.Errorf("published %d records", len(records))
 	}
-	preview, err := p.Preview(t.Context(), more, share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, more, share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +158,7 @@ func TestRetractionsLeaveAlone(t *testing.T) {
 		calls++
 		return errors.New("no")
 	}
-	done, err := p.Refresh(t.Context(), ofJob("other", threeRuns()))
+	done, err := sharetest.Refresh(t.Context(), p.Publisher, ofJob("other", threeRuns()))
 	if want := (share.Refreshed{}); err == nil || done != want || calls != 2 {
 		t.Errorf("%+v in %d calls, error %v; want %+v in 2 and both errors", done, calls, err, want)
 	}
@@ -274,7 +275,7 @@ func TestRestoredPrivateDatabase(t *testing.T) {
 // and publishes them again in the organisation's name. The new records must not outlive the delegation.
 func TestHostThatJoinsAnOrganisation(t *testing.T) {
 	p := newPublisher(t)
-	if _, err := p.Refresh(t.Context(), threeRuns()); err != nil {
+	if _, err := sharetest.Refresh(t.Context(), p.Publisher, threeRuns()); err != nil {
 		t.Fatal(err)
 	}
 	before := len(p.records)
@@ -305,7 +306,7 @@ func TestHostThatJoinsAnOrganisation(t *testing.T) {
 		}
 	}
 	join(until)
-	done, err := p.Refresh(t.Context(), threeRuns())
+	done, err := sharetest.Refresh(t.Context(), p.Publisher, threeRuns())
 	if want := (share.Refreshed{Shared: before, Withdrawn: before}); err != nil || done != want {
 		t.Fatalf("%+v, %v; want %+v", done, err, want)
 	}
@@ -318,11 +319,11 @@ func TestHostThatJoinsAnOrganisation(t *testing.T) {
 			t.Errorf("%s by %v until %s; want by %v until %s", r.Key, r.By(), r.NotAfter, p.Signer.Writer(), until)
 		}
 	}
-	if done, err := p.Refresh(t.Context(), threeRuns()); err != nil || done != (share.Refreshed{}) {
+	if done, err := sharetest.Refresh(t.Context(), p.Publisher, threeRuns()); err != nil || done != (share.Refreshed{}) {
 		t.Errorf("the next refresh: %+v, %v", done, err)
 	}
 	join(time.Now().Add(-time.Hour))
-	preview, err := p.Preview(t.Context(), ofJob("monthly", threeRuns()), share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, ofJob("monthly", threeRuns()), share.Trial{})
 	if err != nil || len(preview.Records) != 0 || len(preview.Withheld) == 0 || !strings.Contains(preview.Withheld[0].Reason, "delegation of this host expired") {
 		t.Errorf("after the delegation's end: %+v, %v", preview, err)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/base/users"
 )
 
@@ -45,7 +45,7 @@ func (q *Quota) loadUsers() error {
 		return nil
 	}
 	var stored []formerSlot
-	if err := jsonfile.Read(q.UsersFile, &stored); err != nil {
+	if err := statefile.ReadJSON(q.UsersFile, &stored); err != nil {
 		return err
 	}
 	former := slotUsers{}
@@ -80,7 +80,7 @@ func (b *budget) saveUsers() error {
 	for _, s := range slices.SortedFunc(maps.Keys(former), slot.compare) {
 		stored = append(stored, formerSlot{s.topic.String(), s.key, former[s]})
 	}
-	if err := jsonfile.Write(q.UsersFile, stored); err != nil {
+	if err := statefile.WriteJSON(q.UsersFile, stored); err != nil {
 		return fmt.Errorf("save the users' shares of the quota: %w", err)
 	}
 	q.saved = former

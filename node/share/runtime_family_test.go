@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -25,7 +26,7 @@ func TestBellamyWeightsNeedTheirOwnOptIn(t *testing.T) {
 	if keys := keysOf(p.refresh(t, runs)); slices.Contains(keys, bellamyKey) {
 		t.Errorf("runtime models alone published %v", keys)
 	}
-	preview, err := p.Preview(t.Context(), runs, share.Trial{Bellamy: true})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, runs, share.Trial{Bellamy: true})
 	if err != nil {
 		t.Fatal(err)
 	}

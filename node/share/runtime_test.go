@@ -12,8 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -131,7 +132,7 @@ func TestRuntimeModelsLeaveByChoice(t *testing.T) {
 			if records := runtimesOf(p.refresh(t, c.runs)); len(records) != c.want {
 				t.Errorf("%d runtime models leave, want %d", len(records), c.want)
 			}
-			preview, err := p.Preview(t.Context(), c.runs, share.Trial{})
+			preview, err := sharetest.Preview(t.Context(), p.Publisher, c.runs, share.Trial{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -154,7 +155,7 @@ func TestRuntimeModelsOnTrial(t *testing.T) {
 	p := newPublisher(t)
 	runs := contexts(3)
 	p.refresh(t, runs)
-	would, err := p.Preview(t.Context(), runs, share.Trial{Runtimes: true})
+	would, err := sharetest.Preview(t.Context(), p.Publisher, runs, share.Trial{Runtimes: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +277,7 @@ func TestTrainingEndsWithTheContext(t *testing.T) {
 	p := runtimePublisher(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := p.Preview(ctx, contexts(3), share.Trial{}); !errors.Is(err, context.Canceled) {
+	if _, err := sharetest.Preview(ctx, p.Publisher, contexts(3), share.Trial{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 	if records := runtimesOf(p.refresh(t, contexts(3))); len(records) != 1 {

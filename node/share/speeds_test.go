@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -39,7 +40,7 @@ func publishSpeeds(t *testing.T, change func(*share.Policy), curves ...share.Mea
 		}
 		published = append(published, m.GetCurves()...)
 	}
-	preview, err := p.Preview(t.Context(), nil, share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, nil, share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model/modeltest"
 	"github.com/karasu-project/karasu/model/stage"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -153,7 +154,7 @@ func TestStageModelsLeaveByChoice(t *testing.T) {
 			if got := stagesOf(p.refresh(t, runs)); len(got) != c.want {
 				t.Errorf("published %+v, want %d", got, c.want)
 			}
-			preview, err := p.Preview(t.Context(), runs, share.Trial{})
+			preview, err := sharetest.Preview(t.Context(), p.Publisher, runs, share.Trial{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -174,7 +175,7 @@ func TestPreviewOfStageModels(t *testing.T) {
 	a, runs := queriesOf(16, 8)
 	p := stagePublisher(t, a)
 	p.Policy.Stages = false
-	preview, err := p.Preview(t.Context(), runs, share.Trial{Stages: true})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, runs, share.Trial{Stages: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +205,7 @@ func TestStageModelsOfABrokenStore(t *testing.T) {
 	a.fail = errors.New("broken disk")
 	p.records = nil
 	more := ofJob("other", threeRuns())
-	_, err := p.Refresh(t.Context(), append(more, runs...))
+	_, err := sharetest.Refresh(t.Context(), p.Publisher, append(more, runs...))
 	if !errors.Is(err, a.fail) {
 		t.Errorf("%v, want that of the store", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/stats"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -144,7 +144,7 @@ func GroupRuns(runs []model.Run) []Group {
 
 // OneCurve returns the group without the curves that were measured with another input or other arguments than its main one.
 func (g Group) OneCurve() Group {
-	if kept := statedwork.OneCurve(g.Runs); len(kept) < len(g.Runs) {
+	if kept := history.OneCurve(g.Runs); len(kept) < len(g.Runs) {
 		g.Runs, g.Workload.InputBytes = kept, medianInput(kept)
 	}
 	return g

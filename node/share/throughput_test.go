@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/throughput"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -105,7 +106,7 @@ func TestThroughputFollowsTheJobs(t *testing.T) {
 	// few jobs remain.
 	source.fail = errors.New("broken disk")
 	p.records = nil
-	if _, err := p.Refresh(t.Context(), threeRuns()); !errors.Is(err, source.fail) || len(throughputsOf(p.records)) != 0 || len(p.records) == 0 {
+	if _, err := sharetest.Refresh(t.Context(), p.Publisher, threeRuns()); !errors.Is(err, source.fail) || len(throughputsOf(p.records)) != 0 || len(p.records) == 0 {
 		t.Errorf("published %+v, %v: want all else, and that error", p.records, err)
 	}
 	source.jobs, source.fail = source.jobs[:2], nil
@@ -166,7 +167,7 @@ func TestThroughputLeavesByChoice(t *testing.T) {
 			if got := throughputsOf(p.refresh(t, nil)); len(got) != c.want {
 				t.Errorf("published %+v, want %d", got, c.want)
 			}
-			preview, err := p.Preview(t.Context(), nil, share.Trial{})
+			preview, err := sharetest.Preview(t.Context(), p.Publisher, nil, share.Trial{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -247,7 +248,7 @@ func TestThroughputIsBounded(t *testing.T) {
 		jobs = append(jobs, some...)
 	}
 	p, _ := throughputPublisher(t, jobs...)
-	preview, err := p.Preview(t.Context(), nil, share.Trial{})
+	preview, err := sharetest.Preview(t.Context(), p.Publisher, nil, share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}

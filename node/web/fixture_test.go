@@ -15,7 +15,9 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/api/doctor"
 	"github.com/karasu-project/karasu/node/client"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/web"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -47,8 +49,8 @@ func call[In, Out any](t testing.TB, method func(context.Context, *connect.Reque
 type daemon struct {
 	*node.App
 	*web.Server
-	home   node.Home
-	config node.Config
+	home   config.Home
+	config config.Config
 	conn   *client.Conn
 	api    karasuv1connect.KarasuServiceClient
 	tune   karasuv1connect.TuneServiceClient
@@ -60,13 +62,13 @@ func newDaemon(t testing.TB, organisation string) *daemon {
 	dir, err := os.MkdirTemp("", "karasu-") // short enough for a socket
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	d := &daemon{home: node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}, config: node.DefaultConfig(organisation)}
-	must(t, d.home.Init(organisation, node.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
+	d := &daemon{home: config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}, config: config.Default(organisation)}
+	must(t, d.home.Init(organisation, config.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
 	d.config.Naming.Automatic = true
 	d.start(t)
 	d.conn = client.Unix(d.home.Socket(), client.Options{})
 	d.api, d.tune = client.Service(d.conn, karasuv1connect.NewKarasuServiceClient), client.Service(d.conn, karasuv1connect.NewTuneServiceClient)
-	d.Server = serve(t, web.Daemon{Conn: d.conn, CheckHome: func(ctx context.Context) []*karasuv1.Check { return node.CheckHome(ctx, d.home) }})
+	d.Server = serve(t, web.Daemon{Conn: d.conn, CheckHome: func(ctx context.Context) []*karasuv1.Check { return doctor.CheckHome(ctx, d.home) }})
 	return d
 }
 

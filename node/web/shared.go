@@ -18,8 +18,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/node/base/door"
-	"github.com/karasu-project/karasu/node/base/onbehalf"
+	"github.com/karasu-project/karasu/node/base/listener"
+	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -58,7 +58,7 @@ type loginView struct{ Root, Next, Problem string }
 
 // NewShared returns the listener of a home's shared page. Logins survive restarts for as long as
 // the home keeps its identity.
-func NewShared(home config.Home, c config.WebConfig, d Daemon, logger *slog.Logger) (_ *door.Door, err error) {
+func NewShared(home config.Home, c config.WebConfig, d Daemon, logger *slog.Logger) (_ *listener.HTTP, err error) {
 	s := &shared{site: newSite([]Daemon{d}, 0)}
 	s.pages = s.site.routes()
 	if s.public, err = c.PublicURL(); err != nil {
@@ -67,7 +67,7 @@ func NewShared(home config.Home, c config.WebConfig, d Daemon, logger *slog.Logg
 	if s.cookies, err = cookieCipher(home); err != nil {
 		return nil, err
 	}
-	return &door.Door{
+	return &listener.HTTP{
 		Setting: "web.listen", Address: c.Listen, Serving: "serving the web page", Logger: logger,
 		Server: newHTTPServer(s.guard), MaxConnections: maxSharedConnections,
 	}, nil
@@ -118,7 +118,7 @@ func (s *shared) guard(w http.ResponseWriter, r *http.Request) {
 			next = ""
 		}
 		if v := s.authenticate(w, r, token, next); v != nil {
-			r = r.Clone(context.WithValue(onbehalf.Of(r.Context(), token), visitorKey{}, v))
+			r = r.Clone(context.WithValue(users.OnBehalfOf(r.Context(), token), visitorKey{}, v))
 			r.URL.Path, r.Body = "/"+name, http.MaxBytesReader(w, r.Body, maxForm)
 			s.pages.ServeHTTP(w, r)
 		}
@@ -132,7 +132,7 @@ func (s *shared) authenticate(w http.ResponseWriter, r *http.Request, token, nex
 		form.Problem = "The token is unknown, expired or revoked."
 	}
 	if tokenText.MatchString(token) {
-		status, err := call(onbehalf.Of(r.Context(), token), s.site.main.Status, &karasuv1.StatusRequest{})
+		status, err := call(users.OnBehalfOf(r.Context(), token), s.site.main.Status, &karasuv1.StatusRequest{})
 		switch admin := slices.Contains(status.GetScopes(), "admin"); {
 		case admin || slices.Contains(status.GetScopes(), "read"):
 			return &visitor{Token: status.GetToken(), ReadOnly: !admin}

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 // A trial is paid for once it runs, and its own output may fill the disk. The space for its result
@@ -34,7 +34,7 @@ func (t *Trial) reserveResult() error {
 	if err := os.WriteFile(t.path(runtimeFile), []byte(unstatedRuntime), 0o600); err != nil {
 		return err
 	}
-	return atomicfile.Write(t.path(endingFile), lost)
+	return statefile.Write(t.path(endingFile), lost)
 }
 
 // encodeEnding pads the JSON form with spaces, so that any ending can overwrite another.
@@ -50,7 +50,7 @@ func (t *Trial) saveEnding(end Ending) error {
 	if err != nil {
 		return err
 	}
-	if atomicfile.Write(t.path(endingFile), data) == nil {
+	if statefile.Write(t.path(endingFile), data) == nil {
 		return nil
 	}
 	f, err := os.OpenFile(t.path(endingFile), os.O_WRONLY, 0)

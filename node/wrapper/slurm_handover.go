@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node/platform/slurm"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/wire"
@@ -56,7 +57,7 @@ func (l *Launcher) TimeLimitOn(size model.Configuration) float64 {
 func (j *Job) noteLimit(kind command, size *karasuv1.Configuration) {
 	c, onSlurm := kind.(*slurmCommand)
 	if onSlurm && (c.departsFromSearch() || c.hasOtherRanksThan(c.site.sizing)) {
-		j.Note("warning: %s%s", handover.Departed.Clause(), DepartedHint)
+		j.Note("warning: %s%s", rationale.Departed.Clause(), DepartedHint)
 	}
 	if !onSlurm || c.site.sizing.timingOn(size.GetMachineType()) == nil {
 		return
@@ -190,25 +191,25 @@ type Handover struct {
 	// Notes say how the job's time limit and memory affect the answer.
 	Notes []string
 
-	kind handover.Objection
+	kind rationale.Objection
 }
 
 // is also recognises the objection of a value that was not made here, and so has only the clause.
-func (h Handover) is(o handover.Objection) bool {
-	return handover.ObjectionIn(&karasuv1.ProductionSize{Objection: h.Objection, ObjectionKind: string(h.kind)}) == o
+func (h Handover) is(o rationale.Objection) bool {
+	return rationale.ObjectionIn(&karasuv1.ProductionSize{Objection: h.Objection, ObjectionKind: string(h.kind)}) == o
 }
 
 // WasLost reports whether the objection is a production run that was lost on the answer.
-func (h Handover) WasLost() bool { return h.is(handover.Lost) }
+func (h Handover) WasLost() bool { return h.is(rationale.Lost) }
 
 // IsUncompared reports whether the objection is a baseline that the search has not measured.
-func (h Handover) IsUncompared() bool { return h.is(handover.Uncompared) }
+func (h Handover) IsUncompared() bool { return h.is(rationale.Uncompared) }
 
 // IsResized reports whether the objection is an edit of the size in the job's script.
-func (h Handover) IsResized() bool { return h.is(handover.Resized) }
+func (h Handover) IsResized() bool { return h.is(rationale.Resized) }
 
 // HasDeparted reports whether the objection is an edit of the partition or the threads in the job's script.
-func (h Handover) HasDeparted() bool { return h.is(handover.Departed) }
+func (h Handover) HasDeparted() bool { return h.is(rationale.Departed) }
 
 // DepartedHint ends a warning of such an edit.
 const DepartedHint = "; to measure the script as it is now, repeat karasu search run with --restart"
@@ -217,19 +218,19 @@ const DepartedHint = "; to measure the script as it is now, repeat karasu search
 // job's present script. search is nil if the job's has been deleted.
 func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.SearchState, doubts []*karasuv1.Doubt) Handover {
 	if own := s.departure(answer); own != nil {
-		return Handover{Size: own, Objection: handover.Departed.Clause(), kind: handover.Departed}
+		return Handover{Size: own, Objection: rationale.Departed.Clause(), kind: rationale.Departed}
 	}
 	own := s.sizeOfScript(answer)
 	decided := search.GetProduction()
 	// Until the job runs, the daemon knows at most the size that its search last saw in the script.
 	hasNotRun := len(s.tuning.GetHistory()) == 0
-	followsSearch := handover.Origin(decided.GetOrigin()).FollowsSearch()
+	followsSearch := rationale.Origin(decided.GetOrigin()).FollowsSearch()
 	mayLackOwnSize := hasNotRun || decided.GetObjection() != ""
 	needsScript := own != nil && followsSearch && mayLackOwnSize
 	// Nor does it know of an edit before the job's next run.
-	objection := handover.ObjectionIn(decided)
+	objection := rationale.ObjectionIn(decided)
 	isResized, isKnown := s.isResized(answer)
-	missesNewSize, missesReversal := isResized && objection == handover.None, !isResized && objection == handover.Resized
+	missesNewSize, missesReversal := isResized && objection == rationale.None, !isResized && objection == rationale.Resized
 	missesEdit := isKnown && own != nil && (missesNewSize || missesReversal)
 	if decided == nil || needsScript || missesEdit {
 		decided = s.decide(answer, own, search, doubts)
@@ -265,11 +266,11 @@ func (s Searched) decide(answer, own *karasuv1.Configuration, search *karasuv1.S
 	inDoubt := slices.ContainsFunc(doubts, func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
 	objection := handover.ObjectionTo(search, s.tuning.GetHistory(), inDoubt, int(own.GetScaleOut()))
 	if isResized, _ := s.isResized(answer); isResized && own != nil {
-		objection = cmp.Or(objection, handover.Resized)
+		objection = cmp.Or(objection, rationale.Resized)
 	}
 	f := handover.Facts{Own: own, Search: &handover.Search{Result: answer, Objection: objection}}
 	fallback := s.tuning.GetBaseline()
-	if own == nil && objection == handover.Lost && answer.GetMachineType() == fallback.GetMachineType() {
+	if own == nil && objection == rationale.Lost && answer.GetMachineType() == fallback.GetMachineType() {
 		f.Present.Size = fallback
 	}
 	return handover.Decide(f).Message()
@@ -277,8 +278,8 @@ func (s Searched) decide(answer, own *karasuv1.Configuration, search *karasuv1.S
 
 // overridden prefers the size in the present script, which may be nil, to the one that the daemon last saw there.
 func (s Searched) overridden(decided *karasuv1.ProductionSize, own *karasuv1.Configuration) Handover {
-	h := Handover{Size: report.ProductionConfiguration(decided), Objection: decided.GetObjection(), IsBaseline: true, kind: handover.ObjectionIn(decided)}
-	if own != nil && handover.Origin(decided.GetOrigin()) == handover.Own {
+	h := Handover{Size: report.ProductionConfiguration(decided), Objection: decided.GetObjection(), IsBaseline: true, kind: rationale.ObjectionIn(decided)}
+	if own != nil && rationale.Origin(decided.GetOrigin()) == rationale.Own {
 		h.Size, h.IsBaseline = own, false
 	}
 	if decided.GetAfterLostRun() {

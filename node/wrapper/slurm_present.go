@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -92,16 +93,16 @@ func (s Searched) After(status *karasuv1.TuningStatus) Searched {
 // Present returns the daemon's decision, which may be nil, with the size that a study's job gets under its present script.
 func (s Searched) Present(decided *karasuv1.ProductionSize) *karasuv1.ProductionSize {
 	if own := s.departure(report.ProductionConfiguration(decided)); own != nil {
-		return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: handover.Own, Objection: handover.Departed}.Message()
+		return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: rationale.Own, Objection: rationale.Departed}.Message()
 	}
 	t := s.sizing.timingOn(decided.GetMachineType())
 	followsResult := s.tuning == nil || s.tuning.GetFollowsStudy()
 	if isResized, isKnown := s.isResized(report.ProductionConfiguration(decided)); isKnown && followsResult {
 		own := &karasuv1.Configuration{MachineType: decided.GetMachineType(), ScaleOut: uint32(max(s.present.Size, 1))}
-		switch objection := handover.ObjectionIn(decided); {
-		case isResized && (objection == handover.None || objection == handover.Resized):
-			return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: handover.Own, Objection: handover.Resized}.Message()
-		case objection == handover.Resized:
+		switch objection := rationale.ObjectionIn(decided); {
+		case isResized && (objection == rationale.None || objection == rationale.Resized):
+			return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: rationale.Own, Objection: rationale.Resized}.Message()
+		case objection == rationale.Resized:
 			decided = &karasuv1.ProductionSize{MachineType: decided.GetMachineType()}
 		}
 	}
@@ -113,9 +114,9 @@ func (s Searched) Present(decided *karasuv1.ProductionSize) *karasuv1.Production
 		return decided
 	}
 	present := proto.CloneOf(decided)
-	present.ScaleOut, present.Origin = uint32(size), string(handover.Nearest)
+	present.ScaleOut, present.Origin = uint32(size), string(rationale.Nearest)
 	if size == t.Result {
-		present.Origin = string(handover.Result)
+		present.Origin = string(rationale.Result)
 	}
 	return present
 }

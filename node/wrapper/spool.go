@@ -15,7 +15,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -237,5 +237,5 @@ func write(file string, m proto.Message) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.Write(file, data)
+	return statefile.Write(file, data)
 }

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 // AdoptSearch copies what another spool knows of a job's finished search: the unit of its sizes, its short plan, and the
@@ -38,5 +38,5 @@ func copyIfMissing(source, target string) error {
 	if err := os.MkdirAll(filepath.Dir(target), 0o700); err != nil {
 		return err
 	}
-	return atomicfile.Write(target, data)
+	return statefile.Write(target, data)
 }

@@ -182,7 +182,7 @@ func TestPriorOfKneesTellsNothingOfAllReduce(t *testing.T) {
 		want          throughput.Weights
 	}{{true, s.Prior}, {false, s.Job.law().Unknown()}} {
 		s.Communication = x.communication
-		restored, err := Restore(DefaultPolicy(), stored)
+		restored, err := restore(DefaultPolicy(), stored)
 		if err != nil {
 			t.Fatal(err)
 		}

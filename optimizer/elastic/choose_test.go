@@ -229,7 +229,7 @@ func TestPastSpeedsAreStoredButNotSummarised(t *testing.T) {
 	if err := errors.Join(err, json.Unmarshal(raw, &state)); err != nil {
 		t.Fatal(err)
 	}
-	if c, err = Restore(DefaultPolicy(), state); err != nil {
+	if c, err = restore(DefaultPolicy(), state); err != nil {
 		t.Fatal(err)
 	}
 	if got := decide(t, c, 1, "a").Cost; got != first.Cost || math.Round(got.USDLeft) != 2222 {

@@ -202,7 +202,7 @@ func TestFaultsAndRestartsLoseNothing(t *testing.T) {
 			if err := json.Unmarshal(data, &s); err != nil {
 				t.Fatal(err)
 			}
-			if broken.c, err = Restore(DefaultPolicy(), s); err != nil {
+			if broken.c, err = restore(DefaultPolicy(), s); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -247,7 +247,7 @@ func TestAnyReportsKeepPlansWithinBounds(t *testing.T) {
 				t.Fatalf("state is not to be stored: %v", err)
 			}
 		}
-		if _, err := Restore(DefaultPolicy(), c.State()); err != nil {
+		if _, err := restore(DefaultPolicy(), c.State()); err != nil {
 			t.Fatalf("own state is refused: %v", err)
 		}
 	})
@@ -284,7 +284,7 @@ func FuzzRestore(f *testing.F) {
 		if json.Unmarshal(data, &s) != nil {
 			return
 		}
-		c, err := Restore(DefaultPolicy(), s)
+		c, err := restore(DefaultPolicy(), s)
 		if err != nil {
 			return
 		}

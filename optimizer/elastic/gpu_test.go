@@ -224,7 +224,7 @@ func TestReportedGPUsAreBelieved(t *testing.T) {
 	if want := "2 workers instead of 3, the minimum allowed: each has 8 GPUs, and the job's maximum is 12"; d.Plan.Workers.Replicas != 2 || d.Plan.Workers.Pod.GPU != 8 || d.Reason != want {
 		t.Errorf("%+v: %s", d.Plan, d.Reason)
 	}
-	again, err := Restore(DefaultPolicy(), c.State())
+	again, err := restore(DefaultPolicy(), c.State())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func TestWorkersThatRunAreKept(t *testing.T) {
 		if d.Plan.Workers.Replicas != c.want || !strings.Contains(d.Reason, c.wantWords) {
 			t.Errorf("%s: %d workers, want %d: %s", c.name, d.Plan.Workers.Replicas, c.want, d.Reason)
 		}
-		if again, err := Restore(DefaultPolicy(), con.State()); err != nil || again.jobs["a"].rung() != con.jobs["a"].rung() {
+		if again, err := restore(DefaultPolicy(), con.State()); err != nil || again.jobs["a"].rung() != con.jobs["a"].rung() {
 			t.Errorf("%s: restored, %v", c.name, err)
 		}
 	}

@@ -51,7 +51,7 @@ func TestBoundsPutRightLeaveNoTrace(t *testing.T) {
 			}
 			notice(t, c, Event{Job: "a", Time: minutes(1), Kind: OutOfMemory, Role: Worker, Memory: 32 << 20})
 			decide(t, c, 1, "a")
-			c, err := Restore(DefaultPolicy(), c.State())
+			c, err := restore(DefaultPolicy(), c.State())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -203,7 +203,7 @@ func TestLengthsThatCannotBe(t *testing.T) {
 	}
 	state := c.State()
 	state.Jobs[0].Job.TotalSamples, state.Jobs[0].Job.TotalSteps = 1e300, math.MaxInt64
-	c, err := Restore(DefaultPolicy(), state)
+	c, err := restore(DefaultPolicy(), state)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func TestServersThatRunCount(t *testing.T) {
 	old := c.State()
 	old.Jobs[0].Speeds[0].Servers = 0
 	var err error
-	if c, err = Restore(DefaultPolicy(), old); err != nil {
+	if c, err = restore(DefaultPolicy(), old); err != nil {
 		t.Fatal(err)
 	}
 	if v := run(5, 3, 1); len(v) != 1 || v[0].Minutes < 8 {

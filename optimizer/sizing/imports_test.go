@@ -13,13 +13,13 @@ import (
 
 // layers are the engine's folders, as in the package comment. Each may import only those before it.
 var layers = []string{
-	"internal/seq", "internal/calc", "goal", "params", "finding", "cluster", "sparklog", "history", "calendar", "harm", "facts",
+	"internal/calc", "goal", "params", "finding", "cluster", "sparklog", "history", "calendar", "harm", "facts",
 	"memory", "forecast", "backtest", "rules", "savings", "followup", "policy", ".",
 }
 
 func TestPackagesImportOnlyDownwards(t *testing.T) {
 	const engine = "github.com/karasu-project/karasu/optimizer/sizing/"
-	pure := regexp.MustCompile(`^(cmp|fmt|iter|maps|math|regexp|slices|strconv|strings|sync|time|gonum.org/.*|github.com/karasu-project/karasu/(model|optimizer|model/lazyregexp|model/money).*)$`)
+	pure := regexp.MustCompile(`^(cmp|fmt|iter|maps|math|regexp|slices|strconv|strings|sync|time|gonum.org/.*|github.com/karasu-project/karasu/(model|optimizer).*)$`)
 	for i, layer := range layers {
 		for _, imported := range load(t, layer).Imports {
 			lower, inEngine := strings.CutPrefix(imported, engine)

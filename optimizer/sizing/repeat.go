@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -98,7 +97,7 @@ func (a *Assessment) completedAround(c model.Configuration) bool {
 // withoutRunsOn assesses the job as if it had never run on a size. It fits no further model.
 func (a *Assessment) withoutRunsOn(c model.Configuration, related []search.Support) *Assessment {
 	r := a.request
-	r.History.Runs = seq.Filter(r.History.Runs, func(run *history.Run) bool { return run.Configuration != c })
+	r.History.Runs = calc.Filter(r.History.Runs, func(run *history.Run) bool { return run.Configuration != c })
 	r.Models, r.Related = nil, related
 	return assess(r)
 }
@@ -150,17 +149,17 @@ func (a *Assessment) disturbedOn(c model.Configuration) []*history.Run {
 		return slices.ContainsFunc(all, func(r *history.Run) bool { return contradicts(usual, r) })
 	})
 	// A size cannot decide between another's runs while its own are in dispute.
-	if !hasConflict || seq.All(a.TriedSizes, a.isDisputed) {
+	if !hasConflict || calc.All(a.TriedSizes, a.isDisputed) {
 		return nil
 	}
 	others := a.withoutRunsOn(c, nil) // a verdict must not depend on what peers publish
 	if others.Runs() == 0 {
 		return nil
 	}
-	votes := append(seq.Map(completed, (*history.Run).AdjustedSeconds), others.Option(c).Seconds)
+	votes := append(calc.Map(completed, (*history.Run).AdjustedSeconds), others.Option(c).Seconds)
 	middle := stats.Median(votes)
-	usual := seq.MinBy(completed, func(r *history.Run) float64 { return calc.LogDistance(r.Adjusted, middle) })
-	disturbed := seq.Filter(all, func(r *history.Run) bool { return contradicts(usual, r) })
+	usual := calc.MinBy(completed, func(r *history.Run) float64 { return calc.LogDistance(r.Adjusted, middle) })
+	disturbed := calc.Filter(all, func(r *history.Run) bool { return contradicts(usual, r) })
 	// A size that often goes wrong is unreliable, and one that may be too small or too large fails for a reason,
 	// unless a repeat has shown otherwise.
 	failedForAReason := func(r *history.Run) bool {
@@ -175,7 +174,7 @@ func (a *Assessment) disturbedOn(c model.Configuration) []*history.Run {
 
 // isDisputed reports whether a size has just two completed runs, and they disagree.
 func (a *Assessment) isDisputed(c model.Configuration) bool {
-	seconds := seq.Map(history.Completed(a.On(c)), (*history.Run).AdjustedSeconds)
+	seconds := calc.Map(history.Completed(a.On(c)), (*history.Run).AdjustedSeconds)
 	return len(seconds) == 2 && slices.Max(seconds) > params.DisturbedFactor*slices.Min(seconds)
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -31,7 +31,7 @@ func (a *Assessment) SlowFirstTrial() *history.Run {
 		return nil
 	}
 	isSuperlinear := func(c model.Configuration) bool {
-		seconds := seq.Median(history.Completed(a.On(c)), (*history.Run).AdjustedSeconds)
+		seconds := calc.Median(history.Completed(a.On(c)), (*history.Run).AdjustedSeconds)
 		efficiency := float64(reference.ScaleOut) * first.Adjusted / (float64(c.ScaleOut) * seconds)
 		return cluster.Smaller(reference, c) && efficiency > params.Superlinear
 	}
@@ -47,7 +47,7 @@ func (a *Assessment) FailureBelowReference() *history.Run {
 	if len(a.TriedSizes) == 0 {
 		return nil
 	}
-	below := seq.Filter(a.AttemptedSizes(), func(c model.Configuration) bool { return cluster.Smaller(c, a.TriedSizes[0]) })
+	below := calc.Filter(a.AttemptedSizes(), func(c model.Configuration) bool { return cluster.Smaller(c, a.TriedSizes[0]) })
 	if len(below) == 0 {
 		return nil
 	}
@@ -67,8 +67,8 @@ func (a *Assessment) FailureBelowReference() *history.Run {
 // wasColdStart reports whether a repeat of the slow first trial was clearly faster.
 func (a *Assessment) wasColdStart(first *history.Run) bool {
 	later := history.Completed(a.On(first.Configuration))[1:]
-	repeats := seq.Filter(later, func(r *history.Run) bool { return r.Trial })
-	return len(repeats) > 0 && first.Adjusted > params.ClearlySlower*seq.Median(repeats, (*history.Run).AdjustedSeconds)
+	repeats := calc.Filter(later, func(r *history.Run) bool { return r.Trial })
+	return len(repeats) > 0 && first.Adjusted > params.ClearlySlower*calc.Median(repeats, (*history.Run).AdjustedSeconds)
 }
 
 // crashedInParallel reports whether a trial failed beside one of the assessed trials, above a size that works.

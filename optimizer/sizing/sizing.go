@@ -53,7 +53,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
@@ -153,7 +153,7 @@ func assess(r Request) *Assessment {
 
 // WithoutPeers returns the assessment without peers' records, or nil if it uses none.
 func (a *Assessment) WithoutPeers() *Assessment {
-	return a.withRelated(seq.Filter(a.request.Related, func(s search.Support) bool { return s.Author == "" }))
+	return a.withRelated(calc.Filter(a.request.Related, func(s search.Support) bool { return s.Author == "" }))
 }
 
 // Solo is [Assessment.WithoutPeers] without the organisation's other jobs either, as with --solo.

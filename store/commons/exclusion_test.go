@@ -14,18 +14,19 @@ import (
 
 // evidence is the result of every query that answers are based on.
 type evidence struct {
-	All                      []commons.ID
-	Usable, UsableFromOthers []commons.Entry
-	Topics                   []commons.TopicCount
-	InEffect                 []commons.Held
-	Runtime, Stage           []commons.ID
-	Throughputs              int
+	All            []commons.ID
+	Usable         []commons.Entry
+	OfOthers       []commons.ID
+	Topics         []commons.TopicCount
+	InEffect       []commons.Held
+	Runtime, Stage []commons.ID
+	Throughputs    int
 }
 
 func evidenceOf(t *testing.T, db *commons.DB, topic model.Topic) evidence {
 	t.Helper()
 	var self commons.Writer
-	e := evidence{All: ids(all(t, db)...), Usable: db.Usable(nil), UsableFromOthers: db.UsableFromOthers(self), Topics: db.Topics()}
+	e := evidence{All: ids(all(t, db)...), Usable: db.Usable(nil), OfOthers: db.IDsOfOthers(self, topic, 1000), Topics: db.Topics()}
 	e.InEffect = slices.DeleteFunc(db.Held(nil), func(h commons.Held) bool { return h.State != commons.Counts })
 	runtimes, _, err := commons.NewRuntimeModels(db).For(topic, self, nil)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 )
 
 func TestHoldsAreCompleteUntilAnEarlierReleaseRuns(t *testing.T) {
-	db, err := OpenDB(t.TempDir(), Options{})
+	db, err := Open(t.Context(), t.TempDir(), Options{}, nil)
 	must(t, err)
 	t.Cleanup(func() { must(t, db.Close()) })
 	name := func() error { return db.SetNamedBy("rules") }

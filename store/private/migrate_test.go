@@ -47,7 +47,7 @@ func writeFormat1(t *testing.T, dir string) *bytes.Buffer {
 
 func checkMigrated(t *testing.T, dir string) {
 	t.Helper()
-	db, err := OpenDB(dir, Options{})
+	db, err := Open(t.Context(), dir, Options{}, nil)
 	must(t, err)
 	checkQueries(t, db, 1000)
 	if c, err := db.Counts(t.Context()); err != nil || c != (Counts{Runs: legacyRuns, Workloads: 12, Executions: legacyExecutions, Unmatched: 2}) {

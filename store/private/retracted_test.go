@@ -11,7 +11,7 @@ import (
 
 func TestRetracted(t *testing.T) {
 	dir := t.TempDir()
-	db, err := private.OpenDB(dir, private.Options{})
+	db, err := private.Open(t.Context(), dir, private.Options{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestRetracted(t *testing.T) {
 	if err != nil || len(report.Problems) > 0 {
 		t.Errorf("fsck: %+v, %v", report, err)
 	}
-	if db, err = private.OpenDB(dir, private.Options{}); err != nil {
+	if db, err = private.Open(t.Context(), dir, private.Options{}, nil); err != nil {
 		t.Fatal(err)
 	}
 	got, err := db.Retracted(t.Context())

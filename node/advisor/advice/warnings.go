@@ -6,7 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/training/training"
+	"github.com/karasu-project/karasu/node/training"
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/calendar"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"

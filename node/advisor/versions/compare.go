@@ -14,7 +14,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 )
 
 const (
@@ -101,13 +100,13 @@ func expect(onSize []model.Run, w model.Workload, allowed leeway) (e expectation
 	var seconds, lows, highs []float64
 	for i := range slices.Backward(onSize) {
 		r := &onSize[i]
-		isComparable := isMeasurement(r) && statedwork.MayBeSame(r.Workload, w, params.SimilarInput)
+		isComparable := isMeasurement(r) && history.MayBeSame(r.Workload, w, params.SimilarInput)
 		switch {
 		case len(seconds) == comparedRuns, !isComparable, hasTrial && !r.Trial:
 		case r.Outcome != model.OK:
 			e.hasFailed = true
 		default:
-			growth := statedwork.InputRatio(w, r.Workload)
+			growth := history.InputRatio(w, r.Workload)
 			seconds = append(seconds, r.RuntimeSeconds)
 			lows, highs = append(lows, r.RuntimeSeconds*min(growth, 1)), append(highs, r.RuntimeSeconds*max(growth, 1))
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 )
 
 // typicalRuns returns the median completed run of each size, from the smallest size.
@@ -36,7 +35,7 @@ func rowsPerSize(table []model.Run) (fewest, most int) {
 // and its changes are followed over time.
 func IsCurve(table []model.Run) bool {
 	_, most := rowsPerSize(table)
-	return len(typicalRuns(table)) >= statedwork.CurveSizes && 2*most < len(table)
+	return len(typicalRuns(table)) >= history.CurveSizes && 2*most < len(table)
 }
 
 // CanReplace reports whether the rows of a table are figures for their sizes, rather than further runs of a history.
@@ -50,7 +49,7 @@ func CanReplace(table []model.Run) bool {
 
 // IsSameSetup reports whether two runs have the same size, and state no other input or arguments.
 func IsSameSetup(a, b *model.Run) bool {
-	return a.Configuration == b.Configuration && statedwork.MayBeSame(a.Workload, b.Workload, params.SameInput)
+	return a.Configuration == b.Configuration && history.MayBeSame(a.Workload, b.Workload, params.SameInput)
 }
 
 // Contradiction returns a clause on how a table that is a curve disagrees with a job's other runs, or "" if it does not.
@@ -61,7 +60,7 @@ func Contradiction(table, others []model.Run) string {
 			namesBoth := row.GPUModel != "" && r.GPUModel != ""
 			return namesBoth && row.GPUModel != r.GPUModel && row.Configuration.MachineType == r.Configuration.MachineType
 		}
-		return !statedwork.MayBeSame(r.Workload, table[0].Workload, params.SameInput) || slices.ContainsFunc(table, hasOtherGPU)
+		return !history.MayBeSame(r.Workload, table[0].Workload, params.SameInput) || slices.ContainsFunc(table, hasOtherGPU)
 	}
 	if !IsCurve(table) || slices.ContainsFunc(table, differs) {
 		return ""

@@ -23,7 +23,7 @@ import (
 
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/api/sharing"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/network/boundary"
 	"github.com/karasu-project/karasu/node/network/exchange"
 	"github.com/karasu-project/karasu/node/network/p2p"
@@ -89,7 +89,7 @@ type departure struct {
 func Open(opts Options) (*Service, error) {
 	s := &Service{opts: opts, expiry: time.NewTimer(term)}
 	d := new(departure)
-	if err := jsonfile.Read(opts.File, &d.saved); err != nil {
+	if err := statefile.ReadJSON(opts.File, &d.saved); err != nil {
 		return nil, err
 	}
 	if d.saved != nil {

@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/network/boundary"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -33,7 +33,7 @@ func (s *Service) retract(ctx context.Context, networks []boundary.Network) (uin
 		retractions = append(retractions, retraction)
 		d.saved[retraction.ID.String()] = r.Envelope
 	}
-	if err := jsonfile.Write(s.opts.File, d.saved); err != nil {
+	if err := statefile.WriteJSON(s.opts.File, d.saved); err != nil {
 		return 0, err
 	}
 	s.open.Store(d)

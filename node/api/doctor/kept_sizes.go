@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -15,7 +15,7 @@ import (
 type KeptSize struct {
 	Job         string
 	Own, Result *karasuv1.Configuration
-	Objection   handover.Objection
+	Objection   rationale.Objection
 }
 
 // KeptSizes names such jobs, with one warning for each reason. err says which studies could not be checked.
@@ -24,17 +24,17 @@ func KeptSizes(all []KeptSize, err error) []*karasuv1.Check {
 	if err != nil {
 		c.warn("studies", "see: karasu search status --job NAME", "some could not be checked: %v", err)
 	}
-	jobs := map[handover.Objection][]string{}
+	jobs := map[rationale.Objection][]string{}
 	for _, k := range all {
 		text := fmt.Sprintf("%s (%s instead of %s)", k.Job, report.Configuration(k.Own), report.Configuration(k.Result))
 		jobs[k.Objection] = append(jobs[k.Objection], text)
 	}
 	for _, objection := range slices.Sorted(maps.Keys(jobs)) {
 		advice := "repeat the job's karasu search run"
-		if objection == handover.Doubtful {
+		if objection == rationale.Doubtful {
 			advice = "if the result is right, confirm it without publishing it: karasu share approve --private --job NAME"
 		}
-		if objection == handover.Lost {
+		if objection == rationale.Lost {
 			advice = "if the size was not the cause: karasu tune resume --job NAME"
 		}
 		c.warn("studies", advice, "recommend --format prints the size in the script, because %s: %s", objection.Clause(), some(jobs[objection]))

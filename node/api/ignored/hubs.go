@@ -9,7 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -98,7 +98,7 @@ func setOf(entries []entry) map[entry]bool {
 }
 
 func (s *Service) replaceHubLists(next hubLists) error {
-	if err := jsonfile.Write(s.opts.Hubs.File, next); err != nil {
+	if err := statefile.WriteJSON(s.opts.Hubs.File, next); err != nil {
 		return fmt.Errorf("saving the hubs' exclusions: %w", err)
 	}
 	s.hubs = next

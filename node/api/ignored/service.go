@@ -18,7 +18,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/base/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -92,7 +92,7 @@ func (e entry) exclusion() (commons.Exclusion, error) {
 // Open reads the list and applies it to the commons. Call it before any record is read or exchanged.
 func Open(opts Options) (*Service, error) {
 	s := &Service{opts: opts}
-	if err := cmp.Or(jsonfile.Read(opts.File, &s.entries), jsonfile.Read(opts.Hubs.File, &s.hubs)); err != nil {
+	if err := cmp.Or(statefile.ReadJSON(opts.File, &s.entries), statefile.ReadJSON(opts.Hubs.File, &s.hubs)); err != nil {
 		return nil, err
 	}
 	return s, s.apply()
@@ -222,7 +222,7 @@ func (s *Service) find(e entry) int { return slices.IndexFunc(s.entries, e.hasSu
 
 // replace saves a new list, and then applies it.
 func (s *Service) replace(entries []entry) error {
-	if err := jsonfile.Write(s.opts.File, entries); err != nil {
+	if err := statefile.WriteJSON(s.opts.File, entries); err != nil {
 		return fmt.Errorf("saving the list of ignored evidence: %w", err)
 	}
 	s.entries = entries

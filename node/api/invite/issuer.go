@@ -17,7 +17,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/node/network/p2p"
@@ -91,7 +91,7 @@ func (e entry) message(now time.Time) *karasuv1.Invitation {
 // NewIssuer reads the home's invitations and serves their holders on the network.
 func NewIssuer(o Options) (*Issuer, error) {
 	s, l := &Issuer{o: o}, &ledger{}
-	if err := jsonfile.Read(o.Home.InvitationsFile(), l); err != nil {
+	if err := statefile.ReadJSON(o.Home.InvitationsFile(), l); err != nil {
 		return nil, err
 	}
 	l.Invitations = slices.DeleteFunc(l.Invitations, func(e entry) bool { return e.Circle != o.Circle.Name })
@@ -112,7 +112,7 @@ func (s *Issuer) draft() *ledger {
 func (s *Issuer) forgotten(e entry) bool { return s.o.Circle.Now().Sub(e.Expires) > retention }
 
 func (s *Issuer) save(l *ledger) error {
-	if err := jsonfile.Write(s.o.Home.InvitationsFile(), l); err != nil {
+	if err := statefile.WriteJSON(s.o.Home.InvitationsFile(), l); err != nil {
 		return fmt.Errorf("save invitations: %w", err)
 	}
 	s.ledger.Store(l)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
-	"github.com/karasu-project/karasu/node/runs/unlabelled"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -42,7 +42,7 @@ func inSameUnit(machines *catalog.Catalog, from *karasuv1.JobLabels, infrastruct
 	case countsGPUs(present):
 		return oneGPU(machines, present, infrastructure, named)
 	}
-	if machineType := unlabelled.InUnit(present, named); machineType != "" {
+	if machineType := jobs.InUnit(present, named); machineType != "" {
 		return machineType, nil
 	}
 	return "", errOtherUnit(present)
@@ -57,7 +57,7 @@ func countsGPUs(standIn string) bool {
 	return standIn == "gpu" || catalog.IsStandInForGPU(model.Unlabelled, standIn)
 }
 
-// oneGPU is [unlabelled.InUnit] for a stand-in that counts GPUs. It also takes a whole node, and returns one of its GPUs with an
+// oneGPU is [jobs.InUnit] for a stand-in that counts GPUs. It also takes a whole node, and returns one of its GPUs with an
 // equal share of its CPUs. In a partition with several models, it chooses the nodes with that of the stand-in.
 func oneGPU(machines *catalog.Catalog, standIn, infrastructure, machineType string) (string, error) {
 	if machineType == "" {

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/karasu-project/karasu/node/base/door"
+	"github.com/karasu-project/karasu/node/base/listener"
 )
 
 const (
@@ -54,7 +54,7 @@ type Health struct {
 
 // NewServer returns what serves /metrics, /healthz and /readyz on a host:port once it is
 // started.
-func NewServer(listen string, m *Metrics, h Health, logger *slog.Logger) *door.Door {
+func NewServer(listen string, m *Metrics, h Health, logger *slog.Logger) *listener.HTTP {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
 		ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelError), ErrorHandling: promhttp.ContinueOnError,
@@ -67,7 +67,7 @@ func NewServer(listen string, m *Metrics, h Health, logger *slog.Logger) *door.D
 	if h.Ready != nil { // registering fails only for a second server of the same metrics
 		_ = m.registry.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "karasu_ready", Help: "1 if the checks of /readyz pass."}, ready.value))
 	}
-	return &door.Door{
+	return &listener.HTTP{
 		Setting: "metrics.listen", Address: listen, Serving: "serving metrics", Logger: logger, MaxConnections: maxConnections,
 		Server: &http.Server{Handler: mux, ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes},
 	}

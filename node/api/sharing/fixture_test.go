@@ -44,7 +44,7 @@ func must[T any](value T, err error) T {
 
 // newHome opens the private store. Runs that are stored before [home.start] are those of an earlier release.
 func newHome(t *testing.T) *home {
-	db := must(private.OpenDB(t.TempDir(), private.Options{}))
+	db := must(private.Open(t.Context(), t.TempDir(), private.Options{}, nil))
 	t.Cleanup(func() { _ = db.Close() })
 	return &home{T: t, db: db}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -65,7 +64,7 @@ func (s *Service) formerRunsOf(ctx context.Context, w model.Workload) (runs form
 	if runs.hasNewStyle = runs.style != s.labels.StyleOf(w.Topic()); runs.hasNewStyle {
 		runs.counted, err = s.judge.CountedUnder(ctx, former, runs.stored)
 	}
-	runs.main = statedwork.OneCurve(runs.counted)
+	runs.main = history.OneCurve(runs.counted)
 	return runs, err
 }
 

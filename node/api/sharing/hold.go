@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -34,7 +34,7 @@ func OpenHold(file string) *Hold {
 // Begin starts the hold, with a warning that explains it to the user.
 func (h *Hold) Begin(warning string) error {
 	h.active.Store(true)
-	return atomicfile.Write(h.file, []byte(warning))
+	return statefile.Write(h.file, []byte(warning))
 }
 
 // Warning returns what [Hold.Begin] was given, or "".

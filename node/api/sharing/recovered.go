@@ -9,7 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -30,7 +30,7 @@ type recovered struct {
 
 func openRecovered(file string) (*recovered, error) {
 	r := &recovered{file: file}
-	return r, jsonfile.Read(file, &r.byKey)
+	return r, statefile.ReadJSON(file, &r.byKey)
 }
 
 // edit adopts a change once it is on disk.
@@ -43,7 +43,7 @@ func (r *recovered) edit(change func(byKey map[string]int)) error {
 	if maps.Equal(next, r.byKey) {
 		return nil
 	}
-	if err := jsonfile.Write(r.file, next); err != nil {
+	if err := statefile.WriteJSON(r.file, next); err != nil {
 		return err
 	}
 	r.byKey = next

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -53,7 +53,7 @@ func writableCopy[K comparable, V any](m map[K]V) map[K]V { return maps.Collect(
 
 func openRetractionLog(file string) (*retractionLog, error) {
 	var stored retractionState
-	err := jsonfile.Read(file, &stored)
+	err := statefile.ReadJSON(file, &stored)
 	return &retractionLog{file: file, state: stored.clone()}, err
 }
 
@@ -73,7 +73,7 @@ func (l *retractionLog) edit(change func(retractionState)) error {
 	if reflect.DeepEqual(next, l.state) {
 		return nil
 	}
-	if err := jsonfile.Write(l.file, next); err != nil {
+	if err := statefile.WriteJSON(l.file, next); err != nil {
 		return err
 	}
 	l.state = next

@@ -11,7 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/share"
-	"github.com/karasu-project/karasu/optimizer/sizing/statedwork"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -133,7 +133,7 @@ func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
 
 // checkWithCurve also returns the curve that it has judged, if that is one of all the runs.
 func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt.Doubt, *share.Curve) {
-	main := statedwork.OneCurve(runs)
+	main := history.OneCurve(runs)
 	doubts := slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
 	named := doubt.NamedGPUsOf(main)
 	if !hasSeveralScaleOuts(main) && !s.hasSeveralGPUModels(main, named) {

@@ -19,6 +19,7 @@ import (
 	"github.com/karasu-project/karasu/model/throughput"
 	"github.com/karasu-project/karasu/model/throughput/replay"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/node/share/sharetest"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	"github.com/karasu-project/karasu/store/commons"
@@ -80,7 +81,7 @@ func recordsOf(t *testing.T, db *commons.DB, jobs []elastic.Summary, seed uint64
 		Signer: signer, Organisation: fmt.Sprint("org-", seed), Policy: share.DefaultPolicy(), Pseudonyms: share.NewPseudonymizer(make([]byte, 32)),
 		Lookup: MachineLookup(catalog.Builtin()), Training: trained, Commons: db, Now: time.Now,
 	}
-	preview, err := p.Preview(t.Context(), nil, share.Trial{Throughput: true})
+	preview, err := sharetest.Preview(t.Context(), p, nil, share.Trial{Throughput: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -301,7 +301,7 @@ func TestAnUpgradeKeepsTheHoldOfAMixedCurve(t *testing.T) {
 		l.runs(on(4, 8, 16), trial, withInput(2e9))
 	}
 	h := newHome(t)
-	must(0, h.db.InheritOnce(t.Context(), func() ([]string, error) { return nil, nil })) // as 0.10.0 has
+	must(0, h.db.InheritOnceFor(t.Context(), "", func() ([]string, error) { return nil, nil })) // as 0.10.0 has
 	h.store(newLife("old", 1, superlinearOnlyAsOneCurve).steps)
 	must(h.start().refresh(t.Context(), share.Flush))
 	h.store(newLife("new", 1, superlinearOnlyAsOneCurve).steps)

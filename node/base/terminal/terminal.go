@@ -24,6 +24,9 @@ func Hidden(r rune) bool {
 // plain are the characters that no shell takes apart.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/:@%+"
 
+// Quote returns any text as one word of a POSIX shell script. For a command that a person reads, use [ShellWord].
+func Quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+
 // ShellWord quotes a name where a shell would take it apart, for commands to paste. What
 // must not reach a terminal is spelt as bash, zsh and ksh read it.
 func ShellWord(s string) string {
@@ -31,7 +34,7 @@ func ShellWord(s string) string {
 	case s != "" && strings.Trim(s, plain) == "":
 		return s
 	case utf8.ValidString(s) && !strings.ContainsFunc(s, Hidden):
-		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+		return Quote(s)
 	}
 	var b strings.Builder
 	for i, r := range s {

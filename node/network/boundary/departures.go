@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 // departuresFile is separate from the memoryFile because a command writes it while the daemon runs.
@@ -21,7 +21,7 @@ type departures struct {
 
 func readDepartures(dir string) (departures, error) {
 	var d departures
-	err := jsonfile.Read(filepath.Join(dir, departuresFile), &d)
+	err := statefile.ReadJSON(filepath.Join(dir, departuresFile), &d)
 	return d, err
 }
 
@@ -36,7 +36,7 @@ func Depart(dir string, networks []Network) error {
 		d.Networks = append(slices.DeleteFunc(d.Networks, network.Overlaps), network)
 	}
 	d.Unfinished = true
-	return jsonfile.Write(filepath.Join(dir, departuresFile), d)
+	return statefile.WriteJSON(filepath.Join(dir, departuresFile), d)
 }
 
 // FinishDeparture calls forget if the home has left a network since the last start. configured is as in
@@ -54,7 +54,7 @@ func FinishDeparture(dir, self string, configured Network, forget func(members N
 		}
 	}
 	d.Unfinished = false
-	return jsonfile.Write(filepath.Join(dir, departuresFile), d)
+	return statefile.WriteJSON(filepath.Join(dir, departuresFile), d)
 }
 
 // forgetNetworks reduces a home to its members and to what it has still joined.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 const (
@@ -74,7 +74,7 @@ func Open(dir string) (*Memory, error) {
 		return nil, err
 	}
 	m.left, m.isDeparting = departed.Networks, departed.Unfinished
-	return m, jsonfile.Read(filepath.Join(dir, memoryFile), &m.state)
+	return m, statefile.ReadJSON(filepath.Join(dir, memoryFile), &m.state)
 }
 
 // Files lists the files that the package keeps in a home's data folder.
@@ -267,7 +267,7 @@ func (m *Memory) SetUnjoined(target string) error {
 // save adopts a state once it is on disk. The caller holds m.mu.
 func (m *Memory) save(next remembered) error {
 	if m.dir != "" {
-		if err := jsonfile.Write(filepath.Join(m.dir, memoryFile), next); err != nil {
+		if err := statefile.WriteJSON(filepath.Join(m.dir, memoryFile), next); err != nil {
 			return err
 		}
 	}

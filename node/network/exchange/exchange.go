@@ -42,8 +42,6 @@ type Exchange struct {
 	fetches   *fetches
 	clones    *cloneDetector
 	missed    *missedRecords
-	snapshots *snapshots
-	unwatch   func()
 	// sessionQueued wakes spreadLoop when a sync session has been queued.
 	sessionQueued chan struct{}
 	// received is the queue of validated gossip records that are waiting to be written to disk.
@@ -163,9 +161,6 @@ func (e *Exchange) start() error {
 	if err != nil {
 		return fmt.Errorf("exchange: watching connections: %w", err)
 	}
-	var changed <-chan struct{}
-	changed, e.unwatch = e.opts.Store.Subscribe()
-	e.snapshots = &snapshots{store: e.opts.Store, changed: changed}
 	e.events = sub
 	e.started = true
 	e.work.Go(func() { e.eventLoop(sub) })
@@ -201,9 +196,9 @@ func (e *Exchange) stop() (map[model.Topic]*joinedTopic, error) {
 	began := e.started && !e.closed
 	e.closed = true
 	e.cancel()
-	events, unwatch := e.events, e.unwatch
 	topics := e.topics
 	e.topics = make(map[model.Topic]*joinedTopic)
+	events := e.events
 	e.mu.Unlock()
 	if !began {
 		return nil, nil
@@ -211,7 +206,6 @@ func (e *Exchange) stop() (map[model.Topic]*joinedTopic, error) {
 	e.opts.Host.RemoveStreamHandler(e.opts.Reconciler.Protocol())
 	err := events.Close()
 	e.work.Wait()
-	unwatch()
 	return topics, err
 }
 

@@ -24,8 +24,8 @@ func FuzzDecodeFrame(f *testing.F) {
 	for _, m := range []*karasuv1.SyncFrame{
 		{},
 		{Frame: &karasuv1.SyncFrame_End{End: &karasuv1.SyncEnd{More: true}}},
-		{Frame: &karasuv1.SyncFrame_Hello{Hello: &karasuv1.SyncHello{Patterns: []string{EveryTopic}, Topics: []*karasuv1.SyncTopic{{Topic: pagerank.String(), Count: 3, Fingerprint: make([]byte, 32)}}}}},
-		{Frame: &karasuv1.SyncFrame_Ids{Ids: &karasuv1.SyncIds{Topic: pagerank.String(), Ids: make([]byte, 64), Low: make([]byte, 32), High: make([]byte, 32)}}},
+		openFrame(),
+		offerFrame(pagerank, commons.ID{1}),
 		{Frame: &karasuv1.SyncFrame_Want{Want: &karasuv1.SyncWant{Ids: make([]byte, 32)}}},
 		{Frame: &karasuv1.SyncFrame_Records{Records: &karasuv1.SyncRecords{Envelopes: [][]byte{{1, 2, 3}}}}},
 		{Frame: &karasuv1.SyncFrame_Refusal{Refusal: &karasuv1.SyncRefusal{Reason: "busy"}}},
@@ -52,46 +52,6 @@ func FuzzDecodeFrame(f *testing.F) {
 	})
 }
 
-// FuzzTurns feeds arbitrary bytes to the initiator or the responder of the digest protocol.
-func FuzzTurns(f *testing.F) {
-	var hello, ids bytes.Buffer
-	for _, m := range []*karasuv1.SyncFrame{
-		{Frame: &karasuv1.SyncFrame_Hello{Hello: &karasuv1.SyncHello{Patterns: []string{EveryTopic}, Topics: []*karasuv1.SyncTopic{{Topic: pagerank.String(), Count: 3, Fingerprint: make([]byte, 32)}}}}},
-		{Frame: &karasuv1.SyncFrame_End{End: &karasuv1.SyncEnd{}}},
-	} {
-		if _, err := protodelim.MarshalTo(&hello, m); err != nil {
-			f.Fatal(err)
-		}
-	}
-	ids.Write(hello.Bytes())
-	for _, m := range []*karasuv1.SyncFrame{
-		{Frame: &karasuv1.SyncFrame_Ids{Ids: &karasuv1.SyncIds{Topic: pagerank.String(), Ids: bytes.Repeat([]byte{7}, 32)}}},
-		{Frame: &karasuv1.SyncFrame_End{End: &karasuv1.SyncEnd{}}},
-		{Frame: &karasuv1.SyncFrame_Records{Records: &karasuv1.SyncRecords{Envelopes: [][]byte{{1}}}}},
-	} {
-		if _, err := protodelim.MarshalTo(&ids, m); err != nil {
-			f.Fatal(err)
-		}
-	}
-	f.Add(true, hello.Bytes())
-	f.Add(false, hello.Bytes())
-	f.Add(false, ids.Bytes())
-	f.Fuzz(func(t *testing.T, initiate bool, b []byte) {
-		r := newMemory(1)
-		r.put(pagerank, commons.ID{1})
-		s := &scripted{Reader: bytes.NewReader(b)}
-		d := NewDigest(time.Second)
-		role := d.Respond
-		if initiate {
-			role = d.Initiate
-		}
-		before := len(r.held)
-		if _, err := role(t.Context(), s, r); err == nil && len(r.held) < before {
-			t.Fatal("a record was lost")
-		}
-	})
-}
-
 // scripted is a stream that reads fixed input and discards writes.
 type scripted struct{ io.Reader }
 
@@ -109,7 +69,7 @@ func TestFrameBounds(t *testing.T) {
 		"two large records": {&karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Records{Records: &karasuv1.SyncRecords{Envelopes: [][]byte{big, big}}}}, false},
 		"too large":         {&karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Records{Records: &karasuv1.SyncRecords{Envelopes: [][]byte{make([]byte, commons.MaxEnvelope+64)}}}}, false},
 		"large ids":         {&karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Want{Want: &karasuv1.SyncWant{Ids: big}}}, false},
-		"large hello":       {&karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Hello{Hello: &karasuv1.SyncHello{Patterns: []string{strings.Repeat("x", maxControlFrame)}}}}, false},
+		"large opening":     {&karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Open{Open: &karasuv1.SyncOpen{Patterns: []string{strings.Repeat("x", maxControlFrame)}}}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var b bytes.Buffer

@@ -119,11 +119,6 @@ func (e *Exchange) join(topic model.Topic, why interest) (fresh bool, err error)
 	if j.topic, err = e.opts.PubSub.Join(name); err != nil {
 		return false, errors.Join(fmt.Errorf("join %s: %w", name, err), e.opts.PubSub.UnregisterTopicValidator(name))
 	}
-	if e.opts.TopicScore != nil {
-		if err := j.topic.SetScoreParams(e.opts.TopicScore); err != nil {
-			return false, errors.Join(fmt.Errorf("join %s: %w", name, err), closeTopic(j.topic), e.opts.PubSub.UnregisterTopicValidator(name))
-		}
-	}
 	if j.sub, err = j.topic.Subscribe(pubsub.WithBufferSize(subscriptionBuffer)); err != nil {
 		return false, errors.Join(fmt.Errorf("join %s: %w", name, err), closeTopic(j.topic), e.opts.PubSub.UnregisterTopicValidator(name))
 	}

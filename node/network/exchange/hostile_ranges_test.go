@@ -65,7 +65,6 @@ func TestHostileRanges(t *testing.T) {
 	runScripts(t, startNode(t, nil), map[string]script{
 		"no frame type":        {[]*karasuv1.SyncFrame{{}}, Protocol},
 		"no opening":           {[]*karasuv1.SyncFrame{endFrame()}, Protocol},
-		"opening of a digest":  {[]*karasuv1.SyncFrame{helloFrame()}, Protocol},
 		"two openings":         {[]*karasuv1.SyncFrame{openFrame(), openFrame()}, Protocol},
 		"topics too early":     {[]*karasuv1.SyncFrame{openFrame(), topicsFrame(pagerank.String()), endFrame()}, Protocol},
 		"short root":           {[]*karasuv1.SyncFrame{{Frame: &karasuv1.SyncFrame_Open{Open: &karasuv1.SyncOpen{Root: []byte{1}, Nonce: make([]byte, nonceSize)}}}}, Protocol},

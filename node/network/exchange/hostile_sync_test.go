@@ -9,9 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"google.golang.org/protobuf/encoding/protodelim"
 
-	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/commons"
 )
 
 func (h *hostile) open(n *node) network.Stream {
@@ -56,16 +54,8 @@ func endFrame() *karasuv1.SyncFrame {
 	return &karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_End{End: &karasuv1.SyncEnd{}}}
 }
 
-func helloFrame(topics ...*karasuv1.SyncTopic) *karasuv1.SyncFrame {
-	return &karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Hello{Hello: &karasuv1.SyncHello{Topics: topics, Patterns: []string{EveryTopic}}}}
-}
-
 func recordsFrame(envelopes ...[]byte) *karasuv1.SyncFrame {
 	return &karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Records{Records: &karasuv1.SyncRecords{Envelopes: envelopes}}}
-}
-
-func idsFrame(t model.Topic, ids ...commons.ID) *karasuv1.SyncFrame {
-	return &karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Ids{Ids: &karasuv1.SyncIds{Topic: t.String(), Ids: packIDs(ids)}}}
 }
 
 // waitForEnd waits until the node has reset or closed a stream.
@@ -76,31 +66,6 @@ func waitForEnd(t testing.TB, s network.Stream) {
 	if errors.As(err, &timeout) && timeout.Timeout() {
 		t.Fatal("the stream was not ended")
 	}
-}
-
-// TestHostileDigest checks that each violation of the digest protocol ends the stream and is counted.
-func TestHostileDigest(t *testing.T) {
-	lie := &karasuv1.SyncTopic{Topic: pagerank.String(), Count: 1, Fingerprint: make([]byte, 32)}
-	author := newKey(t)
-	bad := seal(t, author, pagerank, 1, func(r *karasuv1.Record) { r.Body = []byte("\xff") })
-	fine := seal(t, author, pagerank, 2, nil)
-	cases := map[string]script{
-		"no frame type":      {[]*karasuv1.SyncFrame{{}}, Protocol},
-		"out of turn":        {[]*karasuv1.SyncFrame{recordsFrame([]byte("x"))}, Protocol},
-		"topic that is none": {[]*karasuv1.SyncFrame{helloFrame(&karasuv1.SyncTopic{Topic: "/etc/passwd", Fingerprint: make([]byte, 32)})}, Protocol},
-		"short fingerprint":  {[]*karasuv1.SyncFrame{helloFrame(&karasuv1.SyncTopic{Topic: pagerank.String()})}, Protocol},
-		"topic twice":        {[]*karasuv1.SyncFrame{helloFrame(lie, lie)}, Protocol},
-		"unsorted ids":       {[]*karasuv1.SyncFrame{helloFrame(lie), endFrame(), idsFrame(pagerank, commons.ID{2}, commons.ID{1}), endFrame()}, Protocol},
-		"cut id": {[]*karasuv1.SyncFrame{helloFrame(lie), endFrame(), {Frame: &karasuv1.SyncFrame_Ids{Ids: &karasuv1.SyncIds{
-			Topic: pagerank.String(), Ids: make([]byte, 31),
-		}}}}, Protocol},
-		"record that was not asked for": {[]*karasuv1.SyncFrame{helloFrame(lie), endFrame(), idsFrame(pagerank, commons.ID{1}), endFrame(), recordsFrame(fine.Envelope)}, Unasked},
-		"bad body":                      {[]*karasuv1.SyncFrame{helloFrame(lie), endFrame(), idsFrame(pagerank, bad.ID), endFrame(), recordsFrame(bad.Envelope)}, BadBody},
-		"forged record":                 {[]*karasuv1.SyncFrame{helloFrame(lie), endFrame(), idsFrame(pagerank, fine.ID), endFrame(), recordsFrame(forge(t, fine.Envelope))}, Forged},
-		"record of another topic":       {[]*karasuv1.SyncFrame{helloFrame(lie), endFrame(), idsFrame(kmeans, fine.ID), endFrame(), recordsFrame(fine.Envelope)}, WrongTopic},
-	}
-	b := startNode(t, func(o *Options) { o.Reconciler = NewDigest(DefaultFrameTimeout) })
-	runScripts(t, b, cases)
 }
 
 // script holds the frames that a malicious peer sends, and the expected reason

@@ -74,12 +74,6 @@ func (e *Exchange) joinedByName() (exact []Pattern) {
 	return exact
 }
 
-// Wants returns a function that reports whether this node now wants every topic that a pattern selects.
-func (e *Exchange) Wants() func(Pattern) bool {
-	wanted := e.interests()
-	return func(p Pattern) bool { return covers(wanted, p) }
-}
-
 // Subscribes reports whether [Options.Patterns] alone select every topic that a pattern does.
 func (e *Exchange) Subscribes(p Pattern) bool { return covers(e.patterns, p) }
 

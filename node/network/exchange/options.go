@@ -122,10 +122,6 @@ type Options struct {
 	AnnounceOwnOnly bool
 	// AnnounceInterval overrides [DefaultAnnounceInterval].
 	AnnounceInterval time.Duration
-	// TopicScore, if set, holds the GossipSub peer score parameters for every joined topic.
-	//
-	// Deprecated: They cost time in proportion to peers x topics^2 in every heartbeat. The greylist replaces them.
-	TopicScore *pubsub.TopicScoreParams
 	// Reconciler is the sync protocol to use. The default is the one that [NewRanges] returns.
 	Reconciler Reconciler
 	// Tap, if set, is called with everything that the exchange sends. For gossip, channel is the topic and

@@ -156,10 +156,10 @@ func (w *walk) localTopicTags(isCompared func(model.Topic) bool) []*karasuv1.Syn
 		}
 	}
 	held := slices.Concat(wantedByPeer, others)
-	if len(held) > maxHelloTopics {
+	if len(held) > maxSessionTopics {
 		// Shuffle, so that every topic is included in some session. Those of a waiting question always are.
 		mixed := held
-		if w.res.Partial && len(wantedByPeer) <= maxHelloTopics {
+		if w.res.Partial && len(wantedByPeer) <= maxSessionTopics {
 			mixed = held[len(wantedByPeer):]
 		}
 		rand.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
@@ -170,7 +170,7 @@ func (w *walk) localTopicTags(isCompared func(model.Topic) bool) []*karasuv1.Syn
 	}
 	var out []*karasuv1.SyncTopicTag
 	for _, p := range held {
-		if len(out) == maxHelloTopics {
+		if len(out) == maxSessionTopics {
 			w.res.More = true
 			break
 		}
@@ -198,7 +198,7 @@ func (w *walk) compareTopics(theirs []topicTag) {
 		case ok && tag != w.key.tagOf(p.Fingerprint):
 			differ = append(differ, p.Range)
 		case !ok && matchAny(w.theirs, p.Range.Topic):
-			if len(w.out.topics) == maxHelloTopics {
+			if len(w.out.topics) == maxSessionTopics {
 				w.res.More = true
 				continue
 			}

@@ -51,15 +51,6 @@ func measure(t testing.TB, a, b *memory) (ra, rb Result, bytes int) {
 	return ra, rb, sent + answered
 }
 
-func (m *memory) clone() *memory {
-	out := newMemory(m.name)
-	out.patterns, out.firstDay = m.patterns, m.firstDay
-	for id, t := range m.held {
-		out.put(t, id)
-	}
-	return out
-}
-
 // crowdedID returns the n-th test id, with up to 8 leading bytes set to a fixed value. The shared prefixes
 // make the index tree deep.
 func crowdedID(n int) commons.ID {
@@ -68,8 +59,8 @@ func crowdedID(n int) commons.ID {
 	return out
 }
 
-// TestRangesAgreeWithTheOracle checks that the range protocol gives the same result as the simpler digest
-// protocol, for any records and patterns. A second session must transfer nothing.
+// TestRangesAgreeWithTheOracle checks that each side gets all of the other's records in the topics that it
+// wants, for any records and patterns. A second session must transfer nothing.
 func TestRangesAgreeWithTheOracle(t *testing.T) {
 	topics := []model.Topic{pagerank, kmeans, wordsort}
 	patterns := []string{EveryTopic, "aws-ec2/*/*", "gcp/hadoop/sort", "none/none/none"}
@@ -92,13 +83,12 @@ func TestRangesAgreeWithTheOracle(t *testing.T) {
 				n++
 			}
 		}
-		oa, ob := a.clone(), b.clone()
-		meet(t, oa, ob)
+		wantA, wantB := union(a, b), union(b, a)
 		ra, rb, _ := measure(t, a, b)
-		if diff := cmp.Diff(oa.held, a.held); diff != "" {
+		if diff := cmp.Diff(wantA, a.held); diff != "" {
 			rt.Fatalf("initiator (-oracle +ranges):\n%s", diff)
 		}
-		if diff := cmp.Diff(ob.held, b.held); diff != "" {
+		if diff := cmp.Diff(wantB, b.held); diff != "" {
 			rt.Fatalf("responder (-oracle +ranges):\n%s", diff)
 		}
 		if ra.Stored != rb.Sent || rb.Stored != ra.Sent || ra.More || rb.More || !ra.Full || !rb.Full {

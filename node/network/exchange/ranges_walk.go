@@ -319,7 +319,7 @@ func (w *walk) receiveTurn() (empty bool, err error) {
 			}
 			return nil
 		case *karasuv1.SyncFrame_Offer:
-			topic, ids, err := readList(m.Offer.GetTopic(), m.Offer.GetIds(), false)
+			topic, ids, err := readList(m.Offer.GetTopic(), m.Offer.GetIds())
 			if err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ type opening struct {
 // newOpening builds this side's first message. Its root fingerprint covers the records created on or after
 // w.firstDay.
 func newOpening(w *walk, patterns []Pattern) opening {
-	o := opening{root: w.index.Root(w.firstDay), patterns: patterns[:min(len(patterns), maxHelloPatterns)]}
+	o := opening{root: w.index.Root(w.firstDay), patterns: patterns[:min(len(patterns), maxSessionPatterns)]}
 	_, _ = rand.Read(o.nonce[:]) // never fails
 	return o
 }
@@ -136,8 +136,8 @@ func parseOpening(m *karasuv1.SyncOpen) (opening, error) {
 	}
 	copy(o.root[:], root)
 	copy(o.nonce[:], nonce)
-	if len(m.GetPatterns()) > maxHelloPatterns {
-		return o, fmt.Errorf("%w: %d patterns, at most %d", ErrProtocol, len(m.GetPatterns()), maxHelloPatterns)
+	if len(m.GetPatterns()) > maxSessionPatterns {
+		return o, fmt.Errorf("%w: %d patterns, at most %d", ErrProtocol, len(m.GetPatterns()), maxSessionPatterns)
 	}
 	for _, s := range m.GetPatterns() {
 		p, err := ParsePattern(s)
@@ -171,8 +171,8 @@ func (w *walk) numberPeerTopics(tags []topicTag) error {
 		if _, twice := w.numbers[t.topic]; twice {
 			return fmt.Errorf("%w: duplicate topic %s", ErrProtocol, t.topic)
 		}
-		if len(w.topics) >= 2*maxHelloTopics {
-			return fmt.Errorf("%w: more than %d topics", ErrProtocol, 2*maxHelloTopics)
+		if len(w.topics) >= 2*maxSessionTopics {
+			return fmt.Errorf("%w: more than %d topics", ErrProtocol, 2*maxSessionTopics)
 		}
 		w.assignNumber(t.topic)
 	}

@@ -78,9 +78,6 @@ type Result struct {
 type Replica interface {
 	// Peer returns the id of the other side.
 	Peer() peer.ID
-	// Snapshot returns the ids of the records that are currently stored. The result is shared and must not
-	// be modified.
-	Snapshot() (*Snapshot, error)
 	// Index returns the index of stored records that range-based set reconciliation uses. The index may
 	// change during the session.
 	Index() *commons.Index

@@ -3,7 +3,6 @@ package exchange
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -16,9 +15,6 @@ const (
 	// maxSessionOffences is how many invalid records a peer may send in one session. One more aborts the
 	// session.
 	maxSessionOffences = 8
-	// snapshotAge is how long a cached [Snapshot] may be reused. The limit is needed because the store
-	// does not signal when records expire.
-	snapshotAge = time.Minute
 )
 
 const (
@@ -50,8 +46,6 @@ type replica struct {
 var _ Replica = (*replica)(nil)
 
 func (r *replica) Peer() peer.ID { return r.peer }
-
-func (r *replica) Snapshot() (*Snapshot, error) { return r.e.snapshots.get(r.e.opts.Now()) }
 
 func (r *replica) Index() *commons.Index { return r.e.opts.Store.Index() }
 
@@ -221,33 +215,4 @@ func (e *Exchange) put(ctx context.Context, records []*commons.Record, onOutcome
 	}
 	e.counters.add(func(s *Stats) { s.RecordsIn += uint64(stored) })
 	return stored, nil
-}
-
-// snapshots caches the latest snapshot until the store changes. It is safe for
-// concurrent use.
-type snapshots struct {
-	store   Store
-	changed <-chan struct{}
-
-	mu     sync.Mutex
-	latest *Snapshot
-	taken  time.Time
-}
-
-func (s *snapshots) get(now time.Time) (*Snapshot, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	select {
-	case <-s.changed:
-		s.latest = nil
-	default:
-	}
-	if s.latest == nil || now.Sub(s.taken) > snapshotAge {
-		entries, err := s.store.Entries(nil)
-		if err != nil {
-			return nil, fmt.Errorf("reading stored records: %w", err)
-		}
-		s.latest, s.taken = NewSnapshot(entries), now
-	}
-	return s.latest, nil
 }

@@ -249,7 +249,7 @@ func (e *Exchange) syncWith(ctx context.Context, id peer.ID, firstDay commons.Da
 	}
 	// The patterns that did not fit into that session follow in partial ones.
 	wanted := e.interests()
-	for patterns := range slices.Chunk(wanted[min(len(wanted), maxHelloPatterns):], maxHelloPatterns) {
+	for patterns := range slices.Chunk(wanted[min(len(wanted), maxSessionPatterns):], maxSessionPatterns) {
 		if _, err := e.syncScope(ctx, id, 0, scope{isPartial: true, patterns: patterns}, false); err != nil {
 			return res, err
 		}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model/labels"
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/network/exchange"
 )
 
@@ -70,4 +70,4 @@ func readKept(path string) (keptLabels, error) {
 	return file.Labels[max(len(file.Labels)-MaxKept, 0):], nil
 }
 
-func writeKept(path string, k keptLabels) error { return jsonfile.Write(path, keptFile{k}) }
+func writeKept(path string, k keptLabels) error { return statefile.WriteJSON(path, keptFile{k}) }

@@ -15,7 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -190,7 +190,7 @@ func ReadKey(path, passphrase string) (*Key, error) {
 }
 
 // WriteFile replaces a file whole or not at all; its mode is 0600.
-func WriteFile(path string, data []byte) error { return atomicfile.Write(path, data) }
+func WriteFile(path string, data []byte) error { return statefile.Write(path, data) }
 
 // Terms of a delegation.
 type Terms struct {

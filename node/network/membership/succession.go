@@ -8,7 +8,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -125,7 +125,7 @@ func (f AppointmentFile) Write(circle string, appointments []Appointment) error 
 	if f == "" {
 		return nil
 	}
-	if err := jsonfile.Write(string(f), storedAppointments{circle, appointments}); err != nil {
+	if err := statefile.WriteJSON(string(f), storedAppointments{circle, appointments}); err != nil {
 		return fmt.Errorf("remember the circle's admins: %w", err)
 	}
 	return nil
@@ -134,7 +134,7 @@ func (f AppointmentFile) Write(circle string, appointments []Appointment) error 
 // read ignores the chain of another circle.
 func (f AppointmentFile) read(circle string) (chain, error) {
 	var stored storedAppointments
-	if err := jsonfile.Read(string(f), &stored); err != nil || stored.Circle != circle {
+	if err := statefile.ReadJSON(string(f), &stored); err != nil || stored.Circle != circle {
 		return nil, err
 	}
 	return stored.Appointments, nil

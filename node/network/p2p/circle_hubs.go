@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -29,7 +29,7 @@ type circleHubs struct {
 
 func (h *circleHubs) load(path string) error {
 	h.path = path
-	return jsonfile.Read(path, &h.hubs)
+	return statefile.ReadJSON(path, &h.hubs)
 }
 
 func (h *circleHubs) all() []peer.AddrInfo {
@@ -62,7 +62,7 @@ func (h *circleHubs) add(hub peer.AddrInfo) error {
 	if h.path == "" {
 		return nil
 	}
-	return jsonfile.Write(h.path, h.hubs)
+	return statefile.WriteJSON(h.path, h.hubs)
 }
 
 // noteCircleHub saves the addresses of a connected peer if it is a hub of the circle. When this node meets a

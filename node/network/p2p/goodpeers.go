@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"github.com/karasu-project/karasu/node/base/atomicfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 // Limits of the file of remembered peers.
@@ -196,7 +196,7 @@ func (g *goodPeers) save() error {
 	if err != nil {
 		return fmt.Errorf("remembered peers: %w", err)
 	}
-	if err := atomicfile.Write(g.path, raw); err != nil {
+	if err := statefile.Write(g.path, raw); err != nil {
 		return fmt.Errorf("remembered peers: %w", err)
 	}
 	g.dirty = false

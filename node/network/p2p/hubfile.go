@@ -12,7 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/karasu-project/karasu/node/base/jsonfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 // HubFile is the path of a file that records which hubs each community's DNS name resolved to. With it, a
@@ -114,7 +114,7 @@ func (f HubFile) update(name string, edit func(*rememberedHubs)) (rememberedHubs
 		return r, nil
 	}
 	all[name] = r
-	return r, jsonfile.Write(string(f), all)
+	return r, statefile.WriteJSON(string(f), all)
 }
 
 func (f HubFile) read() (map[string]rememberedHubs, error) {

@@ -48,9 +48,6 @@ func TestBehindARelay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := out.SetScoreParams(TopicScore()); err != nil {
-		t.Fatal(err)
-	}
 	eventually(t, "the hidden node takes part", func() bool { return len(out.ListPeers()) == 1 })
 	if err := out.Publish(t.Context(), []byte("through the hub")); err != nil {
 		t.Fatal(err)

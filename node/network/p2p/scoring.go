@@ -8,35 +8,18 @@ import (
 )
 
 // Peer scoring follows the GossipSub v1.1 specification, section "Peer scoring". A daemon uses only P5 (the
-// application's score, see [Network.ScoreBy]) and P7 (behaviour). The terms per topic are in [TopicScore].
+// application's score, see [Network.ScoreBy]) and P7 (behaviour). It sets no terms per topic, because GossipSub
+// would then spend time in proportion to peers x topics^2 in every heartbeat. The exchange's greylist replaces them.
 //
-// P3 and P3b (mesh delivery rate and failures) are disabled. Minutes or hours pass between a topic's
-// messages, so a low delivery rate is normal. P6 (IP colocation) is disabled because it would penalise
+// P6 (IP colocation) is disabled because it would penalise
 // clusters behind one NAT. The limit on connections per address takes its place.
 const (
-	// invalidWeight multiplies the square of the number of invalid records that a peer has sent. An honest
-	// peer sends none. A peer reaches gossipThreshold after 20 invalid records (20^2 x -0.1 = -40),
-	// publishThreshold after 40, and graylistThreshold after 64. Package exchange also greylists a peer
-	// after 64.
-	invalidWeight     = -0.1
 	gossipThreshold   = -40
 	publishThreshold  = -160
 	graylistThreshold = -400
 	// Excluded is an application-specific score that makes GossipSub ignore a peer; see [Network.ScoreBy].
 	// It puts the peer's total score below every threshold, whatever the other terms are.
 	Excluded = -1000
-	// deliveryWeight is a peer's reward for being the first to deliver a record.
-	deliveryWeight = 0.1
-	// deliveryCap limits the rewarded deliveries, so that they earn a peer at most 5 points per topic.
-	deliveryCap = 50
-	// meshWeight is a peer's reward per minute in a topic's mesh.
-	meshWeight = 0.01
-	// meshCap limits the rewarded minutes in a mesh, so that they earn a peer at most 0.6 points per
-	// topic.
-	meshCap = 60
-	// positiveCap limits the total reward from all topics, so that good behaviour can offset only small
-	// penalties.
-	positiveCap = 10
 	// behaviourWeight multiplies the square of a peer's behaviour count in excess of behaviourThreshold.
 	// GossipSub counts 1 for each broken promise (IHAVE without delivery), and up to 2 for each topic in
 	// which a peer grafts during a backoff.
@@ -61,29 +44,13 @@ const (
 	zeroScore = 0.01
 )
 
-// TopicScore returns the score parameters of a topic, for
-// [pubsub.Topic.SetScoreParams]. Their main term is P4 (invalid messages).
-//
-// Deprecated: No daemon sets them. GossipSub scores every peer of every topic in each heartbeat, and each score visits
-// all of that peer's scored topics, so the cost is peers x topics^2.
-func TopicScore() *pubsub.TopicScoreParams {
-	fade := pubsub.ScoreParameterDecayWithBase(scoreMemory, scoreInterval, zeroScore)
-	return &pubsub.TopicScoreParams{
-		TopicWeight:      1,
-		TimeInMeshWeight: meshWeight, TimeInMeshQuantum: time.Minute, TimeInMeshCap: meshCap,
-		FirstMessageDeliveriesWeight: deliveryWeight, FirstMessageDeliveriesDecay: fade, FirstMessageDeliveriesCap: deliveryCap,
-		InvalidMessageDeliveriesWeight: invalidWeight, InvalidMessageDeliveriesDecay: fade,
-	}
-}
-
 func behaviourDecay() float64 {
 	return pubsub.ScoreParameterDecayWithBase(behaviourMemory, scoreInterval, zeroScore)
 }
 
 func (s *scores) options() []pubsub.Option {
 	params := &pubsub.PeerScoreParams{
-		Topics:        map[string]*pubsub.TopicScoreParams{},
-		TopicScoreCap: positiveCap,
+		Topics: map[string]*pubsub.TopicScoreParams{},
 		AppSpecificScore: func(id peer.ID) float64 {
 			s.mu.Lock()
 			by := s.by

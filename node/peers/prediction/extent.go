@@ -142,12 +142,3 @@ func sizeless(r structured.Range) bool {
 func (o *Outlook) Extrapolations(nodes int) []string {
 	return o.extents().extrapolations(o.workload, nodes, nodes)
 }
-
-// Outside says how far a value is outside the range of known ones, or returns "" if it is not far.
-func Outside(value float64, known []float64) string {
-	r := nothingKnown()
-	for _, v := range known {
-		r = widen(r, v, v)
-	}
-	return outside(value, r)
-}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -144,7 +144,7 @@ func (l *layout) resize(to *karasuv1.Configuration) (edits []edit, applied *kara
 	if l.ceiling {
 		allowed = min(allowed, present)
 	}
-	for i, n := range pricing.Distribute(l.workerGroups(), allowed) {
+	for i, n := range platform.DistributeWorkers(l.workerGroups(), allowed) {
 		g := l.groups[i]
 		total += n
 		for _, f := range g.fields {

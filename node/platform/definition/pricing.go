@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -46,7 +46,7 @@ func (l *layout) checkedPricing() *karasuv1.Pricing {
 			l.unpriced("the catalog has no price for the driver's machine type")
 		}
 	}
-	if pricing.Validate(l.pricing) != nil {
+	if platform.ValidatePricing(l.pricing) != nil {
 		return &karasuv1.Pricing{UnknownReason: "the cluster has too many groups or primary nodes"}
 	}
 	return l.pricing

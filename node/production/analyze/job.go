@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/advisor/advice"
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
@@ -137,7 +137,7 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	}
 	request := sizing.Request{
 		History: h, Goal: facts.Goal{Goal: wanted.Goal, InputBytes: w.InputBytes},
-		Machines: pricing.Apply(s.source.Summary(w.Job).GetSettings().GetPricing(), machines),
+		Machines: platform.ApplyPricing(s.source.Summary(w.Job).GetSettings().GetPricing(), machines),
 	}
 	if !r.GetSolo() {
 		if request.Related, err = others.supports(ctx, w, h, request.Machines); err != nil {

@@ -37,7 +37,7 @@ func must(tb testing.TB, err error) {
 
 func openStore(tb testing.TB) *private.DB {
 	tb.Helper()
-	db, err := private.OpenDB(tb.TempDir(), private.Options{})
+	db, err := private.Open(tb.Context(), tb.TempDir(), private.Options{}, nil)
 	must(tb, err)
 	tb.Cleanup(func() { must(tb, db.Close()) })
 	return db

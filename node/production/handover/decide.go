@@ -6,6 +6,7 @@ package handover
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -54,65 +55,47 @@ type Search struct {
 	// Result is nil only with an objection.
 	Result    *karasuv1.Configuration
 	IsStudy   bool
-	Objection Objection
+	Objection rationale.Objection
 	// TargetSeconds is how long a trial may have taken, if its size is to finish the next run in time. It is 0 if the result has met that.
 	TargetSeconds float64
 	// Measured are the result and the sizes that could replace it. They are needed only with a target.
 	Measured []Measured
 }
 
-// Origin says what kind of size a job has, as a phrase for its user.
-type Origin string
-
-// The origins.
-const (
-	Unknown      Origin = ""
-	Stated       Origin = "the size that its command states"
-	Own          Origin = "its own size"
-	Kept         Origin = "the size that it has in production"
-	Result       Origin = "the result of the job's search"
-	Nearest      Origin = "the nearest size to its search's result that suits its request"
-	Enlarged     Origin = "a larger size from the job's search, whose result would be late"
-	LargestTrial Origin = "the size of its largest completed trial"
-	Imported     Origin = "the size of its imported runs"
-	// AsWritten is no decision, but the answer for a Slurm job that is only measured.
-	AsWritten Origin = "the request in its script"
-)
-
 // Decision is a job's baseline with its reasons.
 type Decision struct {
 	Baseline
-	Origin Origin
+	Origin rationale.Origin
 	// Objection is why the job should not get its search's result. Only a job without any other size gets it all the same.
-	Objection Objection
+	Objection rationale.Objection
 }
 
 // Decide applies the first of these rules that matches.
 func Decide(f Facts) Decision {
-	present, objection := f.present(), None
+	present, objection := f.present(), rationale.None
 	if f.Search != nil {
 		objection = f.Search.Objection
 	}
 	switch {
 	// 1. A size that the user states wins.
 	case f.Requested != nil && f.IsStated:
-		return Decision{present, Stated, objection}
+		return Decision{present, rationale.Stated, objection}
 
 	// 2. A job that has lost a run to its search's result returns to its fallback.
 	case f.IsCondemned && present.FromSearch:
 		size, origin := f.Fallback()
-		return Decision{Baseline{Size: size}, origin, Lost}
+		return Decision{Baseline{Size: size}, origin, rationale.Lost}
 
 	// 3. A job in production keeps its baseline, unless its search has news for it, to which there is no objection.
-	case !f.starts() && (objection != None || !f.followsSearch()):
+	case !f.starts() && (objection != rationale.None || !f.followsSearch()):
 		if present.FromSearch {
 			present.Size = nearestPossible(present.Size, f.Possible)
 		}
 		return Decision{present, f.originOfKept(present), objection}
 
 	// 4. After an objection, a job starts on its own size, if it has one.
-	case objection != None && f.Own != nil:
-		return Decision{Baseline{Size: f.Own, AwaitsSearch: objection != Uncompared}, Own, objection}
+	case objection != rationale.None && f.Own != nil:
+		return Decision{Baseline{Size: f.Own, AwaitsSearch: objection != rationale.Uncompared}, rationale.Own, objection}
 
 	// 5. It gets its search's result, or the nearest size that is possible and in time.
 	case f.Search != nil && f.Search.Result != nil:
@@ -121,21 +104,21 @@ func Decide(f Facts) Decision {
 
 	// 6. Without a result, it gets its own size, its imported size or its largest trial.
 	case present.Size != nil:
-		return Decision{present, Own, objection}
+		return Decision{present, rationale.Own, objection}
 	case f.Imported != nil:
-		return Decision{Baseline{Size: f.Imported}, Imported, objection}
+		return Decision{Baseline{Size: f.Imported}, rationale.Imported, objection}
 	case f.LargestTrial != nil:
-		return Decision{Baseline{Size: f.LargestTrial, AwaitsSearch: true}, LargestTrial, objection}
+		return Decision{Baseline{Size: f.LargestTrial, AwaitsSearch: true}, rationale.LargestTrial, objection}
 	}
 	return Decision{Objection: objection}
 }
 
 // Fallback returns the size to which a job returns from its search's result. It may be nil.
-func (f Facts) Fallback() (*karasuv1.Configuration, Origin) {
+func (f Facts) Fallback() (*karasuv1.Configuration, rationale.Origin) {
 	if f.Own != nil {
-		return f.Own, Own
+		return f.Own, rationale.Own
 	}
-	return f.LargestTrial, LargestTrial
+	return f.LargestTrial, rationale.LargestTrial
 }
 
 // NeedsSearch reports whether the size may depend on [Facts.Search], which takes time to evaluate.
@@ -177,27 +160,24 @@ func (f Facts) followsSearch() bool {
 	return f.isWaiting() || hasMoreTime || f.hasNews() && needsNews
 }
 
-func (f Facts) originOfKept(kept Baseline) Origin {
+func (f Facts) originOfKept(kept Baseline) rationale.Origin {
 	if !kept.FromSearch && proto.Equal(kept.Size, f.Own) {
-		return Own
+		return rationale.Own
 	}
-	return Kept
+	return rationale.Kept
 }
 
-func (f Facts) fromResult() (Baseline, Origin) {
+func (f Facts) fromResult() (Baseline, rationale.Origin) {
 	s := f.Search
 	size := nearestPossible(s.Result, f.Possible)
 	if timely := s.inTime(size); !proto.Equal(timely, size) {
-		return Baseline{Size: timely, FromSearch: true, EnlargedForSeconds: s.TargetSeconds}, Enlarged
+		return Baseline{Size: timely, FromSearch: true, EnlargedForSeconds: s.TargetSeconds}, rationale.Enlarged
 	}
 	if !proto.Equal(size, s.Result) {
-		return Baseline{Size: size, FromSearch: true}, Nearest
+		return Baseline{Size: size, FromSearch: true}, rationale.Nearest
 	}
-	return Baseline{Size: size, FromSearch: true}, Result
+	return Baseline{Size: size, FromSearch: true}, rationale.Result
 }
-
-// FollowsSearch reports whether the size has just been taken from the job's search.
-func (o Origin) FollowsSearch() bool { return o == Result || o == Nearest || o == Enlarged }
 
 // Message returns the decision as the API states it, or nil if it has no size.
 func (d Decision) Message() *karasuv1.ProductionSize {
@@ -207,6 +187,6 @@ func (d Decision) Message() *karasuv1.ProductionSize {
 	return &karasuv1.ProductionSize{
 		MachineType: d.Size.GetMachineType(), ScaleOut: d.Size.GetScaleOut(), Origin: string(d.Origin),
 		Objection: d.Objection.Clause(), ObjectionKind: string(d.Objection),
-		Overrides: d.Objection != None && !d.Origin.FollowsSearch(), AfterLostRun: d.Objection == Lost,
+		Overrides: d.Objection != rationale.None && !d.Origin.FollowsSearch(), AfterLostRun: d.Objection == rationale.Lost,
 	}
 }

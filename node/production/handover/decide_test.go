@@ -3,6 +3,7 @@ package handover
 import (
 	"testing"
 
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -15,33 +16,33 @@ func TestDecide(t *testing.T) {
 	}
 	onResult, own := Baseline{Size: size(8), FromSearch: true}, size(16)
 	study, cheapest := &Search{Result: size(4), IsStudy: true}, &Search{Result: size(4)}
-	doubted := &Search{Result: size(4), IsStudy: true, Objection: Doubtful}
+	doubted := &Search{Result: size(4), IsStudy: true, Objection: rationale.Doubtful}
 	late := &Search{Result: size(4), TargetSeconds: 100, Measured: []Measured{{size(4), 150, 1}, {size(8), 90, 2}, {size(16), 60, 3}}}
 	first, lost, news := Events{HasOnlyDefault: true}, Events{IsCondemned: true}, Events{HasNewTrial: true}
 	for name, c := range map[string]struct {
 		facts  Facts
 		size   uint32
-		origin Origin
+		origin rationale.Origin
 	}{
-		"stated":                   {Facts{Present: onResult, Requested: own, IsStated: true, Search: study}, 16, Stated},
-		"lost":                     {Facts{Present: onResult, Own: own, LargestTrial: size(32), Events: lost}, 16, Own},
-		"lost without an own size": {Facts{Present: onResult, LargestTrial: size(32), Events: lost}, 32, LargestTrial},
-		"no news":                  {Facts{Present: onResult, Search: study}, 8, Kept},
-		"a later study":            {Facts{Present: onResult, Search: study, Events: news}, 4, Result},
-		"a later study in doubt":   {Facts{Present: onResult, Own: own, Search: doubted, Events: news}, 8, Kept},
-		"trials that tuning uses":  {Facts{Present: onResult, Search: cheapest, Events: news}, 8, Kept},
-		"an edited size":           {Facts{Present: onResult, Requested: own, Own: own, Search: study}, 16, Own},
-		"a tighter limit":          {Facts{Present: onResult, Possible: only(12, 16)}, 12, Kept},
-		"a first run":              {Facts{Requested: own, Own: own, Search: study, Events: first}, 4, Result},
-		"a first run in doubt":     {Facts{Requested: own, Own: own, Search: doubted, Events: first}, 16, Own},
-		"a doubt that is lifted":   {Facts{Present: Baseline{Size: own, AwaitsSearch: true}, Search: study}, 4, Result},
-		"only a doubtful size":     {Facts{Search: doubted}, 4, Result},
-		"a dearer result":          {Facts{Search: study, Possible: only(8, 16)}, 8, Nearest},
-		"less memory":              {Facts{Present: onResult, Search: cheapest, PossibleBefore: only(8, 16)}, 4, Result},
-		"a single process":         {Facts{Search: cheapest, Possible: only(1)}, 1, Nearest},
-		"a late result":            {Facts{Search: late}, 8, Enlarged},
-		"imported":                 {Facts{Imported: own}, 16, Imported},
-		"nothing":                  {Facts{}, 0, Unknown},
+		"stated":                   {Facts{Present: onResult, Requested: own, IsStated: true, Search: study}, 16, rationale.Stated},
+		"lost":                     {Facts{Present: onResult, Own: own, LargestTrial: size(32), Events: lost}, 16, rationale.Own},
+		"lost without an own size": {Facts{Present: onResult, LargestTrial: size(32), Events: lost}, 32, rationale.LargestTrial},
+		"no news":                  {Facts{Present: onResult, Search: study}, 8, rationale.Kept},
+		"a later study":            {Facts{Present: onResult, Search: study, Events: news}, 4, rationale.Result},
+		"a later study in doubt":   {Facts{Present: onResult, Own: own, Search: doubted, Events: news}, 8, rationale.Kept},
+		"trials that tuning uses":  {Facts{Present: onResult, Search: cheapest, Events: news}, 8, rationale.Kept},
+		"an edited size":           {Facts{Present: onResult, Requested: own, Own: own, Search: study}, 16, rationale.Own},
+		"a tighter limit":          {Facts{Present: onResult, Possible: only(12, 16)}, 12, rationale.Kept},
+		"a first run":              {Facts{Requested: own, Own: own, Search: study, Events: first}, 4, rationale.Result},
+		"a first run in doubt":     {Facts{Requested: own, Own: own, Search: doubted, Events: first}, 16, rationale.Own},
+		"a doubt that is lifted":   {Facts{Present: Baseline{Size: own, AwaitsSearch: true}, Search: study}, 4, rationale.Result},
+		"only a doubtful size":     {Facts{Search: doubted}, 4, rationale.Result},
+		"a dearer result":          {Facts{Search: study, Possible: only(8, 16)}, 8, rationale.Nearest},
+		"less memory":              {Facts{Present: onResult, Search: cheapest, PossibleBefore: only(8, 16)}, 4, rationale.Result},
+		"a single process":         {Facts{Search: cheapest, Possible: only(1)}, 1, rationale.Nearest},
+		"a late result":            {Facts{Search: late}, 8, rationale.Enlarged},
+		"imported":                 {Facts{Imported: own}, 16, rationale.Imported},
+		"nothing":                  {Facts{}, 0, rationale.Unknown},
 	} {
 		if d := Decide(c.facts); d.Size.GetScaleOut() != c.size || d.Origin != c.origin {
 			t.Errorf("%s: got %+v, want %d as %s", name, d, c.size, c.origin)

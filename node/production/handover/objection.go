@@ -7,54 +7,10 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/runs/doubt"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
-
-// Objection is why a job keeps its own size. The values are part of the API.
-type Objection string
-
-// The objections.
-const (
-	None       Objection = ""
-	NoTrial    Objection = "no-trial"
-	Doubtful   Objection = "doubtful"
-	Unfinished Objection = "unfinished"
-	Lost       Objection = "lost"
-	// Uncompared keeps a job on its search's baseline for good. Its runs there may then lead its user to move it.
-	Uncompared Objection = "uncompared"
-	// Resized applies only if there is no other objection. See [IsResized].
-	Resized Objection = "resized"
-	// Departed is known only to clients. The daemon sees the size of such a script as one that its user has stated.
-	Departed Objection = "departed"
-)
-
-// clauses are for users. Clients and daemons of release 0.14.0 and earlier know an objection only by its clause.
-var clauses = map[Objection]string{
-	NoTrial:    "no trial of the job's search has completed",
-	Doubtful:   "the job's trials are in doubt",
-	Unfinished: "the job's study is unfinished",
-	Lost:       "a production run on the result of the job's search was lost",
-	Uncompared: "the job's search ended before it could measure its baseline, which may be better",
-	Resized:    "the size in the job's script has changed since its last karasu search run",
-	Departed:   "the job's script now asks for other resources than in its search",
-}
-
-// Clause returns the objection in words that can follow "because".
-func (o Objection) Clause() string { return clauses[o] }
-
-// ObjectionIn returns that of a decision, which may be nil.
-func ObjectionIn(p *karasuv1.ProductionSize) Objection {
-	if kind := p.GetObjectionKind(); kind != "" || p.GetObjection() == "" {
-		return Objection(kind)
-	}
-	for o, clause := range clauses { // the daemon is older
-		if clause == p.GetObjection() {
-			return o
-		}
-	}
-	return Objection(p.GetObjection())
-}
 
 // IsResized reports whether a user has given a Slurm script another size than it had in its search, and than that search's
 // result. The user then knows something that the search does not. A script that states no size has 0, and gets 1.
@@ -65,25 +21,25 @@ func IsResized(searched, present, result int) bool {
 
 // ObjectionTo judges a search for a job of some size. inDoubt is true if an open doubt concerns the job's own
 // answers. The search is nil if it has been deleted, and only its runs remain.
-func ObjectionTo(search *karasuv1.SearchState, production Production, inDoubt bool, ownSize int) Objection {
+func ObjectionTo(search *karasuv1.SearchState, production Production, inDoubt bool, ownSize int) rationale.Objection {
 	isStudy := search.GetSettings().GetMinEfficiency() > 0
 	switch {
 	case production.Refutes(search):
-		return Lost
+		return rationale.Lost
 	case search == nil && inDoubt:
-		return Doubtful
+		return rationale.Doubtful
 	case search == nil:
-		return None
+		return rationale.None
 	case !slices.ContainsFunc(search.GetSteps(), hasCompleted):
-		return NoTrial
+		return rationale.NoTrial
 	case inDoubt && isStudy, inDoubt && slices.ContainsFunc(search.GetSteps(), mayMiscountWork):
-		return Doubtful
+		return rationale.Doubtful
 	case isStudy && isUnfinished(search, ownSize):
-		return Unfinished
+		return rationale.Unfinished
 	case search.GetUncomparedBaseline() != nil && !production.hasLeft(search.GetUncomparedBaseline()):
-		return Uncompared
+		return rationale.Uncompared
 	}
-	return None
+	return rationale.None
 }
 
 // hasLeft reports whether a job that has run in production has another baseline than some size.
@@ -132,10 +88,4 @@ func isUnfinished(study *karasuv1.SearchState, ownSize int) bool {
 	}
 	wanted := study.GetNext().GetPrediction().GetConfiguration().GetScaleOut()
 	return best < wanted && wanted < points[wasteful].GetNodes()
-}
-
-// ReplacesAnswer reports whether a job's size in production leads an answer, in place of its search's result. That is so
-// if the result may well be worse. After other objections, it is only not applied.
-func ReplacesAnswer(p *karasuv1.ProductionSize) bool {
-	return p.GetOverrides() && (p.GetAfterLostRun() || ObjectionIn(p) == Uncompared)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -38,7 +39,7 @@ func (l *ledger) baseline() handover.Baseline {
 func (l *ledger) setBaseline(d handover.Decision) {
 	// Runs whose size is unknown had neither one that the command states only now, nor a search's result.
 	hadKnownSize := l.status.GetBaseline() != nil || l.measured(nil)
-	replacesSize := hadKnownSize || d.Origin != handover.Imported
+	replacesSize := hadKnownSize || d.Origin != rationale.Imported
 	if len(l.status.GetHistory()) > 0 && replacesSize && !proto.Equal(l.status.GetBaseline(), d.Size) {
 		l.state.Generation++
 	}
@@ -64,9 +65,9 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 		d = handover.Decide(f)
 	}
 	switch {
-	case d.Origin == handover.Own && (d.AwaitsSearch && d.Objection != handover.None || d.Objection == handover.Uncompared):
+	case d.Origin == rationale.Own && (d.AwaitsSearch && d.Objection != rationale.None || d.Objection == rationale.Uncompared):
 		l.remark = d.Objection.Clause() + ", so it keeps its own size"
-	case d.Origin == handover.LargestTrial:
+	case d.Origin == rationale.LargestTrial:
 		l.remark = "no search has sized the job as it is now, so it gets its largest tried size; --baseline sets another"
 	}
 	l.setBaseline(d)

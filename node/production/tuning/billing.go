@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
@@ -75,7 +75,7 @@ type tariff struct {
 
 // inDollars returns an entry's tariff at the catalog's prices.
 func (b biller) inDollars(e *karasuv1.TunedRun) tariff {
-	machines := pricing.Apply(e.GetPricing(), b.machines)
+	machines := platform.ApplyPricing(e.GetPricing(), b.machines)
 	return tariff{
 		own:      machines(e.GetConfiguration().GetMachineType()).Billed(b.job.Billing()).Cost,
 		baseline: machines(b.job.History.Baseline.MachineType).Billed(b.job.Billing()).Cost,
@@ -86,7 +86,7 @@ func (b biller) inDollars(e *karasuv1.TunedRun) tariff {
 // m is the entry's comparison with the job's present baseline, or the zero value.
 func (b biller) price(e *karasuv1.TunedRun, m savings.Comparison, t tariff) *karasuv1.RunCost {
 	stated, verdict := e.GetPricing(), harm.Verdict(e.GetVerdict())
-	out := &karasuv1.RunCost{WithheldReason: pricing.Unknown(stated, b.machines)}
+	out := &karasuv1.RunCost{WithheldReason: platform.UnknownPrice(stated, b.machines)}
 	mayIncludeQueue := stated.GetUnbilledQueue() && !jobs.ExcludesOverhead(e)
 	// A lost run is charged for all of its time, since leaving it out would overstate the saving.
 	if mayIncludeQueue && verdict != harm.Lost {

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -39,7 +40,7 @@ func (s *Service) betterSize(ctx context.Context, job string, run *karasuv1.Tune
 	if err := l.addSearch(ctx, l.expectedRequest(), &f); err != nil || f.Search == nil {
 		return nil, err
 	}
-	if f.Search.IsStudy || f.Search.Objection != handover.None || proto.Equal(f.Search.Result, baseline) {
+	if f.Search.IsStudy || f.Search.Objection != rationale.None || proto.Equal(f.Search.Result, baseline) {
 		return nil, nil
 	}
 	return f.Search.Result, nil

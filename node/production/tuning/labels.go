@@ -9,7 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/runs/unlabelled"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -36,7 +36,7 @@ func (l *ledger) labelEarlierRuns(ctx context.Context, r *karasuv1.BeginRunReque
 	leftBehind := 0
 	latest := l.runs[max(len(l.runs)-private.MaxBatch/2, 0):] // they must fit into one transaction
 	for i, run := range latest {
-		labelled, isChanged := unlabelled.Adopt(run, w.Normalize().Topic(), baseline.GetMachineType())
+		labelled, isChanged := jobs.AdoptLabels(run, w.Normalize().Topic(), baseline.GetMachineType())
 		switch {
 		case isChanged:
 			l.replace(&latest[i], labelled)
@@ -95,9 +95,9 @@ func (l *ledger) latestOnStandIn() *model.Run {
 	return nil
 }
 
-// successorOf is [unlabelled.Successor], unless the job's cluster has a machine type with the name of a stand-in.
+// successorOf is [jobs.Successor], unless the job's cluster has a machine type with the name of a stand-in.
 func (l *ledger) successorOf(name string) string {
-	successor := unlabelled.Successor(name, l.runs)
+	successor := jobs.Successor(name, l.runs)
 	if successor == "" {
 		return ""
 	}

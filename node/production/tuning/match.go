@@ -9,8 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -151,7 +150,7 @@ func (l *ledger) storeReports() {
 				Workload: w, Configuration: jobs.Configuration(e.GetConfiguration()), RuntimeSeconds: e.GetRuntimeSeconds(), Outcome: outcome,
 				Start: jobs.Start(e), AutoNamed: inferred, Timing: model.Timing(e.GetTiming()),
 			}
-			origin := advisor.ReportOrigin
+			origin := jobs.ReportOrigin
 			switch {
 			case e.GetUsage() == nil:
 			case l.status.GetBaseline() == nil:
@@ -160,7 +159,7 @@ func (l *ledger) storeReports() {
 				origin = job.AllocationOrigin
 			}
 			r.Origin = origin + model.OriginID(w.Job+"\x00"+e.GetRunId())
-			r.Billing = pricing.Billing(e.GetPricing(), r.Configuration.ScaleOut)
+			r.Billing = platform.Billing(e.GetPricing(), r.Configuration.ScaleOut)
 			e.StoredRunId, l.added, l.runs = r.ID(), append(l.added, r), append(l.runs, r)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -203,7 +204,7 @@ func (s *Service) annotateRecommendation(ctx context.Context, question *karasuv1
 	}
 	answer.Production = o.size
 	o.size.Overrides = o.size.GetOverrides() && o.overrides(asked, answer)
-	if handover.ReplacesAnswer(o.size) {
+	if rationale.ReplacesAnswer(o.size) {
 		o.ledger.leadWith(ctx, report.ProductionConfiguration(o.size), asked, answer)
 	}
 	return o.ledger.omitGoneTypes(ctx, question, answer)
@@ -223,7 +224,7 @@ func (o outlook) overrides(asked *karasuv1.SearchSettings, answer *karasuv1.Reco
 	switch {
 	case listsSizes && first.GetMachineType() != o.size.GetMachineType():
 		return false
-	case isOfSearch, handover.ObjectionIn(o.size) == handover.Uncompared && !listsSizes:
+	case isOfSearch, rationale.ObjectionIn(o.size) == rationale.Uncompared && !listsSizes:
 		return true
 	case lost == nil, answer.GetAnalysis().GetAdvice().GetAction() == report.ActionAddMemory:
 		return false

@@ -13,7 +13,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor/advice"
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -64,7 +64,7 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 	}
 	_, err := wire.ToTime("scheduled time", r.GetScheduledUnixMillis())
 	return w, cmp.Or(err, w.Validate(), checkSeconds("target", r.GetTargetSeconds()), checkLimit(r.GetLimitSeconds()),
-		checkPossibleSizes(r.GetPossibleSizes()), pricing.Validate(r.GetPricing()), jobs.CheckRates("billing", r.GetBilling().GetRates()))
+		checkPossibleSizes(r.GetPossibleSizes()), platform.ValidatePricing(r.GetPricing()), jobs.CheckRates("billing", r.GetBilling().GetRates()))
 }
 
 // checkSeconds validates a duration for which 0 means none.

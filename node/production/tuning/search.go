@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -34,7 +35,7 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 	uncompared := state.GetUncomparedBaseline()
 	if result == nil {
 		if uncompared != nil && canApply(r, uncompared) {
-			f.Own, f.Search = cmp.Or(f.Own, uncompared), &handover.Search{Objection: handover.Uncompared}
+			f.Own, f.Search = cmp.Or(f.Own, uncompared), &handover.Search{Objection: rationale.Uncompared}
 		}
 		return nil
 	}
@@ -51,7 +52,7 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 		Objection: handover.ObjectionTo(state, l.production(), inDoubt, int(compared.GetScaleOut())),
 	}
 	if mayTakeResult := f.HasOnlyDefault || f.Present.AwaitsSearch; mayTakeResult && l.hasResizedScript(result) {
-		f.Search.Objection = cmp.Or(f.Search.Objection, handover.Resized)
+		f.Search.Objection = cmp.Or(f.Search.Objection, rationale.Resized)
 	}
 	if len(l.status.GetHistory()) > 0 {
 		r = l.withStoredGoal(r)
@@ -94,16 +95,16 @@ func (l *ledger) searchResult(ctx context.Context) (*karasuv1.SearchSettings, *k
 }
 
 // origin describes a baseline that was adopted from the job's search.
-func (l *ledger) origin(ctx context.Context) handover.Origin {
+func (l *ledger) origin(ctx context.Context) rationale.Origin {
 	if l.baseline().EnlargedForSeconds > 0 {
-		return handover.Enlarged
+		return rationale.Enlarged
 	}
 	searched, _ := l.jobs.Search(ctx, model.Workload{Job: l.status.GetJob()}) // only the wording depends on it
 	result := searched.GetResult().GetConfiguration()
 	if isLimited := l.state.GetSettings().GetPossibleSizes() != nil; isLimited && result != nil && !proto.Equal(result, l.status.GetBaseline()) {
-		return handover.Nearest
+		return rationale.Nearest
 	}
-	return handover.Result
+	return rationale.Result
 }
 
 // adoptLabels gives a job the program of its search, if no trial has left a run and the user names none.

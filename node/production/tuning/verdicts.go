@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing/harm"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
@@ -100,7 +100,7 @@ func (l *ledger) overdue(e *karasuv1.TunedRun, grace time.Duration) bool {
 	deadline := e.GetTargetSeconds()
 	if deadline == 0 { // the default deadline grows with the input
 		for i := range l.runs {
-			deadline = max(deadline, advisor.DefaultSlowdown*l.runs[i].RuntimeSeconds)
+			deadline = max(deadline, scaling.MaxSlowdown*l.runs[i].RuntimeSeconds)
 		}
 	}
 	return l.advisor.Now().Sub(jobs.Start(e)) > cmp.Or(duration(deadline), resultWait)+grace

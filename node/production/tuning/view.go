@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/platform/pricing"
+	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/calendar"
@@ -59,7 +59,7 @@ func (l *ledger) viewOf(ctx context.Context, selected []model.Run) (*view, error
 	}
 	v.calendar = calendar.Of(v.all)
 	w, _ := l.workload()
-	v.request.Machines = pricing.Apply(l.state.GetSettings().GetPricing(), jobs.Machines(l.advisor.Catalog, w.Infrastructure))
+	v.request.Machines = platform.ApplyPricing(l.state.GetSettings().GetPricing(), jobs.Machines(l.advisor.Catalog, w.Infrastructure))
 	v.request.Labels = l.advisor.Labels
 	v.request.Related, err = l.advisor.RelatedTo(ctx, w)
 	return v, err

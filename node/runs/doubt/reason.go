@@ -42,12 +42,6 @@ func reasonOf(stated string) Reason {
 	return ReasonOther
 }
 
-// OfOldFinding is the compatibility path for daemons up to 0.14.0, which send a finding without its values.
-func OfOldFinding(finding string) (_ Reason, assumesCores bool) {
-	stated, _, _ := strings.Cut(finding, ` (dataset "`)
-	return reasonOf(stated), strings.HasSuffix(finding, AssumedCores)
-}
-
 // AwaitsConfirmation reports whether a doubt only keeps runs private, and is no sign that their runtimes are wrong.
 func (r Reason) AwaitsConfirmation() bool {
 	return r == ReasonGuessedReading || r == ReasonAdoptedLabels || r == ReasonOnlyMeasured

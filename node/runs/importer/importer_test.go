@@ -21,7 +21,7 @@ func TestStartRenamesOnlyAfterAChange(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	db, err := private.OpenDB(t.TempDir(), private.Options{})
+	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
 	must(err)
 	t.Cleanup(func() { must(db.Close()) })
 	var cfg config.Config

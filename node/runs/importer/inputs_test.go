@@ -56,7 +56,7 @@ type scanningJob struct {
 
 func newScanningJob(t *testing.T) *scanningJob {
 	t.Helper()
-	db, err := private.OpenDB(t.TempDir(), private.Options{})
+	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

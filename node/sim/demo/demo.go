@@ -16,6 +16,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	nodeconfig "github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/share"
@@ -258,7 +259,7 @@ func openNode(ctx context.Context, dir string, o nodeOptions, runs []model.Run) 
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, fmt.Errorf("demo: %w", err)
 	}
-	if err := home.Init(name, node.InitOptions{}); err != nil {
+	if err := home.Init(name, config.InitOptions{}); err != nil {
 		return nil, err
 	}
 	// No batches: the demo cannot wait for midnight.
@@ -267,7 +268,7 @@ func openNode(ctx context.Context, dir string, o nodeOptions, runs []model.Run) 
 	if err := os.WriteFile(home.ConfigFile(), settings, 0o600); err != nil {
 		return nil, fmt.Errorf("demo: %w", err)
 	}
-	config, err := node.LoadConfig(home)
+	config, err := config.Load(home)
 	if err != nil {
 		return nil, err
 	}

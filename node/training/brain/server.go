@@ -9,7 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/node/base/door"
+	"github.com/karasu-project/karasu/node/base/listener"
 	"github.com/karasu-project/karasu/proto/brain/brainconnect"
 )
 
@@ -26,7 +26,7 @@ const (
 
 // Server serves a [Brain] as gRPC, and nothing else: without HTTP/1, no page that a browser
 // shows can reach it.
-type Server struct{ door.Door }
+type Server struct{ listener.HTTP }
 
 // NewServer returns a server that listens on a host:port once it is started.
 func NewServer(listen string, b *Brain) *Server {
@@ -35,7 +35,7 @@ func NewServer(listen string, b *Brain) *Server {
 	mux.Handle(path, uncompressed(handler))
 	var protocols http.Protocols
 	protocols.SetUnencryptedHTTP2(true)
-	return &Server{door.Door{
+	return &Server{listener.HTTP{
 		Setting: "elastic.brain", Address: listen, Serving: "serving DLRover masters", Logger: b.Logger,
 		Server: &http.Server{
 			Handler: mux, Protocols: &protocols, HTTP2: &http.HTTP2Config{MaxConcurrentStreams: maxStreams},
@@ -55,7 +55,7 @@ func uncompressed(h http.Handler) http.Handler {
 
 // Start listens and serves until Stop; ctx bounds only the start.
 func (s *Server) Start(ctx context.Context) error {
-	err := s.Door.Start(ctx)
+	err := s.HTTP.Start(ctx)
 	if tcp, ok := s.Addr().(*net.TCPAddr); ok && !tcp.IP.IsLoopback() {
 		s.Logger.WarnContext(ctx, "elastic.brain is unauthenticated: any client can report for or end any training job; restrict access to DLRover masters", "address", tcp.String())
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/base/door"
+	"github.com/karasu-project/karasu/node/base/listener"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -28,8 +28,8 @@ const (
 )
 
 // NewServer returns what serves [Handler] on a host:port once it is started.
-func NewServer(listen string, s *Service, logger *slog.Logger) *door.Door {
-	return &door.Door{
+func NewServer(listen string, s *Service, logger *slog.Logger) *listener.HTTP {
+	return &listener.HTTP{
 		Setting: "elastic.http", Address: listen, Serving: "listening for training job reports", Logger: logger,
 		Server: &http.Server{Handler: Handler(s), ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes},
 	}

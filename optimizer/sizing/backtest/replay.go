@@ -12,7 +12,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -57,7 +56,7 @@ func (t *Tester) Replay(c model.Configuration) []Replayed {
 		return out
 	}
 	j, fastest, trend := t.job, t.forecasts.Fastest(), t.trendMargin()
-	t.replays[c] = seq.Map(t.sample, func(r *history.Run) Replayed {
+	t.replays[c] = calc.Map(t.sample, func(r *history.Run) Replayed {
 		today, limit := j.SecondsToday(r), j.ApplicationSeconds()
 		factor, margin := t.forecasts.Slowdown(r, c)
 		own, _ := t.forecasts.Slowdown(r, j.Own())
@@ -74,12 +73,12 @@ func (t *Tester) Replay(c model.Configuration) []Replayed {
 
 // trendMargin allows for the next run being the largest yet, if the input keeps growing.
 func (t *Tester) trendMargin() float64 {
-	runs := seq.Last(t.job.Cases, params.TrendRuns)
+	runs := calc.Last(t.job.Cases, params.TrendRuns)
 	third := len(runs) / 3
 	if t.job.Deadline == 0 || t.job.InputBytes > 0 || third < params.ConfirmingStreak {
 		return 1
 	}
-	input := func(runs []*history.Run) float64 { return seq.Median(runs, (*history.Run).Input) }
+	input := func(runs []*history.Run) float64 { return calc.Median(runs, (*history.Run).Input) }
 	early, middle, late := input(runs[:third]), input(runs[third:2*third]), input(runs[2*third:])
 	if min(calc.Ratio(middle, early), calc.Ratio(late, middle)) > params.TrendGrowth {
 		return params.PeakMargin
@@ -93,7 +92,7 @@ func (t *Tester) Punctuality(c model.Configuration) float64 {
 		return 1
 	}
 	replayed := t.Replay(c)
-	late := seq.Count(replayed, Replayed.Late)
+	late := calc.Count(replayed, Replayed.Late)
 	if late > 0 && len(t.sample) < len(t.job.Cases) {
 		late += t.lateOutsideSample(c, replayed)
 	}
@@ -133,5 +132,5 @@ func (t *Tester) lateOutsideSample(c model.Configuration, replayed []Replayed) (
 func nearestInRuntime(sorted []Replayed, seconds float64) Replayed {
 	i, _ := slices.BinarySearchFunc(sorted, seconds, func(r Replayed, seconds float64) int { return cmp.Compare(r.Run.RuntimeSeconds, seconds) })
 	neighbours := sorted[max(i-1, 0):min(i+1, len(sorted))]
-	return seq.MinBy(neighbours, func(r Replayed) float64 { return math.Abs(r.Run.RuntimeSeconds - seconds) })
+	return calc.MinBy(neighbours, func(r Replayed) float64 { return math.Abs(r.Run.RuntimeSeconds - seconds) })
 }

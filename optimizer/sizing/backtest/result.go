@@ -6,7 +6,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -47,7 +47,7 @@ type Result struct {
 }
 
 // LateRuns counts the runs that would miss their deadline.
-func (r *Result) LateRuns() int { return seq.Count(r.Runs, Replayed.Late) }
+func (r *Result) LateRuns() int { return calc.Count(r.Runs, Replayed.Late) }
 
 // Run returns nil unless the job is a batch job in production.
 func (t *Tester) Run(change Change) *Result {

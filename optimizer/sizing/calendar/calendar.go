@@ -14,7 +14,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -33,7 +32,7 @@ type Calendar struct {
 
 // Of returns the calendar of a history. Without a pattern, all runs are ordinary.
 func Of(h history.History) *Calendar {
-	runs := seq.Filter(h.Runs, func(r *history.Run) bool { return !r.Start.IsZero() && !r.Ignored() })
+	runs := calc.Filter(h.Runs, func(r *history.Run) bool { return !r.Start.IsZero() && !r.Ignored() })
 	slices.SortStableFunc(runs, func(a, b *history.Run) int { return a.When().Compare(b.When()) })
 	c := &Calendar{all: h, recent: history.InWindow(runs), loads: loadsOf(runs, h.Baseline)}
 	if len(runs) == 0 {
@@ -44,8 +43,8 @@ func Of(h history.History) *Calendar {
 	var offPeak []*history.Run
 	c.peaks, offPeak = c.findPeaks(slots)
 	c.quiet = c.findQuiet(slots, offPeak)
-	both := seq.Filter(c.recent, func(r *history.Run) bool { return c.Expect(r.When()) == history.QuietPeak })
-	c.quietOnPeakDays = len(both) >= params.MinPeakRepeats && seq.All(both, func(r *history.Run) bool { return c.light(r, false) || quietAsForecast(r) })
+	both := calc.Filter(c.recent, func(r *history.Run) bool { return c.Expect(r.When()) == history.QuietPeak })
+	c.quietOnPeakDays = len(both) >= params.MinPeakRepeats && calc.All(both, func(r *history.Run) bool { return c.light(r, false) || quietAsForecast(r) })
 	if !c.History(history.Ordinary).Latest().Completed() {
 		c.peaks, c.quiet = nil, nil
 	}
@@ -75,7 +74,7 @@ func (c *Calendar) noise() float64 {
 	if len(weekly) >= params.MinLoadRuns {
 		return sdPerDeviation * stats.Median(weekly)
 	}
-	return sdPerDeviation * seq.Median(c.recent, func(r *history.Run) float64 { return calc.LogDistance(c.loads[r], 1) })
+	return sdPerDeviation * calc.Median(c.recent, func(r *history.Run) float64 { return calc.LogDistance(c.loads[r], 1) })
 }
 
 // heavy reports whether a run was a peak. An expected one needs only half the contrast, since it
@@ -107,19 +106,19 @@ func (c *Calendar) lostAgain(r *history.Run) bool {
 func (c *Calendar) findPeaks(slots []slot) (found []slot, rest []*history.Run) {
 	rest = c.recent
 	for {
-		peaks := seq.Filter(rest, func(r *history.Run) bool { return c.heavy(r, r.Class.AtPeak()) })
-		eligible := seq.Filter(slots, func(s slot) bool {
+		peaks := calc.Filter(rest, func(r *history.Run) bool { return c.heavy(r, r.Class.AtPeak()) })
+		eligible := calc.Filter(slots, func(s slot) bool {
 			evidence := c.withCoinciding(s, peaks)
 			return recurs(s, evidence, rest) && standsOut(s, peaks, rest) && c.subsidesBetween(s.occasions(evidence), s.period)
 		})
 		if len(eligible) == 0 {
 			return found, rest
 		}
-		best := seq.MinBy(eligible, func(s slot) float64 {
+		best := calc.MinBy(eligible, func(s slot) float64 {
 			return s.share(rest) - s.share(peaks) - params.CentredSlotBonus*s.middle().share(peaks)
 		})
 		found = append(found, best)
-		rest = seq.Filter(rest, func(r *history.Run) bool { return !best.contains(r.When()) })
+		rest = calc.Filter(rest, func(r *history.Run) bool { return !best.contains(r.When()) })
 	}
 }
 
@@ -129,7 +128,7 @@ func (c *Calendar) withCoinciding(s slot, peaks []*history.Run) []*history.Run {
 	if s.period != month {
 		return peaks
 	}
-	return seq.Filter(c.recent, func(r *history.Run) bool {
+	return calc.Filter(c.recent, func(r *history.Run) bool {
 		onSameDay := func(peak *history.Run) bool { return sameDayOfMonth(r.When(), peak.When()) }
 		return c.heavy(r, r.Class.AtPeak()) && slices.ContainsFunc(peaks, onSameDay)
 	})
@@ -141,8 +140,8 @@ func recurs(s slot, peaks, runs []*history.Run) bool {
 	if len(withPeak) < params.MinPeakRepeats {
 		return false
 	}
-	latest := seq.Last(occasions, params.RecentOccasions)
-	repeatedSince := seq.Last(withPeak, params.MinPeakRepeats)[0][0].When()
+	latest := calc.Last(occasions, params.RecentOccasions)
+	repeatedSince := calc.Last(withPeak, params.MinPeakRepeats)[0][0].When()
 	return 2*len(withPeak) > len(occasions) || !repeatedSince.Before(latest[0][0].When())
 }
 
@@ -160,16 +159,16 @@ func standsOut(s slot, peaks, runs []*history.Run) bool {
 // findQuiet returns the slots that are always quiet. They all get one size, so the runs that a slot
 // adds to the largest one must not be much heavier than those.
 func (c *Calendar) findQuiet(slots []slot, runs []*history.Run) []slot {
-	quiet := seq.Filter(slots, func(s slot) bool { return c.alwaysQuiet(s, runs) })
+	quiet := calc.Filter(slots, func(s slot) bool { return c.alwaysQuiet(s, runs) })
 	if len(quiet) == 0 {
 		return nil
 	}
 	load := func(r *history.Run) float64 { return c.loads[r] }
-	largest := seq.MinBy(quiet, func(s slot) float64 { return -s.share(runs) })
-	maxLoad := params.QuietSpread * seq.Median(seq.Filter(runs, func(r *history.Run) bool { return largest.contains(r.When()) }), load)
-	return seq.Filter(quiet, func(s slot) bool {
-		added := seq.Filter(runs, func(r *history.Run) bool { return s.contains(r.When()) && !largest.contains(r.When()) })
-		return len(added) == 0 || seq.Median(seq.Last(added, params.QuietOccasions), load) <= maxLoad
+	largest := calc.MinBy(quiet, func(s slot) float64 { return -s.share(runs) })
+	maxLoad := params.QuietSpread * calc.Median(calc.Filter(runs, func(r *history.Run) bool { return largest.contains(r.When()) }), load)
+	return calc.Filter(quiet, func(s slot) bool {
+		added := calc.Filter(runs, func(r *history.Run) bool { return s.contains(r.When()) && !largest.contains(r.When()) })
+		return len(added) == 0 || calc.Median(calc.Last(added, params.QuietOccasions), load) <= maxLoad
 	})
 }
 
@@ -177,11 +176,11 @@ func (c *Calendar) findQuiet(slots []slot, runs []*history.Run) []slot {
 // a week, so that a long weekend does not make an hour quiet.
 func (c *Calendar) alwaysQuiet(s slot, runs []*history.Run) bool {
 	needed := max(params.QuietOccasions, int(week/s.period))
-	latest := seq.Last(s.occasions(runs), needed)
+	latest := calc.Last(s.occasions(runs), needed)
 	if len(latest) < needed || s.share(c.recent) > params.MaxSlotShare {
 		return false
 	}
-	return seq.All(slices.Concat(latest...), func(r *history.Run) bool {
+	return calc.All(slices.Concat(latest...), func(r *history.Run) bool {
 		_, known := c.loads[r]
 		return !known || c.light(r, r.Class == history.Quiet)
 	})
@@ -286,8 +285,8 @@ func (c *Calendar) History(class history.Class) history.History {
 		return h
 	}
 	h.Partial, h.Class = true, class
-	h.Runs = seq.Filter(h.Runs, func(r *history.Run) bool { return !c.classForgotten(r) && c.ClassOf(r) == class })
-	h.Killed = seq.Filter(h.Killed, func(r model.Run) bool { return c.Expect(r.Start) == class })
+	h.Runs = calc.Filter(h.Runs, func(r *history.Run) bool { return !c.classForgotten(r) && c.ClassOf(r) == class })
+	h.Killed = calc.Filter(h.Killed, func(r model.Run) bool { return c.Expect(r.Start) == class })
 	return h
 }
 
@@ -319,5 +318,5 @@ func (c *Calendar) Varies() bool { return len(c.Classes()) > 1 }
 
 // Peaks describes the peaks, as in "on Sundays and at month ends"; "" is none.
 func (c *Calendar) Peaks() string {
-	return strings.Join(seq.Map(c.peaks, func(s slot) string { return s.name }), " and ")
+	return strings.Join(calc.Map(c.peaks, func(s slot) string { return s.name }), " and ")
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -78,7 +78,7 @@ func regularTimesOfDay(runs []*history.Run) (groups [][]*history.Run) {
 		groups[i] = append(groups[i], r)
 		largest = max(largest, len(groups[i]))
 	}
-	return seq.Filter(groups, func(group []*history.Run) bool { return 2*len(group) > largest })
+	return calc.Filter(groups, func(group []*history.Run) bool { return 2*len(group) > largest })
 }
 
 // weeks splits chronological runs, from the latest, into as few whole weeks as have [params.MinLoadRuns].

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -14,10 +14,10 @@ import (
 // that has simply grown is heavy in every slot, until the new load has become its usual one.
 func (c *Calendar) subsidesBetween(occasions [][]*history.Run, period time.Duration) bool {
 	for i := 1; i < len(occasions); i++ {
-		peak := seq.MinBy(occasions[i-1], func(r *history.Run) float64 { return -c.loads[r] })
+		peak := calc.MinBy(occasions[i-1], func(r *history.Run) float64 { return -c.loads[r] })
 		from, to := occasions[i-1][0].When(), occasions[i][0].When()
-		between := seq.Filter(c.recent, func(r *history.Run) bool { return r.When().After(from) && r.When().Before(to) })
-		stillHeavy := seq.Count(between, func(r *history.Run) bool { return c.raised(r) || c.asHeavyAs(r, peak) })
+		between := calc.Filter(c.recent, func(r *history.Run) bool { return r.When().After(from) && r.When().Before(to) })
+		stillHeavy := calc.Count(between, func(r *history.Run) bool { return c.raised(r) || c.asHeavyAs(r, peak) })
 		wasBrief := c.spellAround(peak).Seconds() <= params.MaxRaisedShare*period.Seconds()
 		if wasBrief && float64(stillHeavy) <= params.MaxRaisedShare*float64(len(between)) {
 			return true
@@ -35,7 +35,7 @@ func (c *Calendar) asHeavyAs(r, peak *history.Run) bool {
 	isMatched := func(of measure) bool {
 		return slices.ContainsFunc(measures, func(m measure) bool { return m.scale == of.scale && params.MinLoadContrast*m.value >= of.value })
 	}
-	return peak.Completed() && seq.All(measuresOf(peak, c.all.Baseline), isMatched)
+	return peak.Completed() && calc.All(measuresOf(peak, c.all.Baseline), isMatched)
 }
 
 // spellAround returns for how long the load was raised without a break around a recent run.

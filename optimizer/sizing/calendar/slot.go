@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -45,7 +45,7 @@ func dayStart(runs []*history.Run) time.Duration {
 	midnight := runs[0].When().Truncate(params.Day)
 	for distance := time.Duration(0); distance < params.Day/2; distance += time.Hour {
 		for _, start := range []time.Duration{-distance, distance} {
-			near := seq.Count(runs, func(r *history.Run) bool { return sameTimeOfDay(r.When(), midnight.Add(start)) })
+			near := calc.Count(runs, func(r *history.Run) bool { return sameTimeOfDay(r.When(), midnight.Add(start)) })
 			if near == 0 {
 				return start
 			}
@@ -83,7 +83,7 @@ func (s slot) occasions(runs []*history.Run) (out [][]*history.Run) {
 
 // share returns the share of the runs that the slot contains.
 func (s slot) share(runs []*history.Run) float64 {
-	return float64(seq.Count(runs, func(r *history.Run) bool { return s.contains(r.When()) })) / float64(len(runs))
+	return float64(calc.Count(runs, func(r *history.Run) bool { return s.contains(r.When()) })) / float64(len(runs))
 }
 
 // near reports whether a time is in the slot, or would be if the run were somewhat early or late.

@@ -9,7 +9,6 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -48,12 +47,12 @@ func (j *Job) WithPresentWork(runs []*history.Run) []*history.Run {
 	hadInput := func(r *history.Run) bool {
 		return calc.LogDistance(r.Input(), j.Input()) <= math.Log(params.OrdinarySlowdown)
 	}
-	if withInput := seq.Filter(runs, hadInput); len(withInput) > 0 {
+	if withInput := calc.Filter(runs, hadInput); len(withInput) > 0 {
 		runs = withInput
 	}
 	for _, c := range slices.Backward(j.Changes()) {
 		isLarge := calc.LogDistance(c.Factor, 1) > math.Log(params.OrdinarySlowdown)
-		since := seq.Filter(runs, func(r *history.Run) bool { return !r.Start.Before(c.Start) })
+		since := calc.Filter(runs, func(r *history.Run) bool { return !r.Start.Before(c.Start) })
 		if isLarge && len(since) > 0 {
 			return since
 		}
@@ -73,7 +72,7 @@ func (j *Job) excludeFromLighterTimes() bool {
 	if j.Input() > 0 || j.Logged() {
 		return false
 	}
-	lighter := seq.Filter(j.Counted, func(r *history.Run) bool {
+	lighter := calc.Filter(j.Counted, func(r *history.Run) bool {
 		if showsSizeOfOnset := r.Configuration == j.onsets.latest().size; showsSizeOfOnset || !r.Completed() {
 			return false
 		}
@@ -112,9 +111,9 @@ func warmed(runs []model.Run, baseline model.Configuration) []model.Run {
 		return runs
 	}
 	first := &runs[0]
-	controls := seq.Filter(runs[1:], func(r model.Run) bool { return r.Configuration == baseline && r.Outcome == model.OK })
+	controls := calc.Filter(runs[1:], func(r model.Run) bool { return r.Configuration == baseline && r.Outcome == model.OK })
 	limit := 0.0
-	for _, r := range seq.First(controls, params.MinBaselineRuns-1) {
+	for _, r := range calc.First(controls, params.MinBaselineRuns-1) {
 		limit = max(limit, r.RuntimeSeconds*max(1, calc.Ratio(first.Workload.InputBytes, r.Workload.InputBytes)))
 	}
 	if limit > 0 && limit < params.SurprisingSpeed*first.RuntimeSeconds {
@@ -132,13 +131,13 @@ func (j *Job) HasBecomeFaster() bool {
 // MayHaveBecomeFaster reports whether one of the latest tuned runs was surprisingly fast on a measured size,
 // and too few have followed to confirm a change.
 func (j *Job) MayHaveBecomeFaster() bool {
-	latest := seq.Last(history.Completed(j.Counted), params.ConfirmingStreak-1)
+	latest := calc.Last(history.Completed(j.Counted), params.ConfirmingStreak-1)
 	wasFast := func(r *history.Run) bool {
 		wasMeasured := j.On(r.Configuration)[0] != r
 		return wasMeasured && r.Surprise() < params.SurprisingSpeed && !r.Start.Before(j.Changed())
 	}
 	sameWork := func(r *history.Run) bool { return !r.Late && r.HadInput(j.Input()) }
-	return slices.ContainsFunc(latest, wasFast) && seq.All(latest, sameWork)
+	return slices.ContainsFunc(latest, wasFast) && calc.All(latest, sameWork)
 }
 
 // MayHaveSlowedSince reports whether a size last ran before another one was late and slower than ever, and has not

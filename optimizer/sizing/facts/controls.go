@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -41,14 +40,14 @@ func (j *Job) RecentBaselineSeconds() []float64 {
 		return nil
 	}
 	controls, _ := j.Controls()
-	return seq.Map(seq.Last(controls, params.MinBaselineRuns), runtimeOf)
+	return calc.Map(calc.Last(controls, params.MinBaselineRuns), runtimeOf)
 }
 
 // ControlDue reports whether to measure the baseline again. Controls alternate with the first
 // trials. They come early after a new size, whose effect may really be a change of the job.
 func (j *Job) ControlDue() bool {
 	controls, since := j.Controls()
-	similar := seq.Filter(controls, j.Similar)
+	similar := calc.Filter(controls, j.Similar)
 	if len(similar) < params.MinBaselineRuns {
 		return since > 0
 	}
@@ -79,7 +78,7 @@ func endsSurprisinglyFast(controls []*history.Run) bool {
 // run can show that, and only before the next change.
 func (j *Job) Unchecked() (out []*history.Run) {
 	for _, change := range j.Changes() {
-		before := seq.Filter(j.Counted, func(r *history.Run) bool { return r.Start.Before(change.Start) })
+		before := calc.Filter(j.Counted, func(r *history.Run) bool { return r.Start.Before(change.Start) })
 		out = append(out, j.awaitingControl(before)...)
 	}
 	return append(out, j.awaitingControl(j.Counted)...)
@@ -88,10 +87,10 @@ func (j *Job) Unchecked() (out []*history.Run) {
 // awaitingControl returns the unchecked runs at the end of some. They begin with one that was surprisingly
 // fast, or that had a new target: users often change a job and its target together.
 func (j *Job) awaitingControl(runs []*history.Run) []*history.Run {
-	controls := seq.Filter(runs, func(r *history.Run) bool { return r.Configuration == j.History.Baseline && r.Completed() })
+	controls := calc.Filter(runs, func(r *history.Run) bool { return r.Configuration == j.History.Baseline && r.Completed() })
 	if endsSurprisinglyFast(controls) { // it only adds to the doubt
 		last := len(controls) - 1
-		runs = seq.Filter(runs, func(r *history.Run) bool { return r != controls[last] })
+		runs = calc.Filter(runs, func(r *history.Run) bool { return r != controls[last] })
 		controls = controls[:last]
 	}
 	if len(controls) == 0 {
@@ -123,8 +122,8 @@ func (j *Job) BaselineMayBeInTime() bool {
 	if j.Current() == j.History.Baseline {
 		return endsSurprisinglyFast(controls) && fits(j.Latest)
 	}
-	latest := seq.Last(j.awaitingControl(j.Counted), params.ConfirmingStreak)
-	return len(latest) == params.ConfirmingStreak && seq.All(latest, fits)
+	latest := calc.Last(j.awaitingControl(j.Counted), params.ConfirmingStreak)
+	return len(latest) == params.ConfirmingStreak && calc.All(latest, fits)
 }
 
 // BaselineInDoubt reports whether the baseline's only late run may have been a slow day: it has few
@@ -132,10 +131,10 @@ func (j *Job) BaselineMayBeInTime() bool {
 // more for good. A peak is not risked again, since peaks are rare and their size serves only them.
 func (j *Job) BaselineInDoubt() bool {
 	runs := j.On(j.History.Baseline)
-	if len(runs) >= params.DecidingBaselineRuns || j.History.Class.AtPeak() || !seq.All(runs, (*history.Run).Completed) {
+	if len(runs) >= params.DecidingBaselineRuns || j.History.Class.AtPeak() || !calc.All(runs, (*history.Run).Completed) {
 		return false
 	}
-	late := seq.Filter(runs, func(r *history.Run) bool { return r.Late })
+	late := calc.Filter(runs, func(r *history.Run) bool { return r.Late })
 	lateOnce := len(late) == 1 && late[0].Covers(j.Input()) && !j.onsets.latest().lasts()
 	searchHadLessInput := slices.ContainsFunc(runs, func(r *history.Run) bool { return r.Trial && !r.Covers(j.Input()) })
 	return lateOnce && !searchHadLessInput && slices.ContainsFunc(j.Counted, func(r *history.Run) bool {
@@ -146,8 +145,8 @@ func (j *Job) BaselineInDoubt() bool {
 // mostlySlow reports whether most runs took far longer than the fastest. If they fell on slow days,
 // they would make every other size look fast, and so inflate the saving and the default deadline.
 func mostlySlow(runs []*history.Run) bool {
-	fastest := seq.MinBy(runs, (*history.Run).AdjustedSeconds)
-	return seq.Median(runs, (*history.Run).AdjustedSeconds) > params.OrdinarySlowdown*fastest.Adjusted
+	fastest := calc.MinBy(runs, (*history.Run).AdjustedSeconds)
+	return calc.Median(runs, (*history.Run).AdjustedSeconds) > params.OrdinarySlowdown*fastest.Adjusted
 }
 
 // excludeConfounded excludes the runs that show nothing because of a speed-up that only a control run
@@ -179,7 +178,7 @@ func fasterThan(r *history.Run, controls []*history.Run) bool {
 		surprising := params.SurprisingSpeed * control.RuntimeSeconds * min(1, calc.Ratio(r.Input(), control.Input()))
 		return noMoreWorkers && r.RuntimeSeconds < surprising
 	}
-	return r.Completed() && len(controls) > 0 && seq.All(seq.Last(controls, params.UsualRuns), beats)
+	return r.Completed() && len(controls) > 0 && calc.All(calc.Last(controls, params.UsualRuns), beats)
 }
 
 // uncontrolled returns the completed runs on sizes that were first chosen after the last baseline run.

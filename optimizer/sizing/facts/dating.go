@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -16,9 +16,9 @@ import (
 // Every change keeps its date, even if the runs that revealed it are among those.
 func (j *Job) fitChanges() {
 	j.fit(j.onsets.times())
-	detected := seq.Map(j.Changes(), func(c job.Change) time.Time { return c.Start })
-	dated := seq.Map(j.Changes(), j.beginningOf)
-	known := slices.Concat(dated, seq.Filter(j.onsets.times(), func(t time.Time) bool { return !slices.ContainsFunc(detected, t.Equal) }))
+	detected := calc.Map(j.Changes(), func(c job.Change) time.Time { return c.Start })
+	dated := calc.Map(j.Changes(), j.beginningOf)
+	known := slices.Concat(dated, calc.Filter(j.onsets.times(), func(t time.Time) bool { return !slices.ContainsFunc(detected, t.Equal) }))
 	if !slices.EqualFunc(detected, dated, time.Time.Equal) {
 		j.fit(known)
 	}

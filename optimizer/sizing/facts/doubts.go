@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 )
 
 // Implausible is the finding of a run that contradicts the job's other runs.
@@ -23,7 +23,7 @@ const (
 // Doubts returns a clause for users on the runs that are implausible, disturbed or no measurement.
 func (j *Job) Doubts() (clauses []string) {
 	doubted := history.Chronological(history.With(j.History.Runs, history.OddInput, history.TooFast, history.TooSlow))
-	for _, r := range seq.Last(doubted, namedDoubts) {
+	for _, r := range calc.Last(doubted, namedDoubts) {
 		clause := fmt.Sprintf("%s on %s %s beside the job's other runs, so it is ignored; repeat it to confirm it, or %s",
 			r.Name(), r.Configuration, describeDoubt(r), deletion(r))
 		if others := history.Completed(j.History.Runs); len(others) == 1 {
@@ -42,7 +42,7 @@ func (j *Job) Doubts() (clauses []string) {
 		clauses = append(clauses, fmt.Sprintf("a trial on %s %s, which another run there and the other sizes contradict, so it is ignored", r.Configuration, what))
 	}
 	unmeasured := history.With(j.History.Runs, history.Restarted, history.Ambiguous, history.ClockGap, history.Unstated)
-	for _, r := range seq.Last(unmeasured, namedDoubts) {
+	for _, r := range calc.Last(unmeasured, namedDoubts) {
 		clauses = append(clauses, fmt.Sprintf("%s on %s is ignored: %s", r.Name(), r.Configuration, r.Verdict.Reason()))
 	}
 	return clauses
@@ -50,7 +50,7 @@ func (j *Job) Doubts() (clauses []string) {
 
 // DoubtWarnings returns [Job.Doubts] as findings.
 func (j *Job) DoubtWarnings() []finding.Finding {
-	return seq.Map(j.Doubts(), func(clause string) finding.Finding {
+	return calc.Map(j.Doubts(), func(clause string) finding.Finding {
 		return finding.New(Implausible).With(finding.Sentence(clause))
 	})
 }

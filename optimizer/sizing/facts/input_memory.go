@@ -6,7 +6,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 )
 
 // InputMemory is the finding that a stated input may need more memory than the current size has. Its figures
@@ -19,11 +19,11 @@ func (j *Job) InputMemoryWarnings() []finding.Finding {
 	if j.InputBytes == 0 {
 		return nil
 	}
-	failures := seq.Filter(j.Counted, j.MayHaveLackedMemory)
+	failures := calc.Filter(j.Counted, j.MayHaveLackedMemory)
 	if len(failures) == 0 {
 		return nil
 	}
-	failed := seq.MinBy(failures, func(r *history.Run) float64 { return -j.gibPerInputByte(r) })
+	failed := calc.MinBy(failures, func(r *history.Run) float64 { return -j.gibPerInputByte(r) })
 	neededGiB, currentGiB := j.gibPerInputByte(failed)*j.InputBytes, j.MemoryGiB(j.Current())
 	if neededGiB < currentGiB {
 		return nil

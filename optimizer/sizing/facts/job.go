@@ -21,7 +21,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -164,7 +163,7 @@ func initialFailures(runs []*history.Run) int {
 		next := slices.IndexFunc(later, func(r *history.Run) bool { return r.Configuration == failure.Configuration })
 		return next >= 0 && later[next].Outcome == model.OK
 	}
-	if !seq.All(runs[:first], completedNext) {
+	if !calc.All(runs[:first], completedNext) {
 		return 0
 	}
 	return first
@@ -186,7 +185,7 @@ func (j *Job) fit(knownChanges []time.Time) {
 			r.Adjusted = calc.Possible(j.limitByOnset(r, adjusted.RuntimeSeconds) * math.Exp(j.Effect.LogFactor))
 		}
 	}
-	j.TriedSizes = seq.Filter(j.AttemptedSizes(), func(c model.Configuration) bool { return j.Tried(c) > 0 })
+	j.TriedSizes = calc.Filter(j.AttemptedSizes(), func(c model.Configuration) bool { return j.Tried(c) > 0 })
 	j.Recurring = j.Runs()-len(j.TriedSizes) >= params.MinRepeats
 }
 
@@ -206,8 +205,8 @@ func (j *Job) findCases() {
 		j.Cases = production
 	}
 	if j.InputBytes == 0 {
-		j.PeakInput = slices.Max(append(seq.Map(j.Cases, (*history.Run).Input), 0))
-	} else if similar := seq.Filter(j.Cases, j.Similar); len(similar) > 0 {
+		j.PeakInput = slices.Max(append(calc.Map(j.Cases, (*history.Run).Input), 0))
+	} else if similar := calc.Filter(j.Cases, j.Similar); len(similar) > 0 {
 		j.Cases = similar
 	}
 }
@@ -229,7 +228,7 @@ func (j *Job) Finished() []*history.Run {
 	didTheWork := func(r *history.Run) bool {
 		return r.Completed() || r.Verdict.Is(history.Outdated, history.SlowDay) || r.LateAnyway
 	}
-	return history.Chronological(seq.Filter(j.Judged(), didTheWork))
+	return history.Chronological(calc.Filter(j.Judged(), didTheWork))
 }
 
 // AttemptedSizes returns the configurations of all counted runs, completed or not, smallest first.
@@ -351,21 +350,21 @@ func (j *Job) TriedType(c model.Configuration) bool {
 // SuccessRate is the share of recent runs that completed on a configuration or, if it has none,
 // on the job's own.
 func (j *Job) SuccessRate(c model.Configuration) float64 {
-	runs := seq.Filter(j.on[c], func(r *history.Run) bool { return !j.StoppedEarly(r) && !j.MayRetest(r) })
+	runs := calc.Filter(j.on[c], func(r *history.Run) bool { return !j.StoppedEarly(r) && !j.MayRetest(r) })
 	if len(runs) == 0 {
-		runs = seq.Filter(j.on[j.Own()], func(r *history.Run) bool {
+		runs = calc.Filter(j.on[j.Own()], func(r *history.Run) bool {
 			return !j.remedies(c, r) && !slices.Contains(j.Losses(), r)
 		})
 	}
-	runs = seq.Last(runs, params.RecentRuns)
-	return float64(seq.Count(runs, (*history.Run).Completed)) / float64(len(runs))
+	runs = calc.Last(runs, params.RecentRuns)
+	return float64(calc.Count(runs, (*history.Run).Completed)) / float64(len(runs))
 }
 
 // Busiest returns the log with the most work of the recent runs on the current configuration,
 // or else that of the latest run, which may be nil.
 func (j *Job) Busiest() *sparklog.Log {
 	changed := j.Changed()
-	runs := seq.Filter(seq.Last(j.on[j.Current()], params.RecentRuns), func(r *history.Run) bool {
+	runs := calc.Filter(calc.Last(j.on[j.Current()], params.RecentRuns), func(r *history.Run) bool {
 		return r.Completed() && r.Profiled() && !r.Start.Before(changed) && j.AllocatedAsNow(r)
 	})
 	if len(runs) == 0 {

@@ -4,18 +4,18 @@ import (
 	"cmp"
 
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
 // BaselineKeepsMissing reports whether the baseline's latest runs all completed, but missed their target.
 // A run that was in time with less input than is planned does not interrupt them.
 func (j *Job) BaselineKeepsMissing() bool {
-	runs := seq.Filter(j.On(j.History.Baseline), func(r *history.Run) bool {
+	runs := calc.Filter(j.On(j.History.Baseline), func(r *history.Run) bool {
 		hadLessInput := r.Input() < j.Input() && !r.HadInput(j.Input())
 		return r.Late || !hadLessInput
 	})
-	missed := seq.Count(history.Completed(seq.Last(runs, params.ConfirmingStreak)), missedTarget)
+	missed := calc.Count(history.Completed(calc.Last(runs, params.ConfirmingStreak)), missedTarget)
 	return missed == params.ConfirmingStreak
 }
 
@@ -58,7 +58,7 @@ func chanceExplainsMiss(since []*history.Run, seconds float64) bool {
 		isFarSlower := func(later *history.Run) bool {
 			return later.Configuration == r.Configuration && later.Late && later.RuntimeSeconds > params.OrdinarySlowdown*r.RuntimeSeconds
 		}
-		if !r.Late && seq.Count(since[i:], isFarSlower) >= params.MinRepeats {
+		if !r.Late && calc.Count(since[i:], isFarSlower) >= params.MinRepeats {
 			return false
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -88,7 +88,7 @@ func (j *Job) hasSearch() bool { return j.IsSearched || j.History.Search.Size.Sc
 func (j *Job) Mixed() bool { return len(j.otherWorkload) > 0 || j.mixed() }
 
 func (j *Job) findMixed() bool {
-	traces := seq.Map(seq.Filter(j.Window, (*history.Run).Logged), func(r *history.Run) job.Trace { return r.Log.Trace })
+	traces := calc.Map(calc.Filter(j.Window, (*history.Run).Logged), func(r *history.Run) job.Trace { return r.Log.Trace })
 	variants := job.Separate(traces)
 	if len(variants) < 2 {
 		return false
@@ -98,7 +98,7 @@ func (j *Job) findMixed() bool {
 	return slices.ContainsFunc(variants, func(v *job.Variant) bool {
 		joinedByUser := !j.Latest.AutoNamed && v.Alike(latest)
 		recent := lastRun(v) >= len(traces)-params.RecentRuns
-		alongside := seq.Count(v.Runs, func(i int) bool { return i > latest.Runs[0] }) >= params.MixedJobRuns
+		alongside := calc.Count(v.Runs, func(i int) bool { return i > latest.Runs[0] }) >= params.MixedJobRuns
 		return v != latest && !joinedByUser && (recent || alongside)
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -48,7 +47,7 @@ func (all onsets) times() (out []time.Time) {
 
 // findOnsets returns the onsets among chronological runs, except those that turned out to be only a few slow days.
 func (j *Job) findOnsets(runs []*history.Run) (all onsets) {
-	runs = seq.Filter(runs, func(r *history.Run) bool { return r.Completed() || r.LateAnyway })
+	runs = calc.Filter(runs, func(r *history.Run) bool { return r.Completed() || r.LateAnyway })
 	for range params.MaxFollowedChanges {
 		first, found := firstSlowRun(runs)
 		if !found {
@@ -95,7 +94,7 @@ func firstSlowRun(runs []*history.Run) (first int, found bool) {
 		if found && first-i > params.ConfirmingStreak {
 			break
 		}
-		isRepeated := slices.ContainsFunc(seq.First(runs[i+1:], params.ConfirmingStreak), unexpectedlyLate)
+		isRepeated := slices.ContainsFunc(calc.First(runs[i+1:], params.ConfirmingStreak), unexpectedlyLate)
 		continues := isRepeated && unexpectedlySlow(runs[i+1])
 		followsLateTrial := missedTarget(r) && len(withoutLateTrials(runs[:i], r.Configuration)) < i
 		if (continues || followsLateTrial) && lateAndSlowerThanEver(r, runs[:i]) {
@@ -110,11 +109,11 @@ func firstFastRun(runs []*history.Run) (first int, found bool) {
 	for i := params.ConfirmingStreak; i+params.ConfirmingStreak <= len(runs); i++ {
 		isFast := func(r *history.Run) bool {
 			if like := runsLike(r, runs[:i]); len(like) > 0 {
-				return params.MinOnsetSlowdown*r.RuntimeSeconds < seq.Median(like, runtimeOf)
+				return params.MinOnsetSlowdown*r.RuntimeSeconds < calc.Median(like, runtimeOf)
 			}
 			return r != runs[i] && params.ClearlySlower*r.RuntimeSeconds < r.Expected.Seconds
 		}
-		if seq.All(runs[i:i+params.ConfirmingStreak], isFast) {
+		if calc.All(runs[i:i+params.ConfirmingStreak], isFast) {
 			return i, true
 		}
 	}
@@ -138,8 +137,8 @@ func lateAndSlowerThanEver(r *history.Run, earlier []*history.Run) bool {
 	if len(like) == 0 {
 		return false
 	}
-	beyondNoise := r.RuntimeSeconds > params.ClearlySlower*slices.Max(seq.Map(like, runtimeOf))
-	return beyondNoise && r.RuntimeSeconds > params.MinOnsetSlowdown*seq.Median(like, runtimeOf)
+	beyondNoise := r.RuntimeSeconds > params.ClearlySlower*slices.Max(calc.Map(like, runtimeOf))
+	return beyondNoise && r.RuntimeSeconds > params.MinOnsetSlowdown*calc.Median(like, runtimeOf)
 }
 
 // runsLike returns the latest of some runs that had the size and the input of r, newest first.
@@ -161,7 +160,7 @@ func latestLevel(like []*history.Run) float64 {
 	if misses := slices.IndexFunc(like, func(r *history.Run) bool { return !missedTarget(r) }); misses >= params.MinRepeats {
 		like = like[:misses]
 	}
-	return seq.Median(like, runtimeOf)
+	return calc.Median(like, runtimeOf)
 }
 
 func runtimeOf(r *history.Run) float64 { return r.RuntimeSeconds }
@@ -196,7 +195,7 @@ func (j *Job) hasRecovered(o onset, before, since []*history.Run) bool {
 		halfway := former + j.extraOn(o, c)/2
 		seconds := latest.RuntimeSeconds
 		if c != o.size { // a smaller contrast needs more runs
-			seconds = seq.Median(runsLike(latest, since), runtimeOf)
+			seconds = calc.Median(runsLike(latest, since), runtimeOf)
 		}
 		if isDecisive := halfway > params.ClearlySlower*former; isDecisive && seconds < halfway {
 			return true
@@ -213,7 +212,7 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 	}
 	share := j.parallelTime(o, r.Configuration)
 	linear := o.formerSeconds * min(1, share)
-	others := seq.Filter(before, func(other *history.Run) bool {
+	others := calc.Filter(before, func(other *history.Run) bool {
 		differsEnough := calc.LogDistance(j.parallelTime(o, other.Configuration), 1) > math.Log(params.OrdinarySlowdown)
 		return differsEnough && other.HadInput(r.Input())
 	})
@@ -221,13 +220,13 @@ func (j *Job) formerSeconds(o onset, r *history.Run, before []*history.Run) floa
 		return linear
 	}
 	// Two similar sizes would multiply their noise on the way to a distant one.
-	farEnough := seq.Filter(others, func(other *history.Run) bool {
+	farEnough := calc.Filter(others, func(other *history.Run) bool {
 		return math.Abs(share-1) <= params.MaxExtrapolation*math.Abs(j.parallelTime(o, other.Configuration)-1)
 	})
 	if len(farEnough) > 0 {
 		others = farEnough
 	}
-	nearest := seq.MinBy(others, func(other *history.Run) float64 { return math.Abs(j.parallelTime(o, other.Configuration) - share) })
+	nearest := calc.MinBy(others, func(other *history.Run) float64 { return math.Abs(j.parallelTime(o, other.Configuration) - share) })
 	there := runsLike(nearest, before)
 	if missedTarget(there[0]) { // the job has left that size, perhaps because of an earlier slowdown
 		there = there[:1]

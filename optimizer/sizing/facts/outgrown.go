@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -20,15 +20,15 @@ func (j *Job) findLosses() []*history.Run {
 	if j.Tried(j.History.Baseline) == 0 {
 		return nil
 	}
-	unfinished := seq.Filter(j.History.Runs, func(r *history.Run) bool {
+	unfinished := calc.Filter(j.History.Runs, func(r *history.Run) bool {
 		return r.Outcome != model.OK && !r.Trial && !r.Forgiven && j.isAtLeastBaseline(r.Configuration)
 	})
 	var losses []*history.Run
-	for _, c := range cluster.Distinct(seq.Map(unfinished, func(r *history.Run) model.Configuration { return r.Configuration })) {
-		losses = append(losses, seq.Filter(j.Unrecovered(c), j.isLoss)...)
+	for _, c := range cluster.Distinct(calc.Map(unfinished, func(r *history.Run) model.Configuration { return r.Configuration })) {
+		losses = append(losses, calc.Filter(j.Unrecovered(c), j.isLoss)...)
 	}
 	// One failure may be chance, and a size that has never worked may not suit the program.
-	hasFailedRepeatedly := seq.Count(unfinished, j.failedOnNewInput) >= params.ConclusiveFailures
+	hasFailedRepeatedly := calc.Count(unfinished, j.failedOnNewInput) >= params.ConclusiveFailures
 	isConclusive := func(r *history.Run) bool {
 		return j.Tried(r.Configuration) > 0 && (r.Outcome == model.Timeout || hasFailedRepeatedly)
 	}
@@ -65,11 +65,11 @@ func (j *Job) failedOnNewInput(r *history.Run) bool {
 // wouldCompleteNow reports whether the runs since a stop show that it would not recur, even under
 // linear scaling. The job then has less to do, or more time.
 func (j *Job) wouldCompleteNow(stopped *history.Run) bool {
-	since := seq.Filter(j.Counted, func(r *history.Run) bool {
+	since := calc.Filter(j.Counted, func(r *history.Run) bool {
 		return r.Completed() && r.Start.After(stopped.Start) && !HadMoreInput(stopped, r.Input())
 	})
 	wouldComplete := func(r *history.Run) bool { return j.fitsTimeOf(stopped, r) }
-	return seq.Count(seq.Last(since, params.ConfirmingStreak), wouldComplete) == params.ConfirmingStreak
+	return calc.Count(calc.Last(since, params.ConfirmingStreak), wouldComplete) == params.ConfirmingStreak
 }
 
 // fitsTimeOf reports whether a run would have completed in the time and on the size of a stopped one, under linear scaling.
@@ -81,7 +81,7 @@ func (j *Job) fitsTimeOf(stopped, r *history.Run) bool {
 
 // LossesFrom returns the [Job.Losses] on a size or on larger ones.
 func (j *Job) LossesFrom(c model.Configuration) []*history.Run {
-	return seq.Filter(j.Losses(), func(r *history.Run) bool { return r.Configuration == c || cluster.Smaller(c, r.Configuration) })
+	return calc.Filter(j.Losses(), func(r *history.Run) bool { return r.Configuration == c || cluster.Smaller(c, r.Configuration) })
 }
 
 // WhyTooSmall returns a clause for users if the job's losses rule out a size, or "".
@@ -90,7 +90,7 @@ func (j *Job) WhyTooSmall(c model.Configuration) string {
 	if len(losses) == 0 {
 		return ""
 	}
-	largest := seq.MinBy(losses, func(r *history.Run) float64 { return -j.Cores(r.Configuration) })
+	largest := calc.MinBy(losses, func(r *history.Run) float64 { return -j.Cores(r.Configuration) })
 	if largest.Outcome == model.Timeout {
 		return fmt.Sprintf("the job ran out of time on %s", largest.Configuration)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -35,7 +34,7 @@ func (j *Job) isOnlyAllocated(machineType string) bool {
 	if j.hasSearch() || j.Runs() == 0 || machineType == j.Current().MachineType || !catalog.IsPart(machineType) {
 		return false
 	}
-	runs := seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration.MachineType == machineType })
+	runs := calc.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration.MachineType == machineType })
 	return len(runs) > 0 && !slices.ContainsFunc(runs, func(r *history.Run) bool { return !job.IsAllocation(r.Origin) })
 }
 
@@ -79,7 +78,7 @@ func (j *Job) NearestPossible(c model.Configuration) model.Configuration {
 		return c
 	}
 	distance := func(nodes int) float64 { return calc.LogDistance(float64(nodes), float64(c.ScaleOut)) }
-	return cluster.Resized(c, seq.MinBy(j.possible().Nodes, distance))
+	return cluster.Resized(c, calc.MinBy(j.possible().Nodes, distance))
 }
 
 func (j *Job) withinPartition(c model.Configuration) model.Configuration {
@@ -115,15 +114,15 @@ func exceedsQuota(c, refused model.Configuration, started ...model.Configuration
 // Refusals returns a clause for users on a refused size that limits a tuned job, if there is one.
 func (j *Job) Refusals() []string {
 	if len(j.History.Refused) > 0 {
-		return seq.Map(seq.Last(j.History.Refused, 1), DescribeRefusal)
+		return calc.Map(calc.Last(j.History.Refused, 1), DescribeRefusal)
 	}
-	limiting := seq.Filter(j.History.Search.Unavailable, func(c model.Configuration) bool {
+	limiting := calc.Filter(j.History.Search.Unavailable, func(c model.Configuration) bool {
 		return j.CannotStart(c) && cluster.Smaller(j.Current(), c) && j.WhyImpossible(c) == ""
 	})
 	if len(limiting) == 0 || !j.Tuned() {
 		return nil
 	}
-	return []string{fmt.Sprintf("the job's search could not start a trial on %s, %s", seq.MinBy(limiting, j.Cores), untilResumed)}
+	return []string{fmt.Sprintf("the job's search could not start a trial on %s, %s", calc.MinBy(limiting, j.Cores), untilResumed)}
 }
 
 // DescribeRefusal returns a clause for users on a refused size.

@@ -4,7 +4,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -23,7 +23,7 @@ func (j *Job) Granted(c model.Configuration) model.Configuration {
 // otherwise: a run that got far fewer than others met a busy cluster, not its limit.
 func (j *Job) findQuota() (vcpus float64) {
 	const aboutAsMany = 0.9
-	runs := seq.Filter(seq.Last(history.Completed(j.Window), params.RecentRuns), (*history.Run).Logged)
+	runs := calc.Filter(calc.Last(history.Completed(j.Window), params.RecentRuns), (*history.Run).Logged)
 	vcpusOf := func(r *history.Run, executors int) float64 { return float64(executors * r.Log.Cluster.ExecutorCores) }
 	for _, r := range runs {
 		vcpus = max(vcpus, vcpusOf(r, r.Log.Cluster.MaxExecutors))

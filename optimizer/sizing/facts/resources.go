@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -83,7 +82,7 @@ func (j *Job) MemoryGiB(c model.Configuration) float64 {
 }
 
 // LeastTriedMemoryGiB returns the smallest total memory with which the job has completed. It needs such a run.
-func (j *Job) LeastTriedMemoryGiB() float64 { return slices.Min(seq.Map(j.TriedSizes, j.MemoryGiB)) }
+func (j *Job) LeastTriedMemoryGiB() float64 { return slices.Min(calc.Map(j.TriedSizes, j.MemoryGiB)) }
 
 // CoresPerGiB rises as a configuration has less memory per vCPU.
 func (j *Job) CoresPerGiB(c model.Configuration) float64 { return j.Cores(c) / j.MemoryGiB(c) }
@@ -163,7 +162,7 @@ func (j *Job) ShufflePerWorker(workers int) (bytes float64) {
 	if j.Platform().KnowsDisk() {
 		return 0
 	}
-	for _, r := range seq.Filter(j.Window, (*history.Run).Logged) {
+	for _, r := range calc.Filter(j.Window, (*history.Run).Logged) {
 		bytes = max(bytes, r.Log.StageDiskBytes/float64(workers))
 	}
 	return bytes

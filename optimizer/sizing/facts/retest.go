@@ -6,7 +6,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -15,7 +15,7 @@ import (
 
 // Inconclusive reports whether a counted run is the only loss on its size, and has no known cause.
 func (j *Job) Inconclusive(r *history.Run) bool {
-	return r.LostUnexplained() && seq.Count(j.On(r.Configuration), (*history.Run).LostUnderTuning) == 1
+	return r.LostUnexplained() && calc.Count(j.On(r.Configuration), (*history.Run).LostUnderTuning) == 1
 }
 
 // MayRetest reports whether the size of a lost run may have another one now. If nothing shows that the size

@@ -5,7 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -45,7 +45,7 @@ func isRefuted(r *history.Run, later []*history.Run) bool {
 // A second one leaves it one short of a suspension, which is worth it only once.
 func mayRetry(earlier, later []*history.Run, isMiss func(*history.Run) bool) bool {
 	hasPassed := len(later) >= params.RetryAfter && !unexpectedlyLate(later[0])
-	return hasPassed && !slices.ContainsFunc(seq.Last(earlier, params.HarmWindow), isMiss) && !slices.ContainsFunc(later, isMiss)
+	return hasPassed && !slices.ContainsFunc(calc.Last(earlier, params.HarmWindow), isMiss) && !slices.ContainsFunc(later, isMiss)
 }
 
 func isMiss(r *history.Run) bool { return r.Chosen && (!r.Completed() || r.Late && !r.Tolerated) }
@@ -55,24 +55,24 @@ func (j *Job) isMissOnLargerSize(r *history.Run) bool { return isMiss(r) && j.Gr
 
 // staysLate reports whether at least half of the first of some runs missed their target.
 func staysLate(runs []*history.Run) bool {
-	return seq.Count(seq.First(runs, 2*params.RetryAfter), missedTarget) >= params.RetryAfter
+	return calc.Count(calc.First(runs, 2*params.RetryAfter), missedTarget) >= params.RetryAfter
 }
 
 // keepsJobLate reports whether a run is a search's only trial on a size, and was slower than many late runs on fewer nodes.
 // It has no forecast to be compared with. Other slow trials do not confirm it, since one slow spell can cover a whole search.
 func keepsJobLate(r *history.Run, runs []*history.Run) bool {
 	isTrialOnSize := func(other *history.Run) bool { return other.Trial && other.Configuration == r.Configuration }
-	if !r.Trial || !r.Completed() || seq.Count(runs, isTrialOnSize) > 1 {
+	if !r.Trial || !r.Completed() || calc.Count(runs, isTrialOnSize) > 1 {
 		return false
 	}
-	late := seq.Filter(runs, func(other *history.Run) bool {
+	late := calc.Filter(runs, func(other *history.Run) bool {
 		hadFewerNodes := cluster.Smaller(other.Configuration, r.Configuration)
 		return hadFewerNodes && other.Completed() && missedTarget(other) && other.HadInput(r.Input())
 	})
 	if len(late) < params.RetryAfter {
 		return false
 	}
-	slowdown := r.RuntimeSeconds / seq.Median(late[:params.RetryAfter], runtimeOf)
+	slowdown := r.RuntimeSeconds / calc.Median(late[:params.RetryAfter], runtimeOf)
 	return slowdown > params.ClearlySlower && slowdown < params.CliffSlowdown
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -34,12 +33,12 @@ func (j *Job) OnSearchResult() bool { return j.Own() == j.History.Search.Size }
 // the search's size was late and clearly slower than the trials there.
 func (j *Job) HasGrownSinceSearch() bool {
 	runs := history.Completed(j.On(j.History.Search.Size))
-	trials := seq.Filter(runs, func(r *history.Run) bool { return r.Trial })
+	trials := calc.Filter(runs, func(r *history.Run) bool { return r.Trial })
 	if len(trials) == 0 {
 		return false
 	}
 	hasMoreInput := calc.Ratio(j.PeakInput, trials[0].Input()) > params.SameInput
-	latest, slowest := runs[len(runs)-1], slices.Max(seq.Map(trials, runtimeOf))
+	latest, slowest := runs[len(runs)-1], slices.Max(calc.Map(trials, runtimeOf))
 	beyondNoise := max(params.ClearlySlower, math.Exp(2*j.Noise()))
 	return hasMoreInput || latest.Late && latest.RuntimeSeconds > beyondNoise*slowest
 }
@@ -79,7 +78,7 @@ func (j *Job) HasOutgrownSearch() bool {
 		}
 	}
 	wasMoved := slices.ContainsFunc(since, func(r *history.Run) bool { return r.Chosen && !r.OnSearchedSize })
-	hasRecurred := seq.Count(since, func(r *history.Run) bool { return r.OnSearchedSize }) > params.MinRepeats
+	hasRecurred := calc.Count(since, func(r *history.Run) bool { return r.OnSearchedSize }) > params.MinRepeats
 	return wasMoved || hasRecurred && j.Tunable()
 }
 

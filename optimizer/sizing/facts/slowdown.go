@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -18,27 +17,27 @@ import (
 // It is 0 without such runs, or if the forecasts suffice: the input is known, and the job has logs or has not grown.
 func (j *Job) MeasuredSlowdown(c model.Configuration) float64 {
 	reopened := j.Reopened()
-	runs := seq.Filter(j.On(c), func(r *history.Run) bool { return r.Completed() && !r.Late && !r.Start.Before(reopened) })
+	runs := calc.Filter(j.On(c), func(r *history.Run) bool { return r.Completed() && !r.Late && !r.Start.Before(reopened) })
 	controls, _ := j.Controls()
 	if j.Input() > 0 {
-		runs = seq.Filter(runs, j.showsGrowth)
+		runs = calc.Filter(runs, j.showsGrowth)
 		runs, controls = withLatestCommonInput(runs, controls)
 	}
 	if len(runs) == 0 || len(controls) == 0 {
 		return 0
 	}
-	return j.presentSeconds(runs) / seq.Median(seq.Last(controls, params.MinBaselineRuns), runtimeOf)
+	return j.presentSeconds(runs) / calc.Median(calc.Last(controls, params.MinBaselineRuns), runtimeOf)
 }
 
 // presentSeconds returns the typical runtime of the latest runs. It uses fewer of them for a growing job, since a median lags behind.
 func (j *Job) presentSeconds(runs []*history.Run) float64 {
-	first := seq.Median(seq.First(runs, params.UsualRuns), runtimeOf)
-	usual := seq.Median(seq.Last(runs, params.UsualRuns), runtimeOf)
+	first := calc.Median(calc.First(runs, params.UsualRuns), runtimeOf)
+	usual := calc.Median(calc.Last(runs, params.UsualRuns), runtimeOf)
 	isGrowing := j.showsGrowth(runs[len(runs)-1]) || usual > params.ClearlySlower*first
 	if !isGrowing {
 		return usual
 	}
-	return max(usual, seq.Median(seq.Last(runs, params.ConfirmingStreak), runtimeOf))
+	return max(usual, calc.Median(calc.Last(runs, params.ConfirmingStreak), runtimeOf))
 }
 
 // showsGrowth reports whether a run of a job without logs had more input than the first one, but no more than is planned.
@@ -51,7 +50,7 @@ func withLatestCommonInput(runs, controls []*history.Run) (sameRuns, sameControl
 	for _, latest := range slices.Backward(runs) {
 		hadInput := func(r *history.Run) bool { return r.Input() > 0 && r.HadInput(latest.Input()) }
 		if slices.ContainsFunc(controls, hadInput) {
-			return seq.Filter(runs, hadInput), seq.Filter(controls, hadInput)
+			return calc.Filter(runs, hadInput), calc.Filter(controls, hadInput)
 		}
 	}
 	return nil, nil
@@ -64,9 +63,9 @@ func (j *Job) HasOutgrownControls() bool {
 	if j.Logged() || len(controls) == 0 || since < params.EarlyControl {
 		return false
 	}
-	largest := seq.MinBy(controls, func(r *history.Run) float64 { return -r.Input() })
-	latest := seq.Last(history.Completed(j.Counted), params.ConfirmingStreak)
-	growth := calc.Ratio(min(j.Input(), seq.Median(latest, (*history.Run).Input)), largest.Input())
-	isNearDeadline := growth*seq.Median(latest, runtimeOf) > scaling.MaxSlowdown*largest.RuntimeSeconds
+	largest := calc.MinBy(controls, func(r *history.Run) float64 { return -r.Input() })
+	latest := calc.Last(history.Completed(j.Counted), params.ConfirmingStreak)
+	growth := calc.Ratio(min(j.Input(), calc.Median(latest, (*history.Run).Input)), largest.Input())
+	isNearDeadline := growth*calc.Median(latest, runtimeOf) > scaling.MaxSlowdown*largest.RuntimeSeconds
 	return growth > params.SameInput && isNearDeadline
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -31,7 +30,7 @@ func (j *Job) Unrecovered(c model.Configuration) (out []*history.Run) {
 // attemptsOn adds to [Job.On] the failures on a chosen size that were excused. The baseline's own
 // failure excuses them, but does not show that the size was large enough.
 func (j *Job) attemptsOn(c model.Configuration) []*history.Run {
-	excused := seq.Filter(j.History.Runs, func(r *history.Run) bool {
+	excused := calc.Filter(j.History.Runs, func(r *history.Run) bool {
 		return r.Ignored() && r.Chosen && r.Outcome == model.Failed && r.Configuration == c
 	})
 	if len(excused) == 0 {

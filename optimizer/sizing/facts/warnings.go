@@ -9,7 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -38,7 +38,7 @@ func (j *Job) Killed() (out []*history.Run) {
 
 // recentFailures returns the logged runs of the last [params.SpendDays] that did not succeed.
 func (j *Job) recentFailures() []*history.Run {
-	return seq.Filter(j.Window, func(r *history.Run) bool {
+	return calc.Filter(j.Window, func(r *history.Run) bool {
 		recent := j.Window[len(j.Window)-1].Start.Sub(r.Start) < params.SpendDays*params.Day
 		return recent && r.Outcome != model.OK && r.Logged()
 	})
@@ -109,7 +109,7 @@ func (j *Job) WhyFailing() string {
 	if j.Runs() == 0 {
 		return ""
 	}
-	count := seq.Count(j.LatestFailures(), func(r *history.Run) bool { return r.Configuration == j.Current() })
+	count := calc.Count(j.LatestFailures(), func(r *history.Run) bool { return r.Configuration == j.Current() })
 	if count < params.ConclusiveFailures {
 		return ""
 	}
@@ -132,11 +132,11 @@ func (j *Job) failing() []finding.Finding {
 }
 
 func (j *Job) grantedLess() []finding.Finding {
-	short := seq.Filter(seq.Last(j.Cases, params.RecentRuns), func(r *history.Run) bool { return r.Logged() && r.Log.GrantedLess() })
+	short := calc.Filter(calc.Last(j.Cases, params.RecentRuns), func(r *history.Run) bool { return r.Logged() && r.Log.GrantedLess() })
 	if len(short) == 0 {
 		return nil
 	}
-	worst := seq.MinBy(short, func(r *history.Run) float64 { return float64(r.Log.Cluster.MaxExecutors) }).Log
+	worst := calc.MinBy(short, func(r *history.Run) float64 { return float64(r.Log.Cluster.MaxExecutors) }).Log
 	return []finding.Finding{finding.New(finding.GrantedLess, float64(len(short)), float64(worst.Instances), float64(worst.Cluster.MaxExecutors))}
 }
 
@@ -147,7 +147,7 @@ func (j *Job) inputGrowth() []finding.Finding {
 		return nil
 	}
 	early, middle, late := j.Cases[:n/4], j.Cases[n/4:n-n/4], j.Cases[n-n/4:]
-	from, via, to := seq.Median(early, (*history.Run).Input), seq.Median(middle, (*history.Run).Input), seq.Median(late, (*history.Run).Input)
+	from, via, to := calc.Median(early, (*history.Run).Input), calc.Median(middle, (*history.Run).Input), calc.Median(late, (*history.Run).Input)
 	days := late[len(late)/2].Start.Sub(early[len(early)/2].Start) / params.Day
 	grewSteadily := from > 0 && via > from && to > params.NotableGrowth*from
 	if !grewSteadily || days < params.NotableGrowthDays {
@@ -161,7 +161,7 @@ func (j *Job) PlansForFormerInput() bool {
 	if len(j.Cases) < params.TrendRuns || j.InputBytes > 0 || j.Deadline == 0 {
 		return false
 	}
-	inputs := seq.Map(j.Cases, (*history.Run).Input)
+	inputs := calc.Map(j.Cases, (*history.Run).Input)
 	earlier, later := inputs[:len(inputs)/2], inputs[len(inputs)/2:]
 	hasFallen := stats.Median(earlier) > params.NotableGrowth*stats.Median(later)
 	return hasFallen && j.Latest.Input() > 0 && j.PeakInput > params.MaxInputGrowth*slices.Max(later)

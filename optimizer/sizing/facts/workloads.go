@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -21,7 +20,7 @@ func (j *Job) excludeUnrelated(runs []*history.Run) {
 	if j.Latest.Log == nil {
 		return
 	}
-	logged := seq.Filter(history.Completed(j.Window), func(r *history.Run) bool { return r.Logged() && !r.Chosen && !r.Trial })
+	logged := calc.Filter(history.Completed(j.Window), func(r *history.Run) bool { return r.Logged() && !r.Chosen && !r.Trial })
 	var unrelated func(model.Configuration) bool
 	if j.Latest.Log.Interactive {
 		unrelated = j.unrelatedSessions(logged)
@@ -31,7 +30,7 @@ func (j *Job) excludeUnrelated(runs []*history.Run) {
 			return slices.ContainsFunc(j.otherWorkload, func(r *history.Run) bool { return r.Configuration == c })
 		}
 	}
-	history.Exclude(history.Unrelated, seq.Filter(history.Completed(runs), func(r *history.Run) bool {
+	history.Exclude(history.Unrelated, calc.Filter(history.Completed(runs), func(r *history.Run) bool {
 		return r.Configuration != j.Current() && !r.Chosen && !r.Trial && unrelated(r.Configuration)
 	})...)
 }
@@ -53,7 +52,7 @@ func (j *Job) unrelatedSessions(logged []*history.Run) func(model.Configuration)
 // ComparableSessions reports whether two groups of sessions are large enough to compare, and have a common user.
 func ComparableSessions(a, b []*history.Run) bool {
 	users := map[string]bool{}
-	for _, r := range seq.Filter(a, (*history.Run).Logged) {
+	for _, r := range calc.Filter(a, (*history.Run).Logged) {
 		users[r.Log.Trace.User] = true
 	}
 	common := slices.ContainsFunc(b, func(r *history.Run) bool { return r.Logged() && users[r.Log.Trace.User] })
@@ -78,13 +77,13 @@ func otherWorkload(runs []*history.Run) (out []*history.Run) {
 	for size, others := range on {
 		separate[size] = size != own && unlikeWork(on[own], others) && alternates(runs, own, size)
 	}
-	return seq.Filter(runs, func(r *history.Run) bool { return separate[requested(r)] })
+	return calc.Filter(runs, func(r *history.Run) bool { return separate[requested(r)] })
 }
 
 // unlikeWork reports whether two groups of runs differ severalfold in task time. If the smaller size
 // has more of it for the same input, that is the effect of the size, such as spill.
 func unlikeWork(a, b []*history.Run) bool {
-	ratio := func(of func(*history.Run) float64) float64 { return calc.Ratio(seq.Median(a, of), seq.Median(b, of)) }
+	ratio := func(of func(*history.Run) float64) float64 { return calc.Ratio(calc.Median(a, of), calc.Median(b, of)) }
 	work, input := ratio(taskSeconds), ratio((*history.Run).Input)
 	cores := ratio(func(r *history.Run) float64 { return float64(r.Log.Cluster.MaxExecutors * r.Log.Cluster.ExecutorCores) })
 	if work < 1 {
@@ -98,14 +97,14 @@ func taskSeconds(r *history.Run) float64 { return r.Log.TaskSeconds }
 // alternates reports whether a size keeps taking turns with that of the latest run, unlike a
 // rollback or an occasional backfill.
 func alternates(runs []*history.Run, own, other model.Configuration) bool {
-	both := seq.Filter(runs, func(r *history.Run) bool { return requested(r) == own || requested(r) == other })
+	both := calc.Filter(runs, func(r *history.Run) bool { return requested(r) == own || requested(r) == other })
 	var turns []*history.Run // the last run of each of its turns
 	for i, r := range both[:len(both)-1] {
 		if requested(r) == other && requested(both[i+1]) == own {
 			turns = append(turns, r)
 		}
 	}
-	others := seq.Count(both, func(r *history.Run) bool { return requested(r) == other })
+	others := calc.Count(both, func(r *history.Run) bool { return requested(r) == other })
 	frequent := float64(min(others, len(both)-others)) >= params.MinWorkloadShare*float64(len(both))
 	if len(turns) < params.MixedJobRuns && !(len(turns) > 1 && frequent) {
 		return false

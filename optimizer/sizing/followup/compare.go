@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -39,9 +38,9 @@ func sideOf(j *facts.Job, runs []*history.Run) Side {
 	if len(runs) == 0 {
 		return Side{}
 	}
-	s := Side{Runs: len(runs), Seconds: seq.Median(runs, seconds), InputBytes: seq.Median(runs, (*history.Run).Input)}
+	s := Side{Runs: len(runs), Seconds: calc.Median(runs, seconds), InputBytes: calc.Median(runs, (*history.Run).Input)}
 	if cost, priced := costOf(j, runs); priced {
-		s.USD = new(seq.Median(runs, cost))
+		s.USD = new(calc.Median(runs, cost))
 	}
 	return s
 }
@@ -56,21 +55,21 @@ type comparison struct {
 
 // compare matches each later run with the earlier ones that had about its input. Both are completed and chronological.
 func compare(j *facts.Job, before, after []*history.Run) comparison {
-	before = seq.Last(before, params.SampledRuns)
-	matched := seq.Filter(after, func(r *history.Run) bool { return len(matches(r, before)) > 0 })
+	before = calc.Last(before, params.SampledRuns)
+	matched := calc.Filter(after, func(r *history.Run) bool { return len(matches(r, before)) > 0 })
 	if len(matched) == 0 {
 		return comparison{verdict: Incomparable, before: sideOf(j, before), after: sideOf(j, after)}
 	}
-	used := seq.Filter(before, func(r *history.Run) bool {
+	used := calc.Filter(before, func(r *history.Run) bool {
 		return slices.ContainsFunc(matched, func(later *history.Run) bool { return similarInput(r, later) })
 	})
 	cost, priced := costOf(j, slices.Concat(before, after))
 	costs, runtimes := fit(cost, before, after), fit(seconds, before, after)
-	expected := seq.Map(matched, costs.expected)
+	expected := calc.Map(matched, costs.expected)
 
 	out := comparison{verdict: Unclear, after: sideOf(j, matched)}
-	out.before = Side{Runs: len(used), Seconds: seq.Median(matched, runtimes.expected), InputBytes: out.after.InputBytes}
-	out.before.Scaled = calc.LogDistance(seq.Median(used, (*history.Run).Input), out.after.InputBytes) > math.Log(params.NotableInputChange)
+	out.before = Side{Runs: len(used), Seconds: calc.Median(matched, runtimes.expected), InputBytes: out.after.InputBytes}
+	out.before.Scaled = calc.LogDistance(calc.Median(used, (*history.Run).Input), out.after.InputBytes) > math.Log(params.NotableInputChange)
 	if out.before.USD = new(stats.Median(expected)); !priced {
 		out.before.USD, out.after.USD = nil, nil
 	}
@@ -91,13 +90,13 @@ func compare(j *facts.Job, before, after []*history.Run) comparison {
 
 // withinNoise reports whether the runtimes around a change point that was searched for may differ by chance.
 func withinNoise(before, after []*history.Run) bool {
-	before, after = seq.Last(before, params.SampledRuns), seq.First(after, params.SampledRuns)
-	matched := seq.Filter(after, func(r *history.Run) bool { return len(matches(r, before)) > 0 })
+	before, after = calc.Last(before, params.SampledRuns), calc.First(after, params.SampledRuns)
+	matched := calc.Filter(after, func(r *history.Run) bool { return len(matches(r, before)) > 0 })
 	if len(matched) == 0 {
 		return false
 	}
 	m := fit(seconds, before, after)
-	effect := stats.Mean(seq.Map(matched, func(r *history.Run) float64 { return math.Log(seconds(r) / m.expected(r)) }))
+	effect := stats.Mean(calc.Map(matched, func(r *history.Run) float64 { return math.Log(seconds(r) / m.expected(r)) }))
 	return math.Abs(effect) < params.DriftSDs*m.standardError(before, matched)
 }
 
@@ -114,7 +113,7 @@ func similarInput(a, b *history.Run) bool {
 }
 
 func matches(r *history.Run, earlier []*history.Run) []*history.Run {
-	return seq.Filter(earlier, func(other *history.Run) bool { return similarInput(r, other) })
+	return calc.Filter(earlier, func(other *history.Run) bool { return similarInput(r, other) })
 }
 
 // regression relates the logarithms of a measure and of the input, with a level for each side of a change.
@@ -129,10 +128,10 @@ func logInput(r *history.Run) float64 { return math.Log(max(r.Input(), 1)) }
 
 // fit is a Bayesian linear regression with a normal prior on the slope and a prior on the noise.
 func fit(of measure, before, after []*history.Run) regression {
-	sized := seq.All(slices.Concat(before, after), func(r *history.Run) bool { return r.Input() > 0 })
+	sized := calc.All(slices.Concat(before, after), func(r *history.Run) bool { return r.Input() > 0 })
 	var xx, xy, yy, freedom float64
 	for _, runs := range [][]*history.Run{before, after} {
-		xs, ys := seq.Map(runs, logInput), seq.Map(runs, func(r *history.Run) float64 { return math.Log(of(r)) })
+		xs, ys := calc.Map(runs, logInput), calc.Map(runs, func(r *history.Run) float64 { return math.Log(of(r)) })
 		meanX, meanY := stats.Mean(xs), stats.Mean(ys)
 		for i := range runs {
 			x, y := xs[i]-meanX, ys[i]-meanY
@@ -156,7 +155,7 @@ func fit(of measure, before, after []*history.Run) regression {
 
 // expected returns what a run with a match would have measured before the change.
 func (m regression) expected(r *history.Run) float64 {
-	return seq.Median(matches(r, m.before), func(earlier *history.Run) float64 {
+	return calc.Median(matches(r, m.before), func(earlier *history.Run) float64 {
 		return m.of(earlier) * math.Pow(calc.Ratio(r.Input(), earlier.Input()), m.slope)
 	})
 }
@@ -165,7 +164,7 @@ func (m regression) expected(r *history.Run) float64 {
 func (m regression) standardError(before, after []*history.Run) float64 {
 	ofMedian := min(1, math.Pi/2/float64(len(before)))
 	sampling := m.noise * math.Sqrt(ofMedian+1/float64(len(after)))
-	inputShift := calc.LogDistance(seq.Median(before, (*history.Run).Input), seq.Median(after, (*history.Run).Input))
+	inputShift := calc.LogDistance(calc.Median(before, (*history.Run).Input), calc.Median(after, (*history.Run).Input))
 	heavyTails := 1 + 1/m.freedom // as of Student's t
 	return heavyTails * math.Hypot(sampling, m.slopeSD*inputShift)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
 
@@ -92,12 +92,12 @@ func (c *Change) Differences() []history.Difference {
 }
 
 // OnlyOfSize reports whether nothing but the number or the size of the workers changed.
-func (c *Change) OnlyOfSize() bool { return seq.All(c.Differences(), history.Difference.OfSize) }
+func (c *Change) OnlyOfSize() bool { return calc.All(c.Differences(), history.Difference.OfSize) }
 
 // Harmful reports whether a change of settings failed, or cost more without curing failures.
 func (c *Change) Harmful() bool {
 	didDamage := c.Cause == Settings && (c.Verdict == Failed || c.Verdict == Costlier && !c.Cured)
-	nothingToUndo := c.HeapRanOut && seq.All(c.Differences(), c.Keeps)
+	nothingToUndo := c.HeapRanOut && calc.All(c.Differences(), c.Keeps)
 	return didDamage && !nothingToUndo
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -106,17 +106,17 @@ func (s *step) routine(all []*step) bool {
 
 // judge compares a spell with its reference. It returns nil if the earlier one shows nothing.
 func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
-	worked := seq.Filter(from.Runs, succeeded)
+	worked := calc.Filter(from.Runs, succeeded)
 	if len(worked) == 0 || j.Latest.Logged() && j.Latest.Log.Interactive && !facts.ComparableSessions(from.Runs, to.Runs) {
 		return nil
 	}
 	c := &Change{
 		Start: to.Runs[0].Start, Cause: Settings, From: from.Setup, To: to.Setup, Former: worked[len(worked)-1],
-		Runs: len(to.Runs), Failures: seq.Count(to.Runs, failed),
+		Runs: len(to.Runs), Failures: calc.Count(to.Runs, failed),
 	}
-	recent := seq.Last(from.Runs, params.RecentRuns)
+	recent := calc.Last(from.Runs, params.RecentRuns)
 	c.Cured = cured(recent, to.Runs)
-	c.HeapRanOut = largerHeapRanOut(c.Former, seq.Last(to.Runs, params.RecentRuns))
+	c.HeapRanOut = largerHeapRanOut(c.Former, calc.Last(to.Runs, params.RecentRuns))
 	lost := extraFailuresUSD(j, to.Runs, share(recent, failed))
 	if brokeTheJob(recent, to.Runs) {
 		if c.Verdict = Failed; lost > 0 {
@@ -124,8 +124,8 @@ func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
 		}
 		return c
 	}
-	before, after := r.between(slices.Concat(worked, seq.Filter(to.Runs, succeeded)), c.Start)
-	after = r.afterPassingSpell(before, after, seq.Filter(to.Runs, succeeded))
+	before, after := r.between(slices.Concat(worked, calc.Filter(to.Runs, succeeded)), c.Start)
+	after = r.afterPassingSpell(before, after, calc.Filter(to.Runs, succeeded))
 	if c.WaitSeconds = commonWait(before, after); c.WaitSeconds != nil {
 		before, after = withWait(before, *c.WaitSeconds), withWait(after, *c.WaitSeconds)
 	}
@@ -167,24 +167,24 @@ func succeeded(r *history.Run) bool { return r.Outcome == model.OK }
 func failed(r *history.Run) bool    { return r.Outcome != model.OK }
 
 func share(runs []*history.Run, matches func(*history.Run) bool) float64 {
-	return float64(seq.Count(runs, matches)) / float64(len(runs))
+	return float64(calc.Count(runs, matches)) / float64(len(runs))
 }
 
 // cured reports whether a job was in trouble when it was changed, and has been less so since.
 func cured(before, after []*history.Run) bool {
 	troubled := func(r *history.Run) bool { return failed(r) || r.RanOutOfMemory() }
-	lately := slices.ContainsFunc(seq.Last(before, params.ConfirmingStreak), troubled)
-	often := seq.Count(before, troubled) >= params.ConfirmingStreak
+	lately := slices.ContainsFunc(calc.Last(before, params.ConfirmingStreak), troubled)
+	often := calc.Count(before, troubled) >= params.ConfirmingStreak
 	return (lately || often) && share(after, troubled) < share(before, troubled)
 }
 
 // brokeTheJob reports whether a job has mostly failed ever since a change, which its earlier failures
 // do not explain.
 func brokeTheJob(before, after []*history.Run) bool {
-	first := seq.First(after, params.UsualRuns)
+	first := calc.First(after, params.UsualRuns)
 	mostly := min(share(first, failed), share(after, failed)) > params.MostlyFailing
 	failedAlready := failed(before[len(before)-1])
-	byChance := math.Pow(share(before, failed), float64(seq.Count(first, failed)))
+	byChance := math.Pow(share(before, failed), float64(calc.Count(first, failed)))
 	return mostly && !failedAlready && byChance < params.ToleratedFailureRate
 }
 
@@ -194,7 +194,7 @@ func extraFailuresUSD(j *facts.Job, runs []*history.Run, usual float64) (usd flo
 	if now <= usual {
 		return 0
 	}
-	for _, r := range seq.Filter(runs, failed) {
+	for _, r := range calc.Filter(runs, failed) {
 		if spent := spent(j, r); spent != nil {
 			usd += *spent
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -27,10 +26,10 @@ type Part struct {
 func ownDrifts(j *facts.Job) []job.Change {
 	spells := j.Spells()
 	all := &Record{Drifts: j.Changes()}
-	return seq.Filter(all.Drifts, func(d job.Change) bool {
+	return calc.Filter(all.Drifts, func(d job.Change) bool {
 		for i := 1; i < len(spells); i++ {
 			// The job model finds a change point up to a few runs late.
-			previous, first := spells[i-1].Runs, seq.First(spells[i].Runs, params.ConfirmingStreak)
+			previous, first := spells[i-1].Runs, calc.First(spells[i].Runs, params.ConfirmingStreak)
 			if d.Start.After(previous[len(previous)-1].Start) && !d.Start.After(first[len(first)-1].Start) {
 				return false
 			}
@@ -84,7 +83,7 @@ func (r *Record) followCost(j *facts.Job) {
 		runs, last := r.between(runs, runs[len(runs)-1].Start)
 		runs = append(runs, last...)
 		cost, _ := costOf(j, runs)
-		if at := rise(seq.Map(runs, func(run *history.Run) float64 { return math.Log(cost(run)) })); at > 0 {
+		if at := rise(calc.Map(runs, func(run *history.Run) float64 { return math.Log(cost(run)) })); at > 0 {
 			r.Changes = append(r.Changes, explain(j, runs[:at], runs[at:]))
 		}
 	}
@@ -97,7 +96,7 @@ func rise(values []float64) int {
 		return 0
 	}
 	identity := func(v float64) float64 { return v }
-	low, high := seq.Median(values[:at], identity), seq.Median(values[at:], identity)
+	low, high := calc.Median(values[:at], identity), calc.Median(values[at:], identity)
 	middle, streak, longest := (low+high)/2, 0, 0
 	for _, v := range values[:at] {
 		if streak++; v < middle {
@@ -107,8 +106,8 @@ func rise(values []float64) int {
 	}
 	// Steady growth has no date, and a busy period that the job has had before is part of its rhythm.
 	next, previous := values[at:at+params.ConfirmingStreak], values[at-params.ConfirmingStreak:at]
-	sudden := slices.Min(next) > middle && seq.Median(next, identity)-seq.Median(previous, identity) > (high-low)/2
-	lasting := seq.Median(seq.Last(values, params.ConfirmingStreak), identity) > middle && len(values)-at >= longest+params.ConfirmingStreak
+	sudden := slices.Min(next) > middle && calc.Median(next, identity)-calc.Median(previous, identity) > (high-low)/2
+	lasting := calc.Median(calc.Last(values, params.ConfirmingStreak), identity) > middle && len(values)-at >= longest+params.ConfirmingStreak
 	if high-low < math.Log(params.OrdinarySlowdown) || !sudden || !lasting {
 		return 0
 	}
@@ -139,14 +138,14 @@ func bestSplit(values []float64) (at int, score float64) {
 // explain describes how a job changed by itself between completed runs. There must be a later one.
 func explain(j *facts.Job, before, after []*history.Run) *Change {
 	c := &Change{Start: after[0].Start, Cause: Unknown, Runs: len(after)}
-	before, after = seq.Last(before, params.RecentRuns), seq.First(after, params.RecentRuns)
+	before, after = calc.Last(before, params.RecentRuns), calc.First(after, params.RecentRuns)
 	c.Before, c.After = sideOf(j, before), sideOf(j, after)
 	if len(before) == 0 {
 		c.Verdict = Incomparable
 		return c
 	}
 	cost, _ := costOf(j, slices.Concat(before, after))
-	costChange := math.Log(seq.Median(after, cost) / seq.Median(before, cost))
+	costChange := math.Log(calc.Median(after, cost) / calc.Median(before, cost))
 	inputChange := math.Log(calc.Ratio(c.After.InputBytes, c.Before.InputBytes))
 	m := compare(j, before, after)
 	if m.verdict == Incomparable || inputChange/costChange >= params.MinExplainedShare && math.Abs(inputChange) >= math.Log(params.PeakMargin) {
@@ -156,7 +155,7 @@ func explain(j *facts.Job, before, after []*history.Run) *Change {
 		return c
 	}
 	c.Verdict, c.Before, c.After = m.verdict, m.before, m.after
-	c.Cause, c.Part = largestPart(seq.Filter(before, (*history.Run).Profiled), seq.Filter(after, (*history.Run).Profiled))
+	c.Cause, c.Part = largestPart(calc.Filter(before, (*history.Run).Profiled), calc.Filter(after, (*history.Run).Profiled))
 	return c
 }
 
@@ -166,15 +165,15 @@ func largestPart(before, after []*history.Run) (cause Cause, part *Part) {
 	if len(before) == 0 || len(after) == 0 {
 		return Unknown, nil
 	}
-	taskTime := calc.LogDistance(seq.Median(before, seconds), seq.Median(after, seconds)) < math.Log(params.MaxExtraLateness)
+	taskTime := calc.LogDistance(calc.Median(before, seconds), calc.Median(after, seconds)) < math.Log(params.MaxExtraLateness)
 	whole := seconds
 	if taskTime {
 		whole = func(r *history.Run) float64 { return r.Log.TaskSeconds }
 	}
-	total := seq.Median(after, whole) - seq.Median(before, whole)
+	total := calc.Median(after, whole) - calc.Median(before, whole)
 	cause, best := Unknown, params.MinExplainedShare
 	consider := func(c Cause, p Part, of measure) {
-		p.Before, p.After, p.TaskTime = seq.Median(before, of), seq.Median(after, of), taskTime
+		p.Before, p.After, p.TaskTime = calc.Median(before, of), calc.Median(after, of), taskTime
 		if explained := (p.After - p.Before) / total; total != 0 && explained > best && calc.LogDistance(p.Before+1, p.After+1) > params.MinResponse {
 			cause, part, best = c, &p, explained
 		}

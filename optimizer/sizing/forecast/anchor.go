@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -29,16 +28,16 @@ func (f *Forecaster) newAnchor(c model.Configuration) *anchor {
 	j := f.job
 	a := &anchor{on: c, runs: history.Completed(j.On(c))}
 	// The job model pools all allocation policies of a size, but only the present one applies.
-	present := seq.Filter(a.runs, j.AllocatedAsNow)
+	present := calc.Filter(a.runs, j.AllocatedAsNow)
 	reallocated := len(present) > 0 && len(present) < len(a.runs)
 	if reallocated {
 		a.runs = present
 	}
-	a.similar = seq.Filter(a.runs, j.Similar)
+	a.similar = calc.Filter(a.runs, j.Similar)
 	if len(a.similar) > 0 {
 		a.runs = a.similar
 	}
-	a.seconds = seq.Median(seq.Last(j.WithPresentWork(a.runs), params.RecentRuns), (*history.Run).AdjustedSeconds)
+	a.seconds = calc.Median(calc.Last(j.WithPresentWork(a.runs), params.RecentRuns), (*history.Run).AdjustedSeconds)
 	a.sd = j.Noise() / math.Sqrt(float64(len(a.runs)))
 	// A trial is taken as measured. The job model smooths repeated runs, unless the runs with
 	// similar input contradict it.
@@ -87,7 +86,7 @@ func (f *Forecaster) variation(a *anchor) float64 {
 // then one with a similar input or stages, and of those the nearest in vCPUs.
 func (f *Forecaster) nearest(c model.Configuration) *anchor {
 	const otherType, otherInput = 100, 20 // above any distance in vCPUs
-	return seq.MinBy(f.anchors, func(a *anchor) float64 {
+	return calc.MinBy(f.anchors, func(a *anchor) float64 {
 		distance := calc.LogDistance(f.job.Cores(a.on), f.job.Cores(c))
 		if a.on.MachineType != c.MachineType {
 			distance += otherType

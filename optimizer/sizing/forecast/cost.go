@@ -6,7 +6,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -52,12 +52,12 @@ func (f *Forecaster) Held(c model.Configuration) float64 {
 		return float64(c.ScaleOut)
 	}
 	a := f.nearest(c)
-	runs := seq.Filter(a.runs, j.AllocatedAsNow)
+	runs := calc.Filter(a.runs, j.AllocatedAsNow)
 	if len(runs) == 0 {
 		a, runs = f.nearest(j.Current()), []*history.Run{j.Latest}
 	}
 	slowdown := f.Of(c).Seconds / a.seconds
-	return stats.Mean(seq.Map(seq.Last(runs, params.RecentRuns), func(r *history.Run) float64 { return f.HeldBy(r, c, slowdown) }))
+	return stats.Mean(calc.Map(calc.Last(runs, params.RecentRuns), func(r *history.Run) float64 { return f.HeldBy(r, c, slowdown) }))
 }
 
 // HeldBy returns the mean number of workers of a stored run on a configuration that slows it by a factor.
@@ -95,7 +95,7 @@ func (f *Forecaster) heldUnderMaximum(c model.Configuration) (held float64, isKn
 		return 0, false
 	}
 	heldOn := func(a *anchor) float64 {
-		return stats.Mean(seq.Map(seq.Last(a.runs, params.RecentRuns), (*history.Run).MeanScaleOut))
+		return stats.Mean(calc.Map(calc.Last(a.runs, params.RecentRuns), (*history.Run).MeanScaleOut))
 	}
 	workerSeconds := heldOn(below) * below.seconds
 	switch {

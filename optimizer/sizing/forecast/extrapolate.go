@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -20,7 +19,7 @@ import (
 func (f *Forecaster) newEnsemble() (*ensemble.Forecaster, []search.Support) {
 	j := f.job
 	supports := f.supports()
-	related := seq.Map(supports, func(s search.Support) ensemble.RelatedJob {
+	related := calc.Map(supports, func(s search.Support) ensemble.RelatedJob {
 		return ensemble.RelatedJob{Owner: s.OwnerID(), Summary: s.Summary}
 	})
 	target := ensemble.Job{
@@ -60,12 +59,12 @@ func (f *Forecaster) measurements() []ensemble.Measurement {
 	j := f.job
 	sizeDistance := func(a *anchor) float64 { return calc.LogDistance(j.Cores(a.on), j.Cores(j.Own())) }
 	inputDistance := func(a *anchor) float64 {
-		return slices.Min(seq.Map(j.On(a.on), func(r *history.Run) float64 { return calc.LogDistance(r.Input(), j.Input()) }))
+		return slices.Min(calc.Map(j.On(a.on), func(r *history.Run) float64 { return calc.LogDistance(r.Input(), j.Input()) }))
 	}
 	anchors := slices.SortedStableFunc(slices.Values(f.anchors), func(a, b *anchor) int { return cmp.Compare(sizeDistance(a), sizeDistance(b)) })
-	anchors = seq.First(anchors, params.MaxTriedSizes)
-	closest := slices.Min(seq.Map(anchors, inputDistance))
-	return seq.Map(anchors, func(a *anchor) ensemble.Measurement {
+	anchors = calc.First(anchors, params.MaxTriedSizes)
+	closest := slices.Min(calc.Map(anchors, inputDistance))
+	return calc.Map(anchors, func(a *anchor) ensemble.Measurement {
 		sd := math.Hypot(max(a.sd, params.MinMeasurementSD), params.InputSlopeSD*(inputDistance(a)-closest))
 		return ensemble.Measurement{Cluster: f.cluster(a.on), LogRuntime: math.Log(a.seconds), SD: sd}
 	})
@@ -102,14 +101,14 @@ func (f *Forecaster) replay(a *anchor, c model.Configuration, cliff ensemble.Mem
 // than all that the job has completed on, or nodes of another size.
 func (f *Forecaster) withCliffs(a *anchor, c model.Configuration, e scaling.Estimate) scaling.Estimate {
 	j := f.job
-	tried, load := seq.Map(j.TriedSizes, j.CoresPerGiB), j.CoresPerGiB(c)
+	tried, load := calc.Map(j.TriedSizes, j.CoresPerGiB), j.CoresPerGiB(c)
 	if less := load - slices.Max(tried); less > calc.Epsilon && !f.FitsMemory(c) {
 		e.High = calc.Widen(e, calc.Z90*params.StarvedSD*less).High
 	}
 	nodeDistance := func(tried model.Configuration) float64 {
 		return calc.LogDistance(j.Machine(tried).WorkingCores(), j.Machine(c).WorkingCores())
 	}
-	if far := slices.Min(seq.Map(j.TriedSizes, nodeDistance)); far > 0 {
+	if far := slices.Min(calc.Map(j.TriedSizes, nodeDistance)); far > 0 {
 		e.High = calc.Widen(e, calc.Z90*params.ResizedSD*far*far).High
 	}
 	mayBeShort := !f.HasStages() || f.memory.Bound()
@@ -123,5 +122,5 @@ func (f *Forecaster) withCliffs(a *anchor, c model.Configuration, e scaling.Esti
 // HasOtherAccelerators reports whether a configuration has accelerators of a kind on which the job has never completed.
 func (f *Forecaster) HasOtherAccelerators(c model.Configuration) bool {
 	kind := f.job.KindOfGPU(c)
-	return kind != "" && !slices.Contains(seq.Map(f.job.TriedSizes, f.job.KindOfGPU), kind)
+	return kind != "" && !slices.Contains(calc.Map(f.job.TriedSizes, f.job.KindOfGPU), kind)
 }

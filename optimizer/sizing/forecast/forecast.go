@@ -19,7 +19,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 )
 
@@ -105,7 +104,7 @@ func New(j *facts.Job, use memory.Use, known Knowledge) *Forecaster {
 	if j.Runs() == 0 {
 		return f
 	}
-	f.anchors = seq.Map(j.TriedSizes, f.newAnchor)
+	f.anchors = calc.Map(j.TriedSizes, f.newAnchor)
 	f.limitStaleAnchors()
 	f.raiseStoppedAnchors()
 	f.stages = newStageModel(j, f.anchors)
@@ -198,7 +197,7 @@ func (f *Forecaster) Fastest() model.Configuration {
 	usedInProduction := func(c model.Configuration) bool {
 		return c == f.job.Current() || len(history.Production(f.job.On(c))) > 0
 	}
-	return seq.MinBy(seq.Filter(f.job.TriedSizes, usedInProduction), func(c model.Configuration) float64 { return f.Of(c).Seconds })
+	return calc.MinBy(calc.Filter(f.job.TriedSizes, usedInProduction), func(c model.Configuration) float64 { return f.Of(c).Seconds })
 }
 
 func estimateOf(d predict.Distribution) scaling.Estimate {

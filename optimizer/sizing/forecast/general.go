@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -37,7 +36,7 @@ func GeneralRuns(j *facts.Job) map[string][]predict.Observation {
 // and for a job whose logs describe it better. The model knows no failures, so it is not used either once a size mostly fails.
 func (f *Forecaster) usableGeneral() *General {
 	j := f.job
-	applies := !j.Tuned() && !j.Logged() && seq.All(j.AttemptedSizes(), j.Reliable)
+	applies := !j.Tuned() && !j.Logged() && calc.All(j.AttemptedSizes(), j.Reliable)
 	if f.known.General == nil || !applies {
 		return nil
 	}

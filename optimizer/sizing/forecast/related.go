@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model/ensemble"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -22,11 +22,11 @@ type Credit struct {
 // shares are means over the untried configurations, and the rest of 1 is the job's own.
 func (f *Forecaster) Credits(configurations ...model.Configuration) []Credit {
 	var total []ensemble.Credit
-	untried := seq.Filter(configurations, func(c model.Configuration) bool { return f.job.Runs() > 0 && f.job.Tried(c) == 0 })
+	untried := calc.Filter(configurations, func(c model.Configuration) bool { return f.job.Runs() > 0 && f.job.Tried(c) == 0 })
 	for _, c := range untried {
 		total = ensemble.MergeCredits(total, f.Of(c).credits, 1/float64(len(untried)))
 	}
-	return seq.Map(total, func(c ensemble.Credit) Credit { return Credit{f.related[c.Related], c.Share} })
+	return calc.Map(total, func(c ensemble.Credit) Credit { return Credit{f.related[c.Related], c.Share} })
 }
 
 // averageCredits combines the credits for two parts of a forecast. A part without any does not count.
@@ -65,7 +65,7 @@ func (f *Forecaster) UsableRelated() []Credit {
 	if f.job.Runs() == 0 {
 		return nil
 	}
-	return seq.Map(f.ensemble.Used(), func(i int) Credit { return Credit{Support: f.related[i]} })
+	return calc.Map(f.ensemble.Used(), func(i int) Credit { return Credit{Support: f.related[i]} })
 }
 
 // Organisations counts the other organisations whose records can inform the job.
@@ -96,7 +96,7 @@ func (f *Forecaster) Alone() *Forecaster { return f.alone() }
 // KnownTypes returns the machine types or executor shapes on which the job has completed, and those
 // on which related jobs have most often.
 func (f *Forecaster) KnownTypes() []string {
-	own := seq.Map(f.job.TriedSizes, func(c model.Configuration) string { return c.MachineType })
+	own := calc.Map(f.job.TriedSizes, func(c model.Configuration) string { return c.MachineType })
 	return append(own, f.ensemble.MachineTypes(params.MaxRelatedTypes)...)
 }
 
@@ -189,7 +189,7 @@ func kindOf(cliff ensemble.MemoryCliff) Cliff {
 func (f *Forecaster) FarBelowCliff(c model.Configuration) bool {
 	cliff := f.ensemble.Cliff(f.cluster(f.nearest(c).on), f.cluster(c))
 	shownBySeveral := func(credits []ensemble.Credit) bool {
-		return CountPeers(seq.Map(credits, func(c ensemble.Credit) Credit { return Credit{Support: f.related[c.Related]} })) >= params.SeveralOrganisations
+		return CountPeers(calc.Map(credits, func(c ensemble.Credit) Credit { return Credit{Support: f.related[c.Related]} })) >= params.SeveralOrganisations
 	}
 	failsOnlyForMemory := f.known.Framework.Style != model.ComputeBound
 	fails := failsOnlyForMemory && cliff.Risk >= params.DeepCliffRisk && shownBySeveral(cliff.RiskCredits)

@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -28,13 +27,13 @@ func (f *Forecaster) floorOfSpeedUp(largest *anchor, c model.Configuration) floa
 // stepBelow returns the nearest smaller size that is far enough from an anchor to show how the job scales, or nil.
 func (f *Forecaster) stepBelow(large *anchor) *anchor {
 	stepFrom := func(a *anchor) float64 { return f.job.Cores(large.on) / f.job.Cores(a.on) }
-	below := seq.Filter(f.anchors, func(a *anchor) bool {
+	below := calc.Filter(f.anchors, func(a *anchor) bool {
 		return cluster.Smaller(a.on, large.on) && stepFrom(a) >= params.ConclusiveGrowth && !a.stale()
 	})
 	if len(below) == 0 {
 		return nil
 	}
-	return seq.MinBy(below, stepFrom)
+	return calc.MinBy(below, stepFrom)
 }
 
 // continueSpeedUp returns the runtime on a size above two measured ones, if the job scales as it does between them.

@@ -9,7 +9,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -27,7 +26,7 @@ func newStageModel(j *facts.Job, anchors []*anchor) *stageModel {
 	m, usable := &stageModel{job: j, bySlots: map[float64]scaling.Estimate{}}, replayableRuns(j)
 	var profiles []*scaling.Profile
 	for _, a := range anchors {
-		there := seq.Last(seq.Filter(usable, func(r *history.Run) bool { return r.Configuration == a.on }), params.RecentRuns)
+		there := calc.Last(calc.Filter(usable, func(r *history.Run) bool { return r.Configuration == a.on }), params.RecentRuns)
 		if len(there) == 0 {
 			continue
 		}
@@ -46,13 +45,13 @@ func newStageModel(j *facts.Job, anchors []*anchor) *stageModel {
 // replayableRuns returns the runs on the current machine type that are nearest in input, since
 // the job last changed if there are any.
 func replayableRuns(j *facts.Job) []*history.Run {
-	runs := seq.Filter(history.Completed(j.Window), func(r *history.Run) bool {
+	runs := calc.Filter(history.Completed(j.Window), func(r *history.Run) bool {
 		return r.Profiled() && r.Configuration.MachineType == j.Current().MachineType && r.Covers(j.Input())
 	})
-	nearest := seq.MinBy(runs, func(r *history.Run) float64 { return calc.LogDistance(r.Input(), j.Input()) })
-	runs = seq.Filter(runs, func(r *history.Run) bool { return j.Similar(r) || r == nearest })
+	nearest := calc.MinBy(runs, func(r *history.Run) float64 { return calc.LogDistance(r.Input(), j.Input()) })
+	runs = calc.Filter(runs, func(r *history.Run) bool { return j.Similar(r) || r == nearest })
 	changed := j.Changed()
-	if since := seq.Filter(runs, func(r *history.Run) bool { return !r.Start.Before(changed) }); len(since) > 0 {
+	if since := calc.Filter(runs, func(r *history.Run) bool { return !r.Start.Before(changed) }); len(since) > 0 {
 		return since
 	}
 	return runs
@@ -64,7 +63,7 @@ func (m *stageModel) has(c model.Configuration) bool {
 
 // near returns the run that is nearest in size.
 func (m *stageModel) near(c model.Configuration) *history.Run {
-	return seq.MinBy(m.runs, func(r *history.Run) float64 { return calc.LogDistance(m.job.Cores(r.Configuration), m.job.Cores(c)) })
+	return calc.MinBy(m.runs, func(r *history.Run) float64 { return calc.LogDistance(m.job.Cores(r.Configuration), m.job.Cores(c)) })
 }
 
 func (m *stageModel) predict(c model.Configuration) scaling.Estimate {
@@ -147,9 +146,9 @@ func (f *Forecaster) measuredSlowdown(r *history.Run, c model.Configuration) (fa
 	hadSameInput := func(other *history.Run) bool {
 		return other.Completed() && other.Input() > 0 && other.HadInput(r.Input())
 	}
-	here, there := seq.Filter(j.On(r.Configuration), hadSameInput), seq.Filter(j.On(c), hadSameInput)
+	here, there := calc.Filter(j.On(r.Configuration), hadSameInput), calc.Filter(j.On(c), hadSameInput)
 	if len(here) == 0 || len(there) == 0 {
 		return 0, false
 	}
-	return seq.Median(there, j.SecondsToday) / seq.Median(here, j.SecondsToday), true
+	return calc.Median(there, j.SecondsToday) / calc.Median(here, j.SecondsToday), true
 }

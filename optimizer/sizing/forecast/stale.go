@@ -9,7 +9,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -45,9 +44,9 @@ func (f *Forecaster) limitStaleAnchors() {
 		return
 	}
 	for _, a := range f.anchors {
-		if seq.All(a.runs, func(r *history.Run) bool { return r.Input() > 0 && params.SameInput*r.Input() < j.Input() }) {
+		if calc.All(a.runs, func(r *history.Run) bool { return r.Input() > 0 && params.SameInput*r.Input() < j.Input() }) {
 			proportional := func(r *history.Run) float64 { return r.RuntimeSeconds * j.ChangeSince(r) * j.Input() / r.Input() }
-			a.seconds = min(a.seconds, seq.Median(a.runs, proportional))
+			a.seconds = min(a.seconds, calc.Median(a.runs, proportional))
 		}
 	}
 }
@@ -69,6 +68,6 @@ func (a *anchor) stale() bool {
 
 // adjustment returns the factor, nearest to 1, by which one of those runs is adjusted to today's work.
 func (a *anchor) adjustment() float64 {
-	factors := seq.Map(seq.Last(a.runs, params.RecentRuns), func(r *history.Run) float64 { return r.Adjusted / r.RuntimeSeconds })
-	return seq.MinBy(factors, func(factor float64) float64 { return calc.LogDistance(factor, 1) })
+	factors := calc.Map(calc.Last(a.runs, params.RecentRuns), func(r *history.Run) float64 { return r.Adjusted / r.RuntimeSeconds })
+	return calc.MinBy(factors, func(factor float64) float64 { return calc.LogDistance(factor, 1) })
 }

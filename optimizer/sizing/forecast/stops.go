@@ -8,7 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -23,7 +23,7 @@ func (f *Forecaster) findLateStops() (out []lateStop) {
 	if f.known.Framework.Style != model.ComputeBound {
 		return nil
 	}
-	for _, c := range seq.Filter(f.job.AttemptedSizes(), f.isAboveTried) {
+	for _, c := range calc.Filter(f.job.AttemptedSizes(), f.isAboveTried) {
 		predicted := f.ensemble.Runtime(f.cluster(f.nearest(c).on), f.cluster(c))
 		stop := math.Log(f.longestTimeout(c))
 		if predicted.Mean >= stop {
@@ -51,7 +51,7 @@ func meanExcess(z float64) float64 {
 // faster than a larger stopped one, unless the anchor is. Beyond one stop the job scales as well as up to it, and beyond
 // several not at all.
 func (f *Forecaster) floorOfStops(a *anchor, c model.Configuration) (seconds float64) {
-	stops := seq.Filter(f.lateStops, func(s lateStop) bool { return s.on.MachineType == c.MachineType })
+	stops := calc.Filter(f.lateStops, func(s lateStop) bool { return s.on.MachineType == c.MachineType })
 	if len(stops) == 0 || !f.isAboveTried(c) {
 		return 0
 	}
@@ -64,7 +64,7 @@ func (f *Forecaster) floorOfStops(a *anchor, c model.Configuration) (seconds flo
 		seconds = max(seconds, s.seconds/math.Pow(growth, exponent))
 	}
 	if len(stops) >= params.ConclusiveFailures {
-		seconds = max(seconds, seq.MinBy(stops, func(s lateStop) float64 { return s.seconds }).seconds)
+		seconds = max(seconds, calc.MinBy(stops, func(s lateStop) float64 { return s.seconds }).seconds)
 	}
 	if a.on.MachineType != c.MachineType {
 		return seconds

@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -32,8 +31,8 @@ func (f *Forecaster) coverUpturn(c model.Configuration, e scaling.Estimate) scal
 // measuredAround returns the nearest measured sizes of a configuration's machine type: one on each side, or else the
 // nearest and the next one that differs enough from it.
 func (f *Forecaster) measuredAround(c model.Configuration) (small, large *anchor, found bool) {
-	below := seq.Filter(f.anchors, func(a *anchor) bool { return cluster.Smaller(a.on, c) })
-	above := seq.Filter(f.anchors, func(a *anchor) bool { return cluster.Smaller(c, a.on) })
+	below := calc.Filter(f.anchors, func(a *anchor) bool { return cluster.Smaller(a.on, c) })
+	above := calc.Filter(f.anchors, func(a *anchor) bool { return cluster.Smaller(c, a.on) })
 	slices.Reverse(below)
 	if len(below) > 0 && len(above) > 0 {
 		return below[0], above[0], farApart(below[0], above[0])

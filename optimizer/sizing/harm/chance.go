@@ -7,7 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -52,7 +52,7 @@ func (a *Attempt) lostUnexplained() bool {
 
 // failureRate estimates how often a job fails on any size, from its runs before and under tuning.
 func failureRate(attempts []*Attempt, before []*history.Run) float64 {
-	failed := seq.Map(history.Chronological(history.Production(before)), func(r *history.Run) bool { return r.Outcome == model.Failed })
+	failed := calc.Map(history.Chronological(history.Production(before)), func(r *history.Run) bool { return r.Outcome == model.Failed })
 	for _, a := range attempts {
 		failed = append(failed, a.lostUnexplained() || a.Baseline && a.Result == Failed)
 	}
@@ -72,8 +72,8 @@ func countIncidents(failed []bool) (incidents int) {
 // chanceOfLosses returns the probability, at a failure rate, that the loss at the start of a stretch
 // is followed by at least as many others on chosen sizes as it is.
 func chanceOfLosses(stretch []*Attempt, rate float64) float64 {
-	runs := seq.Count(stretch[1:], func(a *Attempt) bool { return a.Chosen })
-	further := countIncidents(seq.Map(stretch, (*Attempt).lostUnexplained)) - 1
+	runs := calc.Count(stretch[1:], func(a *Attempt) bool { return a.Chosen })
+	further := countIncidents(calc.Map(stretch, (*Attempt).lostUnexplained)) - 1
 	return distuv.Binomial{N: float64(runs), P: rate}.Survival(float64(further - 1))
 }
 
@@ -94,7 +94,7 @@ func endsWithRepeat(stretch []*Attempt) bool {
 // shows that only if the input is known, since the job may have grown.
 func (a *Attempt) sizeCanDoIt(earlier, later []*Attempt) bool {
 	isInputKnown := a.InputBytes > 0 && a.Result == Failed
-	if isInputKnown && slices.ContainsFunc(seq.Last(earlier, params.HarmWindow), a.isRefutedBy) {
+	if isInputKnown && slices.ContainsFunc(calc.Last(earlier, params.HarmWindow), a.isRefutedBy) {
 		return true
 	}
 	return slices.ContainsFunc(later, a.isRefutedBy)

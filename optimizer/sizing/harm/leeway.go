@@ -1,18 +1,18 @@
 package harm
 
 import (
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
 // findLeeway sets HasLeeway, LateAnyway and FutileTrials from the attempts in the window, which the standing has counted.
 func (s *Standing) findLeeway(recent []*Attempt) {
-	chosen := seq.Filter(recent, func(a *Attempt) bool { return a.Chosen && !a.Forgiven })
-	s.LateAnyway = seq.Count(chosen, (*Attempt).isLateAnyway)
-	s.FutileTrials = seq.Count(chosen, func(a *Attempt) bool { return a.Trial && a.isLateAnyway() })
-	lost := s.Unknown + seq.Count(chosen, func(a *Attempt) bool { return a.Verdict == Lost })
-	late := seq.Count(chosen, func(a *Attempt) bool { return a.Verdict == Late && !a.isLateAnyway() })
-	excusedLosses := seq.Count(chosen, func(a *Attempt) bool { return a.Verdict == Excused && !a.isLateAnyway() })
+	chosen := calc.Filter(recent, func(a *Attempt) bool { return a.Chosen && !a.Forgiven })
+	s.LateAnyway = calc.Count(chosen, (*Attempt).isLateAnyway)
+	s.FutileTrials = calc.Count(chosen, func(a *Attempt) bool { return a.Trial && a.isLateAnyway() })
+	lost := s.Unknown + calc.Count(chosen, func(a *Attempt) bool { return a.Verdict == Lost })
+	late := calc.Count(chosen, func(a *Attempt) bool { return a.Verdict == Late && !a.isLateAnyway() })
+	excusedLosses := calc.Count(chosen, func(a *Attempt) bool { return a.Verdict == Excused && !a.isLateAnyway() })
 	misses := lost + late
 	isWithinBound := misses < params.MaxHarmed && misses+excusedLosses < params.MaxWithExcused
 	s.HasLeeway = isWithinBound && s.Fallback != RunFailed && s.Fallback != ResultUnknown

@@ -6,7 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -76,7 +76,7 @@ func Judge(attempts []*Attempt, before []*history.Run) Standing {
 		s.SuspendedRuns = max(0, s.SuspendedRuns-1)
 		if s.SuspendedRuns == 0 && s.reachesBound(0) {
 			s.Suspension = s.describeHarm()
-			if counted := seq.Last(attempts[:i+1], params.HarmWindow); s.reachesBoundByChance(counted) {
+			if counted := calc.Last(attempts[:i+1], params.HarmWindow); s.reachesBoundByChance(counted) {
 				s.SuspendedRuns = runsUntilOneExpires(counted)
 			} else {
 				s.SuspendedRuns = nextSuspension
@@ -88,13 +88,13 @@ func Judge(attempts []*Attempt, before []*history.Run) Standing {
 	if s.SuspendedRuns == 0 {
 		s.Suspension = ""
 	}
-	s.TrialSizes = countTrialSizes(seq.Last(attempts, params.HarmWindow))
-	s.Tolerated = seq.Count(seq.Last(attempts, params.HarmWindow), (*Attempt).isTolerated)
+	s.TrialSizes = countTrialSizes(calc.Last(attempts, params.HarmWindow))
+	s.Tolerated = calc.Count(calc.Last(attempts, params.HarmWindow), (*Attempt).isTolerated)
 	s.Fallback = fallbackAfter(attempts)
 	if s.Fallback == NoFallback && s.AtRisk() {
 		s.Fallback = TooManyUnknown
 	}
-	s.findLeeway(seq.Last(attempts, params.HarmWindow))
+	s.findLeeway(calc.Last(attempts, params.HarmWindow))
 	return s
 }
 
@@ -127,7 +127,7 @@ func (s *Standing) reachesBound(moreLost int) bool {
 // failures. Tuning is then not at fault, so the suspension lasts only as long as the bound requires.
 func (s *Standing) reachesBoundByChance(counted []*Attempt) bool {
 	without := *s
-	without.Excused -= seq.Count(counted, func(a *Attempt) bool { return a.ByChance && !a.Forgiven })
+	without.Excused -= calc.Count(counted, func(a *Attempt) bool { return a.ByChance && !a.Forgiven })
 	return !without.reachesBound(0)
 }
 

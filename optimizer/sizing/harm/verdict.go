@@ -17,7 +17,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -126,7 +125,7 @@ func (a *Attempt) lessLateThanBaseline(s setting) bool {
 		return true
 	}
 	// The job may have become slower than expected on any size.
-	next := a.firstComparable(slices.Values(seq.First(s.later, params.ConfirmingStreak)))
+	next := a.firstComparable(slices.Values(calc.First(s.later, params.ConfirmingStreak)))
 	if next != nil && next.InputBytes <= params.SameInput*a.InputBytes {
 		baselineSeconds = max(baselineSeconds, next.Seconds)
 	}
@@ -150,7 +149,7 @@ func (a *Attempt) baselineProvedPunctual(later []*Attempt) bool {
 	missesOnOrdinaryDay := func(other *Attempt) bool {
 		return other.Baseline && other.Late && other.Seconds < params.ClearlySlower*check.Seconds
 	}
-	return !slices.ContainsFunc(seq.First(later[at:], params.UsualRuns), missesOnOrdinaryDay)
+	return !slices.ContainsFunc(calc.First(later[at:], params.UsualRuns), missesOnOrdinaryDay)
 }
 
 // belowBaseline reports whether the attempt had fewer nodes than the last run on the user's own settings.
@@ -241,7 +240,7 @@ func (a *Attempt) slowOnAnySize(earlier []*Attempt) bool {
 	if slowdown*x.BaselineSeconds <= params.SlowDayMargin*cmp.Or(a.Deadline, limit) {
 		return false
 	}
-	onSize := seq.Filter(earlier, func(other *Attempt) bool { return other.Configuration == a.Configuration })
+	onSize := calc.Filter(earlier, func(other *Attempt) bool { return other.Configuration == a.Configuration })
 	didAsMuch := func(other *Attempt) bool { return other.Verdict == Good && other.InputBytes >= a.InputBytes }
 	return slices.ContainsFunc(onSize, didAsMuch) && onSize[len(onSize)-1].Verdict == Good
 }

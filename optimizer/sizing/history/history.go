@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/goal"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 )
 
 // History is the comparable runs of one job, and its tuning settings if it has any.
@@ -123,7 +122,7 @@ func doublingsAcross(runs []*Run) (sizes []float64) {
 	if len(runs) == 0 {
 		return nil
 	}
-	measured := seq.Map(runs, func(r *Run) float64 { return float64(r.Configuration.ScaleOut) })
+	measured := calc.Map(runs, func(r *Run) float64 { return float64(r.Configuration.ScaleOut) })
 	for size := slices.Max(measured); size >= max(slices.Min(measured), 1); size /= 2 {
 		sizes = append(sizes, size)
 	}
@@ -161,7 +160,7 @@ func (r *Run) LeavesMaximumUnused() bool { return r.StatesMaximum() && r.HeldSha
 
 // MergePeaks applies [job.MergePeaks] with the maxima that the runs' logs state.
 func MergePeaks(runs []*Run) {
-	runs = seq.Filter(runs, func(r *Run) bool { return r.Dynamic() && !r.StatesMaximum() })
+	runs = calc.Filter(runs, func(r *Run) bool { return r.Dynamic() && !r.StatesMaximum() })
 	plain := Plain(runs)
 	job.MergePeaks(plain, func(i int) (limit int, known bool) {
 		if !runs[i].Logged() {
@@ -182,7 +181,7 @@ func (h History) WithSearch(s Search) History {
 	h.Search = s
 	best := s.Size
 	if completed := Completed(h.Runs); best == (model.Configuration{}) && len(completed) > 0 {
-		best = seq.MinBy(completed, func(r *Run) float64 { return r.RuntimeSeconds }).Configuration
+		best = calc.MinBy(completed, func(r *Run) float64 { return r.RuntimeSeconds }).Configuration
 	}
 	for _, r := range h.Runs {
 		r.OnSearchedSize = r.Configuration == best
@@ -205,4 +204,4 @@ func (h History) IsTuning() bool {
 }
 
 // Production returns the runs that were no trials of a search.
-func Production(runs []*Run) []*Run { return seq.Filter(runs, func(r *Run) bool { return !r.Trial }) }
+func Production(runs []*Run) []*Run { return calc.Filter(runs, func(r *Run) bool { return !r.Trial }) }

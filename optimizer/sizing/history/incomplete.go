@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -15,17 +14,17 @@ import (
 // MarkIncomplete marks the successful runs that did not do the job's usual work. Spark logs a
 // success if the driver dies between two Spark jobs, and scripts can hide an exit code.
 func MarkIncomplete(runs []*Run) {
-	runs = seq.Filter(Chronological(runs), func(r *Run) bool {
+	runs = calc.Filter(Chronological(runs), func(r *Run) bool {
 		isJudgedByTuning := r.Chosen && r.Outcome == model.OK && !r.Timing.Partial()
 		return r.Completed() || isJudgedByTuning
 	})
-	markAmong(seq.Filter(runs, (*Run).Logged))
-	markAmong(seq.Filter(runs, func(r *Run) bool { return !r.Logged() }))
+	markAmong(calc.Filter(runs, (*Run).Logged))
+	markAmong(calc.Filter(runs, func(r *Run) bool { return !r.Logged() }))
 }
 
 // markAmong compares each run with the usual ones before it. Those are on the user's own settings.
 func markAmong(runs []*Run) {
-	usual := seq.First(seq.Filter(runs, func(r *Run) bool { return !r.Chosen }), params.ConfirmingStreak)
+	usual := calc.First(calc.Filter(runs, func(r *Run) bool { return !r.Chosen }), params.ConfirmingStreak)
 	if len(usual) == 0 {
 		return
 	}
@@ -38,7 +37,7 @@ func markAmong(runs []*Run) {
 		switch {
 		case r.Chosen:
 		case r.Verdict != Incomplete:
-			usual, short = seq.Last(append(usual, r), params.UsualRuns), nil
+			usual, short = calc.Last(append(usual, r), params.UsualRuns), nil
 		case !shrunk:
 			short = append(short, r)
 		}
@@ -55,7 +54,7 @@ func markAmong(runs []*Run) {
 func (r *Run) fallsShort(usual []*Run) bool {
 	switch {
 	case !r.Logged():
-		return (r.Chosen || r.Reported) && seq.All(usual, r.tooFastFor)
+		return (r.Chosen || r.Reported) && calc.All(usual, r.tooFastFor)
 	case r.Log.Kind() != sparklog.KindBatch:
 		return false
 	}
@@ -70,14 +69,14 @@ func (r *Run) tooFastFor(usual *Run) bool {
 }
 
 func (r *Run) lacksStages(usual []*Run) bool {
-	stages, usualStages := float64(r.Log.Stages), seq.Map(usual, func(u *Run) float64 { return float64(u.Log.Stages) })
+	stages, usualStages := float64(r.Log.Stages), calc.Map(usual, func(u *Run) float64 { return float64(u.Log.Stages) })
 	fewest := slices.Min(usualStages)
-	work, expectedWork := r.Log.TaskSeconds, seq.Median(usual, func(u *Run) float64 { return u.Log.TaskSeconds })
-	inputShare := calc.Ratio(r.Input(), seq.Median(usual, (*Run).Input))
+	work, expectedWork := r.Log.TaskSeconds, calc.Median(usual, func(u *Run) float64 { return u.Log.TaskSeconds })
+	inputShare := calc.Ratio(r.Input(), calc.Median(usual, (*Run).Input))
 	if r.Reported || stages >= fewest { // otherwise it may have died before reading its input
 		expectedWork *= min(1, inputShare)
 	}
-	alwaysWrites := seq.All(usual, func(u *Run) bool { return u.Log.Writes })
+	alwaysWrites := calc.All(usual, func(u *Run) bool { return u.Log.Writes })
 	switch {
 	case stages <= params.FewStages*stats.Median(usualStages) && work < params.LittleWork*expectedWork:
 		return true

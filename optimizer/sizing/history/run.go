@@ -8,7 +8,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -65,14 +64,14 @@ type Tuning struct {
 
 // Wrap converts stored runs to those of a history.
 func Wrap(runs []model.Run) []*Run {
-	return seq.Map(runs, func(r model.Run) *Run { return &Run{Run: r} })
+	return calc.Map(runs, func(r model.Run) *Run { return &Run{Run: r} })
 }
 
 // Plain reverses [Wrap].
-func Plain(runs []*Run) []model.Run { return seq.Map(runs, func(r *Run) model.Run { return r.Run }) }
+func Plain(runs []*Run) []model.Run { return calc.Map(runs, func(r *Run) model.Run { return r.Run }) }
 
 // Completed returns the runs that count as successes.
-func Completed(runs []*Run) []*Run { return seq.Filter(runs, (*Run).Completed) }
+func Completed(runs []*Run) []*Run { return calc.Filter(runs, (*Run).Completed) }
 
 // Completed reports whether the run counts as a success of its configuration.
 func (r *Run) Completed() bool { return r.Outcome == model.OK && !r.Ignored() }

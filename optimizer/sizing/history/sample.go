@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -47,6 +47,6 @@ func Sample(runs []*Run) []*Run {
 	keepExtremes(week, func(r *Run) float64 { return r.RuntimeSeconds })
 	keepExtremes(week, (*Run).Input)
 	keepExtremes(week, func(r *Run) float64 { return cmp.Or(r.Metrics.Memory, &model.Percentiles{}).P90 })
-	older := seq.Filter(runs[:len(runs)-params.SampledRuns], func(r *Run) bool { return keep[r] })
-	return append(older, seq.Last(runs, params.SampledRuns)...)
+	older := calc.Filter(runs[:len(runs)-params.SampledRuns], func(r *Run) bool { return keep[r] })
+	return append(older, calc.Last(runs, params.SampledRuns)...)
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
 
@@ -24,7 +24,7 @@ func (h History) Screened(machines cluster.Catalog) History {
 			verdicts[r] = implausible[doubt]
 		}
 	}
-	h.Runs = seq.Map(h.Runs, func(r *Run) *Run {
+	h.Runs = calc.Map(h.Runs, func(r *Run) *Run {
 		if verdicts[r] == Counts {
 			return r
 		}

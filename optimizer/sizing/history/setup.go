@@ -8,7 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -146,7 +146,7 @@ type Spell struct {
 // the time, such as a number of partitions that is computed for each run, and omits the runs whose
 // setup is unknown.
 func Spells(runs []*Run) []Spell {
-	runs = seq.Filter(runs, func(r *Run) bool { return !r.Start.IsZero() })
+	runs = calc.Filter(runs, func(r *Run) bool { return !r.Start.IsZero() })
 	spells := join(singleSpells(runs))
 	changes := map[string]int{}
 	for i := 1; i < len(spells); i++ {
@@ -162,7 +162,7 @@ func Spells(runs []*Run) []Spell {
 
 // singleSpells returns a spell for each run whose setup is known.
 func singleSpells(runs []*Run) (out []Spell) {
-	logged := seq.Filter(runs, (*Run).Logged)
+	logged := calc.Filter(runs, (*Run).Logged)
 	setups := loggedSetups(logged)
 	next := 0 // the first logged run that is not before r
 	for i, r := range runs {
@@ -192,7 +192,7 @@ func singleSpells(runs []*Run) (out []Spell) {
 
 // loggedSetups returns the setup of each logged run. Consecutive equal ones are identical.
 func loggedSetups(runs []*Run) []*Setup {
-	out := seq.Map(runs, setupOf)
+	out := calc.Map(runs, setupOf)
 	for i := 1; i < len(runs); i++ {
 		// A run that fails early may not have got its workers, so only its settings count.
 		failedAlike := runs[i].Outcome != model.OK && maps.Equal(runs[i].Log.Trail.Settings, runs[i-1].Log.Trail.Settings)

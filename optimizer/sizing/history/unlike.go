@@ -6,7 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 )
 
 // MarkUnmeasured marks the runs whose runtime does not measure their work. A trial that states no runtime
@@ -19,7 +19,7 @@ func MarkUnmeasured(runs []*Run) {
 		}
 	}
 	timed := func(t model.Timing) []*Run {
-		return seq.Filter(runs, func(r *Run) bool { return r.Timing == t && r.Completed() })
+		return calc.Filter(runs, func(r *Run) bool { return r.Timing == t && r.Completed() })
 	}
 	if unstated := timed(model.TimingUnstated); len(unstated) <= len(timed(model.TimingStated)) {
 		Exclude(Unstated, unstated...)

@@ -3,7 +3,7 @@ package history
 import (
 	"slices"
 
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 )
 
 // Verdict is why a run counts neither for nor against its configuration. Its values appear in the API.
@@ -94,5 +94,5 @@ func Exclude(v Verdict, runs ...*Run) {
 
 // With returns the runs that have one of some verdicts.
 func With(runs []*Run, some ...Verdict) []*Run {
-	return seq.Filter(runs, func(r *Run) bool { return r.Verdict.Is(some...) })
+	return calc.Filter(runs, func(r *Run) bool { return r.Verdict.Is(some...) })
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
@@ -211,7 +211,7 @@ func (p *Planner) slowSeconds(c model.Configuration) float64 {
 	if seconds > p.job.ApplicationSeconds() {
 		return seconds
 	}
-	for _, r := range seq.Filter(p.tester.Replay(c), backtest.Replayed.Late) {
+	for _, r := range calc.Filter(p.tester.Replay(c), backtest.Replayed.Late) {
 		seconds = max(seconds, r.Seconds)
 	}
 	return seconds

@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -15,14 +15,14 @@ import (
 // configurations on which the job has completed. If the user has listed sizes, it returns only such.
 func (p *Planner) Candidates() []model.Configuration {
 	j := p.job
-	neededIfLate := seq.Filter(j.Listed.Configurations, p.rules.ListedForLateJob)
-	defaults := seq.Map(j.History.Sizes(j.InputBytes), j.NearestPossible)
+	neededIfLate := calc.Filter(j.Listed.Configurations, p.rules.ListedForLateJob)
+	defaults := calc.Map(j.History.Sizes(j.InputBytes), j.NearestPossible)
 	listed := j.Listed.On(j.Current().MachineType)
 	if searched := j.History.Search.Size; j.Tried(searched) > 0 {
 		listed = append(listed, j.Listed.On(searched.MachineType)...)
 	}
 	all := cluster.Distinct(defaults, p.switches(), j.TriedSizes, listed, neededIfLate)
-	return seq.Filter(all, p.fitsGoal)
+	return calc.Filter(all, p.fitsGoal)
 }
 
 // fitsGoal reports whether the goal allows a configuration. The engine lowers cost, which is proportional
@@ -40,8 +40,8 @@ func (p *Planner) fitsGoal(c model.Configuration) bool {
 // missesLimitsOnOwnType reports whether all measured and listed sizes of the job's machine type miss a limit.
 func (p *Planner) missesLimitsOnOwnType() bool {
 	j, own := p.job, p.job.Own().MachineType
-	measured := seq.Filter(j.TriedSizes, func(c model.Configuration) bool { return c.MachineType == own && j.Listed.Admits(c) })
-	return j.Limited() && j.Runs() > 0 && seq.All(slices.Concat(measured, j.Listed.On(own)), p.hasOutgrownLimits)
+	measured := calc.Filter(j.TriedSizes, func(c model.Configuration) bool { return c.MachineType == own && j.Listed.Admits(c) })
+	return j.Limited() && j.Runs() > 0 && calc.All(slices.Concat(measured, j.Listed.On(own)), p.hasOutgrownLimits)
 }
 
 // switches returns the platform's other machine types for which there is evidence, at the present total vCPUs.
@@ -50,7 +50,7 @@ func (p *Planner) switches() []model.Configuration {
 		return nil
 	}
 	known := p.onMachines(p.job.Current(), p.forecasts.KnownTypes(), 1)
-	return seq.Filter(seq.Filter(known, p.job.Offered), p.forecasts.Evidenced)
+	return calc.Filter(calc.Filter(known, p.job.Offered), p.forecasts.Evidenced)
 }
 
 // smallSteps returns sizes about 5% apart around a configuration. With stages, the default sizes
@@ -64,7 +64,7 @@ func (p *Planner) smallSteps(from model.Configuration) (out []model.Configuratio
 	for n := smallest; n <= min(largest, model.MaxScaleOut); n += max(1, n/20) {
 		out = append(out, cluster.Resized(from, n))
 	}
-	return seq.Filter(out, p.fitsGoal)
+	return calc.Filter(out, p.fitsGoal)
 }
 
 // onMachines returns configurations of other machine types with multiples of the vCPUs of one.

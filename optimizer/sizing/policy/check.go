@@ -8,7 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/search"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -41,7 +41,7 @@ func (p *Planner) CheckRelated(t Trial, problem *search.Problem, forecasts []sea
 	if p.knowsHalfOf(best, problem.Target.Seconds()) {
 		return t
 	}
-	halves := seq.Filter(open, func(i int) bool {
+	halves := calc.Filter(open, func(i int) bool {
 		c := problem.Candidates[i].Configuration
 		return p.isHalfOf(best, c) && p.forecasts.ProfilingRisk(c) < maxCheckedRisk
 	})
@@ -73,8 +73,8 @@ func (p *Planner) checkSecondSize(t Trial, best model.Configuration, problem *se
 	endsWithoutRatio := t.Stop && !knowsRatio
 	mayScaleFurther := failedBelow && !knowsScaling && problem.Objective != search.Runtime
 
-	safe := seq.Filter(open, func(i int) bool { return p.forecasts.ProfilingRisk(sizeOf(i)) < maxCheckedRisk })
-	doubles := seq.Filter(safe, func(i int) bool { return p.isHalfOf(sizeOf(i), best) })
+	safe := calc.Filter(open, func(i int) bool { return p.forecasts.ProfilingRisk(sizeOf(i)) < maxCheckedRisk })
+	doubles := calc.Filter(safe, func(i int) bool { return p.isHalfOf(sizeOf(i), best) })
 	switch {
 	case len(doubles) > 0 && (endsWithoutRatio || mayScaleFurther):
 		return checkAmong(doubles, forecasts, fmt.Sprintf("only other jobs suggest that this one gains nothing from more than %s, so about twice that is tried", best))
@@ -85,7 +85,7 @@ func (p *Planner) checkSecondSize(t Trial, best model.Configuration, problem *se
 }
 
 func checkAmong(candidates []int, forecasts []search.Prediction, reason string) Trial {
-	next := seq.MinBy(candidates, func(i int) float64 { return -forecasts[i].Acquisition })
+	next := calc.MinBy(candidates, func(i int) float64 { return -forecasts[i].Acquisition })
 	return Trial{Next: next, RunnerUp: -1, Improvement: forecasts[next].Improvement, IsCheck: true, Reason: reason}
 }
 
@@ -101,12 +101,12 @@ func (p *Planner) sizeToCheck(problem *search.Problem, incumbent int) model.Conf
 		return problem.Candidates[incumbent].Configuration
 	}
 	seconds := func(c model.Configuration) float64 { return p.forecasts.Of(c).Seconds }
-	limit := params.DisturbedFactor * slices.Min(seq.Map(p.job.TriedSizes, seconds))
+	limit := params.DisturbedFactor * slices.Min(calc.Map(p.job.TriedSizes, seconds))
 	if incumbent >= 0 {
 		limit = params.ClearlySlower * seconds(problem.Candidates[incumbent].Configuration)
 	}
-	asFast := seq.Filter(p.job.TriedSizes, func(c model.Configuration) bool { return seconds(c) <= limit })
-	return seq.MinBy(asFast, p.job.Cores)
+	asFast := calc.Filter(p.job.TriedSizes, func(c model.Configuration) bool { return seconds(c) <= limit })
+	return calc.MinBy(asFast, p.job.Cores)
 }
 
 func (p *Planner) isHalfOf(whole, c model.Configuration) bool {

@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
 )
 
@@ -60,7 +60,7 @@ func (p *Planner) ExplainDecision(g Guard, d *Decision) []Rejection {
 	if trial {
 		chosen = d.Configuration
 	}
-	return seq.Map(p.Explain(d.Candidates, chosen), func(r Rejection) Rejection {
+	return calc.Map(p.Explain(d.Candidates, chosen), func(r Rejection) Rejection {
 		switch c := r.Configuration; {
 		case !g.inBounds(c):
 			return Rejection{c, outsideBounds, "it is outside the job's bounds"}
@@ -78,7 +78,7 @@ func (p *Planner) ExplainAdvice(candidates []model.Configuration, a Advice) []Re
 		a = *a.Alternative
 	}
 	resized := slices.Contains([]Action{None, Keep, Shrink, Grow, Switch}, a.Action)
-	return seq.Map(p.Explain(candidates, a.Size), func(r Rejection) Rejection {
+	return calc.Map(p.Explain(candidates, a.Size), func(r Rejection) Rejection {
 		if r.Rule == smallSaving && !resized {
 			r.Rule, r.Reason = laterChange, "the proposed change comes first"
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -27,10 +27,10 @@ func (p *Planner) unlessFailing(advice Advice, candidates []model.Configuration)
 		completed := history.Completed(history.Production(j.On(c)))
 		return cluster.Smaller(now, c) && len(completed) > 0 && len(j.Unrecovered(c)) == 0
 	}
-	larger := seq.Filter(candidates, hasWorked)
+	larger := calc.Filter(candidates, hasWorked)
 	mayBeTooSmall := len(failures) > params.ConclusiveFailures && !slices.ContainsFunc(failures, (*history.Run).Logged)
 	if mayBeTooSmall && len(larger) > 0 {
-		return advise(Grow, seq.MinBy(larger, j.Cores), finding.New(FailingSize).With("This size has worked before, and "+cause+"."))
+		return advise(Grow, calc.MinBy(larger, j.Cores), finding.New(FailingSize).With("This size has worked before, and "+cause+"."))
 	}
 	return advise(None, now, finding.New(FailingSize).With("Find the cause first: "+cause+"."))
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
 )
 
@@ -85,7 +85,7 @@ func (p *Planner) adviseHeld() Advice {
 // need not return to a baseline that is no better for that goal.
 func (t tuner) heldSizes() []model.Configuration {
 	j := t.job
-	return seq.Filter(t.decision.Candidates, func(c model.Configuration) bool {
+	return calc.Filter(t.decision.Candidates, func(c model.Configuration) bool {
 		wasChosen := slices.ContainsFunc(j.On(c), func(r *history.Run) bool { return r.Chosen })
 		return c == j.Own() || wasChosen && !j.OnSearchResult()
 	})

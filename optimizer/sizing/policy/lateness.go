@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
 )
@@ -31,7 +31,7 @@ func (p *Planner) usuallyLate(c model.Configuration) bool {
 func (p *Planner) SearchForTimelySize() string {
 	j := p.job
 	wasSearched := j.History.Search.Size != model.Configuration{}
-	if !wasSearched || j.Deadline == 0 || j.Runs() == 0 || !seq.All(j.TriedSizes, p.usuallyLate) {
+	if !wasSearched || j.Deadline == 0 || j.Runs() == 0 || !calc.All(j.TriedSizes, p.usuallyLate) {
 		return ""
 	}
 	flags := "--restart --target " + time.Duration(j.Deadline*float64(time.Second)).String()
@@ -57,7 +57,7 @@ func (p *Planner) worthTheirPrice(candidates []model.Configuration) []model.Conf
 		return candidates
 	}
 	limit := p.forecasts.Cost(own) * (1 + params.AcceptedMissPenalty*(1-p.rules.InTime(own)))
-	return seq.Filter(candidates, func(c model.Configuration) bool { return p.forecasts.Cost(c) <= limit })
+	return calc.Filter(candidates, func(c model.Configuration) bool { return p.forecasts.Cost(c) <= limit })
 }
 
 // LaterThanNow reports whether a size is usually late, and clearly slower than the one that tuning has moved
@@ -92,6 +92,6 @@ func (p *Planner) InsteadOfLate(best model.Configuration, candidates []model.Con
 		return best, false
 	}
 	b := p.weigh(candidates, 0)
-	size := seq.MinBy(b.contenders(candidates, j.Current()), b.loss)
+	size := calc.MinBy(b.contenders(candidates, j.Current()), b.loss)
 	return size, size != best && slices.Contains(candidates, size)
 }

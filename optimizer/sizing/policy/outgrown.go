@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -41,12 +41,12 @@ func (p *Planner) replaceOutgrown(candidates []model.Configuration) (_ replaceme
 	}
 	j, cause := p.job, p.WhyOutgrown(p.job.History.Baseline)
 	usable := p.replacements(candidates)
-	timely := seq.Filter(usable, func(c model.Configuration) bool { return !p.usuallyLate(c) })
-	maxCores := params.MaxUnprovenGrowth * j.Cores(seq.MinBy(timely, j.Cores))
-	safe := seq.Filter(timely, func(c model.Configuration) bool { return j.Cores(c) <= maxCores && !p.risksTarget(c) })
-	for _, sizes := range [][]model.Configuration{safe, seq.Filter(timely, p.hasReplacedBaseline), timely} {
+	timely := calc.Filter(usable, func(c model.Configuration) bool { return !p.usuallyLate(c) })
+	maxCores := params.MaxUnprovenGrowth * j.Cores(calc.MinBy(timely, j.Cores))
+	safe := calc.Filter(timely, func(c model.Configuration) bool { return j.Cores(c) <= maxCores && !p.risksTarget(c) })
+	for _, sizes := range [][]model.Configuration{safe, calc.Filter(timely, p.hasReplacedBaseline), timely} {
 		if len(sizes) > 0 {
-			return replacement{seq.MinBy(sizes, j.Cores), cause}, true
+			return replacement{calc.MinBy(sizes, j.Cores), cause}, true
 		}
 	}
 	return replacement{p.smallestOfFastest(usable), cause}, len(usable) > 0
@@ -60,15 +60,15 @@ func (p *Planner) risksTarget(c model.Configuration) bool {
 // present work must be twice as large as any that could not, and few such sizes are tried.
 func (p *Planner) replacements(candidates []model.Configuration) []model.Configuration {
 	j := p.job
-	possible := seq.Filter(candidates, func(c model.Configuration) bool {
+	possible := calc.Filter(candidates, func(c model.Configuration) bool {
 		return cluster.Smaller(j.History.Baseline, c) && p.WhyOutgrown(c) == "" && p.rules.CanStart(c)
 	})
 	if len(possible) == 0 {
 		return nil
 	}
-	minCores := min(params.RetryGrowth*p.largestLostCores(), slices.Max(seq.Map(possible, j.Cores)))
+	minCores := min(params.RetryGrowth*p.largestLostCores(), slices.Max(calc.Map(possible, j.Cores)))
 	mayTry := p.futileReplacements() < params.ConclusiveFailures
-	return seq.Filter(possible, func(c model.Configuration) bool { return p.hasReplacedBaseline(c) || mayTry && j.Cores(c) >= minCores })
+	return calc.Filter(possible, func(c model.Configuration) bool { return p.hasReplacedBaseline(c) || mayTry && j.Cores(c) >= minCores })
 }
 
 // largestLostCores returns the vCPUs of the baseline, or of the largest size on which the job has been lost.

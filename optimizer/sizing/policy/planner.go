@@ -17,7 +17,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/followup"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
@@ -44,9 +44,9 @@ func New(j *facts.Job, use memory.Use, forecasts *forecast.Forecaster, tester *b
 // returns the user's own configuration, or a less late one.
 func (p *Planner) choose(candidates []model.Configuration) model.Configuration {
 	candidates = p.worthTheirPrice(candidates)
-	trials := seq.Filter(p.byCost(candidates), func(c model.Configuration) bool { return !p.job.Proven(c) })
-	resizes := seq.Filter(trials, p.job.TriedType)
-	switches := seq.Filter(trials, func(c model.Configuration) bool { return !p.job.TriedType(c) })
+	trials := calc.Filter(p.byCost(candidates), func(c model.Configuration) bool { return !p.job.Proven(c) })
+	resizes := calc.Filter(trials, p.job.TriedType)
+	switches := calc.Filter(trials, func(c model.Configuration) bool { return !p.job.TriedType(c) })
 	best := p.incumbent(candidates, 0)
 	for _, group := range [][]model.Configuration{resizes, switches} { // another machine type must beat a mere resize
 		mustChange := p.rules.Inadequate(best) || !slices.Contains(candidates, best)
@@ -80,18 +80,18 @@ func (p *Planner) founded(c model.Configuration) bool {
 func (p *Planner) incumbent(candidates []model.Configuration, misses int) model.Configuration {
 	j, own := p.job, p.job.Own()
 	candidates = p.worthTheirPrice(candidates)
-	proven := seq.Filter(candidates, j.Proven)
+	proven := calc.Filter(candidates, j.Proven)
 	if j.Tuned() && p.missesTarget() {
 		return p.weigh(candidates, misses).best(proven, own)
 	}
 	mustChange := p.rules.Inadequate(own) || !slices.Contains(candidates, own)
-	eligible := seq.Filter(proven, func(c model.Configuration) bool {
+	eligible := calc.Filter(proven, func(c model.Configuration) bool {
 		return (mustChange || c == own || p.worthMovingTo(c)) && p.rules.Allowed(c)
 	})
 	if len(eligible) > 0 {
-		return seq.MinBy(eligible, p.score)
+		return calc.MinBy(eligible, p.score)
 	}
-	timely := seq.Filter(candidates, func(c model.Configuration) bool { return p.usuallyLate(own) && !p.usuallyLate(c) })
+	timely := calc.Filter(candidates, func(c model.Configuration) bool { return p.usuallyLate(own) && !p.usuallyLate(c) })
 	return p.weigh(candidates, 0).best(timely, own)
 }
 
@@ -116,8 +116,8 @@ func (p *Planner) score(c model.Configuration) float64 {
 
 // closest returns the candidate that comes closest to meeting the deadline.
 func (p *Planner) closest(candidates []model.Configuration) model.Configuration {
-	allowed := seq.Filter(candidates, p.rules.WithoutBudget().AllowedButForLateness)
-	return seq.MinBy(append(allowed, p.job.Current()), func(c model.Configuration) float64 { return p.forecasts.Of(c).High })
+	allowed := calc.Filter(candidates, p.rules.WithoutBudget().AllowedButForLateness)
+	return calc.MinBy(append(allowed, p.job.Current()), func(c model.Configuration) float64 { return p.forecasts.Of(c).High })
 }
 
 func (p *Planner) byCost(candidates []model.Configuration) []model.Configuration {

@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/failure"
 	"github.com/karasu-project/karasu/model/scaling"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -33,7 +33,7 @@ func (p *Planner) Promising(open []model.Configuration, failures *failure.Model)
 	if !hasCompleted && failures.HasFailed() {
 		return p.rescues(open)
 	}
-	accepted := seq.Filter(open, func(c model.Configuration) bool { return failures.Risk(p.sizeOf(c)).Rejected < params.FutileRisk })
+	accepted := calc.Filter(open, func(c model.Configuration) bool { return failures.Risk(p.sizeOf(c)).Rejected < params.FutileRisk })
 	if len(accepted) == 0 && !hasCompleted { // peers alone must not keep a job from its first run
 		return open
 	}
@@ -56,7 +56,7 @@ func (p *Planner) rescues(open []model.Configuration) []model.Configuration {
 		return relieving
 	}
 	if len(p.sizesWith(model.Failed)) <= params.ConclusiveFailures { // the size with the most memory shows whether that was chance
-		return []model.Configuration{seq.MinBy(open, func(c model.Configuration) float64 { return -p.job.MemoryGiB(c) })}
+		return []model.Configuration{calc.MinBy(open, func(c model.Configuration) float64 { return -p.job.MemoryGiB(c) })}
 	}
 	return p.mostPromising(open, 0)
 }
@@ -69,14 +69,14 @@ func (p *Planner) mostPromising(open []model.Configuration, costPower float64) [
 }
 
 func nearlyBest(sizes []model.Configuration, promise func(model.Configuration) float64) []model.Configuration {
-	needed := nearlyAsPromising * slices.Max(append(seq.Map(sizes, promise), 0))
-	return seq.Filter(sizes, func(c model.Configuration) bool { return promise(c) >= needed })
+	needed := nearlyAsPromising * slices.Max(append(calc.Map(sizes, promise), 0))
+	return calc.Filter(sizes, func(c model.Configuration) bool { return promise(c) >= needed })
 }
 
 // withMemoryToSpare returns the sizes that may remedy the job's failures even with about half of their memory.
 // A data job needs that margin, because it spills and is slow long before it fails.
 func (p *Planner) withMemoryToSpare(open []model.Configuration) []model.Configuration {
-	return seq.Filter(open, func(c model.Configuration) bool {
+	return calc.Filter(open, func(c model.Configuration) bool {
 		reduced := p.sizeOf(c)
 		reduced.Resources.MemoryGiB *= params.NominalMemory / params.RetryGrowth
 		return p.forecasts.Failures().Remedies(reduced) >= minRemedy
@@ -94,13 +94,13 @@ func (p *Planner) TooFarAfterFailure(open []model.Configuration) []model.Configu
 	if j.Runs() == 0 {
 		reached = j.AttemptedSizes()
 	}
-	reachedNodes := slices.Max(seq.Map(reached, nodesOf))
+	reachedNodes := slices.Max(calc.Map(reached, nodesOf))
 	maxNodes := scaling.MaxFactor * reachedNodes
-	if larger := seq.Filter(open, func(c model.Configuration) bool { return c.ScaleOut > reachedNodes }); len(larger) > 0 {
-		maxNodes = max(maxNodes, slices.Min(seq.Map(larger, nodesOf)))
+	if larger := calc.Filter(open, func(c model.Configuration) bool { return c.ScaleOut > reachedNodes }); len(larger) > 0 {
+		maxNodes = max(maxNodes, slices.Min(calc.Map(larger, nodesOf)))
 	}
-	maxCores := scaling.MaxFactor * slices.Max(seq.Map(reached, j.Cores))
-	return seq.Filter(open, func(c model.Configuration) bool { return c.ScaleOut > maxNodes && j.Cores(c) > maxCores })
+	maxCores := scaling.MaxFactor * slices.Max(calc.Map(reached, j.Cores))
+	return calc.Filter(open, func(c model.Configuration) bool { return c.ScaleOut > maxNodes && j.Cores(c) > maxCores })
 }
 
 // LargestBeforeGivingUp returns the open size with the most memory, if a job that has only failed should still try it.
@@ -111,11 +111,11 @@ func (p *Planner) LargestBeforeGivingUp(open []model.Configuration) (_ model.Con
 		return model.Configuration{}, false
 	}
 	growth := func(c model.Configuration) float64 {
-		return slices.Min(seq.Map(failed, func(from model.Configuration) float64 { return j.MemoryGrowth(from, c) }))
+		return slices.Min(calc.Map(failed, func(from model.Configuration) float64 { return j.MemoryGrowth(from, c) }))
 	}
-	maxNodes := maxFailingGrowth * slices.Min(seq.Map(failed, nodesOf))
-	larger := seq.Filter(open, func(c model.Configuration) bool { return c.ScaleOut <= maxNodes && growth(c) > 1 })
-	return seq.MinBy(larger, func(c model.Configuration) float64 { return -growth(c) }), len(larger) > 0
+	maxNodes := maxFailingGrowth * slices.Min(calc.Map(failed, nodesOf))
+	larger := calc.Filter(open, func(c model.Configuration) bool { return c.ScaleOut <= maxNodes && growth(c) > 1 })
+	return calc.MinBy(larger, func(c model.Configuration) float64 { return -growth(c) }), len(larger) > 0
 }
 
 func nodesOf(c model.Configuration) int { return c.ScaleOut }

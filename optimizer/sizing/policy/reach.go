@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/search"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -32,15 +32,15 @@ type Deferral struct {
 // Defer applies the limit to the open candidates of a compute-bound job's search.
 func (p *Planner) Defer(open []model.Configuration) Deferral {
 	r, isLimited := p.reach(open)
-	far := seq.Filter(open, func(c model.Configuration) bool { return isLimited && !p.reaches(r, c) })
+	far := calc.Filter(open, func(c model.Configuration) bool { return isLimited && !p.reaches(r, c) })
 	if len(far) == 0 {
 		return Deferral{}
 	}
-	smallest := seq.MinBy(far, p.job.Cores)
+	smallest := calc.MinBy(far, p.job.Cores)
 	d := Deferral{Sizes: far, Ends: len(far) == len(open)}
 	d.Reason = fmt.Sprintf("%s and larger sizes are not tried, because no run has been clearly faster than %s", smallest, r.from)
 	if d.Ends {
-		d.Sizes = seq.Filter(far, func(c model.Configuration) bool { return c != smallest })
+		d.Sizes = calc.Filter(far, func(c model.Configuration) bool { return c != smallest })
 	}
 	return d
 }
@@ -63,13 +63,13 @@ func (p *Planner) reach(open []model.Configuration) (_ reach, isLimited bool) {
 	if j.Runs() == 0 {
 		// A price keeps the first trial small, unless the goal includes the runtime.
 		isLimited = len(j.Counted) == 0 && (j.IsFront() || j.Objective() == search.Runtime)
-		return reach{seq.MinBy(open, j.Cores), scaling.MaxFactor}, isLimited
+		return reach{calc.MinBy(open, j.Cores), scaling.MaxFactor}, isLimited
 	}
 	from := p.smallestOfFastest(j.TriedSizes)
 	isLarger := func(c model.Configuration) bool { return j.Cores(c) > j.Cores(from) }
 	factor := scaling.MaxFactor * max(1, p.forecasts.Of(from).Seconds/j.ApplicationSeconds())
-	if larger := seq.Filter(open, isLarger); len(larger) > 0 && !slices.ContainsFunc(j.AttemptedSizes(), isLarger) {
-		factor = max(factor, slices.Min(seq.Map(larger, j.Cores))/j.Cores(from))
+	if larger := calc.Filter(open, isLarger); len(larger) > 0 && !slices.ContainsFunc(j.AttemptedSizes(), isLarger) {
+		factor = max(factor, slices.Min(calc.Map(larger, j.Cores))/j.Cores(from))
 	}
 	return reach{from, factor}, true
 }
@@ -77,8 +77,8 @@ func (p *Planner) reach(open []model.Configuration) (_ reach, isLimited bool) {
 // smallestOfFastest returns the smallest size that no other clearly beats in runtime, or zero if there are none.
 func (p *Planner) smallestOfFastest(sizes []model.Configuration) model.Configuration {
 	seconds := func(c model.Configuration) float64 { return p.forecasts.Of(c).Seconds }
-	best := seq.MinBy(sizes, seconds)
-	return seq.MinBy(seq.Filter(sizes, func(c model.Configuration) bool { return seconds(c) <= params.ClearlySlower*seconds(best) }), p.job.Cores)
+	best := calc.MinBy(sizes, seconds)
+	return calc.MinBy(calc.Filter(sizes, func(c model.Configuration) bool { return seconds(c) <= params.ClearlySlower*seconds(best) }), p.job.Cores)
 }
 
 func (p *Planner) reaches(r reach, c model.Configuration) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/backtest"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -32,7 +32,7 @@ func (r *Release) on(run *history.Run) backtest.Effect { return cmp.Or(r.effects
 // preferRelease replaces advice by one that frees idle workers, if that saves clearly more over the stored runs.
 func (p *Planner) preferRelease(other Advice) Advice {
 	j, now := p.job, p.job.Current()
-	runs := seq.Filter(p.tester.Sample(), func(r *history.Run) bool { return r.Configuration == now && r.Profiled() })
+	runs := calc.Filter(p.tester.Sample(), func(r *history.Run) bool { return r.Configuration == now && r.Profiled() })
 	if !slices.ContainsFunc(runs, j.Similar) || !j.Latest.Logged() || !p.forecasts.HasStages() {
 		return other
 	}
@@ -82,7 +82,7 @@ func (s *autoscaler) best(other Advice) (a Advice, found bool) {
 
 // typical returns the recent runs of the usual input.
 func (p *Planner) typical(runs []*history.Run) []*history.Run {
-	return seq.Last(seq.Filter(runs, p.job.Similar), params.RecentRuns)
+	return calc.Last(calc.Filter(runs, p.job.Similar), params.RecentRuns)
 }
 
 // measure returns a release with its effect on each run.
@@ -91,9 +91,9 @@ func (p *Planner) measure(runs []*history.Run, effect func(*history.Run) backtes
 	for _, run := range runs {
 		r.effects[run.Log] = effect(run)
 	}
-	typical := seq.Map(p.typical(runs), r.on)
-	r.Typical.Held = stats.Mean(seq.Map(typical, func(e backtest.Effect) float64 { return e.Held }))
-	r.Typical.Seconds = seq.Median(typical, func(e backtest.Effect) float64 { return e.Seconds })
+	typical := calc.Map(p.typical(runs), r.on)
+	r.Typical.Held = stats.Mean(calc.Map(typical, func(e backtest.Effect) float64 { return e.Held }))
+	r.Typical.Seconds = calc.Median(typical, func(e backtest.Effect) float64 { return e.Seconds })
 	return r
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
@@ -45,8 +45,8 @@ type autoscaler struct {
 func (p *Planner) newAutoscaler(runs []*history.Run) *autoscaler {
 	s := &autoscaler{Planner: p, latest: p.job.Latest.Log}
 	s.keeper = s.shuffleKeeper()
-	s.runs = seq.Filter(runs, func(r *history.Run) bool { return r.Log.HasDemand() && r.Log.Allocator == s.latest.Allocator })
-	elastic := seq.All(runs, func(r *history.Run) bool { return r.Log.BarrierTasks == 0 && !r.Log.GrantedLess() })
+	s.runs = calc.Filter(runs, func(r *history.Run) bool { return r.Log.HasDemand() && r.Log.Allocator == s.latest.Allocator })
+	elastic := calc.All(runs, func(r *history.Run) bool { return r.Log.BarrierTasks == 0 && !r.Log.GrantedLess() })
 	// Executors that tasks keep busy cannot be released, which spares most jobs the replay.
 	idles := slices.ContainsFunc(s.runs, func(r *history.Run) bool { return r.Log.IdleShare != nil && *r.Log.IdleShare >= scaling.MinSaving })
 	if !elastic || !idles || s.latest.MixedExecutors || !slices.ContainsFunc(s.runs, p.job.Similar) || !s.keepsShuffleFiles() {
@@ -156,7 +156,7 @@ func (s *autoscaler) shuffleTimeout(present sparklog.Allocator) float64 {
 	if !shuffles || s.timeoutDropsCaches() {
 		return present.ShuffleTimeout
 	}
-	wait := slices.Max(seq.Map(s.runs, func(r *history.Run) float64 { return s.replay(r, present, s.job.Current()).ShuffleWait }))
+	wait := slices.Max(calc.Map(s.runs, func(r *history.Run) float64 { return s.replay(r, present, s.job.Current()).ShuffleWait }))
 	timeout := sparklog.ExecutorIdleSeconds * math.Ceil(max(1, params.WaitMargin*wait)/sparklog.ExecutorIdleSeconds)
 	if present.Dynamic {
 		return min(timeout, present.ShuffleTimeout)
@@ -210,7 +210,7 @@ func (s *autoscaler) reproduce(r *history.Run) (u scaling.Usage, matches bool) {
 // unexplained returns the latest typical run that the replay does not reproduce, unless it reproduces most.
 func (s *autoscaler) unexplained() *history.Run {
 	typical := s.typical(s.runs)
-	missed := seq.Filter(typical, func(r *history.Run) bool {
+	missed := calc.Filter(typical, func(r *history.Run) bool {
 		_, matches := s.reproduce(r)
 		return !matches
 	})
@@ -243,7 +243,7 @@ func (s *autoscaler) doubt(r *history.Run) *finding.Finding {
 // upTo returns dynamic allocation up to a size, with the lowest minimum that keeps the job in time.
 func (s *autoscaler) upTo(c model.Configuration) (_ Advice, found bool) {
 	j, platform, present := s.job, s.job.Platform(), s.present()
-	peak := slices.Max(seq.Map(s.runs, func(r *history.Run) int { return s.replay(r, present, j.Current()).Filled }))
+	peak := slices.Max(calc.Map(s.runs, func(r *history.Run) int { return s.replay(r, present, j.Current()).Filled }))
 	used := cluster.Resized(c, min(c.ScaleOut, peak))
 	// A job that never fills its workers needs fewer. Autoscaling must not get there without the guards on size.
 	objection := s.rules.Check(used, rules.Veto, rules.Caution)

@@ -6,14 +6,13 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
 // sizesWith returns the size of each run with an outcome.
 func (p *Planner) sizesWith(outcome model.Outcome) []model.Configuration {
-	runs := seq.Filter(p.job.Counted, func(r *history.Run) bool { return r.Outcome == outcome })
-	return seq.Map(runs, func(r *history.Run) model.Configuration { return r.Configuration })
+	runs := calc.Filter(p.job.Counted, func(r *history.Run) bool { return r.Outcome == outcome })
+	return calc.Map(runs, func(r *history.Run) model.Configuration { return r.Configuration })
 }
 
 // Retries narrows the sizes that are advised for the production run of a job that has never completed. It gets more memory
@@ -37,6 +36,6 @@ func (p *Planner) Retries(candidates []model.Configuration) []model.Configuratio
 		}
 		return worst
 	}
-	closest := slices.Min(seq.Map(candidates, shortfall))
-	return seq.Filter(candidates, func(c model.Configuration) bool { return shortfall(c) <= closest+calc.Epsilon })
+	closest := slices.Min(calc.Map(candidates, shortfall))
+	return calc.Filter(candidates, func(c model.Configuration) bool { return shortfall(c) <= closest+calc.Epsilon })
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/harm"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/savings"
@@ -143,7 +142,7 @@ func (t tuner) baselineStillLate() bool {
 // appraise finds the incumbent, and what is left of the allowance for trials.
 func (t tuner) appraise() {
 	j, d, own := t.job, t.decision, t.job.Own()
-	d.Candidates = cluster.Distinct(seq.Filter(t.Candidates(), t.applicable), []model.Configuration{own})
+	d.Candidates = cluster.Distinct(calc.Filter(t.Candidates(), t.applicable), []model.Configuration{own})
 	if t.holdsBaseline() {
 		d.Candidates = t.heldSizes()
 	}
@@ -170,7 +169,7 @@ func (t tuner) applicable(c model.Configuration) bool {
 
 // withinBounds applies the bounds, which only restrict. The baseline is always allowed.
 func (t tuner) withinBounds(candidates []model.Configuration) []model.Configuration {
-	return seq.Filter(candidates, func(c model.Configuration) bool { return c == t.job.Own() || t.permits(c) })
+	return calc.Filter(candidates, func(c model.Configuration) bool { return c == t.job.Own() || t.permits(c) })
 }
 
 // permits reports whether both the bounds and the goal allow a configuration.
@@ -267,7 +266,7 @@ func (t tuner) safest() model.Configuration {
 		if t.job.FailuresInARow() >= params.ConclusiveFailures { // only the baseline can show that the job is broken
 			return baseline
 		}
-		others := seq.Filter(t.withinBounds(t.decision.Candidates), func(c model.Configuration) bool { return c != last.Configuration })
+		others := calc.Filter(t.withinBounds(t.decision.Candidates), func(c model.Configuration) bool { return c != last.Configuration })
 		incumbent = t.incumbent(others, t.pricedMisses())
 	}
 	if t.rules.Inadequate(baseline) && t.job.Grows(incumbent) && !t.guard.AtRisk() {
@@ -281,7 +280,7 @@ func (t tuner) safest() model.Configuration {
 func (t tuner) unseenInput() bool {
 	j := t.job
 	farBelow := func(r *history.Run) bool { return calc.Ratio(j.InputBytes, r.Input()) > params.UnseenInput }
-	return seq.All(history.Completed(j.On(j.Own())), farBelow)
+	return calc.All(history.Completed(j.On(j.Own())), farBelow)
 }
 
 // confirmedSaving returns the incumbent's saving, or 0 until the baseline and the size are certain.

@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
 )
 
@@ -18,11 +17,11 @@ func (t tuner) nameBlockingRun() {
 	if d.State != search.TuningSettled {
 		return
 	}
-	blocking := seq.Filter(t.rules.BlockingLosses(), t.blocksBetterSize)
+	blocking := calc.Filter(t.rules.BlockingLosses(), t.blocksBetterSize)
 	if len(blocking) == 0 {
 		return
 	}
-	nearest := seq.MinBy(blocking, func(r *history.Run) float64 { return calc.LogDistance(j.Cores(r.Configuration), j.Cores(d.Incumbent)) })
+	nearest := calc.MinBy(blocking, func(r *history.Run) float64 { return calc.LogDistance(j.Cores(r.Configuration), j.Cores(d.Incumbent)) })
 	d.BlockedByLoss = true
 	if loss := rules.Describe(nearest); !strings.Contains(d.Reason, loss) {
 		d.Reason += "; " + loss

@@ -11,7 +11,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -25,9 +25,9 @@ func (t tuner) weighSizes(candidates []model.Configuration) {
 	d := t.decision
 	candidates = t.worthTheirPrice(candidates)
 	b := t.weigh(candidates, t.pricedMisses())
-	open := seq.Filter(candidates, t.isOpen)
-	ranked := b.rank(seq.Filter(open, t.mayPayFor), d.Incumbent, t.lastingRuns())
-	moves := append(seq.Filter(ranked, func(c model.Configuration) bool { return c == d.Incumbent || !t.job.Proven(c) }), d.Incumbent)
+	open := calc.Filter(candidates, t.isOpen)
+	ranked := b.rank(calc.Filter(open, t.mayPayFor), d.Incumbent, t.lastingRuns())
+	moves := append(calc.Filter(ranked, func(c model.Configuration) bool { return c == d.Incumbent || !t.job.Proven(c) }), d.Incumbent)
 	smaller, mayBeFaster := t.formerlyFaster(candidates)
 	switch next := moves[0]; {
 	case next != d.Incumbent:
@@ -37,7 +37,7 @@ func (t tuner) weighSizes(candidates []model.Configuration) {
 		return // the forecasts that a comparison would quote are in doubt
 	case mayBeFaster:
 		t.run(smaller, search.TuningFallback, fmt.Sprintf("checking whether the job has slowed down only on %s", next))
-	case !seq.All(open, t.mayPayFor) && !seq.All(seq.First(b.rank(open, next, t.lastingRuns()), 1), t.mayPayFor):
+	case !calc.All(open, t.mayPayFor) && !calc.All(calc.First(b.rank(open, next, t.lastingRuns()), 1), t.mayPayFor):
 		t.run(next, search.TuningSettled, "this size risks being late, but "+overTrialBudget)
 	default:
 		t.run(next, search.TuningSettled, t.whyItStays())
@@ -60,7 +60,7 @@ func (t tuner) needsItsExcuse() bool {
 // staysLateOn reports whether a job has just missed its target, and would keep doing so on a chosen size.
 func (t tuner) staysLateOn(c model.Configuration) bool {
 	j := t.job
-	lateRuns := seq.Count(seq.Last(j.On(c), params.UsualRuns), func(r *history.Run) bool { return r.Late })
+	lateRuns := calc.Count(calc.Last(j.On(c), params.UsualRuns), func(r *history.Run) bool { return r.Late })
 	return c != j.Own() && j.Latest.Late && (t.usuallyLate(c) || lateRuns >= params.ConfirmingStreak)
 }
 
@@ -116,12 +116,12 @@ func (t tuner) whyItStays() string {
 // when it last ran. Forecasts assume that it has slowed down too, which only a run can show.
 func (t tuner) formerlyFaster(candidates []model.Configuration) (_ model.Configuration, found bool) {
 	j, now := t.job, t.decision.Incumbent
-	recent := seq.Last(j.Counted, params.RecentRuns)
-	isStuck := seq.All(recent, func(r *history.Run) bool { return r.Configuration == now && r.Completed() && r.Late })
+	recent := calc.Last(j.Counted, params.RecentRuns)
+	isStuck := calc.All(recent, func(r *history.Run) bool { return r.Configuration == now && r.Completed() && r.Late })
 	if !isStuck || j.Logged() || t.lastMissLeft() {
 		return now, false
 	}
-	smaller := seq.Filter(j.TriedSizes, func(c model.Configuration) bool {
+	smaller := calc.Filter(j.TriedSizes, func(c model.Configuration) bool {
 		isTowardsBaseline := cluster.Smaller(c, now) && !j.Shrinks(c)
 		return isTowardsBaseline && slices.Contains(candidates, c) && t.rules.AllowedButForLateness(c)
 	})
@@ -130,7 +130,7 @@ func (t tuner) formerlyFaster(candidates []model.Configuration) (_ model.Configu
 	}
 	next := smaller[len(smaller)-1]
 	// An excluded run counts too, or the check would be repeated.
-	last := seq.Last(history.Chronological(seq.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration == next })), 1)[0]
+	last := calc.Last(history.Chronological(calc.Filter(j.History.Runs, func(r *history.Run) bool { return r.Configuration == next })), 1)[0]
 	hadAsMuchInput := params.SameInput*last.Input() >= j.Input()
 	return next, last.Completed() && hadAsMuchInput && params.OrdinarySlowdown*last.RuntimeSeconds < t.forecasts.Of(now).Seconds
 }
@@ -144,15 +144,15 @@ func (t tuner) whyBaselineFails() string {
 		return ""
 	}
 	minCores := params.RetryGrowth * t.largestLostCores()
-	larger := seq.Filter(t.Candidates(), func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && j.Cores(c) >= minCores })
+	larger := calc.Filter(t.Candidates(), func(c model.Configuration) bool { return cluster.Smaller(baseline, c) && j.Cores(c) >= minCores })
 	mayBeTooSmall := t.guard.BaselineFromSearch || t.HasOutgrownBaseline()
-	if measured := seq.Filter(larger, j.Reliable); len(measured) > 0 || !mayBeTooSmall {
+	if measured := calc.Filter(larger, j.Reliable); len(measured) > 0 || !mayBeTooSmall {
 		larger = measured
 	}
 	if len(larger) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, seq.MinBy(larger, j.Cores))
+	return fmt.Sprintf("the last %d runs on the baseline did not succeed; if the job has outgrown it, give it a larger one, such as %s", failures, calc.MinBy(larger, j.Cores))
 }
 
 // keepsMachineType says why a size is among [tuner.withheld].
@@ -160,14 +160,14 @@ const keepsMachineType = "this command does not vary the machine type (--vary-ma
 
 // withheld returns the measured sizes that would meet the job's limits, if only the caller could apply them.
 func (t tuner) withheld() []model.Configuration {
-	return seq.Filter(t.job.TriedSizes, func(c model.Configuration) bool { return !t.applicable(c) && t.permits(c) && !t.rules.Inadequate(c) })
+	return calc.Filter(t.job.TriedSizes, func(c model.Configuration) bool { return !t.applicable(c) && t.permits(c) && !t.rules.Inadequate(c) })
 }
 
 // whyNoSizeIsSafe names a withheld size, if there is one.
 func (t tuner) whyNoSizeIsSafe() string {
 	j := t.job
 	if withheld := t.withheld(); len(withheld) > 0 {
-		return fmt.Sprintf("this size risks being late, and %s would be in time, but %s", seq.MinBy(withheld, t.forecasts.Cost), keepsMachineType)
+		return fmt.Sprintf("this size risks being late, and %s would be in time, but %s", calc.MinBy(withheld, t.forecasts.Cost), keepsMachineType)
 	}
 	reason := fmt.Sprintf("no allowed size is %.0f%% likely to finish within %s", 100*j.Confidence, finding.Seconds(j.Deadline))
 	if now := j.Current(); now != t.decision.Incumbent && j.Latest.Late {

@@ -12,7 +12,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/rules"
@@ -168,7 +167,7 @@ func (t tuner) keepRaisedMemory(failed, worked *history.Run) bool {
 // completing. The cluster may have no capacity for its executors.
 func (t tuner) neverStarted(c model.Configuration) bool {
 	// Such a run is excused once the baseline fails again, so the job's counted runs lack it.
-	runs := seq.Filter(history.InWindow(history.Chronological(t.job.History.Runs)), func(r *history.Run) bool { return r.Configuration == c && !r.Forgiven })
+	runs := calc.Filter(history.InWindow(history.Chronological(t.job.History.Runs)), func(r *history.Run) bool { return r.Configuration == c && !r.Forgiven })
 	started := func(r *history.Run) bool { return r.Completed() || r.RanOutOfMemory() }
 	return len(runs) > 0 && !slices.ContainsFunc(runs, started)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -29,7 +28,7 @@ func (t tuner) sizeTrial() {
 	leader := t.leader()
 	candidates := t.trialCandidates(leader)
 	mayTry := d.Trials < params.MaxTrials && d.Spent < d.Budget
-	affordable := seq.Filter(candidates, func(c model.Configuration) bool { return mayTry && t.affordable(c, leader, d.Budget-d.Spent) })
+	affordable := calc.Filter(candidates, func(c model.Configuration) bool { return mayTry && t.affordable(c, leader, d.Budget-d.Spent) })
 	next := t.best(affordable, leader)
 	larger, mayProbe := t.probe(affordable)
 	switch {
@@ -47,8 +46,8 @@ func (t tuner) sizeTrial() {
 
 // leader returns the cheapest size so far, which may not be distinguishable from the baseline yet.
 func (t tuner) leader() model.Configuration {
-	working := seq.Filter(t.withinBounds(t.decision.Candidates), func(c model.Configuration) bool { return c == t.decision.Incumbent || t.works(c) })
-	return seq.MinBy(working, t.forecasts.Cost)
+	working := calc.Filter(t.withinBounds(t.decision.Candidates), func(c model.Configuration) bool { return c == t.decision.Incumbent || t.works(c) })
+	return calc.MinBy(working, t.forecasts.Cost)
 }
 
 func (t tuner) works(c model.Configuration) bool { return t.job.Proven(c) && t.rules.Allowed(c) }
@@ -61,13 +60,13 @@ func (t tuner) needsConfirming(leader model.Configuration) bool {
 // trialCandidates adds small steps and other machine types to the decision's candidates, and removes those that may not be tried.
 func (t tuner) trialCandidates(leader model.Configuration) []model.Configuration {
 	j, d := t.job, t.decision
-	retests := seq.Filter(t.rules.RetestSizes(), func(c model.Configuration) bool { return c.MachineType == leader.MachineType })
-	d.Candidates = cluster.Distinct(d.Candidates, seq.Filter(slices.Concat(t.smallSteps(leader), retests), t.applicable))
+	retests := calc.Filter(t.rules.RetestSizes(), func(c model.Configuration) bool { return c.MachineType == leader.MachineType })
+	d.Candidates = cluster.Distinct(d.Candidates, calc.Filter(slices.Concat(t.smallSteps(leader), retests), t.applicable))
 	// The effect of a new size could not be told from that of a new input.
 	hadInput := slices.ContainsFunc(j.Counted, func(r *history.Run) bool { return r.Covers(j.Input()) })
 	isNewInput := !hadInput && t.exploring()
 	mayGrow := !t.erratic() || t.rules.Inadequate(j.Own())
-	return seq.Filter(t.withinBounds(cluster.Distinct(d.Candidates, t.otherMachines(leader))), func(c model.Configuration) bool {
+	return calc.Filter(t.withinBounds(cluster.Distinct(d.Candidates, t.otherMachines(leader))), func(c model.Configuration) bool {
 		// Another CPU architecture needs the user's consent: bounds that name the type.
 		needsConsent := !j.Proven(c) && cluster.OtherArchitecture(c, j.Own()) && !slices.Contains(t.guard.MachineTypes, c.MachineType)
 		risksSuspension := t.lastMissLeft() && !j.Proven(c) && t.addsRisk(c)
@@ -90,7 +89,7 @@ func (t tuner) otherMachines(from model.Configuration) []model.Configuration {
 	if len(t.guard.Machines) == 0 {
 		return nil
 	}
-	known := seq.Map(t.decision.Candidates, func(c model.Configuration) string { return c.MachineType })
+	known := calc.Map(t.decision.Candidates, func(c model.Configuration) string { return c.MachineType })
 	types := slices.Concat(t.guard.Machines, t.guard.MachineTypes, known)
 	if t.forecasts.HasStages() { // one change at a time, as in advice
 		return t.onMachines(from, types, 1)
@@ -101,8 +100,8 @@ func (t tuner) otherMachines(from model.Configuration) []model.Configuration {
 // erratic reports whether the baseline's runtime varies so much, for no known reason, that a quiet
 // day could make a larger size look cheaper.
 func (t tuner) erratic() bool {
-	runs := seq.Last(history.Completed(t.job.On(t.job.Own())), params.RecentRuns)
-	seconds := seq.Map(runs, unexplainedSeconds)
+	runs := calc.Last(history.Completed(t.job.On(t.job.Own())), params.RecentRuns)
+	seconds := calc.Map(runs, unexplainedSeconds)
 	return slices.Max(seconds) > params.ErraticSpread*slices.Min(seconds)
 }
 
@@ -142,7 +141,7 @@ func (t tuner) best(candidates []model.Configuration, leader model.Configuration
 	}
 	// A larger size costs much more if its forecast is wrong. Unless it promises a clear saving, it is tried last.
 	clearlyCheaper := (1 - params.MinMeasuredSaving) * t.forecasts.Cost(leader)
-	preferred := seq.Filter(candidates, func(c model.Configuration) bool { return !t.job.Grows(c) || t.forecasts.Cost(c) <= clearlyCheaper })
+	preferred := calc.Filter(candidates, func(c model.Configuration) bool { return !t.job.Grows(c) || t.forecasts.Cost(c) <= clearlyCheaper })
 	if c := t.mostValuable(preferred, leader); c != t.decision.Incumbent {
 		return c
 	}
@@ -195,7 +194,7 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 	if j.Latest.Unconfirmed || t.decision.Misses > 0 {
 		return model.Configuration{}, false // a probe is a gamble, so it waits until the job runs reliably
 	}
-	mostTriedMemory := slices.Max(seq.Map(j.TriedSizes, j.MemoryGiB))
+	mostTriedMemory := slices.Max(calc.Map(j.TriedSizes, j.MemoryGiB))
 	alreadyProbed := mostTriedMemory > params.ProbedMemory*j.MemoryGiB(from)
 	searchHasWeighedIt := j.OnSearchResult() || t.guard.BaselineEnlarged
 	if alreadyProbed || searchHasWeighedIt {
@@ -208,14 +207,14 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 	if hasShrunk || fewerOnlySeemedRisky {
 		return model.Configuration{}, false
 	}
-	worthwhile := seq.Filter(candidates, func(c model.Configuration) bool {
+	worthwhile := calc.Filter(candidates, func(c model.Configuration) bool {
 		doubled := j.MemoryGiB(c) >= params.ProbeMemory*j.MemoryGiB(from) && j.Cores(c) <= params.ProbeMemory*j.Cores(from)
 		return doubled && t.probePays(from, c) && t.rules.Allowed(c)
 	})
 	if len(worthwhile) == 0 {
 		return model.Configuration{}, false
 	}
-	return seq.MinBy(worthwhile, func(c model.Configuration) float64 { return -j.MemoryGiB(c) }), true
+	return calc.MinBy(worthwhile, func(c model.Configuration) float64 { return -j.MemoryGiB(c) }), true
 }
 
 // probePays believes related jobs only if they would have met the cliff. Those with more
@@ -259,7 +258,7 @@ func (t tuner) settle(candidates []model.Configuration, leader model.Configurati
 	case t.job.Deadline > 0 && t.rules.Inadequate(d.Incumbent):
 		d.Reason = t.whyNoSizeIsSafe()
 	case len(cheaper) > 0:
-		d.Reason = fmt.Sprintf("%s would be billed less, but %s", seq.MinBy(cheaper, t.forecasts.Cost), keepsMachineType)
+		d.Reason = fmt.Sprintf("%s would be billed less, but %s", calc.MinBy(cheaper, t.forecasts.Cost), keepsMachineType)
 	case d.Incumbent == own && slices.ContainsFunc(candidates, func(c model.Configuration) bool { return c != own && t.works(c) }):
 		d.Reason = "no tried size saves more than the noise between runs"
 	default:
@@ -273,7 +272,7 @@ func (t tuner) withheldWithLowerBill() []model.Configuration {
 		return nil
 	}
 	worthwhile := (1 - scaling.MinSaving) * t.forecasts.Cost(t.decision.Incumbent)
-	return seq.Filter(t.withheld(), func(c model.Configuration) bool { return t.forecasts.Cost(c) < worthwhile })
+	return calc.Filter(t.withheld(), func(c model.Configuration) bool { return t.forecasts.Cost(c) < worthwhile })
 }
 
 // whyNotSmaller names the nearest cheaper size, down to half of the incumbent, that a rule or the bounds exclude, or is "".

@@ -3,7 +3,7 @@ package policy
 import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/search"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -30,10 +30,10 @@ func (t tuner) suspend(obstacle string) {
 // leaveLateBaseline chooses among the sizes that are faster than the baseline.
 func (t tuner) leaveLateBaseline() {
 	g, d := &t.guard, t.decision
-	d.Incumbent = t.incumbent(seq.Filter(t.withinBounds(d.Candidates), t.mayStandIn), t.pricedMisses())
+	d.Incumbent = t.incumbent(calc.Filter(t.withinBounds(d.Candidates), t.mayStandIn), t.pricedMisses())
 	isFree := !g.Paused && !g.Rerun && !g.TrialPending
 	if isFree {
-		t.weighSizes(seq.Filter(t.trialCandidates(d.Incumbent), t.mayStandIn))
+		t.weighSizes(calc.Filter(t.trialCandidates(d.Incumbent), t.mayStandIn))
 		return
 	}
 	t.run(d.Incumbent, search.TuningFallback, "this size has worked before")

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/money"
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -45,9 +45,9 @@ func (p *Planner) weigh(candidates []model.Configuration, misses int) balance {
 		return p.lateness(f, f.Seconds)
 	}
 	sizes := append(slices.Clone(candidates), p.job.Own())
-	maxLateness := max(0.5, slices.Min(seq.Map(sizes, lateness))+params.SimilarLateness)
-	punctual := seq.Filter(sizes, func(c model.Configuration) bool { return lateness(c) <= maxLateness })
-	return balance{p, params.MissPenalty * slices.Min(seq.Map(punctual, p.forecasts.Cost)), misses}
+	maxLateness := max(0.5, slices.Min(calc.Map(sizes, lateness))+params.SimilarLateness)
+	punctual := calc.Filter(sizes, func(c model.Configuration) bool { return lateness(c) <= maxLateness })
+	return balance{p, params.MissPenalty * slices.Min(calc.Map(punctual, p.forecasts.Cost)), misses}
 }
 
 // lateness is the probability that a run misses the target, given its size's typical runtime. How far that
@@ -102,25 +102,25 @@ func (b balance) gain(c, incumbent model.Configuration) float64 {
 // contenders returns the sizes that satisfy every rule. If there are none, or if measurements contradict all of them,
 // it returns the fallback and the sizes whose only fault is their lateness, unless a measured one is clearly safer.
 func (b balance) contenders(sizes []model.Configuration, fallback model.Configuration) []model.Configuration {
-	confident := seq.Filter(sizes, b.rules.Allowed)
-	if !seq.All(confident, b.isContradicted) {
+	confident := calc.Filter(sizes, b.rules.Allowed)
+	if !calc.All(confident, b.isContradicted) {
 		return confident
 	}
-	others := seq.Filter(sizes, func(c model.Configuration) bool {
+	others := calc.Filter(sizes, func(c model.Configuration) bool {
 		mayBeFarLater := cluster.Smaller(c, b.job.Current()) && b.usuallyLate(c) && b.forecasts.MayBeOutdated(c)
 		return c != fallback && !mayBeFarLater && b.rules.AllowedButForLateness(c)
 	})
-	measured := append(seq.Filter(others, b.job.Proven), fallback)
-	minChance := slices.Max(seq.Map(measured, b.punctuality)) - params.ClearlyLikelier
-	others = seq.Filter(others, func(c model.Configuration) bool { return b.punctuality(c) >= minChance })
+	measured := append(calc.Filter(others, b.job.Proven), fallback)
+	minChance := slices.Max(calc.Map(measured, b.punctuality)) - params.ClearlyLikelier
+	others = calc.Filter(others, func(c model.Configuration) bool { return b.punctuality(c) >= minChance })
 	return append([]model.Configuration{fallback}, others...)
 }
 
 // punctuality returns a size's chance of being in time or, if that is higher, the share of its recent runs
 // that were and still would be. One very slow run lowers the former far more.
 func (b balance) punctuality(c model.Configuration) float64 {
-	runs := seq.Last(history.Completed(b.job.On(c)), params.UsualRuns)
-	inTime := seq.Count(runs, func(r *history.Run) bool { return max(r.RuntimeSeconds, r.Adjusted) <= b.job.ApplicationSeconds() })
+	runs := calc.Last(history.Completed(b.job.On(c)), params.UsualRuns)
+	inTime := calc.Count(runs, func(r *history.Run) bool { return max(r.RuntimeSeconds, r.Adjusted) <= b.job.ApplicationSeconds() })
 	return max(b.rules.InTime(c), float64(inTime)/float64(max(len(runs), 1)))
 }
 
@@ -134,7 +134,7 @@ func (b balance) isContradicted(c model.Configuration) bool {
 
 // best returns the contender with the lowest loss among the sizes on which the job has run.
 func (b balance) best(measured []model.Configuration, fallback model.Configuration) model.Configuration {
-	return seq.MinBy(b.contenders(seq.Filter(measured, b.job.Reliable), fallback), b.loss)
+	return calc.MinBy(b.contenders(calc.Filter(measured, b.job.Reliable), fallback), b.loss)
 }
 
 // rank orders the contenders by their value over some runs, best first.
@@ -154,7 +154,7 @@ func (b balance) rank(sizes []model.Configuration, incumbent model.Configuration
 func (b balance) compare(best, second model.Configuration) string {
 	cost := func(c model.Configuration) string {
 		if usd := b.forecasts.CostUSD(c); usd != nil {
-			return money.Dollars(*usd)
+			return units.Dollars(*usd)
 		}
 		switch billingHours, gpuHours := b.job.MeterOn(c).Hours(b.forecasts.Of(c).Seconds); {
 		case billingHours != nil:

@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -58,8 +58,8 @@ func (k *Checker) skipsRetest(c model.Configuration) string {
 			fewer, more := min(other.ScaleOut, lost.ScaleOut), max(other.ScaleOut, lost.ScaleOut)
 			return float64(more) <= params.AdjacentSize*float64(fewer)
 		}
-		worked := seq.Filter(k.job.TriedSizes, func(tried model.Configuration) bool { return tried.MachineType == lost.MachineType })
-		isBeyond := isSmaller(c) && seq.All(worked, isLarger) || isLarger(c) && seq.All(worked, isSmaller)
+		worked := calc.Filter(k.job.TriedSizes, func(tried model.Configuration) bool { return tried.MachineType == lost.MachineType })
+		isBeyond := isSmaller(c) && calc.All(worked, isLarger) || isLarger(c) && calc.All(worked, isSmaller)
 		if isBeyond && len(worked) > 0 && !slices.ContainsFunc(worked, isAdjacent) {
 			return Describe(r) + ", which is tested again first"
 		}

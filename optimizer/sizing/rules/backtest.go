@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -18,13 +18,13 @@ func (k *Checker) backtest(c model.Configuration) string {
 	if k.hasNoDefaultLimit() {
 		return ""
 	}
-	harmed := seq.Filter(k.tester.Replay(c), func(r backtest.Replayed) bool { return k.harms(c, r) })
+	harmed := calc.Filter(k.tester.Replay(c), func(r backtest.Replayed) bool { return k.harms(c, r) })
 	byChance := func(r backtest.Replayed) bool { return k.slowByChance(r.Run) }
-	if certain := seq.Filter(harmed, func(r backtest.Replayed) bool { return !byChance(r) }); len(certain) > 0 {
+	if certain := calc.Filter(harmed, func(r backtest.Replayed) bool { return !byChance(r) }); len(certain) > 0 {
 		return describeWorst(certain)
 	}
 	// A slow run that the job's own size would have missed too is no reason for either size.
-	missed := seq.Filter(harmed, func(r backtest.Replayed) bool { return r.Late() && !r.LateAnyway() })
+	missed := calc.Filter(harmed, func(r backtest.Replayed) bool { return r.Late() && !r.LateAnyway() })
 	if len(missed) == 0 || expectedMisses(len(missed), len(k.job.Cases)) <= params.ToleratedMisses {
 		return ""
 	}
@@ -41,7 +41,7 @@ func (k *Checker) slowByChance(r *history.Run) bool {
 }
 
 func describeWorst(harmed []backtest.Replayed) string {
-	worst := seq.MinBy(harmed, func(r backtest.Replayed) float64 { return r.Limit / r.High })
+	worst := calc.MinBy(harmed, func(r backtest.Replayed) float64 { return r.Limit / r.High })
 	if worst.Late() {
 		return fmt.Sprintf("%s would take %s; the limit is %s", worst.Run.Name(), finding.Seconds(worst.Seconds), finding.Seconds(worst.Limit))
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -55,6 +54,6 @@ func (k *Checker) metCliff(r *history.Run) bool {
 	explained := r.Expected.Seconds * r.Expected.Growth(r.Input())
 	farSlower := r.Input() > 0 && explained > 0 && r.RuntimeSeconds > params.CliffSlowdown*explained
 	failedAtOnce := r.Outcome == model.Failed && runs[0] == r
-	repeated := seq.Count(seq.Last(runs, params.UsualRuns), k.speaksAgainstSize) > 1
+	repeated := calc.Count(calc.Last(runs, params.UsualRuns), k.speaksAgainstSize) > 1
 	return r.RanOutOfMemory() || farSlower || failedAtOnce || repeated
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -54,7 +53,7 @@ func (k *Checker) withinRequested(c model.Configuration) float64 {
 		return chance
 	}
 	slowest := f.Seconds
-	for _, r := range seq.Last(j.On(c), params.RecentRuns) {
+	for _, r := range calc.Last(j.On(c), params.RecentRuns) {
 		slowest = max(slowest, r.RuntimeSeconds)
 	}
 	return max(chance, distuv.LogNormal{Mu: math.Log(slowest), Sigma: params.UsualNoise}.CDF(limit))
@@ -112,7 +111,7 @@ func (k *Checker) backtestChance(c model.Configuration, ofOrdinaryRun float64) f
 		return punctuality
 	}
 	maxSeconds := params.ClearlySlower * k.forecasts.Of(c).Seconds
-	ordinary := seq.Count(replayed, func(r backtest.Replayed) bool { return r.Seconds <= maxSeconds })
+	ordinary := calc.Count(replayed, func(r backtest.Replayed) bool { return r.Seconds <= maxSeconds })
 	return max(punctuality, ofOrdinaryRun*float64(ordinary)/float64(len(replayed)))
 }
 
@@ -131,7 +130,7 @@ func (k *Checker) punctualSoFar() bool {
 		return false
 	}
 	limit := k.RequestedSeconds(own)
-	runs := seq.Filter(j.Window, func(r *history.Run) bool { return r.Configuration == own && r.Outcome != model.Failed })
+	runs := calc.Filter(j.Window, func(r *history.Run) bool { return r.Configuration == own && r.Outcome != model.Failed })
 	if !j.Tuned() { // advice may ask for more headroom than tuning buys unattended
 		if len(runs) < params.UsualRuns {
 			return false
@@ -149,5 +148,5 @@ func (k *Checker) punctualSoFar() bool {
 		input = j.PeakInput
 	}
 	hadInput := slices.ContainsFunc(runs, func(r *history.Run) bool { return j.DescribesRun() || r.Covers(input) })
-	return hadInput && seq.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })
+	return hadInput && calc.All(runs, func(r *history.Run) bool { return r.RuntimeSeconds <= limit && !r.Late })
 }

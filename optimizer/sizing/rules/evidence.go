@@ -9,7 +9,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -76,7 +76,7 @@ func (k *Checker) comparable(c model.Configuration) string {
 
 // lessMemoryPerCore reports whether a configuration has less memory per vCPU than all that the job has completed on.
 func (k *Checker) lessMemoryPerCore(c model.Configuration) bool {
-	return seq.All(k.job.TriedSizes, func(tried model.Configuration) bool {
+	return calc.All(k.job.TriedSizes, func(tried model.Configuration) bool {
 		return k.job.CoresPerGiB(tried) < params.SameMemoryPerCore*k.job.CoresPerGiB(c)
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -44,7 +44,7 @@ func (k *Checker) rejectedAsUnfinished(c model.Configuration) bool {
 
 // BlockingLosses returns the runs that were lost under tuning, and keep the job from their sizes.
 func (k *Checker) BlockingLosses() []*history.Run {
-	losses := seq.Filter(k.rejections, (*history.Run).LostUnderTuning)
+	losses := calc.Filter(k.rejections, (*history.Run).LostUnderTuning)
 	if k.NeedsFixedRanks() {
 		losses = append(losses, k.rankLosses...)
 	}
@@ -53,7 +53,7 @@ func (k *Checker) BlockingLosses() []*history.Run {
 
 // RetestSizes returns the sizes on which a run was lost, and which may have another.
 func (k *Checker) RetestSizes() []model.Configuration {
-	return seq.Map(k.retests, func(r *history.Run) model.Configuration { return r.Configuration })
+	return calc.Map(k.retests, func(r *history.Run) model.Configuration { return r.Configuration })
 }
 
 // impliesFailure reports whether a rejected run speaks against a smaller configuration too.
@@ -81,7 +81,7 @@ func (k *Checker) findRejections() (out []*history.Run) {
 	background := 1 - j.SuccessRate(j.Own())
 	for _, c := range j.AttemptedSizes() {
 		runs := j.On(c)
-		bad := seq.Filter(runs, k.speaksAgainstSize)
+		bad := calc.Filter(runs, k.speaksAgainstSize)
 		if c == j.Own() || len(bad) == 0 {
 			continue
 		}
@@ -104,7 +104,7 @@ func (k *Checker) wasLateByChance(bad []*history.Run) bool {
 	if len(bad) > 1 || r.Outcome != model.OK {
 		return false
 	}
-	if !slices.Contains(seq.Last(k.job.Counted, params.HarmWindow), r) {
+	if !slices.Contains(calc.Last(k.job.Counted, params.HarmWindow), r) {
 		return !k.metCliff(r)
 	}
 	return k.slowByChance(r)

@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
@@ -92,7 +91,7 @@ func (k *Checker) unconfirmed(c model.Configuration) string {
 	}
 	ignored, ownSeconds := false, k.forecasts.Of(j.Own()).Seconds
 	for _, tried := range j.TriedSizes {
-		runs := seq.Filter(j.On(tried), func(r *history.Run) bool { return r.Chosen })
+		runs := calc.Filter(j.On(tried), func(r *history.Run) bool { return r.Chosen })
 		if len(runs) == 0 {
 			continue
 		}

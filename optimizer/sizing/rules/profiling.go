@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -19,7 +19,7 @@ func (k *Checker) Setback(c model.Configuration) string {
 	if len(setbacks) == 0 {
 		return ""
 	}
-	nearest := seq.MinBy(setbacks, func(r *history.Run) float64 { return k.job.MemoryGiB(r.Configuration) })
+	nearest := calc.MinBy(setbacks, func(r *history.Run) float64 { return k.job.MemoryGiB(r.Configuration) })
 	if nearest.Outcome == model.Timeout {
 		return fmt.Sprintf("the job was stopped on %s, which is no smaller", nearest.Configuration)
 	}
@@ -34,7 +34,7 @@ func (k *Checker) Futility(c model.Configuration) string {
 		return ""
 	}
 	risk := k.forecasts.OwnFailureRisk(c)
-	failures := seq.Count(j.Counted, func(r *history.Run) bool { return r.Outcome == model.Failed })
+	failures := calc.Count(j.Counted, func(r *history.Run) bool { return r.Outcome == model.Failed })
 	isTooLarge := risk.TooLarge >= params.ProbableLimit && !j.IsStudyOfOneSize()
 	isBeyondLimit := failures >= params.ConclusiveFailures && (risk.TooSmall >= params.ProbableLimit || isTooLarge)
 	if !isBeyondLimit && risk.OfSize() < params.FutileRisk {
@@ -61,7 +61,7 @@ func (k *Checker) oversized(c model.Configuration) string {
 	if len(above) < params.ConclusiveFailures {
 		return ""
 	}
-	smallest := seq.MinBy(above, k.job.Cores)
+	smallest := calc.MinBy(above, k.job.Cores)
 	if k.job.Cores(c) < k.job.Cores(smallest) {
 		return ""
 	}
@@ -72,7 +72,7 @@ func (k *Checker) oversized(c model.Configuration) string {
 // completed on, and not for a lack of memory. It needs a job with a completed run.
 func (k *Checker) failuresAbove() (sizes []model.Configuration) {
 	j := k.job
-	worked, inProduction := slices.Max(seq.Map(j.TriedSizes, j.Cores)), j.InProduction()
+	worked, inProduction := slices.Max(calc.Map(j.TriedSizes, j.Cores)), j.InProduction()
 	for _, r := range j.Counted {
 		isProfiling := !inProduction || r.Trial && !r.Forgiven
 		failedAbove := r.Outcome == model.Failed && j.Cores(r.Configuration) > worked
@@ -89,7 +89,7 @@ func (k *Checker) setbacks(c model.Configuration) []*history.Run {
 	if j.Runs() == 0 || j.InProduction() || j.Proven(c) {
 		return nil
 	}
-	return seq.Filter(j.Counted, func(r *history.Run) bool {
+	return calc.Filter(j.Counted, func(r *history.Run) bool {
 		if r.Outcome == model.OK || !k.speaksAgainstSize(r) || k.hadAnotherCause(r) {
 			return false
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -44,7 +44,7 @@ func (k *Checker) findRankLosses() []*history.Run {
 	if !k.mayFixRanks() {
 		return nil
 	}
-	return seq.Filter(j.Counted, func(r *history.Run) bool {
+	return calc.Filter(j.Counted, func(r *history.Run) bool {
 		applies := r.LostUnderTuning() && !r.Start.Before(j.History.Since) && !j.BeyondGoal(r)
 		return applies && !k.hasCompletedWithRanksOf(r.Configuration)
 	})

@@ -13,7 +13,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 )
 
@@ -120,7 +120,7 @@ func New(j *facts.Job, use memory.Use, forecasts *forecast.Forecaster, tester *b
 	k.slowSizes = sync.OnceValue(k.findSlowSizes)
 	if j.Runs() > 0 {
 		k.rejections, k.workedGiB = k.findRejections(), workedMemory(j)
-		k.retests, k.rankLosses = seq.Filter(j.Counted, j.MayRetest), k.findRankLosses()
+		k.retests, k.rankLosses = calc.Filter(j.Counted, j.MayRetest), k.findRankLosses()
 	}
 	return k
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -55,7 +54,7 @@ func (k *Checker) risksMemory(c model.Configuration) string {
 // run with other input counts in proportion.
 func workedMemory(j *facts.Job) float64 {
 	worked := j.MemoryGiB(j.Own())
-	for _, r := range seq.Filter(j.Window, j.StillValid) {
+	for _, r := range calc.Filter(j.Window, j.StillValid) {
 		growth := calc.Ratio(j.PeakInput, r.Input())
 		if calc.LogDistance(growth, 1) <= math.Log(params.MaxInputGrowth) {
 			growth = 1
@@ -178,5 +177,5 @@ func (k *Checker) growsOnHearsay(c model.Configuration) string {
 }
 
 func (k *Checker) largestTried() model.Configuration {
-	return seq.MinBy(k.job.TriedSizes, func(c model.Configuration) float64 { return -k.job.Cores(c) })
+	return calc.MinBy(k.job.TriedSizes, func(c model.Configuration) float64 { return -k.job.Cores(c) })
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -16,11 +16,11 @@ import (
 // Forecasts assume that more nodes never hurt, which is false for a job that mostly communicates.
 func (k *Checker) passesUpturn(c model.Configuration) string {
 	j := k.job
-	tried := seq.Filter(j.TriedSizes, func(size model.Configuration) bool { return size.MachineType == c.MachineType })
+	tried := calc.Filter(j.TriedSizes, func(size model.Configuration) bool { return size.MachineType == c.MachineType })
 	if len(tried) == 0 {
 		return ""
 	}
-	largest := seq.MinBy(tried, func(size model.Configuration) float64 { return -j.Cores(size) })
+	largest := calc.MinBy(tried, func(size model.Configuration) float64 { return -j.Cores(size) })
 	if !cluster.Smaller(largest, c) {
 		return ""
 	}
@@ -32,12 +32,12 @@ func (k *Checker) passesUpturn(c model.Configuration) string {
 	if len(onLargest) < needed {
 		return ""
 	}
-	first, bestSeconds := onLargest[0], slices.Min(seq.Map(onLargest, (*history.Run).AdjustedSeconds))
+	first, bestSeconds := onLargest[0], slices.Min(calc.Map(onLargest, (*history.Run).AdjustedSeconds))
 	// An earlier run may only have had less to do.
 	isContemporary := func(r *history.Run) bool { return r.Start.After(first.Start) || r.Trial && first.Trial }
 	for _, smaller := range tried {
-		runs := seq.Filter(k.withPresentInput(smaller), isContemporary)
-		if len(runs) > 0 && bestSeconds > params.ClearlySlower*seq.Median(runs, (*history.Run).AdjustedSeconds) {
+		runs := calc.Filter(k.withPresentInput(smaller), isContemporary)
+		if len(runs) > 0 && bestSeconds > params.ClearlySlower*calc.Median(runs, (*history.Run).AdjustedSeconds) {
 			return fmt.Sprintf("the job is already slower on %s than on %s", largest, smaller)
 		}
 		if isComputeBound && k.gainsNothingFromDoubling(smaller, largest, bestSeconds) {
@@ -64,5 +64,5 @@ func (k *Checker) gainsNothingFromDoubling(from, to model.Configuration, seconds
 // since tuning was last resumed.
 func (k *Checker) withPresentInput(c model.Configuration) []*history.Run {
 	j := k.job
-	return seq.Filter(history.Completed(j.On(c)), func(r *history.Run) bool { return !r.Forgiven && j.Similar(r) && r.Covers(j.Input()) })
+	return calc.Filter(history.Completed(j.On(c)), func(r *history.Run) bool { return !r.Forgiven && j.Similar(r) && r.Covers(j.Input()) })
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -26,7 +26,7 @@ func boundByControls(j *facts.Job, all map[*history.Run]Comparison) {
 			if !r.OnlyRuntimeKnown() || !j.Shrinks(r.Configuration) || c.BaselineRuns == 0 {
 				continue
 			}
-			measured := seq.Map(around(runs, i, isControl), func(control *history.Run) float64 { return control.RuntimeSeconds })
+			measured := calc.Map(around(runs, i, isControl), func(control *history.Run) float64 { return control.RuntimeSeconds })
 			if len(measured) == 0 {
 				c.Unchecked = true
 				bounded[r] = c
@@ -35,7 +35,7 @@ func boundByControls(j *facts.Job, all map[*history.Run]Comparison) {
 			// The median removes the run's own luck, which the baseline would have had too.
 			isComparedOnSize := func(other *history.Run) bool { return other.Configuration == r.Configuration && all[other].Seconds > 0 }
 			sameSize := around(runs, i, isComparedOnSize)
-			modelled := seq.Median(append(sameSize, r), func(other *history.Run) float64 { return all[other].Seconds })
+			modelled := calc.Median(append(sameSize, r), func(other *history.Run) float64 { return all[other].Seconds })
 			bounded[r] = c.within(slices.Min(measured)/modelled, slices.Max(measured)/modelled)
 		}
 	}

@@ -9,14 +9,13 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
 // widenForUnseenInput covers runs with far more input than the baseline has ever had. There, it might have
 // taken longer in proportion to that input.
 func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
-	largest := seq.MinBy(history.Completed(j.On(j.Own())), func(r *history.Run) float64 { return -r.Input() })
+	largest := calc.MinBy(history.Completed(j.On(j.Own())), func(r *history.Run) float64 { return -r.Input() })
 	for r, c := range all {
 		growth := calc.Ratio(r.Input(), largest.Input())
 		hasNoControls := growth > params.SameInput && j.Grows(r.Configuration)
@@ -32,14 +31,14 @@ func widenForUnseenInput(j *facts.Job, all map[*history.Run]Comparison) {
 // widenForRareInput covers the runs on smaller sizes whose input the baseline has had at most once. Its effect
 // there is mostly inferred from those sizes, on which it is stronger.
 func widenForRareInput(j *facts.Job, all map[*history.Run]Comparison) {
-	controls := seq.Last(history.Completed(j.On(j.Own())), params.SampledRuns)
+	controls := calc.Last(history.Completed(j.On(j.Own())), params.SampledRuns)
 	for r, c := range all {
 		if r.Logged() || r.Input() == 0 || !j.Shrinks(r.Configuration) {
 			continue
 		}
-		distances := seq.Map(controls, func(control *history.Run) float64 { return calc.LogDistance(control.Input(), r.Input()) })
+		distances := calc.Map(controls, func(control *history.Run) float64 { return calc.LogDistance(control.Input(), r.Input()) })
 		slices.Sort(distances)
-		distance := slices.Max(seq.First(distances, params.MinRepeats))
+		distance := slices.Max(calc.First(distances, params.MinRepeats))
 		c.Margin = math.Hypot(c.Margin, calc.Z95*params.InputSlopeSD*distance)
 		all[r] = c
 	}
@@ -114,7 +113,7 @@ func markUnchecked(j *facts.Job, all map[*history.Run]Comparison) {
 		wasFarFaster := func(control *history.Run) bool {
 			return control.Covers(r.Input()) && params.OrdinarySlowdown*control.RuntimeSeconds < c.Usual
 		}
-		mayHaveBeenUnlucky := enlargedForTarget(j, r) && slices.ContainsFunc(seq.Last(controls, params.RecentRuns), wasFarFaster)
+		mayHaveBeenUnlucky := enlargedForTarget(j, r) && slices.ContainsFunc(calc.Last(controls, params.RecentRuns), wasFarFaster)
 		c.Unchecked = c.Unchecked || replacedSlowBaseline || mayHaveBeenUnlucky || slices.Contains(awaiting, r)
 		all[r] = c
 	}

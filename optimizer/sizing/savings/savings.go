@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -69,7 +68,7 @@ func classify(j *facts.Job) map[class][]int {
 			continue
 		}
 		k := class{
-			period: seq.Count(changes, func(c job.Change) bool { return !r.Start.Before(c.Start) }),
+			period: calc.Count(changes, func(c job.Change) bool { return !r.Start.Before(c.Start) }),
 			input:  int(math.Round(math.Log2(calc.Ratio(r.Input(), j.TypicalInput())) / 2)),
 		}
 		classes[k] = append(classes[k], i)
@@ -81,25 +80,25 @@ func classify(j *facts.Job) map[class][]int {
 // that had nearly the input of one of its runs, since a boundary may divide runs that are alike.
 func controlsOf(j *facts.Job, classes map[class][]int, k class) []int {
 	isControl := func(i int) bool { return j.Counted[i].Configuration == j.Own() }
-	controls := seq.Filter(classes[k], isControl)
+	controls := calc.Filter(classes[k], isControl)
 	if len(controls) >= params.MinBaselineRuns {
-		return seq.Last(controls, params.UsualRuns)
+		return calc.Last(controls, params.UsualRuns)
 	}
-	inputs := seq.Map(classes[k], func(i int) float64 { return j.Counted[i].Input() })
+	inputs := calc.Map(classes[k], func(i int) float64 { return j.Counted[i].Input() })
 	low, high := slices.Min(inputs)/params.AdjacentInput, slices.Max(inputs)*params.AdjacentInput
 	adjacent := slices.Concat(classes[class{k.period, k.input - 1}], classes[class{k.period, k.input + 1}])
-	for _, i := range seq.Filter(adjacent, isControl) {
+	for _, i := range calc.Filter(adjacent, isControl) {
 		if input := j.Counted[i].Input(); low > 0 && low <= input && input <= high {
 			controls = append(controls, i)
 		}
 	}
 	slices.Sort(controls)
-	return seq.Last(controls, params.UsualRuns)
+	return calc.Last(controls, params.UsualRuns)
 }
 
 func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members, controls []int, out map[*history.Run]Comparison) {
 	const medianVariance = 1.5 // relative to that of a mean
-	adjusted := j.Adjusted(seq.Median(members, func(i int) float64 { return j.Counted[i].Input() }))
+	adjusted := j.Adjusted(calc.Median(members, func(i int) float64 { return j.Counted[i].Input() }))
 	seconds := func(i int) float64 { return adjusted[i].RuntimeSeconds }
 	on := map[model.Configuration][]int{}
 	for _, i := range members {
@@ -117,12 +116,12 @@ func compareAmong(j *facts.Job, forecasts *forecast.Forecaster, members, control
 		}
 		return
 	}
-	baseline := baselineSeconds(seq.Map(controls, seconds))
-	slowestControl := slices.Max(seq.Map(controls, seconds))
-	workers := seq.Median(controls, func(i int) float64 { return j.Counted[i].MeanScaleOut() })
+	baseline := baselineSeconds(calc.Map(controls, seconds))
+	slowestControl := slices.Max(calc.Map(controls, seconds))
+	workers := calc.Median(controls, func(i int) float64 { return j.Counted[i].MeanScaleOut() })
 	baselineCores := workers * j.Cores(j.Own()) / float64(j.Own().ScaleOut)
 	for _, there := range on {
-		typical := seq.Median(there, seconds)
+		typical := calc.Median(there, seconds)
 		margin := calc.Z95 * j.Noise() * math.Sqrt(medianVariance/float64(len(controls))+1/float64(len(there)))
 		for _, i := range there {
 			r := j.Counted[i]
@@ -163,7 +162,7 @@ func maxOnLargerSize(r *history.Run) float64 {
 // become faster. Both choices avoid overstating savings.
 func baselineSeconds(runs []float64) float64 {
 	usual := slices.Sorted(slices.Values(runs))[(len(runs)-1)/2]
-	if latest := slices.Max(seq.Last(runs, 2)); latest < params.SurprisingSpeed*usual {
+	if latest := slices.Max(calc.Last(runs, 2)); latest < params.SurprisingSpeed*usual {
 		return latest
 	}
 	return usual

@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -85,7 +84,7 @@ func lostExecutors(e *model.Execution) int {
 	if last == nil {
 		return 0
 	}
-	return seq.Count(e.Executors, func(x model.Executor) bool {
+	return calc.Count(e.Executors, func(x model.Executor) bool {
 		return x.RemovedSeconds < last.EndSeconds && lossReason.MatchString(x.Reason) && !releaseReason.MatchString(x.Reason)
 	})
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/optimizer/sizing/internal/seq"
+	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
 
@@ -87,5 +87,5 @@ func stageTimes(e *model.Execution) (out []StageTime) {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b StageTime) int { return cmp.Compare(b.Seconds, a.Seconds) })
-	return slices.Clone(seq.First(out, params.ComparedStages))
+	return slices.Clone(calc.First(out, params.ComparedStages))
 }

@@ -1,9 +1,11 @@
 package flink
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -108,7 +110,7 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	n := 0
-	for e, err := range Executions(t.Context(), dir) {
+	for e, err := range readAll(t.Context(), dir) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +120,7 @@ func TestFiles(t *testing.T) {
 	if n != 2 {
 		t.Errorf("%d jobs", n)
 	}
-	for e, err := range Executions(t.Context(), filepath.Join(dir, "a.json")) {
+	for e, err := range readAll(t.Context(), filepath.Join(dir, "a.json")) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -295,4 +297,19 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte(jobDetails("CANCELED")))
 	f.Add([]byte(archive(f)))
 	f.Fuzz(func(t *testing.T, text []byte) { check(t, text) })
+}
+
+// readAll yields the execution or the error of each file at a path.
+func readAll(ctx context.Context, path string) iter.Seq2[*model.Execution, error] {
+	return func(yield func(*model.Execution, error) bool) {
+		for f, err := range FindPath(ctx, path) {
+			var e *model.Execution
+			if err == nil {
+				e, err = f.Read(ctx)
+			}
+			if !yield(e, err) {
+				return
+			}
+		}
+	}
 }

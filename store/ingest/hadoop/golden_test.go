@@ -3,9 +3,11 @@ package hadoop
 import (
 	"bytes"
 	stdcmp "cmp"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
 	"strings"
@@ -68,7 +70,7 @@ func TestGolden(t *testing.T) {
 
 // What the configuration beside a history tells.
 func TestConfiguration(t *testing.T) {
-	for e, err := range Executions(t.Context(), modeltest.Data(t, "hadoop"), Options{}) {
+	for e, err := range readAll(t.Context(), modeltest.Data(t, "hadoop"), Options{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +94,7 @@ func TestConfiguration(t *testing.T) {
 
 // The shuffle is whole: reduces read what maps wrote.
 func TestShuffleIsWhole(t *testing.T) {
-	for e, err := range Executions(t.Context(), modeltest.Data(t, "hadoop"), Options{}) {
+	for e, err := range readAll(t.Context(), modeltest.Data(t, "hadoop"), Options{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -158,4 +160,19 @@ func check(tb testing.TB, text []byte) *model.Execution {
 		tb.Fatal(err)
 	}
 	return e
+}
+
+// readAll yields the execution or the error of each file at a path.
+func readAll(ctx context.Context, path string, o Options) iter.Seq2[*model.Execution, error] {
+	return func(yield func(*model.Execution, error) bool) {
+		for f, err := range FindPath(ctx, path) {
+			var e *model.Execution
+			if err == nil {
+				e, err = f.Read(ctx, o)
+			}
+			if !yield(e, err) {
+				return
+			}
+		}
+	}
 }

@@ -20,7 +20,7 @@ func TestAlgorithmsOfRealLogs(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = f.Close() })
-		e, err := ReadStream(t.Context(), f, file, Options{})
+		e, err := readStream(t.Context(), f, file, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ func benchRead(b *testing.B, plain, stored []byte) {
 	b.SetBytes(int64(len(plain)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := ReadStream(b.Context(), bytes.NewReader(stored), "log", Options{}); err != nil {
+		if _, err := readStream(b.Context(), bytes.NewReader(stored), "log", Options{}); err != nil {
 			b.Fatal(err)
 		}
 	}

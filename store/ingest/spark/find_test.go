@@ -202,7 +202,7 @@ func TestReadErrors(t *testing.T) {
 	broken := errors.New("disk is gone")
 	for _, in := range [][]byte{small(), compressed(t, small())} {
 		half := io.MultiReader(bytes.NewReader(in[:len(in)/2]), failing{broken})
-		if _, err := ReadStream(t.Context(), half, "log", Options{}); !errors.Is(err, broken) {
+		if _, err := readStream(t.Context(), half, "log", Options{}); !errors.Is(err, broken) {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -87,7 +87,7 @@ func TestDeltaLakeIsNotDatabricks(t *testing.T) {
 }
 
 func TestCompactedLog(t *testing.T) {
-	e, err := ReadStream(t.Context(), bytes.NewReader(small()), "events_3_app.compact", Options{})
+	e, err := readStream(t.Context(), bytes.NewReader(small()), "events_3_app.compact", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

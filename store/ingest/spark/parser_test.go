@@ -2,8 +2,10 @@ package spark
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +17,7 @@ import (
 
 func parse(t *testing.T, log []byte) *model.Execution {
 	t.Helper()
-	e, err := ReadStream(t.Context(), bytes.NewReader(log), "log", Options{})
+	e, err := readStream(t.Context(), bytes.NewReader(log), "log", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -257,4 +259,14 @@ func TestLongNames(t *testing.T) {
 			t.Errorf("%q: %+v", c, e)
 		}
 	}
+}
+
+// readStream reads a log that is not in a file.
+func readStream(ctx context.Context, in io.Reader, name string, o Options) (*model.Execution, error) {
+	r := reader{ctx: ctx, options: o, parser: NewParser()}
+	r.parser.planned = o.Planned
+	if err := r.stream(in, name); err != nil {
+		return nil, err
+	}
+	return r.execution(name, nil)
 }

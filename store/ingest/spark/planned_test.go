@@ -39,7 +39,7 @@ func TestPlannedStages(t *testing.T) {
 		{false, map[int][]int{0: nil, 2: {0}}},
 		{true, map[int][]int{0: nil, 2: {0}, 3: {0, 2}, 4: {2, 3}}},
 	} {
-		e, err := ReadStream(t.Context(), strings.NewReader(log), "log", Options{Planned: tt.planned})
+		e, err := readStream(t.Context(), strings.NewReader(log), "log", Options{Planned: tt.planned})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +58,7 @@ func TestPlannedStages(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	e, err := ReadStream(t.Context(), strings.NewReader(log+`{"Event":"SparkListenerJobEnd","Job ID":1,"Completion Time":1772330404000,"Job Result":{"Result":"JobFailed"}}`+"\n"), "log", Options{Planned: true})
+	e, err := readStream(t.Context(), strings.NewReader(log+`{"Event":"SparkListenerJobEnd","Job ID":1,"Completion Time":1772330404000,"Job Result":{"Result":"JobFailed"}}`+"\n"), "log", Options{Planned: true})
 	if err != nil || len(e.Graph.Stages) != 2 {
 		t.Errorf("after the job: %v, %d stages", err, len(e.Graph.Stages))
 	}
@@ -75,7 +75,7 @@ func TestEndsAreTold(t *testing.T) {
 	}
 	var told []int
 	enough := errors.New("enough")
-	_, err := ReadStream(t.Context(), strings.NewReader(log), "log", Options{Ended: func(stage int, known *Parser) error {
+	_, err := readStream(t.Context(), strings.NewReader(log), "log", Options{Ended: func(stage int, known *Parser) error {
 		told = append(told, stage)
 		e, err := known.Execution()
 		if err != nil || len(e.Graph.Stages) != len(told) || e.Finished() {

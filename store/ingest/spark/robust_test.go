@@ -20,7 +20,7 @@ import (
 // a reason that was thought of.
 func check(tb testing.TB, log []byte, name string) *model.Execution {
 	tb.Helper()
-	e, err := ReadStream(context.Background(), bytes.NewReader(log), name, Options{})
+	e, err := readStream(context.Background(), bytes.NewReader(log), name, Options{})
 	var p *ingest.Problem
 	switch {
 	case errors.As(err, &p):
@@ -130,7 +130,7 @@ func TestMemory(t *testing.T) {
 		peak := uint64(0)
 		sample := func(int) { peak = max(peak, resident()) }
 		before := resident()
-		e, err := ReadStream(t.Context(), repeated(head, body, tail, size), "log", Options{Progress: sample})
+		e, err := readStream(t.Context(), repeated(head, body, tail, size), "log", Options{Progress: sample})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -256,12 +256,7 @@ func TestRefusesExports(t *testing.T) {
 	}
 }
 
-func TestFillAndWindow(t *testing.T) {
-	have := model.Metrics{CPU: &model.Percentiles{P90: .9}}
-	found := model.Metrics{CPU: &model.Percentiles{P90: .1}, Disk: &model.Percentiles{P90: .2}}
-	if n := utilisation.Fill(&have, found); n != 1 || have.CPU.P90 != .9 || have.Disk.P90 != .2 || have.Disk == found.Disk {
-		t.Errorf("%d, %+v", n, have)
-	}
+func TestWindowOf(t *testing.T) {
 	if _, err := utilisation.WindowOf(model.Run{RuntimeSeconds: 3}); !errors.Is(err, utilisation.ErrWindow) {
 		t.Error(err)
 	}

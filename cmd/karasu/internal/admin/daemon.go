@@ -15,8 +15,9 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ondemand"
 	"github.com/karasu-project/karasu/node"
-	"github.com/karasu-project/karasu/node/base/door"
+	"github.com/karasu-project/karasu/node/base/listener"
 	"github.com/karasu-project/karasu/node/client"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/web"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -26,10 +27,10 @@ const stopTimeout = 20 * time.Second
 
 // DaemonCmd runs the node in the foreground.
 type DaemonCmd struct {
-	LogLevel  *slog.Level     `help:"Log at this level: DEBUG, INFO, WARN or ERROR. Default: log.level in config.toml." placeholder:"LEVEL"`
-	LogFormat *node.LogFormat `help:"Log as text or json. Default: log.format in config.toml." placeholder:"FORMAT"`
-	Stop      bool            `help:"Stop the daemon that a command has started for a personal home, and start none."`
-	OnDemand  bool            `help:"Run for the command that started this daemon, and exit when idle." hidden:""`
+	LogLevel  *slog.Level       `help:"Log at this level: DEBUG, INFO, WARN or ERROR. Default: log.level in config.toml." placeholder:"LEVEL"`
+	LogFormat *config.LogFormat `help:"Log as text or json. Default: log.format in config.toml." placeholder:"FORMAT"`
+	Stop      bool              `help:"Stop the daemon that a command has started for a personal home, and start none."`
+	OnDemand  bool              `help:"Run for the command that started this daemon, and exit when idle." hidden:""`
 }
 
 // Help implements kong's interface for examples.
@@ -69,7 +70,7 @@ func (c DaemonCmd) Run(a *cmdutil.App) error {
 		}
 	}
 	stamp := home.Stamp()
-	config, err := node.LoadConfig(h)
+	cfg, err := config.Load(h)
 	if err != nil {
 		return &cmdutil.BadHomeError{Err: err}
 	}
@@ -77,9 +78,9 @@ func (c DaemonCmd) Run(a *cmdutil.App) error {
 		return &cmdutil.BadHomeError{Err: err}
 	}
 	if c.OnDemand { // the next request restarts it
-		return c.runNode(a, home.Served(), &config, whileNeeded{home, stamp, time.Duration(config.Daemon.IdleExit)})
+		return c.runNode(a, home.Served(), &cfg, whileNeeded{home, stamp, time.Duration(cfg.Daemon.IdleExit)})
 	}
-	return c.serve(a, h, config)
+	return c.serve(a, h, cfg)
 }
 
 // stopOnHangup makes SIGHUP end the command's context, unless nohup has turned it off. It never counts as a
@@ -109,9 +110,9 @@ func stopOnDemand(a *cmdutil.App, home ondemand.Home) error {
 }
 
 // serve runs the node, and restarts it after a circle was founded or joined.
-func (c DaemonCmd) serve(a *cmdutil.App, h node.Home, config node.Config) error {
+func (c DaemonCmd) serve(a *cmdutil.App, h config.Home, cfg config.Config) error {
 	for {
-		if err := c.runNode(a, h, &config, foreground{ondemand.Home{Home: h}}); err != nil || a.Ctx.Err() != nil {
+		if err := c.runNode(a, h, &cfg, foreground{ondemand.Home{Home: h}}); err != nil || a.Ctx.Err() != nil {
 			return err
 		}
 	}
@@ -119,17 +120,17 @@ func (c DaemonCmd) serve(a *cmdutil.App, h node.Home, config node.Config) error 
 
 // runNode returns when its lifetime or the context ends, even during the start, or when the node asks for a
 // restart; config is then the one to restart with.
-func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config, life lifetime) error {
+func (c DaemonCmd) runNode(a *cmdutil.App, h config.Home, cfg *config.Config, life lifetime) error {
 	serving, endServing := context.WithCancel(a.Ctx)
 	defer endServing()
-	restart := make(chan node.Config, 1)
-	logger := c.logger(a, config.Log)
+	restart := make(chan config.Config, 1)
+	logger := c.logger(a, cfg.Log)
 	stopped := func(err error) bool { return a.Ctx.Err() != nil && errors.Is(err, context.Canceled) }
 	start := ondemand.Home{Home: h}.AnnounceStart()
 	defer start.End()
 	options := node.Options{
 		Version: version(), Logger: logger, Loading: start.Loading, Migrating: cmdutil.Progress(a, "migrating"), OnDemand: c.OnDemand,
-		Restart: func(next node.Config) {
+		Restart: func(next config.Config) {
 			restart <- next
 			endServing()
 		},
@@ -140,7 +141,7 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config, lif
 	var app *node.App
 	if err == nil {
 		err = ondemand.Home{Home: h}.TakeOver(a.Ctx, func() (err error) {
-			app, err = node.New(a.Ctx, h, *config, options)
+			app, err = node.New(a.Ctx, h, *cfg, options)
 			return err
 		})
 	}
@@ -149,7 +150,7 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config, lif
 		return err
 	case errors.Is(err, private.ErrInUse):
 		return fmt.Errorf("%w; is a daemon already running in this home?", err)
-	case errors.Is(err, node.ErrConfig), errors.Is(err, private.ErrCorrupt), errors.Is(err, private.ErrFormat):
+	case errors.Is(err, config.ErrConfig), errors.Is(err, private.ErrCorrupt), errors.Is(err, private.ErrFormat):
 		return &cmdutil.BadHomeError{Err: err}
 	case stopped(err):
 		return nil
@@ -160,9 +161,9 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config, lif
 		return errors.Join(err, c.stop(app))
 	}
 	defer life.leave()
-	if err = app.Start(a.Ctx); err == nil && config.Web.Listen != "" {
-		var page *door.Door
-		if page, err = web.NewShared(h, config.Web, web.Daemon{Conn: client.Unix(h.Socket(), client.Options{})}, logger.With("component", "web")); err == nil {
+	if err = app.Start(a.Ctx); err == nil && cfg.Web.Listen != "" {
+		var page *listener.HTTP
+		if page, err = web.NewShared(h, cfg.Web, web.Daemon{Conn: client.Unix(h.Socket(), client.Options{})}, logger.With("component", "web")); err == nil {
 			defer func() { _ = page.Server.Close() }() // the node has stopped by then
 			err = page.Start(a.Ctx)
 		}
@@ -170,15 +171,15 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h node.Home, config *node.Config, lif
 	start.End()
 	switch {
 	case err == nil:
-		logger.InfoContext(a.Ctx, "ready", "organisation", config.Organisation, "peer", app.Network().ID().String(), "socket", h.Socket(), "version", version())
+		logger.InfoContext(a.Ctx, "ready", "organisation", cfg.Organisation, "peer", app.Network().ID().String(), "socket", h.Socket(), "version", version())
 	case !stopped(err):
 		return errors.Join(fmt.Errorf("start: %w", err), c.stop(app))
 	}
 	releaseCommands()
 	reason := life.await(serving, app)
 	select {
-	case *config = <-restart:
-		logger.Info("restarting", "circle", config.Circle.Name)
+	case *cfg = <-restart:
+		logger.Info("restarting", "circle", cfg.Circle.Name)
 	default:
 		logger.Info("stopping", "reason", reason)
 	}
@@ -196,15 +197,15 @@ func (DaemonCmd) stop(app *node.App) error {
 	return app.Stop(ctx)
 }
 
-func (c DaemonCmd) logger(a *cmdutil.App, config node.LogConfig) *slog.Logger {
+func (c DaemonCmd) logger(a *cmdutil.App, cfg config.LogConfig) *slog.Logger {
 	if c.LogLevel != nil {
-		config.Level = *c.LogLevel
+		cfg.Level = *c.LogLevel
 	}
 	if c.LogFormat != nil {
-		config.Format = *c.LogFormat
+		cfg.Format = *c.LogFormat
 	}
-	options := &slog.HandlerOptions{Level: config.Level}
-	if config.Format == node.LogJSON {
+	options := &slog.HandlerOptions{Level: cfg.Level}
+	if cfg.Format == config.LogJSON {
 		return slog.New(slog.NewJSONHandler(a.Stderr, options))
 	}
 	return slog.New(slog.NewTextHandler(a.Stderr, options))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 )
 
 // teller calls a function once a text is written.
@@ -32,11 +32,11 @@ func TestDaemonIsStoppedWhileItStarts(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	config := node.DefaultConfig("acme")
+	config := config.Default("acme")
 	config.Network.Listen, config.Network.MDNS, config.Network.DHT = []string{"/ip4/127.0.0.1/tcp/0"}, false, false
 	for _, moment := range []string{"", "msg=listening", "msg=ready"} {
 		ctx, cancel := context.WithCancel(context.Background())

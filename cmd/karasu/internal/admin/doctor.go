@@ -11,7 +11,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/api/doctor"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -43,7 +43,7 @@ func (c DoctorCmd) Run(a *cmdutil.App) error {
 		if err != nil {
 			return err
 		}
-		checks = node.CheckHome(a.Ctx, h)
+		checks = doctor.CheckHome(a.Ctx, h)
 	}
 	found, err := c.network(a, checks)
 	if err != nil {
@@ -99,7 +99,7 @@ func (c DoctorCmd) network(a *cmdutil.App, before []*karasuv1.Check) ([]*karasuv
 		case k.GetName() == "lease":
 			stopped.Advice = ""
 			return []*karasuv1.Check{stopped}, nil // a probe would appear to peers as a copy of the other host
-		case k.GetFinding() == node.HeldByDaemon:
+		case k.GetFinding() == doctor.HeldByDaemon:
 			stopped.State = karasuv1.CheckState_CHECK_STATE_FAILED
 			stopped.Advice = "a process has locked the databases but does not respond; it may be starting or stopping; see its log"
 			return []*karasuv1.Check{stopped}, nil
@@ -109,7 +109,7 @@ func (c DoctorCmd) network(a *cmdutil.App, before []*karasuv1.Check) ([]*karasuv
 	if err != nil {
 		return nil, err
 	}
-	return append([]*karasuv1.Check{stopped}, node.ProbeNetwork(a.Ctx, h)...), nil
+	return append([]*karasuv1.Check{stopped}, doctor.ProbeNetwork(a.Ctx, h)...), nil
 }
 
 // checkSlurmRuns warns of trials whose runtime Slurm did not measure.

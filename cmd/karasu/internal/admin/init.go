@@ -12,8 +12,8 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ondemand"
 	sharecmd "github.com/karasu-project/karasu/cmd/karasu/internal/share"
-	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/report"
 	nodeshare "github.com/karasu-project/karasu/node/share"
@@ -80,7 +80,7 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 	if errors.Is(err, p2p.ErrConfig) {
 		return &cmdutil.UsageError{Err: err}
 	}
-	exists := c.IfMissing && known && errors.Is(err, node.ErrHomeExists)
+	exists := c.IfMissing && known && errors.Is(err, config.ErrHomeExists)
 	if err != nil && !exists {
 		return err
 	}
@@ -124,14 +124,14 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 func (c InitCmd) joins() bool { return c.Hub || len(c.Bootstrap) > 0 }
 
 // create replaces a personal home that a command made unasked, as long as that has nothing to publish.
-func (c InitCmd) create(a *cmdutil.App, h node.Home) error {
-	options := node.InitOptions{
+func (c InitCmd) create(a *cmdutil.App, h config.Home) error {
+	options := config.InitOptions{
 		Listen: c.Listen, Bootstrap: c.Bootstrap, Hub: c.Hub, Local: c.Local, Share: nodeshare.Mode(c.Share), Predictors: c.Predictors, AllMethods: c.AllMethods,
 		Personal: c.Personal, Lasting: c.joins() && !h.HasIdentity(),
 	}
 	personal := ondemand.Home{Home: h}
 	refusal := h.Init(c.Org, options)
-	if !errors.Is(refusal, node.ErrHomeExists) || !personal.IsAutomatic() {
+	if !errors.Is(refusal, config.ErrHomeExists) || !personal.IsAutomatic() {
 		return refusal
 	}
 	local := *a
@@ -142,7 +142,7 @@ func (c InitCmd) create(a *cmdutil.App, h node.Home) error {
 	}
 	if status.GetRuns() > 0 || status.GetSearches() > 0 {
 		return fmt.Errorf("%w: %s is a personal home with runs or searches; publish them with karasu join, or choose another home with KARASU_HOME",
-			node.ErrHomeExists, h.ConfigDir)
+			config.ErrHomeExists, h.ConfigDir)
 	}
 	if err := personal.Unconfigure(a.Ctx); err != nil {
 		return err
@@ -157,8 +157,8 @@ func homeOf(organisation string) string {
 	return "the home of " + report.Clean(organisation)
 }
 
-func sharedMethods(h node.Home) ([]*karasuv1.SharedMethod, error) {
-	settings, err := node.LoadConfig(h)
+func sharedMethods(h config.Home) ([]*karasuv1.SharedMethod, error) {
+	settings, err := config.Load(h)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func sharedMethods(h node.Home) ([]*karasuv1.SharedMethod, error) {
 	return policy.Methods(), err
 }
 
-func (c InitCmd) printJSON(a *cmdutil.App, h node.Home, methods []*karasuv1.SharedMethod) error {
+func (c InitCmd) printJSON(a *cmdutil.App, h config.Home, methods []*karasuv1.SharedMethod) error {
 	key, err := h.Identity()
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 	"github.com/schollz/progressbar/v3"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/config/backup"
 	"github.com/karasu-project/karasu/node/report"
@@ -64,7 +63,7 @@ func (c RestoreCmd) Run(a *cmdutil.App) (err error) {
 	defer func() { _ = f.Close() }() // only read
 	in, finish := c.progress(a, f)
 	defer finish()
-	var done node.Restored
+	var done config.Restored
 	var warnings []string
 	dir := ""
 	if c.Verify {
@@ -74,7 +73,7 @@ func (c RestoreCmd) Run(a *cmdutil.App) (err error) {
 			warnings = append(warnings, fmt.Sprintf("the restored daemon will also need %s, which was not checked", report.Clean(file)))
 		}
 	} else {
-		var h node.Home
+		var h config.Home
 		if h, err = a.LocateHome(); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ import (
 	"github.com/karasu-project/karasu/node/checkpoint"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
-	"github.com/karasu-project/karasu/store/ingest/spark"
+	"github.com/karasu-project/karasu/store/ingest/spark/sparktest"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -82,11 +82,11 @@ func logLines(app string, day int, written ...int64) []string {
 // decidingDaemon knows one earlier run.
 func decidingDaemon(t *testing.T, steps ...string) (env func(string) string, d *deciding) {
 	t.Helper()
-	earlier, err := spark.ReadStream(t.Context(), strings.NewReader(strings.Join(steps, "")), "earlier", spark.Options{})
+	earlier, err := sparktest.Read(t, "earlier", []byte(strings.Join(steps, "")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := private.OpenDB(t.TempDir(), private.Options{})
+	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/training/kubernetes"
 	"github.com/karasu-project/karasu/node/training/kubernetes/kubetest"
 )
@@ -93,11 +94,11 @@ func newTraining(t *testing.T) *training {
 func (tr *training) now() time.Time { return time.Unix(0, tr.clock.Load()) }
 
 func (tr *training) startDaemon() {
-	h, err := node.LocateHome(tr.home, os.Getenv)
+	h, err := config.LocateHome(tr.home, os.Getenv)
 	if err != nil {
 		tr.t.Fatal(err)
 	}
-	config, err := node.LoadConfig(h)
+	config, err := config.Load(h)
 	if err != nil {
 		tr.t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 )
 
 // TestManifest: what scripts/kubernetes/controller.yaml runs are commands of this program, and
@@ -56,7 +56,7 @@ func TestManifest(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, "config.toml"), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			config, err := node.LoadConfig(node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir})
+			config, err := config.Load(config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir})
 			if err != nil || config.API.TCP == "" {
 				t.Errorf("configuration: API at %q, %v", config.API.TCP, err)
 			}

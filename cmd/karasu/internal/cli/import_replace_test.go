@@ -19,22 +19,23 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 // startNode runs a daemon in this process.
-func startNode(tb testing.TB) (*node.App, node.Home) {
+func startNode(tb testing.TB) (*node.App, config.Home) {
 	tb.Helper()
 	dir, err := os.MkdirTemp("", "k-") // short enough for a socket
 	if err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { _ = os.RemoveAll(dir) })
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	if err := home.Init("acme", node.InitOptions{}); err != nil {
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	if err := home.Init("acme", config.InitOptions{}); err != nil {
 		tb.Fatal(err)
 	}
-	config := node.DefaultConfig("acme")
+	config := config.Default("acme")
 	config.Share.Policy = "off" // publishing would be counted for whichever command runs next
 	app, err := node.New(tb.Context(), home, config, node.Options{Network: new(p2p.Loopback())})
 	if err != nil {
@@ -47,7 +48,7 @@ func startNode(tb testing.TB) (*node.App, node.Home) {
 	return app, home
 }
 
-func homeVariable(home node.Home) func(string) string {
+func homeVariable(home config.Home) func(string) string {
 	return func(name string) string { return map[string]string{"KARASU_HOME": home.DataDir}[name] }
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/client"
+	"github.com/karasu-project/karasu/node/config"
 	nodeconfig "github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -30,7 +31,7 @@ type daemon struct {
 }
 
 // withNode runs a node that knows the table's machine types in a temporary home, as [withDaemon] does.
-func (t *Table) withNode(ctx context.Context, name string, use func(*daemon) error, changes ...func(*node.Config)) (err error) {
+func (t *Table) withNode(ctx context.Context, name string, use func(*daemon) error, changes ...func(*config.Config)) (err error) {
 	dir, err := os.MkdirTemp("", "karasu-")
 	if err != nil {
 		return err
@@ -43,7 +44,7 @@ func (t *Table) withNode(ctx context.Context, name string, use func(*daemon) err
 }
 
 // withDaemon runs a node in a new or copied home until use returns. It has default settings, apart from changes.
-func withDaemon(ctx context.Context, dir string, use func(*daemon) error, changes ...func(*node.Config)) (err error) {
+func withDaemon(ctx context.Context, dir string, use func(*daemon) error, changes ...func(*config.Config)) (err error) {
 	home, release, err := nodeconfig.TemporaryHome(dir)
 	if err != nil {
 		return err
@@ -52,12 +53,12 @@ func withDaemon(ctx context.Context, dir string, use func(*daemon) error, change
 	if home.HasIdentity() { // copying does not preserve permissions
 		err = errors.Join(os.Chmod(dir, 0o700), os.Chmod(home.IdentityFile(), 0o600)) //nolint:gosec // a directory
 	} else {
-		err = home.Init(filepath.Base(dir), node.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}})
+		err = home.Init(filepath.Base(dir), config.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}})
 	}
 	if err != nil {
 		return err
 	}
-	config, err := node.LoadConfig(home)
+	config, err := config.Load(home)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/model/scaling"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/wire"
@@ -60,7 +60,7 @@ func newJob(t *Table, w workload, s Scenario, seed uint64, index int) *Job {
 	}
 	j.request = &karasuv1.BeginRunRequest{Job: fmt.Sprint("job", index), Baseline: wire.FromConfiguration(start), Infrastructure: t.infrastructure, VaryMachineType: s.varied}
 	typical := w.curves[start.MachineType][start.ScaleOut]
-	if j.Deadline = advisor.DefaultSlowdown * typical; s.target {
+	if j.Deadline = scaling.MaxSlowdown * typical; s.target {
 		j.Deadline, j.request.TargetSeconds = targetSlack*typical, targetSlack*typical
 	}
 	if s.labelled {

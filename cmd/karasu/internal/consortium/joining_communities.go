@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 )
 
 // CommunityKind says who the peers of [Joining] are.
@@ -151,6 +151,6 @@ func (t *Table) laboratoryRecords(ctx context.Context, program string) (records 
 		records, err = d.export(ctx)
 		return err
 	}
-	err = t.withNode(ctx, "laboratory", publish, func(c *node.Config) { c.Share.RuntimeModels = true })
+	err = t.withNode(ctx, "laboratory", publish, func(c *config.Config) { c.Share.RuntimeModels = true })
 	return records, err
 }

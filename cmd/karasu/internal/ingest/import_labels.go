@@ -3,7 +3,7 @@ package ingest
 import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -18,11 +18,11 @@ func suggestLabels(a *cmdutil.App, imported []model.Topic) {
 	if err != nil {
 		return
 	}
-	var config node.Config // the client of a remote daemon may have no home
+	var cfg config.Config // the client of a remote daemon may have no home
 	if home, err := a.LocateHome(); err == nil {
-		config, _ = node.LoadConfig(home)
+		cfg, _ = config.Load(home)
 	}
-	rule, _ := config.Labels.Rule() // LoadConfig has validated it
+	rule, _ := cfg.Labels.Rule() // LoadConfig has validated it
 	suggestions := rule.Suggestions(imported, community)
 	for _, text := range suggestions[:min(len(suggestions), maxShownProblems)] {
 		a.Note("%s", text)

@@ -12,15 +12,16 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/importer"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/formats"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 )
 
 // resultText is imported, updated or unchanged.
-func resultText(r karasuv1.ImportResult) string { return node.ImportResultText(r) }
+func resultText(r karasuv1.ImportResult) string { return importer.ImportResultText(r) }
 
 // dryNamer names executions by the rules and machine types of the home, if there is one.
 func dryNamer(a *cmdutil.App) (func(model.Execution, naming.Hints) importedExecution, error) {
@@ -28,16 +29,16 @@ func dryNamer(a *cmdutil.App) (func(model.Execution, naming.Hints) importedExecu
 	if err != nil {
 		return nil, err
 	}
-	var config node.Config
-	config.Naming.Automatic = true // as in a new home
+	var cfg config.Config
+	cfg.Naming.Automatic = true // as in a new home
 	if h, err := a.LocateHome(); err == nil {
-		if loaded, err := node.LoadConfig(h); err == nil {
-			config = loaded
-		} else if !errors.Is(err, node.ErrNoHome) {
+		if loaded, err := config.Load(h); err == nil {
+			cfg = loaded
+		} else if !errors.Is(err, config.ErrNoHome) {
 			return nil, err
 		}
 	}
-	rules, err := config.Rules()
+	rules, err := cfg.Rules()
 	if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/importer"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/ingest/watch"
@@ -110,7 +110,7 @@ func (c watchFlags) run(a *cmdutil.App, kind string) error {
 	w := watch.New(watch.Options{
 		Path: c.Dir, Rescan: rescan, Quiet: c.Quiet,
 		ListFailed: func(problem string) { a.Note("%s; retrying at the next scan", cmdutil.OneLine(problem)) },
-		Find:       func(ctx context.Context) iter.Seq2[watch.Item, error] { return node.WatchItems(ctx, kind, c.Dir) },
+		Find:       func(ctx context.Context) iter.Seq2[watch.Item, error] { return importer.WatchItems(ctx, kind, c.Dir) },
 		Store: func(ctx context.Context, item watch.Item, e model.Execution) (watch.Result, error) {
 			m, _ := wire.FromExecution(e)
 			res, err := client.ImportExecutions(context.WithoutCancel(ctx), connect.NewRequest(&karasuv1.ImportExecutionsRequest{
@@ -120,7 +120,7 @@ func (c watchFlags) run(a *cmdutil.App, kind string) error {
 				return 0, err
 			}
 			done := res.Msg.GetExecutions()[0]
-			return node.WatchResult(done.GetResult()), c.print(a, item, done)
+			return importer.WatchResult(done.GetResult()), c.print(a, item, done)
 		},
 		// Importing again changes nothing, so what is known needs not outlive this process.
 		Seen: func(context.Context, watch.Item) (bool, error) { return false, nil },

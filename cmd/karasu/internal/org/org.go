@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -98,12 +98,12 @@ func (c orgShowCmd) Run(a *cmdutil.App) error {
 	})
 }
 
-func readOrgState(h node.Home, now time.Time) (*orgState, error) {
+func readOrgState(h config.Home, now time.Time) (*orgState, error) {
 	signer, err := h.Signer()
 	if err != nil {
 		return nil, err
 	}
-	config, err := node.LoadConfig(h)
+	config, err := config.Load(h)
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +200,7 @@ func (c orgRequestCmd) Run(a *cmdutil.App) error {
 	if c.Writer != nil && !commons.ValidWriter(*c.Writer) {
 		return cmdutil.Usagef("--writer must be at most %d of a-z, 0-9 and '-': %q", commons.MaxWriter, *c.Writer)
 	}
-	ask := node.Ask{NewKey: c.NewKey, Writer: c.Writer}
+	ask := config.Ask{NewKey: c.NewKey, Writer: c.Writer}
 	if c.Organisation != "" {
 		if err := checkOrganisationID(c.Organisation); err != nil {
 			return err

@@ -13,7 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -76,7 +76,7 @@ func displayName(a *cmdutil.App) string {
 	if err != nil {
 		return ""
 	}
-	c, err := node.LoadConfig(h)
+	c, err := config.Load(h)
 	if err != nil {
 		return ""
 	}
@@ -86,10 +86,10 @@ func displayName(a *cmdutil.App) string {
 type orgDelegateCmd struct {
 	Request string `arg:"" help:"File from karasu org request on the host." placeholder:"REQUEST" type:"path"`
 
-	Out    string        `short:"o" required:"" help:"File to write. It must not exist." placeholder:"FILE" type:"path"`
-	Valid  node.Duration `help:"Expire after this time, at most 366d." default:"90d" placeholder:"TIME"`
-	Writer *string       `help:"Override the writer name in the request." placeholder:"NAME"`
-	Admin  bool          `help:"Also allow the host to sign membership lists."`
+	Out    string          `short:"o" required:"" help:"File to write. It must not exist." placeholder:"FILE" type:"path"`
+	Valid  config.Duration `help:"Expire after this time, at most 366d." default:"90d" placeholder:"TIME"`
+	Writer *string         `help:"Override the writer name in the request." placeholder:"NAME"`
+	Admin  bool            `help:"Also allow the host to sign membership lists."`
 	orgKeyFlags
 }
 
@@ -341,7 +341,7 @@ func (c orgExportCmd) Run(a *cmdutil.App) error {
 }
 
 // public prints what others may know.
-func (c orgExportCmd) public(a *cmdutil.App, h node.Home) error {
+func (c orgExportCmd) public(a *cmdutil.App, h config.Home) error {
 	id, pub, err := publicKey(h)
 	if err != nil {
 		return err
@@ -358,7 +358,7 @@ func (c orgExportCmd) public(a *cmdutil.App, h node.Home) error {
 
 // publicKey is that of the organisation that the home has the key of, or that it signs
 // for.
-func publicKey(h node.Home) (peer.ID, []byte, error) {
+func publicKey(h config.Home) (peer.ID, []byte, error) {
 	key, err := h.OrganisationKey("", "")
 	if err == nil {
 		id, err := key.ID()

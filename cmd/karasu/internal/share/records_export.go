@@ -2,18 +2,17 @@ package share
 
 import (
 	"bytes"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/recordfile"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -76,7 +75,8 @@ func (c recordsExportCmd) Run(a *cmdutil.App) error {
 	if c.File == "-" {
 		return write(a.Stdout)
 	}
-	if err := replaceFile(c.File, write); err != nil {
+	// A web server must never serve half of the file. It holds only published records, so the umask decides its mode.
+	if err := statefile.StreamWithMode(c.File, 0o666, write); err != nil {
 		return fmt.Errorf("write %s: %w", c.File, err)
 	}
 	retractions := int(m.GetRetractions())
@@ -119,19 +119,4 @@ func (c recordsExportCmd) checkTarget(a *cmdutil.App) error {
 		return cmdutil.Usagef("%s exists and is not an earlier export; choose another name", c.File)
 	}
 	return nil
-}
-
-// replaceFile replaces a file in one step, so that a web server never serves half of it. The file
-// holds only published records, so the umask decides its mode.
-func replaceFile(path string, write func(io.Writer) error) error {
-	//nolint:gosec // a web server has to read it
-	f, err := os.OpenFile(filepath.Join(filepath.Dir(path), ".karasu-export-"+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) //nolint:errcheck // gone once it is renamed
-	if err := errors.Join(write(f), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

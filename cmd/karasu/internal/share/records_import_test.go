@@ -20,6 +20,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/recordfile"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	nodeshare "github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -38,10 +39,10 @@ func startDaemon(t testing.TB) (daemon *node.App, a *cmdutil.App, stop func()) {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "k-") // the path of a socket must be short
 	must(t, err)
-	home := node.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
-	must(t, home.Init("island", node.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
+	home := config.Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
+	must(t, home.Init("island", config.InitOptions{Local: true, Listen: []string{"/ip4/127.0.0.1/tcp/0"}}))
 	loopback := p2p.Loopback()
-	daemon, err = node.New(t.Context(), home, node.DefaultConfig("island"), node.Options{Network: &loopback})
+	daemon, err = node.New(t.Context(), home, config.Default("island"), node.Options{Network: &loopback})
 	must(t, err)
 	must(t, daemon.Start(t.Context()))
 	a = &cmdutil.App{Globals: cmdutil.Globals{Home: dir}, Ctx: t.Context(), Stdout: io.Discard, Stderr: io.Discard, Getenv: os.Getenv, Now: time.Now}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/node/base/terminal"
 )
 
 // The layout of the folder that a trial adds to its copy:
@@ -86,7 +88,7 @@ func install(copyDir string, script Script, w watching) (string, error) {
 		submitted:                      watcher(script, notes, w),
 		filepath.Join(notes, "script"): script.Text,
 		filepath.Join(notes, "python", "sitecustomize.py"): pythonStartup,
-		filepath.Join(notes, "bin", "sbatch"):              fmt.Sprintf(substituteScript, quote(filepath.Join(notes, chainFile))),
+		filepath.Join(notes, "bin", "sbatch"):              fmt.Sprintf(substituteScript, terminal.Quote(filepath.Join(notes, chainFile))),
 	} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return "", err
@@ -112,8 +114,8 @@ func watcher(script Script, notes string, w watching) string {
 	}
 	interval := sampleInterval(w.seconds)
 	variables := []string{
-		"karasu_notes=" + quote(notes),
-		"karasu_slurm_path=" + quote(slurmPath),
+		"karasu_notes=" + terminal.Quote(notes),
+		"karasu_slurm_path=" + terminal.Quote(slurmPath),
 		fmt.Sprintf("karasu_uses_container=%t", w.usesContainer),
 		"karasu_script=" + array(command),
 		"karasu_variables=" + array(exported),
@@ -127,10 +129,7 @@ func watcher(script Script, notes string, w watching) string {
 func array(words []string) string {
 	var quoted []string
 	for _, word := range words {
-		quoted = append(quoted, quote(word))
+		quoted = append(quoted, terminal.Quote(word))
 	}
 	return "(" + strings.Join(quoted, " ") + ")"
 }
-
-// quote protects any text from a POSIX shell.
-func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

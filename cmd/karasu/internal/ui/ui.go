@@ -11,7 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/api/doctor"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/web"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -50,7 +50,7 @@ func (c Cmd) Run(a *cmdutil.App) error {
 	}
 	daemon := web.Daemon{Conn: conn}
 	if home, err := a.LocateHome(); err == nil && a.API == "" {
-		daemon.CheckHome = func(ctx context.Context) []*karasuv1.Check { return node.CheckHome(ctx, home) }
+		daemon.CheckHome = func(ctx context.Context) []*karasuv1.Check { return doctor.CheckHome(ctx, home) }
 	}
 	return c.Serve(a, daemon)
 }

@@ -1,4 +1,5 @@
-// Package calc has arithmetic on ratios, runtimes and their 80% intervals.
+// Package calc has arithmetic on ratios, runtimes and their 80% intervals, and the operations on slices that the
+// standard library lacks. No function modifies its input.
 package calc
 
 import (
