@@ -56,7 +56,7 @@ def _survey(folder: str) -> tuple[list[Coverage], list[str]]:
 
     if not settings.setting("api"):
         raise ValueError("the policy is off, so every task is skipped; set AIRFLOW__KARASU__API")
-    settings.client().call("KarasuService/Status")
+    settings.client()._transport.check_level(settings.WAIT_SECONDS)
     bag = host.load_dags(folder)
     return coverage.survey(bag.dags.values()), sorted(bag.import_errors)
 

@@ -93,9 +93,8 @@ class Client:
             "objective": objective or "",
             "machineTypes": list(machine_types),
             "scaleOuts": list(nodes),
+            "minEfficiency": efficiency,
         }
-        if efficiency:  # older daemons do not know the field
-            settings["minEfficiency"] = efficiency
         response = self.call("KarasuService/Recommend", {"settings": settings})
         return Recommendation.from_json(response)
 
@@ -155,7 +154,7 @@ class Client:
         request = {
             "job": job,
             "targetSeconds": _seconds(target),
-            **({"limitSeconds": _seconds(limit)} if limit else {}),
+            "limitSeconds": _seconds(limit),
             "inputBytes": input_bytes,
             "budgetUsd": budget_usd,
             "budgetRuns": budget_runs,
@@ -217,21 +216,20 @@ class Client:
             "batch": batch,
             "globalBatch": global_batch,
             "totalSteps": total_steps,
-            "bounds": {"minWorkers": min_workers, "maxWorkers": max_workers},
+            "fixedSize": fixed_size,
+            "maxDeviceBatch": max_device_batch,
+            "sharded": sharded,
+            "bounds": {
+                "minWorkers": min_workers,
+                "maxWorkers": max_workers,
+                "deadlineSeconds": _seconds(deadline),
+                "budgetUsd": budget_usd,
+            },
             "current": {
                 "workers": {"replicas": workers, "pod": {"gpu": worker_gpus}},
                 "servers": {"replicas": servers},
             },
         }
-        # Older daemons reject these fields, so they are sent only if set.
-        if deadline or budget_usd:
-            description["bounds"].update(deadlineSeconds=_seconds(deadline), budgetUsd=budget_usd)
-        if fixed_size:
-            description["fixedSize"] = True
-        if max_device_batch:
-            description["maxDeviceBatch"] = max_device_batch
-        if sharded:
-            description["sharded"] = True
         seconds = _seconds(interval)
         return TrainingReporter(self._transport, description, seconds, self._job_timeout, timer)
 

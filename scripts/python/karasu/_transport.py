@@ -8,6 +8,7 @@ import re
 import socket
 import ssl
 import threading
+import time
 from contextlib import closing
 from dataclasses import dataclass, field
 from http import HTTPStatus
@@ -19,6 +20,10 @@ from ._errors import KarasuError
 from ._messages import Message
 
 MAX_RESPONSE_BYTES = 256 << 20
+
+# The lowest API level of a daemon that this client accepts. It equals APILevel in store/wire.
+API_LEVEL = 1
+_STATUS = "KarasuService/Status"
 
 # For responses without a Connect error body, such as a proxy's.
 _STATUS_CODES = {
@@ -45,7 +50,7 @@ class _UnixConnection(HTTPConnection):
         self.sock.connect(str(self._path))
 
 
-@dataclass(frozen=True)
+@dataclass
 class Transport:
     """The route to a daemon: a socket path or a URL.
 
@@ -56,13 +61,34 @@ class Transport:
     address: Path | str
     token: Path | str = field(repr=False)
     ca_file: str | None
+    _level_accepted: bool = field(default=False, init=False, repr=False, compare=False)
 
     def call(self, method: str, request: Message, timeout: float) -> Message:
-        """Call "Service/Method". The timeout, in seconds, covers the whole call."""
+        """Call "Service/Method". The timeout, in seconds, covers the whole call.
+
+        The first call also checks the daemon's API level. Status works at every level.
+        """
         try:
             body = encode(request)
         except (TypeError, ValueError) as error:
             raise KarasuError("invalid_argument", f"cannot encode the request: {error}") from error
+        deadline = time.monotonic() + timeout
+        if method != _STATUS and not self._level_accepted:
+            self.check_level(timeout)
+        return self._exchange(method, body, deadline - time.monotonic())
+
+    def check_level(self, timeout: float) -> None:
+        """Raise KarasuError if the daemon is too old. Its code is that of an outage."""
+        status = self._exchange(_STATUS, b"{}", timeout)
+        level = status.get("apiLevel")
+        if not isinstance(level, int) or level < API_LEVEL:
+            release = status.get("version") or "unknown release"
+            problem = f"the daemon at {self.address} ({release}) is too old for this client"
+            remedy = "its operator must upgrade and restart it"
+            raise KarasuError("unavailable", f"{problem}; {remedy}", "daemon_too_old", remedy)
+        self._level_accepted = True
+
+    def _exchange(self, method: str, body: bytes, timeout: float) -> Message:
         # Socket timeouts bound neither name resolution nor a response that trickles in.
         results: queue.SimpleQueue[Message | Exception] = queue.SimpleQueue()
 

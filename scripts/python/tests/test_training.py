@@ -7,8 +7,7 @@ from typing import Any
 import pytest
 
 from conftest import PATIENCE, Daemon, broken_server
-from karasu import Client, KarasuError, TrainingReporter, launch_size, split_batch
-from karasu._compat import call_training
+from karasu import Client, TrainingReporter, launch_size, split_batch
 from karasu._fixed import FixedSizeCallback, device_batch_limit
 
 JOB: dict[str, Any] = {"infrastructure": "local", "framework": "pytorch", "algorithm": "mlp"}
@@ -186,17 +185,3 @@ def test_a_resumed_job_states_its_lower_batch_per_device(client: Client) -> None
 def test_the_limit_on_the_batch_per_device() -> None:
     assert device_batch_limit(*split_batch(44, max_device_batch=30, processes=4)) == 30
     assert (device_batch_limit(13, 2), device_batch_limit(13, 1)) == (13, 0)
-
-
-def test_an_earlier_daemon_gets_only_the_fields_that_it_knows() -> None:
-    def call(_method: str, request: dict[str, Any], _timeout: float) -> dict[str, Any]:
-        for name in ("sharded", "maxDeviceBatch", "pauseSeconds"):
-            if name in str(request):
-                raise KarasuError("invalid_argument", f'unknown field "{name}"')
-        return request
-
-    earlier: Any = SimpleNamespace(call=call)
-    start = {"job": {"id": "a", "sharded": True, "maxDeviceBatch": 4}, "start": True}
-    assert call_training(earlier, "", start, 1) == {"job": {"id": "a"}, "start": True}
-    reports = {"reports": [{"step": 1, "pauseSeconds": 2}]}
-    assert call_training(earlier, "", reports, 1) == {"reports": [{"step": 1}]}

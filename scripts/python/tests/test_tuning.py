@@ -12,7 +12,7 @@ from unittest import mock
 import pytest
 
 from conftest import BASELINE, LABELS, Daemon, broken_server, running_daemon
-from karasu import Client, Configuration, KarasuError, _compat
+from karasu import Client, Configuration
 from karasu._transport import Transport
 
 
@@ -179,31 +179,3 @@ def test_a_limit_reaches_the_daemon(client: Client, job: str) -> None:
         run.runtime_seconds = 900
     assert run.state == "baseline"
     assert call.call_args_list[0].args[2]["limitSeconds"] == 3600
-
-
-@pytest.mark.parametrize("lacked", ["searchTarget", "dpuSeconds"])
-def test_a_daemon_loses_only_the_fields_that_it_lacks(lacked: str) -> None:
-    def answer(_method: str, request: Any, _timeout: float) -> Any:
-        if lacked in request:
-            raise KarasuError("invalid_argument", f'proto: (line 1:9): unknown field "{lacked}"')
-        return request
-
-    request = {lacked: 1, "limitSeconds": 60}
-    sent = _compat.call(mock.Mock(call=answer), "TuneService/BeginRun", request, 1)
-    assert sent == {"limitSeconds": 60}
-
-
-def test_an_older_daemon_makes_no_trial_under_a_limit(client: Client, job: str) -> None:
-    real_call = Transport.call
-
-    def older_call(transport: Transport, method: str, request: Any, timeout: float) -> Any:
-        if "limitSeconds" in request.get("run", request):
-            raise KarasuError("invalid_argument", 'proto: (line 1:9): unknown field "limitSeconds"')
-        return real_call(transport, method, request, timeout)
-
-    with mock.patch.object(Transport, "call", older_call):
-        for _ in range(3):
-            with client.run(job, BASELINE, limit=36000, **LABELS) as run:
-                run.runtime_seconds = 900
-            assert run.state not in ("offline", "trial")
-    assert [entry["result"] for entry in history(client, job)] == 3 * ["RUN_RESULT_SUCCEEDED"]

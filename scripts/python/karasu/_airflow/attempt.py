@@ -361,13 +361,12 @@ class Attempt:
     def _load(self) -> bool:
         """Continue from where this try was deferred, and report whether it was."""
         report, state = self._saved(self.task)
-        # Release 0.3.0 saved only the report.
-        if not (report or state) or state.get("runId", self._run_id) != self._run_id:
+        if state.get("runId") != self._run_id:
             return False
         self.report = report
         self._nodes = tuple(state["nodes"]) if state.get("nodes") else self._nodes
         self._adapter.restore(state)
-        if state.get("cluster", True):
+        if state.get("cluster"):
             self._find_cluster()
         return True
 
@@ -375,7 +374,7 @@ class Attempt:
         """Continue the run of the cluster that this task uses or ends, if there is one."""
         for cluster in Cluster.around(self.task):
             report, state = self._saved(cluster.creator)
-            if report and state.get("cluster", True):
+            if report and state.get("cluster"):
                 self.report, self._ended, self._created = report, cluster, None
                 return cluster
         return None
